@@ -24,10 +24,11 @@ pub async fn follow_usage(node: Arc<Node>) {
     let mut looked_at: Option<Instant> = None;
     let mut counted_at: Option<Instant> = None;
     loop {
-        // Sizes change slowly, and nobody waits for them where they are not bounded.
+        // Sizes change slowly: once known, nobody waits for them where they are not bounded.
         let is_bounded = !node.quotas().all().is_empty();
-        let is_due =
-            counted_at.is_none_or(|at| is_bounded || at.elapsed() >= UNBOUNDED_COUNT_INTERVAL);
+        let is_due = is_bounded
+            || leads_uncounted(&node)
+            || counted_at.is_none_or(|at| at.elapsed() >= UNBOUNDED_COUNT_INTERVAL);
         let rest = match is_due {
             true => count_on(&node).await,
             false => None,
@@ -52,6 +53,13 @@ pub async fn follow_usage(node: Arc<Node>) {
             () = sleep(rest.unwrap_or(QUOTA_LOOK_INTERVAL)) => {}
         }
     }
+}
+
+/// Whether this node has begun to lead a partition of whose customers it knows nothing yet.
+fn leads_uncounted(node: &Node) -> bool {
+    let partitions = node.partitions();
+    let mut led = partitions.values().filter(|it| it.leads());
+    led.any(|it| !it.is_counted())
 }
 
 /// Looks at the next customers of each partition; answers how long to rest then, `None` where all were
