@@ -62,7 +62,7 @@ use journey_consensus::{Consensus, GroupHandle};
 use journey_partition::{Clock as _, PartitionHandle};
 use journey_server::{
     AccessMode, IngestLimits, Node, NodeParts, Routes, WorkspaceRates, bind, follow_documents,
-    follow_usage,
+    follow_usage, guard_canaries,
 };
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -171,6 +171,7 @@ impl RunningNode {
         let (node, backups) = compose(config, &context, &partitions, beside)?;
         tasks.spawn(follow_documents(Arc::clone(&node)));
         tasks.spawn(follow_usage(Arc::clone(&node)));
+        tasks.spawn(guard_canaries(Arc::clone(&node)));
         backups::schedule::spawn(&tasks, &backups);
         membership_controller::spawn(config, &context);
         clocks.follow(&tasks);

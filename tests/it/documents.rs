@@ -8,6 +8,7 @@
 //!   yaml            whole documents, without any problem
 //!   yaml journey    fields of a journey, which the test completes
 //!   yaml steps      steps of a journey, likewise
+//!   yaml change-set the file of a change-set
 //!   yaml wrong      refused, with what the `text` block after it says
 //!   cel, jinja      one example a line, with what it gives in a comment
 //!   console         commands after `$`, run against a node, with what they print
@@ -22,7 +23,7 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use journey_model::{Catalog, CheckReport, Diagnostic, Source, check};
+use journey_model::{Catalog, CheckReport, Diagnostic, Source, check, read_change_set};
 
 use crate::world::{World, programs};
 
@@ -158,6 +159,10 @@ fn problem_of(block: &Block, next: Option<&Block>) -> anyhow::Result<Option<Stri
         "yaml" => block.text.clone(),
         "yaml journey" => completed_journey(&block.text),
         "yaml steps" => journey_of(&block.text)?,
+        "yaml change-set" => {
+            let problems = read_change_set(&Source::new("set.yaml", block.text.as_str())).err();
+            return Ok(problems.map(|all| all.iter().map(Diagnostic::render).collect()));
+        }
         "yaml wrong" => {
             let told = next.filter(|next| next.words == "text");
             let told = told.map_or("", |told| told.text.trim_end());

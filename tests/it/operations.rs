@@ -1,8 +1,12 @@
 //! What operators ask of many customers at once: launched, moved, brought back, with the node killed
 //! in between.
 
+mod edits;
+mod in_force;
+mod story;
+
 use journey_client::wire;
-use journey_client::wire::operation_plan::Verb;
+use journey_client::wire::directive::Verb;
 use journey_types::Value;
 use tests::wait_until;
 
@@ -47,6 +51,15 @@ async fn counts(world: &World) -> anyhow::Result<(u64, u64)> {
     Ok((counts.entered, counts.active))
 }
 
+/// What a command prints that succeeds.
+fn said(world: &World, words: &str) -> anyhow::Result<String> {
+    let ran = world
+        .ctl
+        .run(&words.split_whitespace().collect::<Vec<_>>())?;
+    anyhow::ensure!(ran.code == 0, "{words}: {ran:?}");
+    Ok(ran.stdout)
+}
+
 /// When the customer's wait ends.
 async fn ends_at(world: &World, customer: &str) -> anyhow::Result<String> {
     let request = wire::ListInstancesRequest {
@@ -67,20 +80,21 @@ async fn a_launch_lets_each_in_once_though_the_node_is_killed() -> anyhow::Resul
         .ctl
         .run(&[&launch[..], &north, &["--dry-run"]].concat())?;
     let half = N_CUSTOMERS / 2;
-    let told = format!("would let {half} people enter journey affordability\n");
-    assert_eq!(dry.stdout, told, "{dry:?}");
+    let told = format!("entered  {half}\nwould change instances of {half} people\n");
+    assert!(dry.stdout.ends_with(&told), "{dry:?}");
     assert_eq!(counts(&world).await?, (0, 0));
     let unasked = world.ctl.run(&[&launch[..], &north].concat())?;
     assert!(unasked.stderr.contains("say so with --yes"), "{unasked:?}");
 
-    let plan = wire::OperationPlan {
+    let plan = wire::Directive {
         journey: "affordability".to_owned(),
         r#where: north[1].to_owned(),
-        verb: Some(Verb::Launch(true)),
+        verb: Some(Verb::Launch(Default::default())),
         ..Default::default()
     };
     let request = wire::StartOperationRequest {
-        plan: Some(plan),
+        directives: vec![plan],
+        reason: String::new(),
         by: "ops".to_owned(),
         id: "once".to_owned(),
     };
@@ -95,7 +109,9 @@ async fn a_launch_lets_each_in_once_though_the_node_is_killed() -> anyhow::Resul
     })
     .await?;
     assert!(
-        waited.stderr.contains("every customer has followed"),
+        waited
+            .stdout
+            .ends_with(&format!("followed: {half} entered\n")),
         "{waited:?}"
     );
     assert_eq!(counts(&world).await?, (half as u64, half as u64));
@@ -118,12 +134,13 @@ async fn waits_move_and_come_back_exactly() -> anyhow::Result<()> {
     send_all(&world).await?;
     let run = |words: &str| world.ctl.run(&words.split(' ').collect::<Vec<_>>());
     let all = run("journey launch affordability --everybody --yes")?;
-    assert_eq!(all.stdout, "operation 1 is in force\n", "{all:?}");
+    assert!(
+        all.stdout.starts_with("operation 1 is in force\n"),
+        "{all:?}"
+    );
     let before = ends_at(&world, "c0").await?;
     let moved = run("journey reschedule affordability --to +60d --step rest --yes")?;
-    let told = format!(
-        "wait 60d longer in journey affordability: {N_CUSTOMERS} waits of {N_CUSTOMERS} people"
-    );
+    let told = format!("rest  rescheduled  {N_CUSTOMERS}");
     assert!(moved.stderr.contains(&told), "{moved:?}");
     assert_ne!(ends_at(&world, "c0").await?, before);
     let back = run("op revert 2 --yes")?;
@@ -131,7 +148,7 @@ async fn waits_move_and_come_back_exactly() -> anyhow::Result<()> {
     assert_eq!(ends_at(&world, "c0").await?, before);
 
     let faster = run("journey accelerate affordability --by 50% --dry-run")?;
-    let told = "would wait 50% shorter in journey affordability: ";
+    let told = "affordability: wait 50% shorter";
     assert!(faster.stdout.starts_with(told), "{faster:?}");
     let now = run("journey accelerate affordability --to 0s --yes")?;
     assert_eq!(now.code, 0, "{now:?}");
@@ -143,7 +160,7 @@ async fn waits_move_and_come_back_exactly() -> anyhow::Result<()> {
 
     let cancelled = run("op cancel 4")?.stdout;
     assert!(cancelled.contains("state      cancelled"), "{cancelled}");
-    assert!(run("op describe 2")?.stdout.contains("step       rest"));
+    assert!(run("op describe 2")?.stdout.contains("at step rest"));
     for (words, told) in [
         ("journey launch closed --everybody", "has no entry by `api`"),
         (
@@ -158,11 +175,50 @@ async fn waits_move_and_come_back_exactly() -> anyhow::Result<()> {
             "journey accelerate affordability --to 1h --step nowhere",
             "has a step `nowhere`",
         ),
-        ("op revert 99", "there is no operation 99"),
+        ("op revert 99", "there is no operation `99`"),
+        ("op revert 2", "reverted already, by operation 3"),
+        ("op cancel 3", "cannot end halfway"),
+        ("journey promote closed", "has no canary"),
+        ("journey stop closed --step rest", "does not go with"),
     ] {
         let refused = run(words)?;
         assert_eq!(refused.code, 1, "{words}: {refused:?}");
         assert!(refused.stderr.contains(told), "{words}: {refused:?}");
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_list_is_launched_at_a_pace_and_a_pause_is_an_operation_too() -> anyhow::Result<()> {
+    let world = World::with_journeys(JOURNEYS).await?;
+    said(&world, "journey enroll affordability --customer ann")?;
+    let list = world.file("list.csv", "customer_id\nann\nbob\ncem\nbob\n")?;
+    let launch = format!("journey launch affordability --file {list} --over 1000d");
+    let dry = said(&world, &format!("{launch} --dry-run"))?;
+    assert!(dry.ends_with("of 2 people\n"), "{dry}");
+    let refused = said(&world, &format!("{launch} --yes")).unwrap_err();
+    assert!(
+        refused.to_string().contains("ann: reentry_never"),
+        "{refused}"
+    );
+    assert!(said(&world, "op wait 1")?.ends_with("2 entered\n"));
+    assert!(said(&world, "customer show bob")?.contains("its turn in the launch"));
+    assert!(said(&world, "op revert 1 --yes")?.ends_with("2 exited\n"));
+
+    said(&world, "journey pause affordability --reason storm")?;
+    assert!(said(&world, "op describe 3")?.contains("reason     storm"));
+    said(
+        &world,
+        "journey pause affordability --where customer.id=='ann'",
+    )?;
+    said(&world, "op revert 3 --now")?;
+    assert!(said(&world, "journey list")?.contains("running in part"));
+    assert!(said(&world, "customer explain ann")?.contains("pause by operation 4"));
+    let audit = said(&world, "audit list")?;
+    assert!(
+        audit.contains("(storm)") && !audit.contains("'ann'"),
+        "{audit}"
+    );
+    world.expect_no_warnings();
     Ok(())
 }

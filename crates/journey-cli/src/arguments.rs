@@ -37,8 +37,8 @@ pub(crate) use self::journey::{
 };
 pub(crate) use self::mail::MailCommand;
 pub(crate) use self::operation::{
-    AccelerateArguments, CareArguments, LaunchArguments, OperationCommand, Reschedule,
-    RescheduleArguments, WaitingArguments,
+    AskerArguments, CareArguments, InsideArguments, LaunchArguments, OperationCommand,
+    PublishArguments,
 };
 pub(crate) use self::segment::SegmentCommand;
 pub(crate) use self::token::{RoleName, TokenCommand};

@@ -1,23 +1,27 @@
-//! `journeyctl journey`: check, test, schema, preview, publish, list, show, counts, obstacles,
-//! results, enroll, pause, resume, stop, retry.
+//! `journeyctl journey`: its commands, of which the larger ones have files of their own.
 
 mod control;
 mod counts;
+mod edit;
 mod enroll;
+mod launch;
 mod obstacles;
 mod preview;
 mod results;
 mod verdicts;
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
-use journey_client::wire;
 use journey_client::wire::diagnostic::Severity;
+use journey_client::{Client, wire};
+use journey_model::{DirectiveText, Verb};
+use journey_types::DefinitionVersion;
 use serde_json::json;
 
 use self::control::ControlAction;
-pub(crate) use self::control::confirm;
-use crate::arguments::JourneyCommand;
+pub(crate) use self::control::{confirm, people_text, standing};
+use crate::arguments::{InsideArguments, JourneyCommand, PublishArguments};
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, instant};
 use crate::{operation, sources};
@@ -32,17 +36,11 @@ pub(crate) async fn run(
     output: &Output,
 ) -> anyhow::Result<ExitCode> {
     let output = *output;
+    let of_inside = async |InsideArguments { filter, care }, verb| {
+        operation::carry_out(&[filter.directive(verb)], &care, nodes, output).await
+    };
     match command {
-        JourneyCommand::Check { paths, online } => {
-            let files = sources::read(&paths)?;
-            let response = if online {
-                let request = wire::CheckJourneysRequest { files };
-                nodes.connect().await?.check_journeys(request).await?
-            } else {
-                check_here(&files)
-            };
-            report_check(&response, output)
-        }
+        JourneyCommand::Check { paths, online } => check(&paths, online, nodes, output).await,
         JourneyCommand::Test { paths, messages } => verdicts::run(&paths, messages, output),
         JourneyCommand::Schema => {
             output.text(&journey_model::json_schema())?;
@@ -51,13 +49,16 @@ pub(crate) async fn run(
         JourneyCommand::Preview(arguments) => {
             preview::run(arguments, nodes, workspace, output).await
         }
-        JourneyCommand::Publish { paths } => publish(sources::read(&paths)?, nodes, output).await,
+        JourneyCommand::Publish(arguments) => publish(arguments, nodes, output).await,
+        JourneyCommand::Plan { paths } => edit::plan(sources::read(&paths)?, nodes, output).await,
+        JourneyCommand::Diff { id, from, to } => edit::diff(&id, (from, to), nodes, output).await,
         JourneyCommand::Approve { paths } => approve(sources::read(&paths)?, nodes, output).await,
         JourneyCommand::List => list(nodes, output).await,
         JourneyCommand::Show { id, version } => show(id, version, nodes, output).await,
         JourneyCommand::Enroll(arguments) => enroll::run(arguments, nodes, workspace, output).await,
-        JourneyCommand::Pause(arguments) => {
-            control::run(ControlAction::Pause, arguments, nodes, output).await
+        JourneyCommand::Pause { control, timers } => {
+            let timers_run = timers == "run";
+            control::run(ControlAction::Pause { timers_run }, control, nodes, output).await
         }
         JourneyCommand::Resume(arguments) => {
             control::run(ControlAction::Resume, arguments, nodes, output).await
@@ -75,17 +76,41 @@ pub(crate) async fn run(
             control::run(action, control, nodes, output).await
         }
         JourneyCommand::Retry(arguments) => control::retry(arguments, nodes, output).await,
-        JourneyCommand::Launch(arguments) => operation::launch(arguments, nodes, output).await,
-        JourneyCommand::Accelerate(arguments) => {
-            operation::accelerate(arguments, nodes, output).await
+        JourneyCommand::Launch(arguments) => launch::run(arguments, nodes, workspace, output).await,
+        JourneyCommand::Accelerate { inside, how } => of_inside(inside, how.verb()).await,
+        JourneyCommand::Reschedule { inside, to } => of_inside(inside, to).await,
+        JourneyCommand::Migrate(inside) => {
+            of_inside(inside, Verb::Migrate(DefinitionVersion::default())).await
         }
-        JourneyCommand::Reschedule(arguments) => {
-            operation::reschedule(arguments, nodes, output).await
+        JourneyCommand::Promote { journey, care } => {
+            let promote = DirectiveText {
+                journey,
+                verb: Verb::Promote,
+                step: None,
+                condition: None,
+            };
+            operation::carry_out(&[promote], &care, nodes, output).await
         }
         JourneyCommand::Counts { id, version } => counts::run(id, version, nodes, output).await,
         JourneyCommand::Obstacles { all } => obstacles::run(all, nodes, output).await,
         JourneyCommand::Results { id } => results::run(id, nodes, output).await,
     }
+}
+
+async fn check(
+    paths: &[PathBuf],
+    online: bool,
+    nodes: &Nodes,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let files = sources::read(paths)?;
+    let response = if online {
+        let request = wire::CheckJourneysRequest { files };
+        nodes.connect().await?.check_journeys(request).await?
+    } else {
+        check_here(&files)
+    };
+    report_check(&response, output)
 }
 
 /// Checks without a node, as if nothing were published yet.
@@ -195,27 +220,43 @@ fn summary(documents: &[wire::DocumentSummary]) -> String {
     }
 }
 
+/// Draws every problem of files that the node would refuse, and answers the exit code then.
+async fn report_errors(
+    client: &Client,
+    files: &[wire::SourceFile],
+    output: Output,
+) -> anyhow::Result<Option<ExitCode>> {
+    let files = files.to_vec();
+    let check = client
+        .check_journeys(wire::CheckJourneysRequest { files })
+        .await?;
+    let has_errors = check.diagnostics.iter().any(is_error);
+    has_errors.then(|| report_check(&check, output)).transpose()
+}
+
 async fn publish(
-    files: Vec<wire::SourceFile>,
+    arguments: PublishArguments,
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
+    let files = sources::read(&arguments.paths)?;
     let client = nodes.connect().await?;
-    // The check first, for its drawings of every problem; the publish checks again on its own.
-    let check = client
-        .check_journeys(wire::CheckJourneysRequest {
-            files: files.clone(),
-        })
-        .await?;
-    if check.diagnostics.iter().any(is_error) {
-        return report_check(&check, output);
+    // The publish checks again on its own.
+    if let Some(failure) = report_errors(&client, &files, output).await? {
+        return Ok(failure);
     }
-    let response = client
-        .publish_journeys(wire::PublishJourneysRequest { files })
-        .await?;
+    if arguments.plan.is_some() || arguments.canary.is_some() {
+        edit::publish(files, arguments, nodes, output).await?;
+    } else {
+        let request = wire::PublishJourneysRequest { files };
+        report_publish(&client.publish_journeys(request).await?, output)?;
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn report_publish(response: &wire::PublishJourneysResponse, output: Output) -> anyhow::Result<()> {
     if output.is_json() {
-        output.json(&response)?;
-        return Ok(ExitCode::SUCCESS);
+        return output.json(response);
     }
     for diagnostic in &response.diagnostics {
         output.text(&diagnostic.rendered)?;
@@ -240,8 +281,7 @@ async fn publish(
     for note in &response.notes {
         output.text(&format!("note: {note}"))?;
     }
-    output.text(&format!("live as revision {}", response.revision))?;
-    Ok(ExitCode::SUCCESS)
+    output.text(&format!("live as revision {}", response.revision))
 }
 
 async fn approve(
@@ -297,7 +337,7 @@ async fn list(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
             journey.owner.clone(),
             journey.title.clone(),
             // Last: scripts that cut columns by their place go on as they are.
-            state_of(journey).to_owned(),
+            state_of(journey),
         ]
     };
     let rows = journeys.iter().map(row).collect();
@@ -317,13 +357,19 @@ async fn list(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// What operators have said of it.
-const fn state_of(journey: &wire::Journey) -> &'static str {
-    match (&journey.paused, &journey.stopped) {
+/// What operators have said of it, and who is on earlier versions.
+fn state_of(journey: &wire::Journey) -> String {
+    let state = match (&journey.paused, &journey.stopped) {
         (Some(_), _) => "paused",
         (None, Some(_)) => "stopped",
-        (None, None) => "running",
-    }
+        (None, None) if journey.filters.is_empty() => "running",
+        (None, None) => "running in part",
+    };
+    let mut parts = vec![state.to_owned()];
+    parts.extend((!journey.canary.is_empty()).then(|| format!("canary for {}", journey.canary)));
+    let earlier = journey.inside_by_version.range(..journey.version);
+    parts.extend(earlier.map(|(version, n)| format!("{n} on version {version}")));
+    parts.join(", ")
 }
 
 async fn show(
@@ -342,7 +388,11 @@ async fn show(
     let journey = response.journey.unwrap_or_default();
     // As a comment: what is printed can be published again.
     let held = control::held(&journey.paused, &journey.stopped);
-    let held = held.map_or_else(String::new, |held| format!("# {held}\n"));
+    let held = held
+        .iter()
+        .chain(&journey.filters)
+        .flat_map(|it| it.lines());
+    let held: String = held.map(|line| format!("# {line}\n")).collect();
     output.text(&format!("{held}{}", response.source))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -1,26 +1,30 @@
-//! `journeyctl op`, and what begins operations: `journey launch`, `accelerate`, `reschedule`.
-//!
-//! Each says first how many people it touches, and asks unless `--yes` is given.
+//! `journeyctl op`, and how every command goes about an operation: it says what it would do, asks, begins
+//! it, and waits until everybody has followed.
 
+mod printed;
+
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use journey_client::wire;
-use journey_client::wire::operation_plan::Verb;
-use journey_types::{TimeSpan, Timestamp, Value};
+use journey_model::{DirectiveText, Verb, read_change_set};
+use journey_wire::{add_effect, directive_from_wire, directive_to_wire};
 
-use crate::arguments::{
-    AccelerateArguments, CareArguments, LaunchArguments, OperationCommand, Reschedule,
-    RescheduleArguments, WaitingArguments,
-};
+pub(crate) use self::printed::changes_table;
+use self::printed::{describe, list, progress};
+use crate::arguments::{CareArguments, OperationCommand};
 use crate::asking::{CHANGE_MAX, LOOK_MAX, ask};
-use crate::journey::confirm;
+use crate::journey::{confirm, people_text, standing};
 use crate::nodes::Nodes;
-use crate::output::{Output, counted, instant, remark};
+use crate::output::{Output, counted, remark};
+use crate::sources;
 
 /// Pause between two looks at customers that are visited one after another.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const LOOK_INTERVAL: Duration = Duration::from_millis(200);
+/// Of so many looks one is told of.
+const LOOKS_PER_REMARK: u32 = 10;
 
 pub(crate) async fn run(
     command: OperationCommand,
@@ -28,206 +32,224 @@ pub(crate) async fn run(
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     match command {
-        OperationCommand::List => {
-            let operations = listed(0, nodes).await?;
-            list(&operations, output)?;
-        }
-        OperationCommand::Describe { number } => {
-            describe(&one(number, nodes).await?, output)?;
-        }
-        OperationCommand::Wait { number } => wait(number, nodes).await?,
+        OperationCommand::List => list(&listed(0, nodes).await?, output)?,
+        OperationCommand::Describe { number } => describe(&one(number, nodes).await?, output)?,
+        OperationCommand::Wait { number } => wait(number, nodes, output).await?,
         OperationCommand::Cancel { number, by } => {
             let cancelled = ask(nodes, CHANGE_MAX, |client| {
-                let by = by.clone();
-                async move {
-                    let request = wire::CancelOperationRequest { number, by };
-                    client.cancel_operation(request).await
-                }
+                let request = wire::CancelOperationRequest {
+                    number,
+                    by: by.clone(),
+                };
+                async move { client.cancel_operation(request).await }
             });
             describe(&cancelled.await?, output)?;
         }
         OperationCommand::Revert { number, care } => {
-            let asked = one(number, nodes).await?;
-            let plan = wire::OperationPlan {
-                journey: asked.plan.unwrap_or_default().journey,
-                verb: Some(Verb::Revert(number)),
-                ..Default::default()
+            let revert = DirectiveText {
+                journey: String::new(),
+                verb: Verb::Revert(number),
+                step: None,
+                condition: None,
             };
-            begin(plan, care, nodes, output).await?;
+            carry_out(&[revert], &care, nodes, output).await?;
+            tell_what_stays(number, nodes).await?;
         }
+        OperationCommand::Apply { file, care } => return apply(file, care, nodes, output).await,
     }
     Ok(ExitCode::SUCCESS)
 }
 
-pub(crate) async fn launch(
-    arguments: LaunchArguments,
+async fn apply(
+    file: PathBuf,
+    mut care: CareArguments,
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let in_segment = arguments.segment.map(|segment| {
-        let segment = Value::text(segment.as_str());
-        format!("{segment} in customer.segments")
-    });
-    let conditions = arguments.condition.into_iter();
-    let conditions = conditions.map(|it| format!("({it})")).chain(in_segment);
-    let plan = wire::OperationPlan {
-        journey: arguments.journey,
-        r#where: conditions.collect::<Vec<_>>().join(" && "),
-        verb: Some(Verb::Launch(true)),
+    anyhow::ensure!(
+        !file.is_dir(),
+        "{} is a folder; name the file of one change-set",
+        file.display()
+    );
+    let source = sources::for_model(&sources::read(&[file])?).remove(0);
+    let changes = match read_change_set(&source) {
+        Ok(changes) => changes,
+        Err(problems) => {
+            problems.iter().for_each(|problem| remark(problem.render()));
+            return Ok(ExitCode::FAILURE);
+        }
+    };
+    let reason = care.asker.reason.or(changes.reason);
+    care.asker.reason =
+        Some(changes.name + &reason.map_or_else(String::new, |it| format!(": {it}")));
+    carry_out(&changes.directives, &care, nodes, output).await
+}
+
+/// The whole of it, for customers that the nodes find themselves.
+pub(crate) async fn carry_out(
+    directives: &[DirectiveText],
+    care: &CareArguments,
+    nodes: &Nodes,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let preview = async {
+        let mut request = preview_request(directives);
+        let mut sum = wire::OperationEffect::default();
+        loop {
+            add_effect(&mut sum, preview_page(&request, nodes).await?);
+            if sum.next_page_token.is_empty() {
+                return Ok(sum);
+            }
+            request.page_token.clone_from(&sum.next_page_token);
+            remark(format!("{} looked at", counted(sum.customers, "customer")));
+        }
+    };
+    if let Some(number) = begin(directives, preview, care, nodes, output).await? {
+        wait(number, nodes, output).await?;
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+pub(crate) fn preview_request(directives: &[DirectiveText]) -> wire::PreviewOperationRequest {
+    let directives = directives.iter().cloned().map(directive_to_wire).collect();
+    wire::PreviewOperationRequest {
+        directives,
         ..Default::default()
-    };
-    begin(plan, arguments.care, nodes, output).await
-}
-
-pub(crate) async fn accelerate(
-    arguments: AccelerateArguments,
-    nodes: &Nodes,
-    output: Output,
-) -> anyhow::Result<ExitCode> {
-    let at_most = arguments.at_most;
-    let at_most = at_most.map(|span| Verb::WaitAtMostMs(span.ms().unsigned_abs()));
-    let percent = arguments.percent.map(Verb::WaitShorterPercent);
-    move_waits(arguments.waiting, at_most.or(percent), nodes, output).await
-}
-
-pub(crate) async fn reschedule(
-    arguments: RescheduleArguments,
-    nodes: &Nodes,
-    output: Output,
-) -> anyhow::Result<ExitCode> {
-    let verb = match arguments.to {
-        Reschedule::Later(by) => Verb::WaitLongerMs(by.ms()),
-        Reschedule::At(at) => Verb::WaitUntil(journey_wire::timestamp_to_wire(at)),
-    };
-    move_waits(arguments.waiting, Some(verb), nodes, output).await
-}
-
-async fn move_waits(
-    waiting: WaitingArguments,
-    verb: Option<Verb>,
-    nodes: &Nodes,
-    output: Output,
-) -> anyhow::Result<ExitCode> {
-    let plan = wire::OperationPlan {
-        journey: waiting.journey,
-        r#where: waiting.condition.unwrap_or_default(),
-        step: waiting.step.unwrap_or_default(),
-        verb,
-    };
-    begin(plan, waiting.care, nodes, output).await
-}
-
-/// Says whom it touches, asks, begins it, and waits until everybody has followed.
-async fn begin(
-    plan: wire::OperationPlan,
-    care: CareArguments,
-    nodes: &Nodes,
-    output: Output,
-) -> anyhow::Result<ExitCode> {
-    let effect = preview(&plan, nodes).await?;
-    if care.dry_run && output.is_json() {
-        output.json(&effect)?;
-        return Ok(ExitCode::SUCCESS);
     }
-    let intention = intention(&plan, &effect);
-    if care.dry_run {
-        output.text(&format!("would {intention}"))?;
-        return Ok(ExitCode::SUCCESS);
-    }
-    if care.yes {
-        remark(&intention);
-    } else {
-        confirm(&intention)?;
-    }
-    // Another node may be asked, and must not begin it again.
-    let id = format!("{:016x}", rand::random::<u64>());
-    let started = ask(nodes, CHANGE_MAX, |client| {
-        let request = wire::StartOperationRequest {
-            id: id.clone(),
-            plan: Some(plan.clone()),
-            by: care.said_by.clone(),
-        };
-        async move { client.start_operation(request).await }
-    });
-    let started = started.await?;
-    if output.is_json() {
-        output.json(&started)?;
-    } else {
-        output.text(&format!("operation {} is in force", started.number))?;
-    }
-    wait(started.number, nodes).await?;
-    Ok(ExitCode::SUCCESS)
 }
 
-async fn preview(
-    plan: &wire::OperationPlan,
+pub(crate) async fn preview_page(
+    request: &wire::PreviewOperationRequest,
     nodes: &Nodes,
 ) -> anyhow::Result<wire::OperationEffect> {
-    let mut sum = wire::OperationEffect::default();
-    loop {
-        let page = ask(nodes, CHANGE_MAX, |client| {
-            let request = wire::PreviewOperationRequest {
-                plan: Some(plan.clone()),
-                page_token: sum.next_page_token.clone(),
-            };
-            async move { client.preview_operation(request).await }
+    ask(nodes, CHANGE_MAX, |client| async move {
+        client.preview_operation(request.clone()).await
+    })
+    .await
+}
+
+/// Says what it would do, asks, and begins it; answers its number unless this is a dry run.
+pub(crate) async fn begin(
+    directives: &[DirectiveText],
+    preview: impl Future<Output = anyhow::Result<wire::OperationEffect>>,
+    care: &CareArguments,
+    nodes: &Nodes,
+    output: Output,
+) -> anyhow::Result<Option<u32>> {
+    if !care.now {
+        let effect = preview.await?;
+        let intention = intention(directives, &effect, nodes).await?;
+        match (care.dry_run, output.is_json()) {
+            (true, true) => return output.json(&effect).map(|()| None),
+            (true, false) => return output.text(&intention).map(|()| None),
+            (false, _) => remark(intention),
+        }
+        if !care.yes {
+            confirm("begin this operation")?;
+        }
+    }
+    let request = &wire::StartOperationRequest {
+        directives: directives.iter().cloned().map(directive_to_wire).collect(),
+        // Another node may be asked, and must not begin it again.
+        id: format!("{:016x}", rand::random::<u64>()),
+        by: care.asker.said_by.clone(),
+        reason: care.asker.reason.clone().unwrap_or_default(),
+    };
+    let started = ask(nodes, CHANGE_MAX, |client| async move {
+        client.start_operation(request.clone()).await
+    });
+    let wire::StartOperationResponse {
+        number,
+        partitions_missing,
+        unanswered,
+        ..
+    } = started.await?;
+    let missing: Vec<String> = partitions_missing.iter().map(u32::to_string).collect();
+    anyhow::ensure!(
+        missing.is_empty(),
+        "operation {number} is stored, but not in force in the partitions {}, which have not answered; they follow when they can: `journeyctl op wait {number}`",
+        missing.join(", ")
+    );
+    if !output.is_json() {
+        output.text(&format!("operation {number} is in force"))?;
+    }
+    if unanswered > 0 {
+        remark(format!(
+            "workers still hold {} that they got before",
+            counted(unanswered, "effect")
+        ));
+    }
+    Ok(Some(number))
+}
+
+/// What is asked, and what that would do.
+async fn intention(
+    directives: &[DirectiveText],
+    effect: &wire::OperationEffect,
+    nodes: &Nodes,
+) -> anyhow::Result<String> {
+    let mut lines = Vec::new();
+    for directive in directives {
+        let is_of_all = directive.step.is_none() && directive.condition.is_none();
+        if is_of_all && matches!(directive.verb, Verb::Pause { .. } | Verb::Resume) {
+            let inside = people_text(standing(&directive.journey, nodes).await?.people);
+            lines.push(format!("{directive}, with {inside} inside"));
+        } else {
+            lines.push(directive.to_string());
+        }
+        if let Verb::Revert(number) = directive.verb {
+            lines.extend(
+                directives_of(number, nodes)
+                    .await?
+                    .iter()
+                    .map(|it| format!("  {it}")),
+            );
+        }
+    }
+    lines.extend(changes_table(effect));
+    lines.push(format!(
+        "would change instances of {}",
+        people_text(effect.people)
+    ));
+    Ok(lines.join("\n"))
+}
+
+/// What the versions have sent that a revert takes back, and who is on them still.
+async fn tell_what_stays(reverted: u32, nodes: &Nodes) -> anyhow::Result<()> {
+    let mut versions = std::collections::BTreeSet::new();
+    for DirectiveText { journey, verb, .. } in directives_of(reverted, nodes).await? {
+        if let Verb::Publish { version, .. } | Verb::Migrate(version) = verb {
+            versions.insert((journey, version.get()));
+        }
+    }
+    for (id, version) in versions {
+        let request = &wire::GetJourneyCountsRequest { id, version };
+        let counts = ask(nodes, LOOK_MAX, |client| async move {
+            client.get_journey_counts(request.clone()).await
         });
-        let page = page.await?;
-        sum.customers += page.customers;
-        sum.people += page.people;
-        sum.entered += page.entered;
-        sum.moved += page.moved;
-        sum.ended += page.ended;
-        sum.next_page_token = page.next_page_token;
-        if sum.next_page_token.is_empty() {
-            return Ok(sum);
+        let (counts, id) = (counts.await?.counts.unwrap_or_default(), &request.id);
+        for (content, n) in counts.messages.iter().filter(|(_, n)| **n > 0) {
+            remark(format!(
+                "stays sent: {} `{content}` of {id} version {version}",
+                counted(*n, "message")
+            ));
         }
-        remark(format!("{} looked at", counted(sum.customers, "customer")));
+        if let n @ 1.. = counts.active + counts.parked {
+            remark(format!(
+                "{id} version {version} holds {}",
+                counted(n, "instance")
+            ));
+        }
     }
+    Ok(())
 }
 
-fn people(n: u64) -> String {
-    match n {
-        1 => "1 person".to_owned(),
-        n => format!("{n} people"),
-    }
-}
-
-/// What is going to happen, and to how many.
-fn intention(plan: &wire::OperationPlan, effect: &wire::OperationEffect) -> String {
-    let (journey, people) = (&plan.journey, people(effect.people));
-    let waits = counted(effect.moved, "wait");
-    match &plan.verb {
-        Some(Verb::Launch(_)) => format!("let {people} enter journey {journey}"),
-        Some(Verb::Revert(number)) => format!(
-            "take back operation {number}: end {waits} of journey {journey} when they did before, and {}",
-            counted(effect.ended, "instance")
-        ),
-        _ => format!("{} in journey {journey}: {waits} of {people}", asked(plan)),
-    }
-}
-
-/// What a plan asks, for people.
-fn asked(plan: &wire::OperationPlan) -> String {
-    let span = |ms: i64| TimeSpan::from_ms(ms).to_string();
-    match &plan.verb {
-        Some(Verb::Launch(_)) => "launch".to_owned(),
-        Some(Verb::WaitLongerMs(ms)) if *ms < 0 => format!("wait {} shorter", span(-ms)),
-        Some(Verb::WaitLongerMs(ms)) => format!("wait {} longer", span(*ms)),
-        Some(Verb::WaitUntil(at)) => {
-            let at: Timestamp = journey_wire::timestamp_from_wire(at);
-            format!("wait until {at}")
-        }
-        Some(Verb::WaitAtMostMs(ms)) => {
-            format!(
-                "wait {} at most",
-                span(i64::try_from(*ms).unwrap_or(i64::MAX))
-            )
-        }
-        Some(Verb::WaitShorterPercent(percent)) => format!("wait {percent}% shorter"),
-        Some(Verb::Revert(number)) => format!("take back operation {number}"),
-        None => "nothing".to_owned(),
-    }
+async fn directives_of(number: u32, nodes: &Nodes) -> anyhow::Result<Vec<DirectiveText>> {
+    let directives = listed(number, nodes)
+        .await?
+        .into_iter()
+        .flat_map(|it| it.directives);
+    Ok(directives.flat_map(directive_from_wire).collect())
 }
 
 async fn listed(number: u32, nodes: &Nodes) -> anyhow::Result<Vec<wire::Operation>> {
@@ -249,73 +271,52 @@ async fn one(number: u32, nodes: &Nodes) -> anyhow::Result<wire::Operation> {
 
 /// Customers who have no turn by themselves are visited one after another; the nodes see to it whether
 /// anybody looks or not.
-async fn wait(number: u32, nodes: &Nodes) -> anyhow::Result<()> {
-    let mut told = None;
+pub(crate) async fn followed(number: u32, nodes: &Nodes) -> anyhow::Result<wire::Operation> {
+    let mut n_looks = 0;
     loop {
-        let left = one(number, nodes).await?.partitions_behind;
-        if left == 0 {
-            remark("every customer has followed");
-            return Ok(());
+        let operation = one(number, nodes).await?;
+        if operation.partitions_behind == 0 {
+            return Ok(operation);
         }
-        if told != Some(left) {
-            remark(format!(
-                "customers are visited: {} left",
-                counted(left, "partition")
-            ));
-            told = Some(left);
+        n_looks += 1;
+        if n_looks % LOOKS_PER_REMARK == 0 {
+            remark(progress(&operation));
         }
         tokio::time::sleep(LOOK_INTERVAL).await;
     }
 }
 
-fn state(operation: &wire::Operation) -> String {
-    match (&operation.cancelled_at, operation.partitions_behind) {
-        (Some(at), _) => format!("cancelled {}", instant(Some(at))),
-        (None, 0) => "done".to_owned(),
-        (None, left) => format!("{} left", counted(left, "partition")),
-    }
-}
-
-fn list(operations: &[wire::Operation], output: Output) -> anyhow::Result<()> {
+/// Waits, and says what it did.
+pub(crate) async fn wait(number: u32, nodes: &Nodes, output: Output) -> anyhow::Result<()> {
+    let operation = followed(number, nodes).await?;
     if output.is_json() {
-        return output.json(&operations);
+        return output.json(&operation);
     }
-    if operations.is_empty() {
-        return output.text("nothing was asked of many customers yet");
+    let effect = operation.effect.unwrap_or_default();
+    for directive in operation
+        .directives
+        .iter()
+        .filter(|it| !it.r#where.is_empty())
+    {
+        let is_of_entries =
+            matches!(&directive.verb, Some(wire::directive::Verb::Stop(it)) if !it.end_running);
+        if !is_of_entries
+            && effect
+                .changes
+                .iter()
+                .all(|it| it.journey != directive.journey)
+        {
+            remark(format!(
+                "no instance of {} was changed where {}: is that spelt as customers have it?",
+                directive.journey, directive.r#where
+            ));
+        }
     }
-    let row = |operation: &wire::Operation| {
-        let plan = operation.plan.clone().unwrap_or_default();
-        vec![
-            operation.number.to_string(),
-            plan.journey.clone(),
-            asked(&plan),
-            state(operation),
-            instant(operation.at.as_ref()),
-            operation.by.clone(),
-        ]
+    let outcome = printed::outcome(&effect);
+    let state = if operation.cancelled_at.is_some() {
+        "it was cancelled"
+    } else {
+        "every customer has followed"
     };
-    let headings = ["operation", "journey", "asks", "state", "at", "by"];
-    output.table(&headings, operations.iter().map(row).collect())
-}
-
-fn describe(operation: &wire::Operation, output: Output) -> anyhow::Result<()> {
-    if output.is_json() {
-        return output.json(operation);
-    }
-    let plan = operation.plan.clone().unwrap_or_default();
-    let or_all = |text: &str| match text {
-        "" => "all".to_owned(),
-        text => text.to_owned(),
-    };
-    output.text(&format!(
-        "operation  {}\njourney    {}\nasks       {}\nwhere      {}\nstep       {}\nstate      {}\nat         {}\nby         {}",
-        operation.number,
-        plan.journey,
-        asked(&plan),
-        or_all(&plan.r#where),
-        or_all(&plan.step),
-        state(operation),
-        instant(operation.at.as_ref()),
-        operation.by
-    ))
+    output.text(&format!("{state}{outcome}"))
 }

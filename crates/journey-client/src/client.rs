@@ -393,7 +393,15 @@ impl Client {
     );
     unary!(
         /// Asks something of many customers at once. Repeated, it is asked twice.
-        start_operation, operation_service, StartOperationRequest => Operation
+        start_operation, operation_service, StartOperationRequest => StartOperationResponse
+    );
+    unary!(
+        /// Tells what a publish would change, and what would become of one page of those inside.
+        plan_edit, operation_service, PlanEditRequest => PlanEditResponse
+    );
+    unary!(
+        /// Publishes as an operation that can be reverted.
+        publish_edit, operation_service, PublishEditRequest => PublishEditResponse
     );
     unary!(
         /// Lists what was asked of many customers, the newest first.

@@ -136,6 +136,7 @@ fn turn(state: &CustomerState, name: &str, key: i64) -> Decision {
         n_sweeps: 0,
         waves: &[],
         worths: &GoalWorths::default(),
+        canary_places: &journey_customer::CanaryPlaces::default(),
         stored_format: StoredFormat::NEWEST,
     };
     let mode = IngestMode::Live;

@@ -11,6 +11,7 @@ mod places;
 mod set_aside;
 mod standing;
 pub(crate) mod state;
+mod steering;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -547,6 +548,7 @@ pub(crate) fn body(key: &CustomerKey) -> BoxedStrategy<FactBody> {
         contact::fact(),
         standing::reviewed(),
         standing::operations(),
+        steering::fact(),
         experiments::fact(),
     ]
     .boxed()

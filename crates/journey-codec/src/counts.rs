@@ -46,6 +46,9 @@ message! {
         21 => obstacles,
         22 => arms,
         23 => n_held_out_ended,
+        24 => n_moved_in,
+        25 => n_moved_out,
+        26 => operations,
     }
 }
 

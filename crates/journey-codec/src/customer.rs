@@ -217,6 +217,7 @@ pub(crate) fn write_state(state: &CustomerState, out: &mut Writer<'_>) {
         outbox: _,
         contact: _,
         standing: _,
+        steering: _,
         paused_turn: _,
         timeline: _,
     } = state;

@@ -5,14 +5,15 @@ mod contact;
 mod experiments;
 mod obstacles;
 mod standing;
+mod steering;
 mod words;
 
 use journey_customer::{
     ArmedTimer, ContactFact, Departure, EffectFact, EndedJourney, Ending, Enrollment, EntryFact,
     EntrySource, ExperimentFact, FactBody, FallbackScope, Feed, HistoryFact, IncidentFact,
     InstanceEntered, InstanceFact, InstanceRef, MessageGranted, Outcome, ProfileFact,
-    QuarantinedCommand, RaisedEvent, SetAside, StandingFact, TimerKind, TurnFact, Usage, WaitState,
-    WorkEmitted,
+    QuarantinedCommand, RaisedEvent, SetAside, StandingFact, SteeringFact, TimerKind, TurnFact,
+    Usage, WaitState, WorkEmitted,
 };
 use journey_types::{BirthIndex, Destination};
 
@@ -65,6 +66,7 @@ families! {
     Incident(IncidentFact),
     Contact(ContactFact),
     Standing(StandingFact),
+    Steering(SteeringFact),
 }
 
 fn read_born(wire: Wire<'_>) -> Result<FactBody, CodecError> {

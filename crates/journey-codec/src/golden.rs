@@ -13,6 +13,7 @@ mod facts;
 mod obstacles;
 mod pauses;
 mod rows;
+mod steering;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -244,6 +245,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
             added::interest_told(),
         ])
         .chain(added::operations())
+        .chain(steering::facts())
         .chain(contact::facts().into_iter().map(|(_, body)| body))
         .collect();
     let departures = facts.iter().filter_map(|fact| match fact {

@@ -226,6 +226,7 @@ impl Customer {
             n_sweeps: 0,
             waves: &[],
             worths: &GoalWorths::default(),
+            canary_places: &journey_customer::CanaryPlaces::default(),
             stored_format: StoredFormat::NEWEST,
         };
         decide(&self.state, command, &context).unwrap()

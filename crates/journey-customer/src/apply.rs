@@ -45,6 +45,7 @@ pub fn apply(state: &mut CustomerState, fact: &Fact) {
         FactBody::Experiment(fact) => fact.apply(state),
         FactBody::Incident(fact) => fact.apply(state),
         FactBody::Standing(fact) => fact.apply(state),
+        FactBody::Steering(fact) => fact.apply(state),
         FactBody::Turn(fact) => fact.apply(state),
     }
 }

@@ -1,8 +1,9 @@
 //! Counts of one version of a journey, kept from facts alone, so that reports never scan customers.
 //!
-//! Every number only grows and is a sum over facts: counts of partitions are added up, and what is
+//! Every number is a sum over facts: counts of partitions are added up, and what is
 //! there *now* is a difference.
 
+mod count;
 mod durations;
 mod lines;
 mod obstacles;
@@ -10,113 +11,21 @@ mod obstacles;
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 
-use journey_types::{
-    ContentId, CustomerEvent, CustomerKey, EventName, StepId, StoredFormat, TimeSpan, Timestamp,
-};
+use journey_types::{ContentId, CustomerKey, EventName, StepId, StoredFormat, TimeSpan, Timestamp};
 
+pub use self::count::Count;
 pub use self::durations::Durations;
 pub use self::lines::{OTHER_OBSTACLES, ObstacleLine, obstacle_order};
 pub use self::obstacles::{ObstacleCount, Obstacles};
 use crate::entry::EntrySource;
 use crate::experiment::{ArmRef, ArmResults};
-use crate::instance::{Departure, Ending};
-use crate::obstacle::{JourneyPlace, UnmetCondition};
+use crate::frozen::OPERATIONS_COUNTED_MAX;
+use crate::instance::Ending;
+use crate::obstacle::JourneyPlace;
+use crate::steering::OperationCounts;
 
 /// Raised by the engine itself, so it is no journey's `emit`.
 const MESSAGE_FAILED: &str = "message_failed";
-
-/// What a fact counts as, for the version of the journey that it names.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub enum Count<'f> {
-    /// An instance entered.
-    Entered {
-        /// Its first step; `None` where it is held out, and takes none.
-        step: Option<&'f StepId>,
-        /// Whether another one of the customer was inside already.
-        is_beside: bool,
-        /// By what it entered.
-        entry: &'f EntrySource,
-    },
-    /// An entry was refused.
-    EntryRefused {
-        /// For this reason.
-        reason: &'f str,
-        /// Where; `None` in facts of earlier releases.
-        place: Option<&'f JourneyPlace>,
-        /// What is known beyond the reason.
-        detail: &'f str,
-    },
-    /// A condition let nothing happen.
-    Unmet(&'f UnmetCondition),
-    /// An event was raised.
-    Raised(&'f CustomerEvent),
-    /// An instance went from step to step, or to the end.
-    StepMoved {
-        /// The step it left.
-        from: &'f StepId,
-        /// How.
-        how: &'f Departure,
-        /// The step it came to.
-        to: Option<&'f StepId>,
-    },
-    /// A timer took effect.
-    TimerFired,
-    /// A goal was reached.
-    GoalReached(&'f str),
-    /// An instance was parked.
-    Parked {
-        /// At which step; `None` in facts of earlier releases.
-        step: Option<&'f StepId>,
-        /// Why.
-        reason: &'f str,
-    },
-    /// A parked instance goes on.
-    Retried,
-    /// An instance of a paused journey will not see an event.
-    EventNotKept,
-    /// An instance ended.
-    Ended {
-        /// The stamp at which it had entered.
-        entered_at: Timestamp,
-        /// The step it left by ending there.
-        left: Option<&'f StepId>,
-        /// Whether it was parked until now.
-        was_parked: bool,
-        /// How.
-        ending: &'f Ending,
-        /// Whether the customer is inside the journey still.
-        is_inside_still: bool,
-    },
-    /// An instance that was held out ended.
-    HoldoutEnded {
-        /// Whether the customer is inside the journey still.
-        is_inside_still: bool,
-    },
-    /// An instance was drawn into an arm.
-    ArmDrawn {
-        /// Which.
-        arm: &'f ArmRef,
-        /// Whether the customer counts for it from now on.
-        is_first: bool,
-    },
-    /// What a turn adds to the results of arms.
-    Results(&'f BTreeMap<ArmRef, ArmResults>),
-    /// A message with this content was granted.
-    MessageGranted(&'f ContentId),
-    /// A message with this content will not go out though it was granted.
-    MessageWithdrawn(&'f ContentId),
-    /// A message was refused, for this reason.
-    MessageRefused(&'f str),
-    /// A message has to wait.
-    MessageDeferred {
-        /// At which step.
-        step: &'f StepId,
-        /// For this reason.
-        reason: &'f str,
-    },
-    /// A task was not done by its `sla`.
-    TaskOverdue,
-}
 
 /// Counts of one version of a journey.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -167,6 +76,12 @@ pub struct JourneyCounts {
     pub arms: BTreeMap<ArmRef, ArmResults>,
     /// Instances held out that are over.
     pub n_held_out_ended: u64,
+    /// Instances that operations put at a step of this version.
+    pub n_moved_in: u64,
+    /// Instances that operations took from one.
+    pub n_moved_out: u64,
+    /// What the latest operations did, by their numbers.
+    pub operations: BTreeMap<u32, OperationCounts>,
 }
 
 /// Counts of one step.
@@ -193,12 +108,12 @@ impl JourneyCounts {
         self.n_parked.saturating_sub(self.n_parked_ended)
     }
 
-    /// Instances that run: `entered = active + parked + completed + exited + held_out`.
+    /// Instances that run: over all versions `entered = active + parked + completed + exited + held_out`.
     #[must_use]
     pub fn active(&self) -> u64 {
         let n_exited: u64 = self.exited.values().sum();
         let n_elsewhere = self.parked() + self.completed + n_exited + self.held_out;
-        self.entered.saturating_sub(n_elsewhere)
+        (self.entered + self.n_moved_in).saturating_sub(n_elsewhere + self.n_moved_out)
     }
 
     /// Instances that are held out now.
@@ -257,7 +172,15 @@ impl JourneyCounts {
             obstacles,
             arms,
             n_held_out_ended,
+            n_moved_in,
+            n_moved_out,
+            operations,
         } = other;
+        self.n_moved_in += n_moved_in;
+        self.n_moved_out += n_moved_out;
+        for (number, counts) in operations {
+            self.of_operation(*number, |sum| sum.add(counts));
+        }
         self.entered += entered;
         self.n_parked += n_parked;
         self.n_parked_ended += n_parked_ended;
@@ -308,15 +231,7 @@ impl JourneyCounts {
                 step,
                 is_beside,
                 entry,
-            } => {
-                self.entered += 1;
-                self.n_beside += u64::from(is_beside);
-                match step {
-                    Some(step) => self.step(step).entered += 1,
-                    None => self.held_out += 1,
-                }
-                add_one(&mut self.entered_by, &JourneyPlace::of_entry(entry));
-            }
+            } => self.enter(step, is_beside, entry),
             Count::EntryRefused { reason, .. } => add_one(&mut self.entries_refused, reason),
             Count::Unmet(_) | Count::MessageDeferred { .. } => {}
             Count::Raised(event) if event.name.as_str() == MESSAGE_FAILED => {}
@@ -340,10 +255,7 @@ impl JourneyCounts {
                 is_inside_still,
             } => {
                 self.n_beside_ended += u64::from(is_inside_still);
-                self.n_parked_ended += u64::from(was_parked);
-                if let Some(left) = left {
-                    self.step(left).left += 1;
-                }
+                self.leave(left, was_parked);
                 self.end(ending, stamp.since(entered_at));
             }
             Count::HoldoutEnded { is_inside_still } => {
@@ -356,6 +268,61 @@ impl JourneyCounts {
             Count::MessageWithdrawn(content) => add_one(&mut self.withdrawn, content),
             Count::MessageRefused(reason) => add_one(&mut self.refused, reason),
             Count::TaskOverdue => self.tasks_overdue += 1,
+            Count::Touched {
+                operation,
+                step,
+                change,
+                is_first,
+            } => self.of_operation(operation, |it| it.count(step, change, is_first)),
+            Count::MovedOut { step, was_parked } => {
+                self.n_moved_out += 1;
+                self.leave(Some(step), was_parked);
+            }
+            Count::MovedIn {
+                step,
+                is_parked,
+                joins_another,
+            } => self.move_in(step, is_parked, joins_another),
+            Count::ExitUndone(reason) => self.undo_exit(reason),
+        }
+    }
+
+    fn enter(&mut self, step: Option<&StepId>, is_beside: bool, entry: &EntrySource) {
+        self.entered += 1;
+        self.n_beside += u64::from(is_beside);
+        match step {
+            Some(step) => self.step(step).entered += 1,
+            None => self.held_out += 1,
+        }
+        add_one(&mut self.entered_by, &JourneyPlace::of_entry(entry));
+    }
+
+    fn leave(&mut self, step: Option<&StepId>, was_parked: bool) {
+        self.n_parked_ended += u64::from(was_parked);
+        if let Some(step) = step {
+            self.step(step).left += 1;
+        }
+    }
+
+    fn move_in(&mut self, step: &StepId, is_parked: bool, joins_another: bool) {
+        self.step(step).entered += 1;
+        self.n_parked += u64::from(is_parked);
+        self.n_moved_in += 1;
+        self.n_beside += u64::from(joins_another);
+    }
+
+    fn undo_exit(&mut self, reason: &str) {
+        self.n_moved_out += 1;
+        if let Some(n) = self.exited.get_mut(reason) {
+            *n -= 1;
+        }
+        self.exited.retain(|_, n| *n > 0);
+    }
+
+    fn of_operation(&mut self, number: u32, count: impl FnOnce(&mut OperationCounts)) {
+        count(self.operations.entry(number).or_default());
+        if self.operations.len() > OPERATIONS_COUNTED_MAX {
+            self.operations.pop_first();
         }
     }
 

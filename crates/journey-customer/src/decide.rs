@@ -22,6 +22,7 @@ use crate::arbiter::GoalWorths;
 use crate::command::{Command, Rejection, Reply};
 use crate::dedupe::RowsOfIds;
 use crate::delivery::DeliverySettings;
+use crate::experiment::CanaryPlaces;
 use crate::fact::Fact;
 use crate::state::CustomerState;
 use crate::turn::Turn;
@@ -52,6 +53,8 @@ pub struct DecideContext<'a> {
     pub n_sweeps: u64,
     /// What messages of journeys are worth: of equal priority the dearest comes first.
     pub worths: &'a GoalWorths,
+    /// What is left in canaries for a number of customers.
+    pub canary_places: &'a CanaryPlaces,
     /// Journeys whose schedule has everybody visited now.
     pub waves: &'a [Wave],
     /// What facts may say: one that came with a later stored format is not emitted yet.
@@ -157,8 +160,8 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
         if is_heard_of {
             turn.meet_conditions();
         }
-        turn.follow_controls();
         turn.follow_operations();
+        turn.follow_controls();
     }
     let reply = carry_out(&mut turn, command)?;
     turn.advance_if_moving();

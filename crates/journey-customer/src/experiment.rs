@@ -4,12 +4,15 @@
 //! have the same time to reach a goal, however long their steps take and however often somebody
 //! comes back.
 
+mod canary_places;
 mod tally;
 
 use std::collections::BTreeMap;
 
+use journey_model::Canary;
 use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, Timestamp};
 
+pub use self::canary_places::CanaryPlaces;
 pub(crate) use self::tally::Tally;
 use crate::counts::Count;
 use crate::fact::InstanceRef;
@@ -49,6 +52,15 @@ impl ArmRef {
         }
     }
 
+    /// A side of a canary in its present stage.
+    pub(crate) fn of_canary(canary: &Canary, arm: &str) -> Self {
+        Self {
+            experiment: Canary::EXPERIMENT.to_owned(),
+            phase: canary.phase(),
+            arm: arm.to_owned(),
+        }
+    }
+
     /// Whether it is a side of the holdout, not an arm of an experiment.
     #[must_use]
     pub const fn is_of_holdout(&self) -> bool {
@@ -67,6 +79,8 @@ pub struct Participation {
     pub instance: InstanceNumber,
     /// What its goals were worth so far, in millionths.
     pub value_micros: i64,
+    /// Whether a step of it has failed.
+    pub has_failed: bool,
 }
 
 impl Measure for Participation {
@@ -90,6 +104,8 @@ pub struct ArmResults {
     pub messages: u64,
     /// Of these, those that were withdrawn before they went out.
     pub withdrawn: u64,
+    /// Customers of whom a step has failed; counted for canaries alone.
+    pub failed: u64,
 }
 
 impl ArmResults {
@@ -108,7 +124,9 @@ impl ArmResults {
             value_squares,
             messages,
             withdrawn,
+            failed,
         } = others;
+        self.failed += failed;
         self.people += people;
         for (goal, n) in goals {
             *self.goals.entry(goal.clone()).or_default() += n;
@@ -205,6 +223,7 @@ impl ExperimentFact {
                     if let Some(part) = part.filter(|part| part.phase == arm.phase) {
                         let value = i64::try_from(results.value_micros).unwrap_or_default();
                         part.value_micros = part.value_micros.saturating_add(value);
+                        part.has_failed |= results.failed > 0;
                     }
                 }
             }
@@ -226,6 +245,7 @@ fn take_part(state: &mut CustomerState, instance: &InstanceRef, arm: &ArmRef) {
             arm: arm.arm.clone(),
             instance: instance.number,
             value_micros: 0,
+            has_failed: false,
         },
     );
     if participations.len() > PARTICIPATIONS_MAX {

@@ -19,6 +19,7 @@ use crate::instance::InstanceFact;
 use crate::paused_turn::TurnFact;
 use crate::profile::ProfileFact;
 use crate::standing::StandingFact;
+use crate::steering::SteeringFact;
 use crate::traces::Traces;
 
 /// One fact.
@@ -58,6 +59,8 @@ pub enum FactBody {
     Incident(IncidentFact),
     /// The customer was held against what journeys ask of everybody.
     Standing(StandingFact),
+    /// An operation did something to an instance.
+    Steering(SteeringFact),
     /// A turn did not end at once.
     Turn(TurnFact),
 }
@@ -77,6 +80,7 @@ impl FactBody {
             Self::Experiment(fact) => fact.traces(),
             Self::Incident(fact) => fact.traces(),
             Self::Standing(fact) => fact.traces(),
+            Self::Steering(fact) => fact.traces(),
             Self::Turn(fact) => fact.traces(),
         }
     }
@@ -93,7 +97,8 @@ macro_rules! families {
 }
 families! {
     Profile(ProfileFact), History(HistoryFact), Entry(EntryFact), Instance(InstanceFact), Effect(EffectFact),
-    Contact(ContactFact), Experiment(ExperimentFact), Incident(IncidentFact), Standing(StandingFact), Turn(TurnFact)
+    Contact(ContactFact), Experiment(ExperimentFact), Incident(IncidentFact), Standing(StandingFact),
+    Steering(SteeringFact), Turn(TurnFact)
 }
 
 /// Names an instance together with its journey, so that counts per journey and version can be kept

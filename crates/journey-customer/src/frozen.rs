@@ -27,6 +27,8 @@ pub const CONSENT_ANSWERS_MAX: usize = 256;
 /// Experiments of one journey that a customer is remembered to have taken part in; those longest ago go
 /// first. A journey has a few at a time.
 pub const PARTICIPATIONS_MAX: usize = 64;
+/// Operations whose counts a version of a journey keeps: all that are remembered.
+pub const OPERATIONS_COUNTED_MAX: usize = 250;
 
 const _: () = assert!(
     DEDUPE_CHUNK_IDS_MAX.is_multiple_of(DEDUPE_OPEN_IDS_MAX),

@@ -34,6 +34,8 @@ mod incident;
 
 mod standing;
 
+mod steering;
+
 mod paused_turn;
 
 mod counts;
@@ -86,7 +88,7 @@ pub use effect::{
 pub use entry::{
     EndedJourney, Enrollment, EntryFact, EntrySource, JourneyMemory, Journeys, WatchedGoal,
 };
-pub use experiment::{ArmRef, ArmResults, ExperimentFact, Participation};
+pub use experiment::{ArmRef, ArmResults, CanaryPlaces, ExperimentFact, Participation};
 pub use fact::{Fact, FactBody, InstanceRef};
 pub use history::{Aggregate, Feed, History, HistoryFact};
 pub use incident::{
@@ -103,12 +105,16 @@ pub use paused_turn::{PausedTurn, RaisedEvent, TurnFact, Usage};
 pub use profile::{Deletion, Interest, Profile, ProfileFact};
 pub use standing::{Standing, StandingFact};
 pub use state::CustomerState;
+pub use steering::{
+    InstanceChange, InstancePause, OperationCounts, Placement, Restoration, Savepoint, Steering,
+    SteeringFact,
+};
 pub use timeline::{
     Happening, Timeline, TimelineEntry, TimelineForm, TimelineMarks, TimelineSegment,
     happening_kinds,
 };
 pub use traces::Traces;
-pub use turn::{OperationEffect, is_behind, preview_operation};
+pub use turn::{is_behind, preview_operation};
 
 #[cfg(test)]
 mod tests;

@@ -110,6 +110,12 @@ pub const DEAD_LETTERS_MAX: usize = 64;
 pub const QUARANTINED_COMMANDS_MAX: usize = 8;
 /// Bytes of a worker's name that are kept with each attempt.
 pub const WORKER_NAME_SIZE_BYTES_MAX: usize = 64;
+/// Up to which size of a customer its instances are saved for a revert: savepoints must not be what
+/// makes it too large.
+pub const SAVING_CUSTOMER_SIZE_BYTES_MAX: usize = CUSTOMER_STATE_SIZE_BYTES_MAX / 2;
+/// How long after its time a savepoint still holds its version: a revert that is asked at the last moment
+/// has to reach everybody.
+pub const REVERT_FOLLOWED_WITHIN: TimeSpan = TimeSpan::from_days(1);
 
 const _: () = assert!(
     KEPT_EVENTS_SIZE_BYTES_MAX * 4 <= CUSTOMER_STATE_SIZE_BYTES_MAX,

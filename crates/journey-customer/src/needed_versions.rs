@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 
+use crate::limits::REVERT_FOLLOWED_WITHIN;
 use crate::state::CustomerState;
 
 impl CustomerState {
     /// Every version that something of this customer is bound to, some of them several times:
     /// instances with the events kept for them, goals that count on after `now`, effects without an
     /// outcome, dead letters, messages that wait for a digest, events that a paused turn has left
-    /// over.
+    /// over, instances that a revert would put back.
     ///
     /// Entries that wait for a place and quarantined commands are bound to none: they enter the
     /// newest version.
@@ -28,6 +29,7 @@ impl CustomerState {
             incidents,
             paused_turn,
             contact,
+            steering,
             key: _,
             birth: _,
             last_sequence: _,
@@ -51,7 +53,17 @@ impl CustomerState {
         let raised = raised.map(|by| (&by.journey, by.version));
         let gathered = contact.digests.values().flat_map(|digest| &digest.messages);
         let gathered = gathered.map(|it| (&it.instance.journey, it.instance.version));
-        let waiting = raised.chain(gathered);
+        let saved = steering
+            .savepoints
+            .values()
+            .filter(move |it| it.until.plus(REVERT_FOLLOWED_WITHIN) >= now);
+        let saved = saved.flat_map(|it| {
+            let ended_in = it.exited.iter().map(|(version, _)| *version);
+            ended_in
+                .chain([it.instance.version])
+                .map(|version| (&it.instance.journey, version))
+        });
+        let waiting = raised.chain(gathered).chain(saved);
         instances.chain(goals).chain(effects).chain(waiting)
     }
 }

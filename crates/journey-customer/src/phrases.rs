@@ -147,6 +147,16 @@ phrases! {
     WaitsLonger "timer" = "#{instance} waits {span} longer, by operation {operation}",
     WaitsShorter "timer" = "#{instance} waits {span} shorter, by operation {operation}",
     OperationsFollowed "" = "operations followed up to {operation}",
+    Touched "operation" = "#{instance} {change} by operation {operation}",
+    OwnPause "" = "#{instance} has a pause of its own",
+    OwnPauseEnded "" = "#{instance} has no pause of its own any more, which held it for {span}",
+    StartDeferred "operation" = "#{instance} waits for its turn in the launch until {at}",
+    PrioritySet "" = "#{instance} has a priority of at least {priority}",
+    Saved "" = "#{instance} is saved for a revert of operation {operation}",
+    SavepointDropped "" = "#{instance} is not put back by a revert of operation {operation}",
+    Left "" = "#{instance} is taken from {step} of {journey} v{version}",
+    ExitUndone "" = "#{instance} has not ended after all",
+    Placed "operation" = "#{instance} is now at {step} of {journey} v{version}",
 }
 
 impl Phrase {

@@ -4,6 +4,7 @@ mod contact;
 mod effect;
 mod experiment;
 mod standing;
+mod steering;
 
 use journey_types::{CustomerEvent, EffectKey, InstanceNumber, StepId, TimeSpan, Value};
 
@@ -11,6 +12,7 @@ use self::contact::contact;
 use self::effect::effect;
 use self::experiment::experiment;
 use self::standing::standing;
+use self::steering::steering;
 use crate::command::IngestMode;
 use crate::entry::{EntryFact, EntrySource};
 use crate::fact::{Fact, FactBody, InstanceRef};
@@ -56,6 +58,7 @@ pub(crate) fn tell(body: &FactBody, out: &mut Phrases) {
         FactBody::Contact(fact) => contact(fact, out),
         FactBody::Experiment(fact) => experiment(fact, out),
         FactBody::Standing(fact) => standing(fact, out),
+        FactBody::Steering(fact) => steering(fact, out),
         FactBody::Incident(fact) => incident(fact, out),
         FactBody::Turn(fact) => turn(fact, out),
     }

@@ -18,6 +18,7 @@ use crate::part::{Part, PartSize};
 use crate::paused_turn::PausedTurn;
 use crate::profile::Profile;
 use crate::standing::Standing;
+use crate::steering::Steering;
 use crate::timeline::Timeline;
 
 /// The texts of a customer's address and what sharing the state takes.
@@ -58,6 +59,8 @@ pub struct CustomerState {
     pub incidents: Part<Incidents>,
     /// What journeys ask of every customer.
     pub standing: Part<Standing>,
+    /// What operations have done to single instances.
+    pub steering: Part<Steering>,
     /// What a turn left over when it reached its budget.
     pub paused_turn: Option<Arc<PausedTurn>>,
     /// The latest things that happened.
@@ -83,13 +86,14 @@ impl CustomerState {
             contact: Part::default(),
             incidents: Part::default(),
             standing: Part::default(),
+            steering: Part::default(),
             paused_turn: None,
             timeline: Timeline::default(),
         }
     }
 
     /// What its size is made of, but for event ids, which lie in rows of their own.
-    fn parts(&self) -> [&dyn PartSize; 8] {
+    fn parts(&self) -> [&dyn PartSize; 9] {
         // Every field by name, so that a new part cannot be forgotten here.
         let Self {
             profile,
@@ -100,6 +104,7 @@ impl CustomerState {
             contact,
             incidents,
             standing,
+            steering,
             key: _,
             birth: _,
             last_sequence: _,
@@ -110,7 +115,7 @@ impl CustomerState {
             timeline: _,
         } = self;
         [
-            profile, history, instances, journeys, outbox, contact, incidents, standing,
+            profile, history, instances, journeys, outbox, contact, incidents, standing, steering,
         ]
     }
 
@@ -169,7 +174,7 @@ impl CustomerState {
 
     /// Effects in order of emission with the instant from which each may be claimed: of every
     /// channel only the oldest is offered, so that a customer gets messages of a channel in order;
-    /// calls and tasks all are. Of a parked customer none is, nor any of a paused journey: what
+    /// calls and tasks all are. Of a parked customer none is, nor any that is paused: what
     /// comes behind it goes first, and so it does where a message is held until a later hour.
     pub fn offerable_effects(
         &self,
@@ -179,6 +184,7 @@ impl CustomerState {
         let is_parked = self.incidents.parked.is_some();
         let rows = self.outbox.values().map(Arc::as_ref);
         rows.filter(move |row| !is_parked && !is_paused(&row.journey))
+            .filter(|row| !self.steering.pauses.contains_key(&row.position.instance))
             .filter(move |row| {
                 let channel = row.destination.channel();
                 channel.is_none_or(|channel| channels.insert((channel, row.is_held())))

@@ -26,7 +26,7 @@ use journey_types::Value;
 use crate::instance::Departure;
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
-pub(crate) use moved::moved_timers;
+pub(crate) use moved::{moved_timers, timers_since_arrival};
 
 /// Why a step could not be done, for people.
 pub(crate) type StepFailure = String;

@@ -14,6 +14,7 @@
 
 mod advance;
 mod budget;
+mod canary;
 mod changes;
 mod conditions;
 mod contact;
@@ -38,7 +39,7 @@ use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{Plan, Step, StepIdx, StepKind, Target, ZONE_TRAITS};
+use journey_model::{Operation, Plan, Step, StepIdx, StepKind, Target, ZONE_TRAITS};
 use journey_types::{InstanceNumber, Sequence, StepId, Timestamp, Value};
 
 use crate::arbiter::Intent;
@@ -57,7 +58,7 @@ use budget::Budget;
 use changes::Changes;
 pub use control::is_behind;
 pub(crate) use evaluation::{ConditionPlace, EvaluationSubject};
-pub use operations::{OperationEffect, preview_operation};
+pub use operations::preview_operation;
 pub(crate) use queue::{Incoming, RaisedQueue, Raising};
 use scratch::Scratch;
 
@@ -92,6 +93,12 @@ pub(crate) struct Turn<'a> {
     tally: Tally,
     /// Up to which of the operators' operations the customer has followed.
     followed: u32,
+    /// The operation that is being followed: journeys are controlled as they were when it was asked.
+    following: Option<&'a Operation>,
+    /// The last operation that the customer was counted for.
+    touched_by: u32,
+    /// When pauses of single instances were lifted that end in this turn.
+    lifted_at: Option<Timestamp>,
     /// The zone that the customer's traits name, if they do, once somebody asked.
     trait_zone: OnceCell<Option<Box<str>>>,
     /// What the customer agreed to, by purpose, once somebody asked.
@@ -130,6 +137,12 @@ impl Position<'_> {
         step_entered_at.plus(*delayed_by)
     }
 
+    /// Whether its version has this goal, and the instance has reached it.
+    pub(crate) fn has_reached(&self, goal: &str) -> bool {
+        self.plan.goals.iter().any(|it| it.id == goal)
+            && !self.instance.open_goals.contains_key(goal)
+    }
+
     /// Names the instance in facts.
     pub(crate) fn instance_ref(&self) -> InstanceRef {
         self.instance.to_ref()
@@ -163,6 +176,9 @@ impl<'a> Turn<'a> {
             unmet: RefCell::default(),
             tally: Tally::default(),
             followed: 0,
+            following: None,
+            touched_by: 0,
+            lifted_at: None,
             trait_zone: OnceCell::new(),
             consent: OnceCell::new(),
             gathered: Vec::new(),
@@ -183,6 +199,7 @@ impl<'a> Turn<'a> {
             self.record_unmet();
             self.record_results();
             self.record_followed();
+            self.drop_expired_savepoints();
         }
         self.pause_if_unfinished();
         if cfg!(debug_assertions) {
@@ -264,6 +281,7 @@ impl<'a> Turn<'a> {
     /// Moves an instance on: to the start of the next step, or to its end.
     pub(crate) fn go(&mut self, position: &Position<'a>, how: Departure, target: Target) {
         self.go_on_counting(&position.instance);
+        self.drop_savepoints_behind(position, &how);
         let reason = if how == Departure::TimedOut {
             "timed out"
         } else {

@@ -10,17 +10,18 @@ use std::sync::Arc;
 
 use journey_types::{
     AggregateId, CatalogRevision, ConnectorId, ContentId, DefinitionVersion, Destination,
-    EventName, JourneyId, MapId, PolicyId, SchemaId, SegmentId, StoredFormat, TimeSpan,
+    EventName, JourneyId, MapId, PolicyId, SchemaId, SegmentId, StoredFormat, TimeSpan, Timestamp,
     WorkspaceId,
 };
 
+use crate::canary::Canary;
 use crate::content::Content;
 use crate::context::Context;
 use crate::control::JourneyControl;
 use crate::document::DocumentKind;
 use crate::expression::{Expression, nearest};
 use crate::map_document::MapDocument;
-use crate::operation::{Operation, Operations};
+use crate::operation::{Operations, Verb};
 use crate::owners::Owners;
 use crate::plan::{Plan, StepKind};
 use crate::policy::{Policies, PolicyDocument};
@@ -123,15 +124,17 @@ impl Catalog {
         workspace.map_or(self, |workspace| self.within(workspace))
     }
 
-    /// The same with one operation more.
+    /// The operation that took this one back.
     #[must_use]
-    pub fn with_operation(&self, number: u32, operation: Operation) -> Self {
-        let mut catalog = self.clone();
-        Arc::make_mut(&mut catalog.operations).insert(number, operation);
-        for own in catalog.by_workspace.values_mut() {
-            Arc::make_mut(own).operations = Arc::clone(&catalog.operations);
-        }
-        catalog
+    pub fn reverted_by(&self, number: u32) -> Option<u32> {
+        let mut later = self.operations.range(number..);
+        later.find_map(|(by, it)| (it.reverts() == Some(number)).then_some(*by))
+    }
+
+    /// The trial of a journey's newest version, while it lasts.
+    #[must_use]
+    pub fn canary(&self, journey: &JourneyId) -> Option<&Canary> {
+        self.controls.get(journey)?.canary.as_ref()
     }
 
     /// Without the journeys and segments that are not for customers of these workspaces alone: what
@@ -225,7 +228,7 @@ impl Catalog {
         let segments = self.segments.values();
         let of_segments: u64 = segments.map(|segment| u64::from(segment.version)).sum();
         let newest = self.operations.last_key_value();
-        let of_operations = newest.map_or(0, |(number, _)| u64::from(*number));
+        let of_operations = newest.map_or(0, |(_, newest)| u64::from(newest.n_sweeps));
         of_controls + of_segments + of_operations + self.context.n_sayings()
     }
 
@@ -235,13 +238,30 @@ impl Catalog {
         (self.revision, self.stored_format)
     }
 
-    /// Versions of journeys that nobody enters any more, since there is a newer one.
-    pub fn superseded(&self) -> impl Iterator<Item = (JourneyId, DefinitionVersion)> {
-        self.journeys.iter().flat_map(|(journey, versions)| {
-            let older = versions.versions.keys();
-            let older = older.filter(|version| **version != versions.newest);
-            older.map(|version| (journey.clone(), *version))
-        })
+    /// Versions of journeys that nobody will enter or be moved to any more, and that no revert needs.
+    #[must_use]
+    pub fn superseded(&self, now: Timestamp) -> BTreeSet<(JourneyId, DefinitionVersion)> {
+        let older = self.journeys.iter().flat_map(|(journey, versions)| {
+            let baseline = self.canary(journey).map(|canary| canary.baseline);
+            let older = versions.versions.range(..versions.newest);
+            let older = older.filter(move |(version, _)| Some(**version) != baseline);
+            older.map(|(version, _)| (journey.clone(), *version))
+        });
+        let mut older: BTreeSet<_> = older.collect();
+        let recent = self
+            .operations
+            .values()
+            .filter(|it| it.revertible_until() >= now);
+        for directive in recent.flat_map(|operation| &operation.directives) {
+            let mut keep = |version| older.remove(&(directive.journey.clone(), version));
+            if let Verb::Migrate(version) | Verb::Publish { version, .. } = directive.verb {
+                keep(version);
+            }
+            if let Verb::Publish { replaces, .. } = directive.verb {
+                keep(replaces);
+            }
+        }
+        older
     }
 
     /// The plan of one version.

@@ -7,16 +7,22 @@ use journey_types::limits::INSTRUCTOR_SIZE_BYTES_MAX;
 use journey_types::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use crate::canary::Canary;
 use crate::canonical::hash_of;
+use crate::operation::Directive;
+use crate::stored;
 
 /// How a journey is controlled. The default is that of a journey of which nothing was ever said.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct JourneyControl {
     /// While it is set nothing of the journey moves and nothing of it is handed over.
     pub paused: Option<Instruction>,
-    /// How long all its pauses took together that have ended.
+    /// How long all its pauses took together that have ended, and held its timers.
+    #[serde(rename = "paused_total_ms", with = "stored::span")]
     pub paused_total: TimeSpan,
     /// When the last of them ended.
+    #[serde(rename = "resumed_at_ms", with = "stored::optional_instant")]
     pub resumed_at: Option<Timestamp>,
     /// While it is set the journey takes no more entries.
     pub stopped: Option<Instruction>,
@@ -25,12 +31,24 @@ pub struct JourneyControl {
     /// How many times its customers had to be visited one by one, because nothing else would wake
     /// them.
     pub n_sweeps: u32,
+    /// Whether timers run on in this pause.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub timers_run: bool,
+    /// Pauses and stops of some customers, and exceptions from them, each with its operation. The last
+    /// one that means somebody says whether they may enter.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub filters: Vec<(u32, Directive)>,
+    /// While it is set only some customers enter the newest version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub canary: Option<Canary>,
 }
 
 /// Who said something, and when.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Instruction {
     /// When.
+    #[serde(rename = "at_ms", with = "stored::instant")]
     pub at: Timestamp,
     /// By whom, in their own words; at most [`INSTRUCTOR_SIZE_BYTES_MAX`] bytes.
     pub by: String,
@@ -70,20 +88,31 @@ impl JourneyControl {
     #[must_use]
     pub fn resume(&self, at: Timestamp) -> Option<Self> {
         self.refusal()?;
-        let mut resumed = Self {
-            stopped: None,
-            ..self.clone()
-        };
+        let mut resumed = self.clone();
+        resumed.lift(|_| true, at);
+        Some(resumed)
+    }
+
+    /// Ends its pause and its stop, where they were said so.
+    pub fn lift(&mut self, is_lifted: impl Fn(&Instruction) -> bool, at: Timestamp) {
         // Nobody waits for the end of a stop.
-        if let Some(pause) = resumed.paused.take() {
+        self.stopped.take_if(|stop| is_lifted(stop));
+        if let Some(pause) = self.paused.as_ref().filter(|pause| is_lifted(pause)) {
             // A clock that went back makes no pause of less than nothing.
             let at = at.max(pause.at);
-            let total_ms = self.paused_total.ms() + at.since(pause.at).ms();
-            resumed.paused_total = TimeSpan::from_ms(total_ms);
-            resumed.resumed_at = Some(at);
-            resumed.n_sweeps += 1;
+            self.paused_total = at.since(self.clock_at(at));
+            (self.paused, self.timers_run) = (None, false);
+            self.resumed_at = Some(at);
+            self.n_sweeps += 1;
         }
-        Some(resumed)
+    }
+
+    /// The present on a clock that has stood still in every pause that held timers.
+    #[must_use]
+    pub fn clock_at(&self, now: Timestamp) -> Timestamp {
+        let pause = self.paused.as_ref().filter(|_| !self.timers_run);
+        let now = pause.map_or(now, |pause| pause.at);
+        now.plus(TimeSpan::from_ms(-self.paused_total.ms()))
     }
 
     /// The same closed for entries, with those inside ended where `ends_running`; `None` where that
@@ -111,7 +140,7 @@ impl JourneyControl {
     /// Its text, and the hash by which it is stored.
     #[must_use]
     pub fn to_document(&self) -> (String, String) {
-        let text = serde_json::to_string(&Stored::of(self)).expect("numbers and texts are JSON");
+        let text = serde_json::to_string(self).expect("numbers and texts are JSON");
         let hash = hash_of(&text);
         (text, hash)
     }
@@ -122,61 +151,7 @@ impl JourneyControl {
     /// What is wrong with the text; a field that this build does not know is an error, because it
     /// means something.
     pub fn read(text: &str) -> Result<Self, String> {
-        let stored: Result<Stored, _> = serde_json::from_str(text);
-        stored
-            .map(Stored::into_control)
-            .map_err(|error| error.to_string())
-    }
-}
-
-/// The stored form: instants and spans in milliseconds.
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Stored {
-    paused: Option<StoredInstruction>,
-    paused_total_ms: i64,
-    resumed_at_ms: Option<i64>,
-    stopped: Option<StoredInstruction>,
-    n_endings: u32,
-    n_sweeps: u32,
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct StoredInstruction {
-    at_ms: i64,
-    by: String,
-}
-
-impl Stored {
-    fn of(control: &JourneyControl) -> Self {
-        let instruction = |instruction: &Instruction| StoredInstruction {
-            at_ms: instruction.at.unix_ms(),
-            by: instruction.by.clone(),
-        };
-        Self {
-            paused: control.paused.as_ref().map(instruction),
-            paused_total_ms: control.paused_total.ms(),
-            resumed_at_ms: control.resumed_at.map(Timestamp::unix_ms),
-            stopped: control.stopped.as_ref().map(instruction),
-            n_endings: control.n_endings,
-            n_sweeps: control.n_sweeps,
-        }
-    }
-
-    fn into_control(self) -> JourneyControl {
-        let instruction = |stored: StoredInstruction| Instruction {
-            at: Timestamp::from_unix_ms(stored.at_ms),
-            by: stored.by,
-        };
-        JourneyControl {
-            paused: self.paused.map(instruction),
-            paused_total: TimeSpan::from_ms(self.paused_total_ms),
-            resumed_at: self.resumed_at_ms.map(Timestamp::from_unix_ms),
-            stopped: self.stopped.map(instruction),
-            n_endings: self.n_endings,
-            n_sweeps: self.n_sweeps,
-        }
+        serde_json::from_str(text).map_err(|error| error.to_string())
     }
 }
 

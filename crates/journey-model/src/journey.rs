@@ -7,6 +7,7 @@ mod exit;
 mod goal;
 mod graph;
 mod holdout;
+mod migration;
 mod policy;
 mod reentry;
 
@@ -29,6 +30,7 @@ use crate::yaml::{Entry, Node};
 
 pub(crate) use canonical::canonical;
 use embedded_test::Tested;
+pub(crate) use holdout::{share_of, share_text};
 
 /// The parts of a document before they are read.
 struct Parts<'n> {
@@ -45,6 +47,7 @@ struct Parts<'n> {
     policy: Option<&'n Node>,
     start: Option<&'n Node>,
     steps: Option<&'n Node>,
+    migrate: Option<&'n Node>,
     tests: Option<&'n Node>,
 }
 
@@ -89,6 +92,9 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
         .iter()
         .filter_map(|item| embedded_test::read(reader, item, tested))
         .collect();
+    let migration = parts
+        .migrate
+        .and_then(|node| migration::read(reader, node, &names));
     let steps = steps?;
     let plan = Plan {
         listeners: Listeners::of(&goals, &exits, &steps),
@@ -107,6 +113,7 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
         policy: policy?,
         start: start?,
         steps,
+        migration,
         tests,
     };
     (reader.problems.n_errors() == n_errors).then_some(plan)
@@ -131,6 +138,7 @@ fn take_parts<'n>(reader: &mut Reader<'_, '_>, root: &'n Node) -> Option<Parts<'
         policy: fields.take("policy"),
         start: fields.take("start"),
         steps: fields.take("steps"),
+        migrate: fields.take("migrate"),
         tests: fields.take("tests"),
     };
     for (name, part) in [("entry", parts.entry), ("steps", parts.steps)] {

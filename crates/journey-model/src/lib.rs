@@ -45,12 +45,15 @@ mod json_schema;
 mod event_line;
 mod line_problem;
 
+mod canary;
 mod canonical;
 mod catalog;
 mod control;
 mod cycles;
 mod plan;
+mod stored;
 
+mod difference;
 mod graph;
 
 mod calendar;
@@ -64,6 +67,7 @@ pub use calendar::{
     DEFAULT_ZONE, DailyTime, WeekdaySet, Window, ZONE_TRAITS, ZoneChoice, is_zone, resolve_zone,
     unknown_zone_of_traits, until_local, zone_of_traits,
 };
+pub use canary::{Canary, CanarySettings, CanarySize};
 pub use catalog::{
     AggregateSpec, Catalog, CatalogError, ConditionInput, ConditionOwner, JourneyVersions,
     PublishedDocument, StandingCondition, StandingConditions,
@@ -75,6 +79,7 @@ pub use content::{
 pub use context::{Context, ContextDocument, ContextFact, ContextValue, Sayings};
 pub use control::{Instruction, JourneyControl};
 pub use diagnostic::{Diagnostic, Severity};
+pub use difference::differences;
 pub use document::DocumentKind;
 pub use event_line::{IgnoredFields, JsonEventReader, LineDefaults};
 pub use expression::{
@@ -87,15 +92,18 @@ pub use line_problem::LineProblem;
 pub use map_document::{
     CustomerListReader, MapDocument, MapReader, RowEnd, RowPlace, line_size_bytes, n_line_ends,
 };
-pub use operation::{Operation, Operations, Verb, operations_to_document, read_operations};
+pub use operation::{
+    ChangeSet, Directive, DirectiveText, Operation, OperationDraft, Operations, Verb,
+    read_change_set,
+};
 pub use owners::Owners;
 pub use plan::{
     Again, Assignment, CallStep, Delay, EmbeddedTest, EmitStep, EntryRule, EntryTrigger,
     EventListeners, EventMatch, EventReads, ExitRule, ExitTrigger, Expectation, Experiment,
     ExperimentArm, Given, GivenKind, Goal, HOLDOUT_WHOLE, JourneyPolicy, Listeners, MatchKey,
-    MessageAwait, MessageStep, OnConflict, Place, Plan, Reentry, SharedPlan, SplitArm, Step,
-    StepIdx, StepKind, StepTimeout, Target, TaskSla, TaskStep, ValueSource, WaitBranch, WaitSince,
-    WaitTrigger,
+    MessageAwait, MessageStep, Migration, MigrationChoice, OnConflict, Place, Plan, Reentry,
+    SharedPlan, SplitArm, Step, StepIdx, StepKind, StepTimeout, Target, TaskSla, TaskStep,
+    TimerRule, ValueSource, WaitBranch, WaitSince, WaitTrigger,
 };
 pub use policy::{
     Cap, CapScope, ChannelRule, Coverage, ExclusiveGroup, HoldAction, JourneyPattern, Policies,

@@ -2,9 +2,15 @@
 
 use journey_types::TimeSpan;
 
-/// Operations that are remembered: so many can be looked at and taken back. All lie in one document of
-/// the metadata, of some ten KiB.
-pub const OPERATIONS_KEPT_MAX: usize = 100;
+/// Operations that are remembered: so many can be looked at and taken back. Each is a document of the
+/// metadata, compiled with every catalog.
+pub const OPERATIONS_KEPT_MAX: u32 = 250;
+/// How long versions and instances are kept as they were before an operation: JOURNEYS section 8.
+pub const REVERTIBLE_FOR: TimeSpan = TimeSpan::from_days(7);
+/// Pauses and stops by a filter that hold for one journey at once: each is evaluated at every entry.
+pub const FILTERS_PER_JOURNEY_MAX: usize = 32;
+/// The highest priority: JOURNEYS section 2.
+pub const PRIORITY_MAX: u8 = 100;
 /// Steps of one journey: JOURNEYS section 3; a step's index fits 16 bits.
 pub const STEPS_PER_JOURNEY_MAX: usize = 1_000;
 /// Running instances of one key that `concurrent` may allow: all a customer may have.

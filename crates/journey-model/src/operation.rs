@@ -1,208 +1,129 @@
-//! What operators ask of many customers at once: to enter a journey, to wait shorter or longer
-//! (JOURNEYS section 9).
+//! What operators ask of many customers at once (JOURNEYS sections 8 and 9): directives, one or several
+//! under one number.
 //!
-//! Each customer follows first thing in the next turn. All operations that are remembered lie in one
-//! document, as JSON that no author writes.
+//! Each customer follows first thing in the next turn. An operation is a document of the metadata, as
+//! JSON that no author writes.
+
+mod change_set;
+mod directive;
+mod draft;
+mod verb;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use journey_types::{JourneyId, StepId, TimeSpan, Timestamp};
+use journey_types::{JourneyId, Timestamp};
 use serde::{Deserialize, Serialize};
 
+pub use self::change_set::{ChangeSet, read_change_set};
+pub use self::directive::{Directive, DirectiveText};
+pub use self::draft::OperationDraft;
+pub use self::verb::Verb;
 use crate::canonical::hash_of;
 use crate::control::Instruction;
-use crate::expression::{Expression, Position, Site};
-use crate::limits::OPERATIONS_KEPT_MAX;
+use crate::limits::{OPERATIONS_KEPT_MAX, REVERTIBLE_FOR};
+use crate::stored;
 
 /// By their numbers, which count from 1.
-pub type Operations = BTreeMap<u32, Operation>;
+pub type Operations = BTreeMap<u32, Arc<Operation>>;
 
-/// Something asked of many customers.
-#[derive(Debug, Clone)]
+/// Directives that come into force together, and are reverted together.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Operation {
-    /// The journey that it is about.
-    pub journey: JourneyId,
-    /// What is asked.
-    pub verb: Verb,
-    /// Only of instances at this step.
-    pub step: Option<StepId>,
-    /// Only where this holds.
-    pub condition: Option<Expression>,
+    /// 1, 2, 3 …
+    pub number: u32,
+    /// What is asked, in order.
+    pub directives: Vec<Directive>,
+    /// The pauses and stops that it lifted: a revert says them again.
+    pub lifted: Vec<Directive>,
+    /// Earlier operations whose pause of a journey it lifts for everybody, whoever they are by now.
+    pub lifts: Vec<(u32, String)>,
+    /// [`JourneyControl::clock_at`](crate::JourneyControl::clock_at) of each journey when it was asked:
+    /// customers follow later, and must all come to the same length of a pause.
+    #[serde(with = "stored::instants")]
+    pub clocks: BTreeMap<String, Timestamp>,
     /// How whoever asked names it: asked again under the same id it is the same one.
     pub id: String,
-    /// The catalog's sweep by which everybody has followed.
+    /// Why, for others to read.
+    pub reason: String,
+    /// The catalog's sweep by which everybody has followed it and all before it.
     pub sweep: u64,
+    /// How many operations up to this one had everybody visited.
+    pub n_sweeps: u32,
     /// Who asked, and when.
     pub said: Instruction,
     /// Who ended it, for those who had not followed by then.
     pub cancelled: Option<Instruction>,
 }
 
-/// What is asked.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Verb {
-    /// Enter the journey, as by an enroll call.
-    Launch,
-    /// Wait so much longer; less than nothing: shorter.
-    WaitLonger(TimeSpan),
-    /// Wait until that instant.
-    WaitUntil(Timestamp),
-    /// Wait no longer than that from now on.
-    WaitAtMost(TimeSpan),
-    /// Wait so many percent shorter than is left.
-    WaitShorter(u32),
-    /// Take back what the operation of that number did, as far as it can be.
-    Revert(u32),
-}
-
-impl Verb {
-    /// Where a condition on whom it is asked of stands.
+impl Operation {
+    /// Whether customers have to be visited for it.
     #[must_use]
-    pub const fn position(self) -> Position {
-        match self {
-            Self::Launch => Position::ScheduleWhere,
-            Self::WaitLonger(_)
-            | Self::WaitUntil(_)
-            | Self::WaitAtMost(_)
-            | Self::WaitShorter(_)
-            | Self::Revert(_) => Position::Step,
-        }
+    pub fn visits(&self) -> bool {
+        self.directives.iter().any(Directive::visits)
     }
 
-    /// By how much a wait moves that ends then.
+    /// The operation that it takes back.
     #[must_use]
-    pub fn moves(self, due_at: Timestamp, now: Timestamp) -> TimeSpan {
-        let left_ms = due_at.since(now).ms().max(0);
-        match self {
-            Self::Launch | Self::Revert(_) => TimeSpan::ZERO,
-            Self::WaitLonger(by) => by,
-            Self::WaitUntil(at) => at.since(due_at),
-            Self::WaitAtMost(span) => TimeSpan::from_ms((span.ms() - left_ms).min(0)),
-            Self::WaitShorter(percent) => TimeSpan::from_ms(
-                -(left_ms / 100 * i64::from(percent) + left_ms % 100 * i64::from(percent) / 100),
-            ),
-        }
-    }
-}
-
-/// The JSON of one.
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Stored {
-    journey: String,
-    verb: StoredVerb,
-    step: Option<String>,
-    r#where: Option<String>,
-    id: String,
-    sweep: u64,
-    at_ms: i64,
-    by: String,
-    /// When and by whom it was ended.
-    cancelled: Option<(i64, String)>,
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum StoredVerb {
-    Launch,
-    WaitLongerMs(i64),
-    WaitUntilMs(i64),
-    WaitAtMostMs(i64),
-    WaitShorterPercent(u32),
-    Revert(u32),
-}
-
-impl From<Verb> for StoredVerb {
-    fn from(verb: Verb) -> Self {
-        match verb {
-            Verb::Launch => Self::Launch,
-            Verb::WaitLonger(by) => Self::WaitLongerMs(by.ms()),
-            Verb::WaitUntil(at) => Self::WaitUntilMs(at.unix_ms()),
-            Verb::WaitAtMost(span) => Self::WaitAtMostMs(span.ms()),
-            Verb::WaitShorter(percent) => Self::WaitShorterPercent(percent),
-            Verb::Revert(number) => Self::Revert(number),
-        }
-    }
-}
-
-impl From<StoredVerb> for Verb {
-    fn from(verb: StoredVerb) -> Self {
-        match verb {
-            StoredVerb::Launch => Self::Launch,
-            StoredVerb::WaitLongerMs(ms) => Self::WaitLonger(TimeSpan::from_ms(ms)),
-            StoredVerb::WaitUntilMs(ms) => Self::WaitUntil(Timestamp::from_unix_ms(ms)),
-            StoredVerb::WaitAtMostMs(ms) => Self::WaitAtMost(TimeSpan::from_ms(ms)),
-            StoredVerb::WaitShorterPercent(percent) => Self::WaitShorter(percent),
-            StoredVerb::Revert(number) => Self::Revert(number),
-        }
-    }
-}
-
-/// The text of the document with the newest of them, and the hash by which it is stored.
-///
-/// # Panics
-/// Never: what is written is plain JSON.
-#[must_use]
-pub fn operations_to_document(operations: &Operations) -> (String, String) {
-    let n_forgotten = operations.len().saturating_sub(OPERATIONS_KEPT_MAX);
-    let kept = operations.iter().skip(n_forgotten);
-    let stored: BTreeMap<u32, Stored> = kept
-        .map(|(number, operation)| {
-            let cancelled = operation.cancelled.as_ref();
-            let stored = Stored {
-                journey: operation.journey.to_string(),
-                verb: operation.verb.into(),
-                step: operation.step.as_ref().map(ToString::to_string),
-                r#where: operation
-                    .condition
-                    .as_ref()
-                    .map(|it| it.source().to_owned()),
-                id: operation.id.clone(),
-                sweep: operation.sweep,
-                at_ms: operation.said.at.unix_ms(),
-                by: operation.said.by.clone(),
-                cancelled: cancelled.map(|it| (it.at.unix_ms(), it.by.clone())),
-            };
-            (*number, stored)
-        })
-        .collect();
-    let text = serde_json::to_string(&stored).expect("numbers and texts are JSON");
-    let hash = hash_of(&text);
-    (text, hash)
-}
-
-/// Reads what [`operations_to_document`] wrote.
-///
-/// # Errors
-/// What is wrong with the text; a field that this build does not know is an error, because it means
-/// something.
-pub fn read_operations(text: &str) -> Result<Operations, String> {
-    let stored: BTreeMap<u32, Stored> =
-        serde_json::from_str(text).map_err(|error| error.to_string())?;
-    let operations = stored.into_iter().map(|(number, stored)| {
-        let verb = Verb::from(stored.verb);
-        let condition = stored.r#where.map(|text| {
-            let compiled = Expression::compile(&text, &Site::at(verb.position()));
-            compiled.map_err(|_| format!("the condition of operation {number} does not compile"))
-        });
-        let step = stored.step.map(StepId::new).transpose();
-        let instruction = |(at_ms, by): (i64, String)| Instruction {
-            at: Timestamp::from_unix_ms(at_ms),
-            by,
+    pub fn reverts(&self) -> Option<u32> {
+        let Verb::Revert(number) = self.directives.first()?.verb else {
+            return None;
         };
-        let operation = Operation {
-            journey: JourneyId::new(&stored.journey).map_err(|error| error.to_string())?,
-            verb,
-            step: step.map_err(|error| error.to_string())?,
-            condition: condition.transpose()?,
-            id: stored.id,
-            sweep: stored.sweep,
-            said: instruction((stored.at_ms, stored.by)),
-            cancelled: stored.cancelled.map(instruction),
-        };
-        Ok((number, operation))
-    });
-    operations.collect()
+        Some(number)
+    }
+
+    /// Until when the instances that it moved or ended can be put back.
+    #[must_use]
+    pub fn revertible_until(&self) -> Timestamp {
+        self.said.at.plus(REVERTIBLE_FOR)
+    }
+
+    /// What it asks of one journey.
+    pub fn verbs_of<'o>(&'o self, journey: &JourneyId) -> impl Iterator<Item = &'o Verb> {
+        let directives = self.directives.iter();
+        let directives = directives.filter(move |it| it.journey == *journey);
+        directives.map(|it| &it.verb)
+    }
+
+    /// When it was asked, on the clock that stands still while the journey is paused.
+    #[must_use]
+    pub fn clock_of(&self, journey: &JourneyId) -> Timestamp {
+        let clock = self.clocks.get(journey.as_str());
+        clock.copied().unwrap_or(self.said.at)
+    }
+
+    /// The id of the enroll calls that the launch of that number stands for.
+    #[must_use]
+    pub fn enrollment_id(number: u32) -> String {
+        format!("operation {number}")
+    }
+
+    /// The number in an [`Self::enrollment_id`].
+    #[must_use]
+    pub fn of_enrollment(id: &str) -> Option<u32> {
+        id.strip_prefix("operation ")?.parse().ok()
+    }
+
+    /// The id of its document. They form a ring: a new one takes the place of the oldest.
+    #[must_use]
+    pub fn document_id(&self) -> String {
+        (self.number % OPERATIONS_KEPT_MAX).to_string()
+    }
+
+    /// Its text, and the hash by which it is stored.
+    #[must_use]
+    pub fn to_document(&self) -> (String, String) {
+        let text = serde_json::to_string(self).expect("numbers and texts are JSON");
+        let hash = hash_of(&text);
+        (text, hash)
+    }
+
+    /// Reads what [`Self::to_document`] wrote. A field that this build does not know is an error,
+    /// because it means something.
+    pub(crate) fn read(text: &str) -> Result<Self, String> {
+        serde_json::from_str(text).map_err(|error| error.to_string())
+    }
 }
 
 #[cfg(test)]

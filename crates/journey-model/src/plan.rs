@@ -10,6 +10,7 @@ mod expressions;
 mod goal_values;
 mod holdout;
 mod listeners;
+mod migration;
 mod waits_behind;
 
 use std::collections::BTreeMap;
@@ -25,6 +26,7 @@ pub use self::event_reads::EventReads;
 pub use self::experiment::{Experiment, ExperimentArm};
 pub use self::holdout::HOLDOUT_WHOLE;
 pub use self::listeners::{EventListeners, Listeners};
+pub use self::migration::{Migration, MigrationChoice, TimerRule};
 use crate::calendar::{DailyTime, WeekdaySet, Window, ZoneChoice};
 use crate::expression::{Entrances, Expression};
 use crate::policy::QuietHours;
@@ -61,6 +63,8 @@ pub struct Plan {
     pub start: StepIdx,
     /// The steps in listed order, 1 to 1,000.
     pub steps: Vec<Step>,
+    /// How those inside earlier versions move to it, where its author says so.
+    pub migration: Option<Migration>,
     /// Which of its goals, exits and waits listen to which events.
     pub listeners: Listeners,
     /// What is read of the events that end its waits, by step. Known in a catalog only, for
@@ -110,6 +114,24 @@ impl Plan {
         });
         let next = schedules.filter_map(|it| it.next_after(after, self.zone.as_deref()));
         next.min()
+    }
+
+    /// All that its goals, exits and waits ask of an event.
+    pub fn event_matches(&self) -> impl Iterator<Item = &EventMatch> {
+        let exits = self.exits.iter().filter_map(|exit| match &exit.trigger {
+            ExitTrigger::Event(matching) => Some(matching),
+            ExitTrigger::When(_) => None,
+        });
+        let waits = self
+            .steps
+            .iter()
+            .flat_map(Step::awaited_events)
+            .map(|(_, it)| it);
+        self.goals
+            .iter()
+            .map(|goal| &goal.reached_by)
+            .chain(exits)
+            .chain(waits)
     }
 
     /// The rules by which an enroll call enters, in listed order.
@@ -301,6 +323,23 @@ pub struct Step {
     /// Whether an instance that leaves it may come back without a wait, or after nothing but
     /// answers of workers.
     pub loops_without_wait: bool,
+}
+
+impl Step {
+    /// The events that it waits for, each with the place of its branch.
+    pub fn awaited_events(&self) -> impl Iterator<Item = (u16, &EventMatch)> {
+        let branches = if let StepKind::WaitUntil(branches) = &self.kind {
+            branches.as_slice()
+        } else {
+            &[]
+        };
+        (0..).zip(branches).filter_map(|(idx, branch)| {
+            let WaitTrigger::Event { matching, .. } = &branch.trigger else {
+                return None;
+            };
+            Some((idx, matching))
+        })
+    }
 }
 
 /// The `timeout` of a step.

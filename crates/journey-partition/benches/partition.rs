@@ -180,6 +180,7 @@ fn turn(state: &CustomerState, name: &str) -> (CustomerState, Vec<journey_custom
         n_sweeps: 0,
         waves: &[],
         worths: &GoalWorths::default(),
+        canary_places: &journey_customer::CanaryPlaces::default(),
         stored_format: StoredFormat::NEWEST,
     };
     let (event, mode) = (event(name, state.key.clone(), 0), IngestMode::Live);

@@ -46,7 +46,8 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, DeliverySettings, GoalWorths, Rejection,
+    CanaryPlaces, Command, CustomerState, DecideContext, Decision, DeliverySettings, GoalWorths,
+    Rejection,
 };
 use journey_model::Catalog;
 use journey_types::{ClusterKey, CustomerKey, Lsn, StoredFormat, TimeSpan, Timestamp};
@@ -124,6 +125,8 @@ pub struct PartitionCore {
     worths: GoalWorths,
     /// When that is looked at again.
     worths_until: Timestamp,
+    /// What is left in canaries, as of the turns that are decided.
+    canary_places: CanaryPlaces,
     workers: Workers,
     sweep: Sweep,
     replies: Replies,
@@ -184,6 +187,7 @@ impl PartitionCore {
             offers: Offers::new(),
             worths: GoalWorths::default(),
             worths_until: Timestamp::EPOCH,
+            canary_places: CanaryPlaces::default(),
             workers: Workers::default(),
             sweep: Sweep::default(),
             replies: Replies::default(),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_codec::Held;
-use journey_customer::{CustomerState, GoalWorths, IdPlace};
+use journey_customer::{CanaryPlaces, CustomerState, GoalWorths, IdPlace};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
 use journey_types::{
@@ -60,6 +60,9 @@ pub trait CommittedReader: Send {
 
     /// What the goals of journeys have brought.
     fn goal_worths(&self, catalog: &Catalog) -> GoalWorths;
+
+    /// What is left in canaries for this partition, as one of so many.
+    fn canary_places(&self, catalog: &Catalog, n_partitions: u32) -> CanaryPlaces;
 
     /// Versions that are counted one by one, and that the catalog holds no longer.
     fn retired_versions(&self, catalog: &Catalog) -> Vec<(JourneyId, DefinitionVersion)>;
@@ -142,6 +145,15 @@ impl CommittedReader for SharedReplica {
 
     fn goal_worths(&self, catalog: &Catalog) -> GoalWorths {
         GoalWorths::of(catalog, self.lock().counts())
+    }
+
+    fn canary_places(&self, catalog: &Catalog, n_partitions: u32) -> CanaryPlaces {
+        let replica = self.lock();
+        CanaryPlaces::of(
+            catalog,
+            replica.counts(),
+            (replica.partition().get(), n_partitions),
+        )
     }
 
     fn retired_versions(&self, catalog: &Catalog) -> Vec<(JourneyId, DefinitionVersion)> {

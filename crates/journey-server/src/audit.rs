@@ -44,6 +44,11 @@ impl Node {
             call: call.to_owned(),
             subject,
         };
+        self.record(note).await
+    }
+
+    /// Adds an entry to the chain.
+    pub(crate) async fn record(&self, note: AuditNote) -> Result<(), ServerError> {
         let recorded = within(self.answer_max(), self.metadata().audit(note)).await;
         match recorded {
             Some(Ok(())) => Ok(()),

@@ -23,6 +23,21 @@ use crate::router::{Hop, Target, hop_request};
 /// [`ServerError::Internal`] when a published document does not compile (it did when it was
 /// published).
 pub fn compile(metadata: &MetadataState) -> Result<Catalog, ServerError> {
+    build(metadata, Vec::new())
+}
+
+/// The same with documents that are not published yet, off the runtime: a catalog may take a while.
+pub(crate) async fn compile_with(
+    metadata: Arc<MetadataState>,
+    more: Vec<PublishedDocument>,
+) -> Result<Catalog, ServerError> {
+    let compiled = tokio::task::spawn_blocking(move || build(&metadata, more)).await;
+    compiled.map_err(|error| ServerError::Internal {
+        reason: error.to_string(),
+    })?
+}
+
+fn build(metadata: &MetadataState, more: Vec<PublishedDocument>) -> Result<Catalog, ServerError> {
     let published: Result<Vec<PublishedDocument>, ServerError> = metadata
         .all_versions()
         .map(|document| {
@@ -42,6 +57,7 @@ pub fn compile(metadata: &MetadataState) -> Result<Catalog, ServerError> {
                 source: document.source.clone(),
             })
         })
+        .chain(more.into_iter().map(Ok))
         .collect();
     let revision = CatalogRevision::new(metadata.revision());
     let built = Catalog::build(revision, &published?);
@@ -81,14 +97,21 @@ pub async fn follow(node: Arc<Node>) {
     }
 }
 
-/// Compiles off the runtime: a catalog may take a while.
-async fn offer(node: &Node, state: Arc<MetadataState>) -> Result<(), ServerError> {
-    let compiled = tokio::task::spawn_blocking(move || compile(&state)).await;
-    let compiled = compiled.map_err(|error| ServerError::Internal {
-        reason: error.to_string(),
-    })?;
-    node.hosted().offer_catalog(Arc::new(compiled?));
-    Ok(())
+async fn offer(node: &Node, state: Arc<MetadataState>) -> Result<Arc<Catalog>, ServerError> {
+    let catalog = Arc::new(compile_with(state, Vec::new()).await?);
+    node.hosted().offer_catalog(Arc::clone(&catalog));
+    Ok(catalog)
+}
+
+/// This node's copy of the metadata, with the catalog of exactly its documents.
+pub(crate) async fn current(
+    node: &Node,
+) -> Result<(Arc<MetadataState>, Arc<Catalog>), ServerError> {
+    let (metadata, mut catalog) = (node.metadata().current(), node.catalog());
+    if catalog.revision.get() != metadata.revision() {
+        catalog = offer(node, Arc::clone(&metadata)).await?;
+    }
+    Ok((metadata, catalog))
 }
 
 /// Compiles the newest catalog, offers it to the partitions of this node, and waits until every
@@ -108,17 +131,7 @@ pub(crate) async fn adopt(node: &Node, revision: u64) -> Result<u64, ServerError
 /// # Errors
 /// As [`adopt`].
 pub(crate) async fn wait_adopted(node: &Node, hop: &Hop, revision: u64) -> Result<(), ServerError> {
-    let deadline = Instant::now() + ADOPTION_TIMEOUT;
-    let partitions = node.partition_ids();
-    let meant = partitions.filter(|partition| hop.means(*partition));
-    let waits = meant.map(|partition| async move {
-        let adopted = adopted_in(node, hop, partition, revision);
-        match tokio::time::timeout_at(deadline, adopted).await {
-            Ok(()) => None,
-            Err(_) => Some(partition.to_string()),
-        }
-    });
-    let missing: Vec<String> = join_all(waits).await.into_iter().flatten().collect();
+    let missing = not_adopting(node, hop, revision).await;
     if missing.is_empty() {
         return Ok(());
     }
@@ -129,10 +142,26 @@ pub(crate) async fn wait_adopted(node: &Node, hop: &Hop, revision: u64) -> Resul
              the publish answered"
         )
     } else {
-        let names = missing.join(", ");
+        let names: Vec<String> = missing.iter().map(ToString::to_string).collect();
+        let names = names.join(", ");
         format!("revision {revision} is published, but not yet in force in the partitions {names}")
     };
     Err(ServerError::Unavailable { reason })
+}
+
+/// Waits likewise; answers the partitions that have not done so in time.
+pub(crate) async fn not_adopting(node: &Node, hop: &Hop, revision: u64) -> Vec<PartitionId> {
+    let deadline = Instant::now() + ADOPTION_TIMEOUT;
+    let partitions = node.partition_ids();
+    let meant = partitions.filter(|partition| hop.means(*partition));
+    let waits = meant.map(|partition| async move {
+        let adopted = adopted_in(node, hop, partition, revision);
+        match tokio::time::timeout_at(deadline, adopted).await {
+            Ok(()) => None,
+            Err(_) => Some(partition),
+        }
+    });
+    join_all(waits).await.into_iter().flatten().collect()
 }
 
 /// Completes when one partition has adopted it, by the word of a replica here or of its leader

@@ -1,6 +1,5 @@
 //! Facts of the world: what operators say of them, and what holds now.
 
-use journey_consensus::NewDocument;
 use journey_model::{Context, ContextValue, DocumentKind, Instruction};
 use journey_proto::v1 as wire;
 use journey_types::{TimeSpan, Timestamp, Value, WorkspaceId, read_json};
@@ -47,15 +46,13 @@ pub(crate) async fn set(
         until: (span_ms > 0).then(|| now.plus(TimeSpan::from_ms(span_ms))),
         said: Instruction::new(now, &request.by),
     };
-    let (source, hash) = value.to_document();
-    let written = write(node, |_| {
-        Ok(Some(NewDocument {
-            kind: DocumentKind::ContextValue.to_string(),
-            id: Context::id_of_saying(name, workspace.as_ref()),
-            hash: hash.clone(),
-            source_name: "journeyctl".to_owned(),
-            source: source.clone(),
-        }))
+    let written = write(node, |_, _| {
+        let id = Context::id_of_saying(name, workspace.as_ref());
+        Ok(vec![crate::control::said(
+            DocumentKind::ContextValue,
+            id,
+            value.to_document(),
+        )])
     });
     let (revision, _) = written.await?;
     catalogs::adopt(node, revision).await?;

@@ -10,11 +10,13 @@ mod journey_status;
 mod retry;
 mod write;
 
-use journey_consensus::{MetadataState, NewDocument};
-use journey_model::{Catalog, ConditionOwner, DocumentKind, JourneyControl};
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use journey_consensus::NewDocument;
+use journey_model::{Catalog, ConditionOwner, Directive, DocumentKind, JourneyControl, Verb};
 use journey_partition::core::limits::HAND_OVER_AFTER_TURN_MAX;
 use journey_proto::v1 as wire;
-use journey_types::JourneyId;
+use journey_types::{JourneyId, StoredFormat};
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -26,10 +28,10 @@ use crate::catalogs;
 use crate::error::ServerError;
 use crate::limits::UNANSWERED_LOOK_PAUSE;
 use crate::node::Node;
+use crate::operations::{Asker, documents_of, make_room};
 use crate::router::Hop;
 
-/// Makes a change that `change` finds in how the journey is controlled, `None` where there is none
-/// to make; returns when it is in force.
+/// Asks something of a whole journey, as an operation unless it is so already; returns when it is in force.
 ///
 /// # Errors
 /// [`ServerError::NoJourney`]; [`ServerError::Unavailable`] with the partitions that are not
@@ -37,24 +39,50 @@ use crate::router::Hop;
 pub(crate) async fn instruct(
     node: &Node,
     (journey, workspaces): (&str, &Workspaces),
-    change: impl Fn(&JourneyControl) -> Option<JourneyControl>,
+    verb: Verb,
+    asker: Asker<'_>,
 ) -> Result<wire::ControlJourneyResponse, Status> {
     let id = published(&node.catalog_for(workspaces), journey)?;
-    let written = write(node, |metadata| {
-        let changed = change(&newest(metadata, &id)?);
-        Ok(changed.map(|changed| document_of(&id, &changed)))
+    make_room(node).await?;
+    let operation = AtomicU32::new(0);
+    let written = write(node, |metadata, catalog| {
+        let mut draft = asker.draft(node, catalog)?;
+        let added = draft.add(Directive::of_all(id.clone(), verb.clone()));
+        added.map_err(|reason| ServerError::Precondition { reason })?;
+        if draft.changed_controls().next().is_none() {
+            return Ok(Vec::new());
+        }
+        if metadata.stored_format() >= StoredFormat::OPERATIONS {
+            operation.store(draft.operation.number, Ordering::Relaxed);
+        }
+        documents_of(&draft, metadata)
     });
     let (revision, changed) = written.await?;
     catalogs::adopt(node, revision).await?;
-    let adopted_at = Instant::now();
+    let control = Some(after_hand_overs(node, &id, Instant::now()).await?);
+    let operation = if changed { operation.into_inner() } else { 0 };
+    Ok(wire::ControlJourneyResponse {
+        changed,
+        control,
+        operation,
+    })
+}
+
+/// How a journey stands, once nothing that was claimed before that instant is on its way to a worker.
+pub(crate) async fn after_hand_overs(
+    node: &Node,
+    journey: &JourneyId,
+    adopted_at: Instant,
+) -> Result<wire::JourneyControl, Status> {
     let hop = Hop::default();
     loop {
-        let control = node.read(&hop, || journey_status(node, &hop, &id)).await?;
+        let control = node
+            .read(&hop, || journey_status(node, &hop, journey))
+            .await?;
         // Of what no worker holds nothing is on its way to one.
         let may_be_written = control.unanswered > 0 || control.unanswered_is_partial;
         if !may_be_written || adopted_at.elapsed() > HAND_OVER_AFTER_TURN_MAX {
-            let control = Some(control);
-            return Ok(wire::ControlJourneyResponse { changed, control });
+            return Ok(control);
         }
         tokio::time::sleep(UNANSWERED_LOOK_PAUSE).await;
     }
@@ -72,52 +100,37 @@ pub(crate) fn published(catalog: &Catalog, journey: &str) -> Result<JourneyId, S
 
 /// What has every customer visited for what new versions of journeys ask of them. A segment has
 /// them visited by its own new version.
-///
-/// # Errors
-/// [`ServerError::Precondition`] where a control cannot be read by this build.
-pub(crate) fn visits(
-    node: &Node,
-    asking: &[ConditionOwner],
-) -> Result<Vec<NewDocument>, ServerError> {
-    let metadata = node.metadata().current();
+pub(crate) fn visits(catalog: &Catalog, asking: &[ConditionOwner]) -> Vec<NewDocument> {
     let journeys = asking.iter().filter_map(|owner| match owner {
         ConditionOwner::Journey(journey) => Some(journey),
         ConditionOwner::Segment(_) => None,
     });
     let visit = |journey| {
-        Ok(document_of(
-            journey,
-            &newest(&metadata, journey)?.visiting_all(),
-        ))
+        let control = catalog.controls.get(journey).cloned().unwrap_or_default();
+        document_of(journey, &control.visiting_all())
     };
     journeys.map(visit).collect()
 }
 
-fn document_of(journey: &JourneyId, control: &JourneyControl) -> NewDocument {
-    let (source, hash) = control.to_document();
-    NewDocument {
-        kind: DocumentKind::Control.to_string(),
-        id: journey.to_string(),
-        hash,
-        source_name: SOURCE_NAME.to_owned(),
-        source,
-    }
+pub(crate) fn document_of(journey: &JourneyId, control: &JourneyControl) -> NewDocument {
+    said(
+        DocumentKind::Control,
+        journey.to_string(),
+        control.to_document(),
+    )
 }
 
-/// Where a control's text comes from: no file of an author.
-const SOURCE_NAME: &str = "journeyctl";
-
-/// What was last said of a journey, by this node's copy of the metadata.
-fn newest(metadata: &MetadataState, journey: &JourneyId) -> Result<JourneyControl, ServerError> {
-    let versions = metadata.versions(DocumentKind::Control.word(), journey.as_str());
-    let control = versions
-        .last()
-        .map(|document| JourneyControl::read(&document.source));
-    let control = control.transpose().map_err(|problem| {
-        let reason = format!(
-            "what was last said of journey {journey} cannot be read by this build ({problem}); ask a newer node"
-        );
-        ServerError::Precondition { reason }
-    });
-    Ok(control?.unwrap_or_default())
+/// A document that comes from no file of an author.
+pub(crate) fn said(
+    kind: DocumentKind,
+    id: String,
+    (source, hash): (String, String),
+) -> NewDocument {
+    NewDocument {
+        kind: kind.to_string(),
+        id,
+        hash,
+        source_name: "journeyctl".to_owned(),
+        source,
+    }
 }

@@ -456,6 +456,7 @@ fn instance_to_wire(
             .min()
             // In a pause nobody knows when.
             .filter(|_| !catalog.is_paused(&instance.journey))
+            .filter(|_| !state.steering.pauses.contains_key(&instance.number))
             .map(timestamp_to_wire),
         vars: Some(struct_from_map(&instance.vars)),
         vars_json: exact_text(&instance.vars),

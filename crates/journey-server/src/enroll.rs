@@ -152,7 +152,7 @@ fn journey_of(
     Ok(journey)
 }
 
-fn read(
+pub(crate) fn read(
     workspace: &str,
     journey: &JourneyId,
     one: &wire::Enrollment,

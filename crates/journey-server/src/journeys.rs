@@ -6,7 +6,7 @@ mod published;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_model::{Instruction, JourneyControl, check_within};
+use journey_model::{Verb, check_within};
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
 use journey_proto::v1::journey_service_server::JourneyService;
@@ -14,7 +14,8 @@ use journey_transport::CallChannel;
 use journey_types::StoredFormat;
 use tonic::{Request, Response, Status};
 
-use self::publish::{checked, publish, sources_of};
+use self::publish::checked;
+pub(crate) use self::publish::{publish, refuse_canaries, sources_of};
 use crate::absent_traits;
 use crate::access::{Workspaces, caller_of};
 use crate::approval;
@@ -28,6 +29,7 @@ use crate::error::ServerError;
 use crate::limits::HOP_ANSWER_SIZE_BYTES_MAX;
 use crate::node::Node;
 use crate::obstacles;
+use crate::operations::Asker;
 use crate::results;
 use crate::retirement;
 use crate::router::Hop;
@@ -81,10 +83,11 @@ impl JourneyService for JourneyApi {
         let mut report = check_within(&sources, &catalog, self.node.surroundings());
         workspaces.admit_documents(&report)?;
         refuse_errors(&report)?;
+        refuse_canaries(&catalog, &report)?;
         approval::require(&self.node, &caller, &report)?;
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
-        let response = publish(&self.node, &catalog, report).await?;
+        let response = publish(&self.node, &catalog, report, None).await?;
         Ok(Response::new(response))
     }
 
@@ -271,10 +274,10 @@ impl JourneyService for JourneyApi {
     ) -> Result<Response<wire::ControlJourneyResponse>, Status> {
         self.node.audit("PauseJourney", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
-        let wire::ControlJourneyRequest { id, by } = request.into_inner();
-        let now = self.node.now();
-        let change = |control: &JourneyControl| control.pause(Instruction::new(now, &by));
-        let paused = control::instruct(&self.node, (&id, &workspaces), change).await?;
+        let wire::ControlJourneyRequest { id, by, reason } = request.get_ref();
+        let asker = Asker { by, reason, id: "" };
+        let verb = Verb::Pause { timers_run: false };
+        let paused = control::instruct(&self.node, (id, &workspaces), verb, asker).await?;
         Ok(Response::new(paused))
     }
 
@@ -284,10 +287,10 @@ impl JourneyService for JourneyApi {
     ) -> Result<Response<wire::ControlJourneyResponse>, Status> {
         self.node.audit("ResumeJourney", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
-        let id = request.into_inner().id;
-        let now = self.node.now();
-        let change = |control: &JourneyControl| control.resume(now);
-        let resumed = control::instruct(&self.node, (&id, &workspaces), change).await?;
+        let wire::ControlJourneyRequest { id, by, reason } = request.get_ref();
+        let asker = Asker { by, reason, id: "" };
+        let verb = Verb::Resume;
+        let resumed = control::instruct(&self.node, (id, &workspaces), verb, asker).await?;
         Ok(Response::new(resumed))
     }
 
@@ -301,11 +304,13 @@ impl JourneyService for JourneyApi {
             id,
             by,
             end_running,
-        } = request.into_inner();
-        let now = self.node.now();
-        let change =
-            |control: &JourneyControl| control.stop(end_running, Instruction::new(now, &by));
-        let stopped = control::instruct(&self.node, (&id, &workspaces), change).await?;
+            reason,
+        } = request.get_ref();
+        let asker = Asker { by, reason, id: "" };
+        let verb = Verb::Stop {
+            ends_running: *end_running,
+        };
+        let stopped = control::instruct(&self.node, (id, &workspaces), verb, asker).await?;
         Ok(Response::new(stopped))
     }
 

@@ -88,7 +88,7 @@ pub use journeys::JourneyApi;
 pub use jsonwebtoken::Algorithm as SignatureAlgorithm;
 pub use leadership_transfers::{LeadershipTransfer, LeadershipTransfers};
 pub use node::{Node, NodeParts};
-pub use operations::OperationApi;
+pub use operations::{OperationApi, guard_canaries};
 pub use rate_limit::WorkspaceRates;
 pub use router::{Leader, RouteTable, Routes};
 pub use serve::{ServeError, bind, serve, serve_peers};

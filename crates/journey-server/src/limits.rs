@@ -208,6 +208,16 @@ pub const REST_PER_FIRST_COUNT: u32 = 4;
 pub const REST_PER_LATER_COUNT: u32 = 50;
 /// Bytes of the id by which a caller names an operation: a UUID, or some words.
 pub const OPERATION_ID_SIZE_BYTES_MAX: usize = 64;
+/// Bytes of the reason for an operation: a few sentences, kept with every catalog.
+pub const OPERATION_REASON_SIZE_BYTES_MAX: usize = 1_024;
+/// Between two looks at a canary: what a harmful version does meanwhile is the price, one sum over all
+/// partitions the cost.
+pub const CANARY_LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// How long a stage of a canary lasts where nothing is said: enough for steps that fail at once.
+pub const CANARY_BAKE_DEFAULT: TimeSpan = TimeSpan::from_hours(1);
+/// Customers who enter the new version before a stage ends: one that fails for every second is found
+/// with as many.
+pub const CANARY_PEOPLE_MIN: u64 = 20;
 /// Customers that are counted while their partition applies nothing: a millisecond at most.
 pub const CUSTOMERS_COUNTED_AT_ONCE: usize = 32;
 /// How often customers are counted anew where no workspace has a quota.

@@ -1,39 +1,29 @@
 //! The service for operations: what operators ask of many customers at once.
 //!
 //! ```text
-//!   plan ─► read ─► preview: carried out on copies, page by page
-//!               └─► start: a document of the metadata ─► adopted by every partition ─► each customer's next turn
+//!   directives ─► draft ─► preview: carried out on copies, page by page
+//!   edited files ─┘   └─► start: documents of the metadata ─► adopted by every partition ─► each customer's next turn
 //! ```
 
-mod plan;
+mod canary;
+mod directives;
+mod edit;
+mod list;
 mod preview;
+mod start;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
 
-use journey_consensus::{MetadataState, NewDocument};
-use journey_model::limits::OPERATIONS_KEPT_MAX;
-use journey_model::{
-    DocumentKind, Instruction, Operation, Operations, operations_to_document, read_operations,
-};
 use journey_proto::v1 as wire;
-use journey_proto::v1::operation_service_client::OperationServiceClient;
 use journey_proto::v1::operation_service_server::OperationService;
 use journey_types::StoredFormat;
 use tonic::{Request, Response, Status};
 
-use self::plan::{operation_of, plan_to_wire};
-use crate::access::Workspaces;
-use crate::catalogs;
-use crate::control::write;
-use crate::convert::timestamp_to_wire;
-use crate::error::ServerError;
-use crate::limits::OPERATION_ID_SIZE_BYTES_MAX;
+pub use self::canary::guard_canaries;
+pub(crate) use self::start::{Asker, documents_of, make_room};
+use crate::access::caller_of;
 use crate::node::Node;
 use crate::router::Hop;
-
-/// The id of the one document that holds them.
-const DOCUMENT_ID: &str = "operations";
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -47,76 +37,6 @@ impl OperationApi {
     pub const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
-
-    /// Writes an operation, unless one of its id is there; answers its number.
-    async fn begin(&self, operation: &Operation) -> Result<u32, ServerError> {
-        let node = &self.node;
-        // Which sweep is the next one is known by the catalog of exactly these documents.
-        catalogs::adopt(node, node.metadata().current().revision()).await?;
-        let begun = AtomicU32::new(0);
-        let (revision, _) = write(node, |metadata| {
-            let mut operations = known(metadata)?;
-            let mut same = operations.iter().rev();
-            let same = same.find(|(_, it)| !it.id.is_empty() && it.id == operation.id);
-            if let Some((number, _)) = same {
-                begun.store(*number, Ordering::Relaxed);
-                return Ok(None);
-            }
-            let catalog = node.catalog();
-            if catalog.revision.get() != metadata.revision() {
-                let reason = "something was published at the same moment".to_owned();
-                return Err(ServerError::Conflict { reason });
-            }
-            let number = newest_number(&operations) + 1;
-            begun.store(number, Ordering::Relaxed);
-            let operation = Operation {
-                sweep: catalog.n_sweeps() + 1,
-                ..operation.clone()
-            };
-            operations.insert(number, operation);
-            Ok(Some(document_of(&operations)))
-        })
-        .await?;
-        catalogs::adopt(node, revision).await?;
-        Ok(begun.into_inner())
-    }
-
-    /// Refuses one more where that would let one be forgotten which not everybody has followed.
-    async fn has_room(&self, hop: &Hop) -> Result<(), Status> {
-        let operations = Arc::clone(&self.node.catalog().operations);
-        let Some((oldest, _)) = operations.first_key_value() else {
-            return Ok(());
-        };
-        if operations.len() < OPERATIONS_KEPT_MAX {
-            return Ok(());
-        }
-        let hop = Hop {
-            workspaces: Workspaces::All,
-            ..hop.clone()
-        };
-        let request = wire::ListOperationsRequest { number: *oldest };
-        let listed = list(&self.node, &hop, &request).await?.operations;
-        let is_done = |it: &wire::Operation| it.partitions_behind == 0 || it.cancelled_at.is_some();
-        if listed.iter().all(is_done) {
-            return Ok(());
-        }
-        let reason = format!(
-            "operation {oldest} is under way still, and {OPERATIONS_KEPT_MAX} are remembered: wait for it with `journeyctl op wait {oldest}`"
-        );
-        Err(ServerError::Precondition { reason }.into())
-    }
-
-    async fn one(&self, hop: &Hop, number: u32) -> Result<Response<wire::Operation>, Status> {
-        let request = wire::ListOperationsRequest { number };
-        let listed = self
-            .node
-            .read(hop, || list(&self.node, hop, &request))
-            .await?;
-        let found = listed.operations.into_iter().next();
-        found
-            .map(Response::new)
-            .ok_or_else(|| no_operation(number).into())
-    }
 }
 
 #[tonic::async_trait]
@@ -126,32 +46,19 @@ impl OperationService for OperationApi {
         request: Request<wire::PreviewOperationRequest>,
     ) -> Result<Response<wire::OperationEffect>, Status> {
         let hop = Hop::of(request.metadata())?;
-        let page = preview::page(&self.node, &hop, request.into_inner()).await?;
-        Ok(Response::new(page))
+        let page = preview::preview(&self.node, &hop, request.get_ref());
+        page.await.map(Response::new)
     }
 
     async fn start_operation(
         &self,
         request: Request<wire::StartOperationRequest>,
-    ) -> Result<Response<wire::Operation>, Status> {
+    ) -> Result<Response<wire::StartOperationResponse>, Status> {
         self.node.must_store(StoredFormat::OPERATIONS)?;
         self.node.audit("StartOperation", &request).await?;
         let hop = Hop::of(request.metadata())?;
-        let wire::StartOperationRequest { plan, by, id } = request.into_inner();
-        if id.len() > OPERATION_ID_SIZE_BYTES_MAX {
-            let text = format!(
-                "has {} bytes, at most {OPERATION_ID_SIZE_BYTES_MAX} are allowed",
-                id.len()
-            );
-            return Err(ServerError::invalid("id", text).into());
-        }
-        let catalog = self.node.catalog_for(&hop.workspaces);
-        let mut operation = operation_of(&catalog, plan.unwrap_or_default())?;
-        operation.said = Instruction::new(self.node.now(), &by);
-        operation.id = id;
-        self.has_room(&hop).await?;
-        let number = self.begin(&operation).await?;
-        self.one(&hop, number).await
+        let started = start::start(&self.node, &hop.workspaces, request.get_ref());
+        started.await.map(Response::new)
     }
 
     async fn list_operations(
@@ -159,9 +66,12 @@ impl OperationService for OperationApi {
         request: Request<wire::ListOperationsRequest>,
     ) -> Result<Response<wire::ListOperationsResponse>, Status> {
         let hop = Hop::of(request.metadata())?;
-        let request = request.into_inner();
-        let read = self.node.read(&hop, || list(&self.node, &hop, &request));
-        read.await.map(Response::new)
+        let number = request.get_ref().number;
+        let read = self
+            .node
+            .read(&hop, || list::list(&self.node, &hop, number));
+        let operations = read.await?;
+        Ok(Response::new(wire::ListOperationsResponse { operations }))
     }
 
     async fn cancel_operation(
@@ -171,105 +81,36 @@ impl OperationService for OperationApi {
         self.node.audit("CancelOperation", &request).await?;
         let hop = Hop::of(request.metadata())?;
         let wire::CancelOperationRequest { number, by } = request.into_inner();
-        let operations = Arc::clone(&self.node.catalog().operations);
-        let asked = operations.get(&number);
-        asked
-            .filter(|it| is_theirs(&self.node, &hop.workspaces, it))
-            .ok_or_else(|| no_operation(number))?;
-        let said = Instruction::new(self.node.now(), &by);
-        let (revision, _) = write(&self.node, |metadata| {
-            let mut operations = known(metadata)?;
-            let operation = operations.get_mut(&number);
-            let Some(operation) = operation.filter(|it| it.cancelled.is_none()) else {
-                return Ok(None);
-            };
-            operation.cancelled = Some(said.clone());
-            Ok(Some(document_of(&operations)))
-        })
-        .await?;
-        catalogs::adopt(&self.node, revision).await?;
-        self.one(&hop, number).await
+        start::cancel(&self.node, &hop.workspaces, number, &by).await?;
+        let read = self
+            .node
+            .read(&hop, || list::list(&self.node, &hop, number));
+        let found = read.await?.pop();
+        Ok(Response::new(
+            found.ok_or_else(|| list::no_operation(number))?,
+        ))
     }
-}
 
-fn document_of(operations: &Operations) -> NewDocument {
-    let (source, hash) = operations_to_document(operations);
-    NewDocument {
-        kind: DocumentKind::Operations.to_string(),
-        id: DOCUMENT_ID.to_owned(),
-        hash,
-        source_name: "journeyctl".to_owned(),
-        source,
+    async fn plan_edit(
+        &self,
+        request: Request<wire::PlanEditRequest>,
+    ) -> Result<Response<wire::PlanEditResponse>, Status> {
+        let hop = Hop::of(request.metadata())?;
+        edit::plan(&self.node, &hop, request.get_ref())
+            .await
+            .map(Response::new)
     }
-}
 
-fn newest_number(operations: &Operations) -> u32 {
-    operations.last_key_value().map_or(0, |(number, _)| *number)
-}
-
-fn no_operation(number: u32) -> ServerError {
-    ServerError::NotFound {
-        kind: "operation",
-        name: number.to_string(),
-        hint: "`journeyctl op list` shows those that are remembered",
+    async fn publish_edit(
+        &self,
+        request: Request<wire::PublishEditRequest>,
+    ) -> Result<Response<wire::PublishEditResponse>, Status> {
+        self.node.must_store(StoredFormat::OPERATIONS)?;
+        self.node.admit_documents()?;
+        self.node.audit("PublishEdit", &request).await?;
+        let (hop, caller) = (Hop::of(request.metadata())?, caller_of(&request));
+        let published =
+            edit::publish_edit(&self.node, (&caller, &hop.workspaces), request.get_ref());
+        Ok(Response::new(published.await?))
     }
-}
-
-/// What was asked so far, by this node's copy of the metadata.
-fn known(metadata: &MetadataState) -> Result<Operations, ServerError> {
-    let versions = metadata.versions(DocumentKind::Operations.word(), DOCUMENT_ID);
-    let Some(newest) = versions.last() else {
-        return Ok(Operations::new());
-    };
-    read_operations(&newest.source).map_err(|problem| {
-        let reason = format!(
-            "what was asked before cannot be read by this build ({problem}); ask a newer node"
-        );
-        ServerError::Precondition { reason }
-    })
-}
-
-fn is_theirs(node: &Node, workspaces: &Workspaces, operation: &Operation) -> bool {
-    let id = operation.journey.as_str();
-    workspaces.have(&node.catalog().owners, DocumentKind::Journey, id)
-}
-
-/// All of them with how far they have come in the partitions that are meant.
-async fn list(
-    node: &Node,
-    hop: &Hop,
-    request: &wire::ListOperationsRequest,
-) -> Result<wire::ListOperationsResponse, Status> {
-    let spread = node.spread(hop).await?;
-    let operations = Arc::clone(&node.catalog().operations);
-    let asked = operations.iter().rev();
-    let asked = asked.filter(|(number, _)| request.number == 0 || request.number == **number);
-    let asked = asked.filter(|(_, operation)| is_theirs(node, &hop.workspaces, operation));
-    let mut listed: Vec<wire::Operation> = asked
-        .map(|(number, operation)| {
-            let here = spread.here.iter();
-            let n_behind = here.filter(|it| it.n_sweeps() < operation.sweep).count();
-            let cancelled = operation.cancelled.as_ref();
-            wire::Operation {
-                number: *number,
-                plan: Some(plan_to_wire(operation)),
-                at: Some(timestamp_to_wire(operation.said.at)),
-                by: operation.said.by.clone(),
-                partitions_behind: u32::try_from(n_behind).unwrap_or(u32::MAX),
-                cancelled_at: cancelled.map(|it| timestamp_to_wire(it.at)),
-                cancelled_by: cancelled.map_or_else(String::new, |it| it.by.clone()),
-            }
-        })
-        .collect();
-    let call = |channel, request| async move {
-        let mut service = OperationServiceClient::new(channel);
-        service.list_operations(request).await
-    };
-    let elsewhere: Vec<wire::ListOperationsResponse> = spread.ask(node, request, call).await?;
-    for other in elsewhere.into_iter().flat_map(|page| page.operations) {
-        if let Some(operation) = listed.iter_mut().find(|it| it.number == other.number) {
-            operation.partitions_behind += other.partitions_behind;
-        }
-    }
-    Ok(wire::ListOperationsResponse { operations: listed })
 }

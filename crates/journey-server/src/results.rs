@@ -11,7 +11,7 @@ mod comparison;
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_customer::{ArmRef, ArmResults};
-use journey_model::{Experiment, Plan, StepKind};
+use journey_model::{Canary, Catalog, Experiment, Plan, StepKind};
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_types::JourneyId;
@@ -59,7 +59,7 @@ pub(crate) async fn answer(
     }
     let catalog = node.catalog();
     let plan = catalog.newest_plan(journey);
-    let experiments = plan.map_or_else(Vec::new, |plan| arranged(sums, plan));
+    let experiments = plan.map_or_else(Vec::new, |plan| arranged(sums, plan, &catalog));
     Ok(wire::GetJourneyResultsResponse { experiments })
 }
 
@@ -89,6 +89,7 @@ fn to_wire(arm: String, results: &ArmResults) -> wire::ArmResults {
     wire::ArmResults {
         arm,
         people: results.people,
+        failed: results.failed,
         messages: results.sent(),
         goals: results.goals.clone(),
         value: value / MICROS,
@@ -99,6 +100,7 @@ fn to_wire(arm: String, results: &ArmResults) -> wire::ArmResults {
 fn add(sum: &mut wire::ArmResults, other: &wire::ArmResults) {
     sum.arm.clone_from(&other.arm);
     sum.people += other.people;
+    sum.failed += other.failed;
     sum.messages += other.messages;
     for (goal, n) in &other.goals {
         *sum.goals.entry(goal.clone()).or_default() += n;
@@ -108,7 +110,7 @@ fn add(sum: &mut wire::ArmResults, other: &wire::ArmResults) {
 }
 
 /// The experiments as the newest version has them, then those that are over.
-fn arranged(mut sums: Sums, plan: &Plan) -> Vec<wire::ExperimentResults> {
+fn arranged(mut sums: Sums, plan: &Plan, catalog: &Catalog) -> Vec<wire::ExperimentResults> {
     let mut found = Vec::new();
     if plan.policy.holdout > 0 {
         let key = (String::new(), u32::from(plan.policy.holdout));
@@ -123,6 +125,9 @@ fn arranged(mut sums: Sums, plan: &Plan) -> Vec<wire::ExperimentResults> {
         }
     }
     let over = sums.into_iter().map(|(key, arms)| {
+        if key.0 == Canary::EXPERIMENT {
+            return of_canary(key, arms, (plan, catalog));
+        }
         let results = if key.0.is_empty() {
             of_holdout(key, arms, plan)
         } else {
@@ -135,6 +140,27 @@ fn arranged(mut sums: Sums, plan: &Plan) -> Vec<wire::ExperimentResults> {
     });
     found.extend(over);
     found
+}
+
+/// A goal that only one of the two versions has says nothing of which is better.
+fn of_canary(
+    key: (String, u32),
+    arms: BTreeMap<String, wire::ArmResults>,
+    (plan, catalog): (&Plan, &Catalog),
+) -> wire::ExperimentResults {
+    let canary = catalog.canary(&plan.journey);
+    let baseline = canary.and_then(|it| catalog.plan(&plan.journey, it.baseline));
+    let mut results = results_of(
+        key,
+        in_order(arms, [Canary::NEW, Canary::CONTROL]),
+        (Canary::CONTROL, plan),
+    );
+    results.is_over = canary.is_none_or(|it| it.phase() != results.phase);
+    results.comparisons.retain(|it| {
+        let has_goal = |plan: &Plan| plan.goals.iter().any(|goal| goal.id == it.goal);
+        has_goal(plan) && baseline.is_none_or(|plan| has_goal(plan))
+    });
+    results
 }
 
 fn of_holdout(

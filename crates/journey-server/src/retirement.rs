@@ -93,7 +93,7 @@ pub(crate) async fn unused(
     hop: &Hop,
     catalog: &Catalog,
 ) -> Result<BTreeSet<JourneyVersion>, Status> {
-    let mut unused: BTreeSet<JourneyVersion> = catalog.superseded().collect();
+    let mut unused = catalog.superseded(node.now());
     if unused.is_empty() {
         return Ok(unused);
     }
@@ -126,7 +126,7 @@ pub(crate) async fn unused(
 /// Goes on with looks for which a publish has no time, in the partitions that this node leads.
 pub(crate) async fn look_on(node: &Node) {
     let catalog = node.catalog();
-    if catalog.superseded().next().is_none() {
+    if catalog.superseded(node.now()).is_empty() {
         return;
     }
     for handle in node.partitions().values().filter(|handle| handle.leads()) {

@@ -18,6 +18,9 @@ pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Ca
     if let Some(pause) = control.and_then(|control| control.paused.as_ref()) {
         return pause_text(instance, pause);
     }
+    if let Some(reason) = held_by_operation(instance, state) {
+        return reason;
+    }
     let mut reasons: Vec<String> = Vec::new();
     let plan = catalog.plan(&instance.journey, instance.version);
     let step = plan.and_then(|plan| Some(plan.step(plan.step_idx(&instance.step)?)));
@@ -56,6 +59,20 @@ pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Ca
         reasons.push("an operator".to_owned());
     }
     reasons.join(" or ")
+}
+
+/// What it waits for where an operation holds this one instance.
+pub(crate) fn held_by_operation(instance: &Instance, state: &CustomerState) -> Option<String> {
+    if let Some(pause) = state.steering.pauses.get(&instance.number) {
+        let numbers: Vec<String> = pause.operations.iter().map(u32::to_string).collect();
+        return Some(format!(
+            "the end of its pause by operation {}",
+            numbers.join(" and ")
+        ));
+    }
+    let is_launched = state.steering.starts.contains_key(&instance.number);
+    let start = instance.held_back.as_ref().filter(|_| is_launched)?.look_at;
+    Some(format!("its turn in the launch at {start}"))
 }
 
 /// What an instance of a paused journey waits for; its exits and goals work on.

@@ -1,7 +1,7 @@
 //! Domain values in the public wire form and back: the one home of what server and client must say
 //! alike.
 //!
-//! Never decides, never checks bounds: who receives an event refuses what does not fit.
+//! Never decides, never checks the bounds of an event: who receives it refuses what does not fit.
 //!
 //! ```text
 //!   CustomerEvent, Value, Timestamp ◄──► journey.v1, google.protobuf.{Struct, Value, Timestamp}
@@ -9,11 +9,13 @@
 //!
 //! Start at [`event_to_wire`] and [`map_from_struct`].
 
+mod directive;
 mod event;
 mod exact;
 mod instant;
 mod value;
 
+pub use directive::{add_effect, directive_from_wire, directive_to_wire};
 pub use event::{customer_of, event_to_wire};
 pub use exact::{ExactFault, exact_map, exact_value, read_map, read_value};
 pub use instant::{timestamp_from_wire, timestamp_to_wire};

@@ -120,6 +120,18 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
     };
     let denied = ("JourneyService/CheckJourneys", Code::PermissionDenied);
     tried.refused(denied, shop.check_journeys(request).await);
+    let request = wire::PlanEditRequest {
+        files: files.clone(),
+        ..Default::default()
+    };
+    let denied = ("OperationService/PlanEdit", Code::PermissionDenied);
+    tried.refused(denied, shop.plan_edit(request).await);
+    let request = wire::PublishEditRequest {
+        files: files.clone(),
+        ..Default::default()
+    };
+    let denied = ("OperationService/PublishEdit", Code::PermissionDenied);
+    tried.refused(denied, shop.publish_edit(request).await);
     let request = wire::ApproveJourneysRequest { files };
     let denied = ("JourneyService/ApproveJourneys", Code::PermissionDenied);
     tried.refused(denied, shop.approve_journeys(request).await);
@@ -173,22 +185,32 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
         tried.refused(absent, shop.get_document(request).await);
     }
 
-    let plan = Some(wire::OperationPlan {
-        journey: "theirs".to_owned(),
-        verb: Some(wire::operation_plan::Verb::Launch(true)),
-        ..Default::default()
-    });
+    let of_theirs = |verb| {
+        vec![wire::Directive {
+            journey: "theirs".to_owned(),
+            verb: Some(verb),
+            ..Default::default()
+        }]
+    };
+    let directives = of_theirs(wire::directive::Verb::Launch(Default::default()));
     let by = String::new();
     let request = wire::StartOperationRequest {
-        plan: plan.clone(),
-        by: by.clone(),
-        id: String::new(),
+        directives: directives.clone(),
+        ..Default::default()
     };
     let started = closed.admin.start_operation(request.clone()).await?;
     let absent = ("OperationService/StartOperation", Code::NotFound);
     tried.refused(absent, shop.start_operation(request).await);
-    let page_token = String::new();
-    let request = wire::PreviewOperationRequest { plan, page_token };
+    let revert = of_theirs(wire::directive::Verb::Revert(started.number));
+    let request = wire::StartOperationRequest {
+        directives: revert,
+        ..Default::default()
+    };
+    tried.refused(absent, shop.start_operation(request).await);
+    let request = wire::PreviewOperationRequest {
+        directives,
+        ..Default::default()
+    };
     let absent = ("OperationService/PreviewOperation", Code::NotFound);
     tried.refused(absent, shop.preview_operation(request).await);
     let number = started.number;

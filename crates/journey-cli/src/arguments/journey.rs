@@ -4,10 +4,14 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use journey_model::Verb;
 use journey_types::{StepId, Value, read_json};
 
 use super::number;
-use super::operation::{AccelerateArguments, LaunchArguments, RescheduleArguments};
+use super::operation::{
+    AccelerationArguments, CareArguments, FilterArguments, InsideArguments, LaunchArguments,
+    PublishArguments,
+};
 
 /// `journeyctl journey …`
 #[derive(Debug, Subcommand)]
@@ -43,7 +47,20 @@ pub enum JourneyCommand {
     /// Without --customer and --traits it is for somebody of whom nothing is known.
     Preview(PreviewArguments),
     /// Check and publish the files, all or none; live when it returns.
-    Publish {
+    Publish(PublishArguments),
+    /// Show how two versions of a journey differ, in words.
+    Diff {
+        /// The journey.
+        id: String,
+        /// The earlier version; by default the one before the later.
+        #[arg(long, value_name = "VERSION", value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
+        from: Option<u32>,
+        /// The later version; the newest by default.
+        #[arg(long, value_name = "VERSION", value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
+        to: Option<u32>,
+    },
+    /// Show what publishing the files would change, and what would become of those inside, step by step.
+    Plan {
         /// YAML files or folders.
         #[arg(required = true)]
         paths: Vec<PathBuf>,
@@ -98,10 +115,17 @@ pub enum JourneyCommand {
     ///
     /// When the command returns it is in force everywhere. Events that come meanwhile are kept for
     /// those inside.
-    Pause(ControlArguments),
+    Pause {
+        /// Whom and by whom.
+        #[command(flatten)]
+        control: ControlArguments,
+        /// Whether timers move by the length of the pause, or run on and fire at the resume.
+        #[arg(long, value_parser = ["hold", "run"], default_value = "hold")]
+        timers: String,
+    },
     /// Let a paused journey go on, and a stopped one take entries again.
     ///
-    /// Timers have moved by the length of the pause.
+    /// Without a filter every pause and stop of the journey ends.
     Resume(ControlArguments),
     /// Close a journey for new entries.
     Stop {
@@ -117,12 +141,39 @@ pub enum JourneyCommand {
     },
     /// Let parked instances of a journey run their step anew.
     Retry(RetryArguments),
-    /// Let everybody enter who meets a condition: once, now, with all who are there.
+    /// Let everybody enter who meets a condition, or is on a list: once, with all who are there now.
     Launch(LaunchArguments),
-    /// Let customers inside wait shorter.
-    Accelerate(AccelerateArguments),
+    /// Let customers inside wait shorter, skip to a step, or come first.
+    Accelerate {
+        /// Whom.
+        #[command(flatten)]
+        inside: InsideArguments,
+        /// How.
+        #[command(flatten)]
+        how: AccelerationArguments,
+    },
     /// Let the waits of customers inside end later, earlier, or at one instant.
-    Reschedule(RescheduleArguments),
+    Reschedule {
+        /// Whose.
+        #[command(flatten)]
+        inside: InsideArguments,
+        /// How much later everybody's wait ends, such as `+60d`; `-2d` is earlier. Or when it ends, such as
+        /// `2026-03-01T09:00:00Z`.
+        #[arg(long, value_name = "TIME", value_parser = Verb::parse_reschedule, allow_hyphen_values = true)]
+        to: Verb,
+    },
+    /// Move customers inside earlier versions to the newest one, as its `migrate` says.
+    ///
+    /// Without `migrate` each goes to the step of the same id, and their wait ends when it would have.
+    Migrate(InsideArguments),
+    /// Let everybody enter the version that is a canary, without waiting for its stages.
+    Promote {
+        /// The journey.
+        journey: String,
+        /// How to go about it.
+        #[command(flatten)]
+        care: CareArguments,
+    },
 }
 
 /// `journeyctl journey preview …`
@@ -151,8 +202,12 @@ pub struct PreviewArguments {
 /// What pause, resume and stop have in common.
 #[derive(Debug, Args)]
 pub struct ControlArguments {
-    /// The journey.
-    pub journey: String,
+    /// Whom.
+    #[command(flatten)]
+    pub filter: FilterArguments,
+    /// Why, for `op describe` and the audit chain.
+    #[arg(long, value_name = "TEXT")]
+    pub reason: Option<String>,
     /// Who says it, for those who read of it later.
     #[arg(
         long,

@@ -7,11 +7,13 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use journey_client::wire;
+use journey_model::Verb;
 use serde_json::json;
 
-use crate::arguments::{ControlArguments, RetryArguments};
+use crate::arguments::{AskerArguments, CareArguments, ControlArguments, RetryArguments};
 use crate::asking::{CHANGE_MAX, LOOK_MAX, ask};
 use crate::nodes::Nodes;
+use crate::operation;
 use crate::output::{Output, counted, instant};
 
 /// Pause between two looks at customers that are visited one after another.
@@ -20,7 +22,7 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 /// What is said of a journey.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ControlAction {
-    Pause,
+    Pause { timers_run: bool },
     Resume,
     Stop,
     StopAndEnd { yes: bool },
@@ -33,11 +35,55 @@ pub(crate) async fn run(
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     let ControlArguments {
-        journey,
+        filter,
+        reason,
         by,
         dry_run,
     } = arguments;
-    let before = standing(&journey, nodes).await?;
+    let (verb, asks) = match action {
+        ControlAction::Pause { timers_run } => (Verb::Pause { timers_run }, false),
+        ControlAction::Resume => (Verb::Resume, false),
+        ControlAction::Stop => (
+            Verb::Stop {
+                ends_running: false,
+            },
+            false,
+        ),
+        ControlAction::StopAndEnd { yes } => (Verb::Stop { ends_running: true }, !yes),
+    };
+    let directive = filter.directive(verb);
+    let is_of_all = directive.step.is_none() && directive.condition.is_none();
+    if is_of_all && action != (ControlAction::Pause { timers_run: true }) {
+        let said = wire::ControlJourneyRequest {
+            id: directive.journey,
+            by,
+            reason: reason.unwrap_or_default(),
+        };
+        return of_whole_journey(action, &said, dry_run, nodes, output).await;
+    }
+    // What holds people back does not wait until they are counted.
+    let care = CareArguments {
+        dry_run,
+        yes: !asks,
+        now: !asks && !dry_run,
+        asker: AskerArguments {
+            said_by: by,
+            reason,
+        },
+    };
+    operation::carry_out(&[directive], &care, nodes, output).await
+}
+
+/// By the calls that authors may make too, and that need no count of single customers.
+async fn of_whole_journey(
+    action: ControlAction,
+    request: &wire::ControlJourneyRequest,
+    dry_run: bool,
+    nodes: &Nodes,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let journey = &request.id;
+    let before = standing(journey, nodes).await?;
     if dry_run {
         if output.is_json() {
             output.json(&before)?;
@@ -52,19 +98,17 @@ pub(crate) async fn run(
         eprintln!("{}", intention(action, &before));
     }
     let said = ask(nodes, CHANGE_MAX, |client| {
-        let (id, by) = (journey.clone(), by.clone());
+        let request = request.clone();
+        let wire::ControlJourneyRequest { id, by, reason } = request.clone();
         async move {
-            let request = wire::ControlJourneyRequest {
-                id: id.clone(),
-                by: by.clone(),
-            };
             let stop = |end_running| wire::StopJourneyRequest {
                 id,
                 by,
                 end_running,
+                reason,
             };
             match action {
-                ControlAction::Pause => client.pause_journey(request).await,
+                ControlAction::Pause { .. } => client.pause_journey(request).await,
                 ControlAction::Resume => client.resume_journey(request).await,
                 ControlAction::Stop => client.stop_journey(stop(false)).await,
                 ControlAction::StopAndEnd { .. } => client.stop_journey(stop(true)).await,
@@ -75,17 +119,22 @@ pub(crate) async fn run(
     let control = said.control.context("the node answered without figures")?;
     let behind = control.partitions_behind;
     if output.is_json() {
-        output.json(&json!({ "changed": said.changed, "control": control }))?;
+        output.json(
+            &json!({ "changed": said.changed, "control": control, "operation": said.operation }),
+        )?;
     } else {
         output.text(&result(action, said.changed, &control))?;
+        if said.operation > 0 {
+            eprintln!("this is operation {}", said.operation);
+        }
     }
     if behind > 0 {
-        wait_for_visits(&journey, nodes).await?;
+        wait_for_visits(journey, nodes).await?;
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn standing(journey: &str, nodes: &Nodes) -> anyhow::Result<wire::JourneyControl> {
+pub(crate) async fn standing(journey: &str, nodes: &Nodes) -> anyhow::Result<wire::JourneyControl> {
     let asked = ask(nodes, LOOK_MAX, |client| {
         let id = journey.to_owned();
         async move {
@@ -125,7 +174,7 @@ fn people(control: &wire::JourneyControl) -> String {
     format!("{people} ({})", counted(control.instances, "instance"))
 }
 
-fn people_text(n: u64) -> String {
+pub(crate) fn people_text(n: u64) -> String {
     match n {
         1 => "1 person".to_owned(),
         n => format!("{n} people"),
@@ -136,7 +185,7 @@ fn people_text(n: u64) -> String {
 fn intention(action: ControlAction, before: &wire::JourneyControl) -> String {
     let (journey, people) = (&before.journey, people(before));
     match action {
-        ControlAction::Pause => format!("pause journey {journey} with {people} inside"),
+        ControlAction::Pause { .. } => format!("pause journey {journey} with {people} inside"),
         ControlAction::Resume => format!("let journey {journey} go on with {people} inside"),
         ControlAction::Stop => format!(
             "close journey {journey} for new entries; {people} inside stay, unless --end-running is given"
@@ -189,10 +238,10 @@ fn result(action: ControlAction, changed: bool, control: &wire::JourneyControl) 
         instruction.map(since).unwrap_or_default()
     };
     let mut text = match (action, changed) {
-        (ControlAction::Pause, true) => {
+        (ControlAction::Pause { .. }, true) => {
             format!("journey {journey} is paused: nothing of it moves or is handed over")
         }
-        (ControlAction::Pause, false) => {
+        (ControlAction::Pause { .. }, false) => {
             format!(
                 "journey {journey} was paused already, {}",
                 said(&control.paused)

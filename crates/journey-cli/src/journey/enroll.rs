@@ -12,19 +12,22 @@ use journey_client::wire::enroll_result::Status;
 use journey_client::{Client, wire};
 use journey_customer::words_of_refusal;
 use journey_event_files::{InputFile, ensure_readable};
+use journey_model::Operation;
 use serde_json::json;
 use tokio::sync::mpsc;
+use tokio::task::JoinHandle;
 
 use crate::arguments::EnrollArguments;
 use crate::nodes::Nodes;
 use crate::output::{Output, remark};
 
-use customers::{Given, Read, read_customers};
+pub(super) use customers::Read;
+use customers::{Given, read_customers};
 
 /// Batches read ahead of the connection.
 const READ_AHEAD_MAX: usize = 4;
 /// Customers that are shown one by one; of more only those that did not enter, and the sums.
-const SHOWN_MAX: u64 = 20;
+pub(super) const SHOWN_MAX: u64 = 20;
 /// Times a customer is sent again while the node asks for it.
 const RETRIES_MAX: u32 = 30;
 /// Pause before customers are sent again, where the node names none.
@@ -36,29 +39,27 @@ pub(super) async fn run(
     workspace: &str,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let given = Given::new(&arguments)?;
-    let file = arguments.ids.as_deref().map(InputFile::at);
-    ensure_readable(file.as_slice())?;
+    Given::new(&arguments)?;
+    ensure_list(&arguments)?;
     let client = nodes.connect().await?;
     let mut enrolling = Enrolling {
         client,
         workspace: workspace.to_owned(),
-        journey: arguments.journey,
+        journey: arguments.journey.clone(),
         output,
         sums: Sums::default(),
         rows: Vec::new(),
     };
-    let id = given.id.clone();
-    let (read, mut batches) = mpsc::channel(READ_AHEAD_MAX);
-    let named = arguments.customers;
-    let reader =
-        tokio::task::spawn_blocking(move || read_customers(named, file.as_ref(), &given, &read));
+    let (id, mut batches, reader) = read(&arguments)?;
     while let Some(batch) = batches.recv().await {
         match batch {
             Read::Bad(bad) => enrolling.sums.reject(bad.code(), &bad.to_string()),
             Read::Batch(customers) => {
                 let sent = enrolling.send(customers).await;
                 sent.with_context(|| {
+if Operation::of_enrollment(&id).is_some() {
+ return format!("those answered so far are in; go on by `journeyctl journey enroll {} --ids FILE --id '{id}'`", arguments.journey);
+}
                     format!(
                         "those answered so far are in; go on by the same command with --id {id}"
                     )
@@ -68,6 +69,26 @@ pub(super) async fn run(
     }
     reader.await.context("the reader of the file failed")??;
     enrolling.report(&id)
+}
+
+/// Refuses a file that cannot be read, before anything is done.
+pub(super) fn ensure_list(arguments: &EnrollArguments) -> anyhow::Result<()> {
+    let file = arguments.ids.as_deref().map(InputFile::at);
+    Ok(ensure_readable(file.as_slice())?)
+}
+
+/// The id of those who bring none, the batches as they are read, and how the reading ended.
+type Reading = (String, mpsc::Receiver<Read>, JoinHandle<anyhow::Result<()>>);
+
+/// Begins to read who is named.
+pub(super) fn read(arguments: &EnrollArguments) -> anyhow::Result<Reading> {
+    let given = Given::new(arguments)?;
+    let file = arguments.ids.as_deref().map(InputFile::at);
+    let (id, named) = (given.id.clone(), arguments.customers.clone());
+    let (read, batches) = mpsc::channel(READ_AHEAD_MAX);
+    let reader =
+        tokio::task::spawn_blocking(move || read_customers(named, file.as_ref(), &given, &read));
+    Ok((id, batches, reader))
 }
 
 /// An enroll command under way.

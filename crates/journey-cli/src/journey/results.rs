@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use journey_client::wire;
+use journey_model::Canary;
 
 use crate::nodes::Nodes;
 use crate::output::{Output, table_text};
@@ -29,6 +30,7 @@ pub(super) async fn run(id: String, nodes: &Nodes, output: Output) -> anyhow::Re
 fn text(results: &wire::ExperimentResults) -> String {
     let mut text = match results.step.as_str() {
         "" => "holdout".to_owned(),
+        Canary::EXPERIMENT => "stage of a canary".to_owned(),
         step => format!("experiment {step}"),
     };
     if results.is_over {
@@ -38,6 +40,8 @@ fn text(results: &wire::ExperimentResults) -> String {
     let goals: std::collections::BTreeSet<&String> = goals.collect();
     let has_values = results.arms.iter().any(|arm| arm.value_squares > 0.0);
     let mut headings = vec!["arm", "people", "messages"];
+    let is_canary = results.step == Canary::EXPERIMENT;
+    headings.extend(is_canary.then_some("failed"));
     headings.extend(goals.iter().map(|goal| goal.as_str()));
     headings.extend(has_values.then_some("value"));
     let rows = results.arms.iter().map(|arm| {
@@ -46,6 +50,7 @@ fn text(results: &wire::ExperimentResults) -> String {
             arm.people.to_string(),
             arm.messages.to_string(),
         ];
+        row.extend(is_canary.then(|| arm.failed.to_string()));
         row.extend(goals.iter().map(|goal| {
             let reached = arm.goals.get(*goal).copied().unwrap_or(0);
             format!("{reached}{}", rate(reached, arm.people))

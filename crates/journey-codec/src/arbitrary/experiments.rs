@@ -23,6 +23,7 @@ pub(crate) fn participation() -> impl Strategy<Value = Participation> {
         arm,
         instance,
         value_micros,
+        has_failed: phase % 2 == 1,
     })
 }
 
@@ -46,6 +47,7 @@ pub(crate) fn results() -> BoxedStrategy<BTreeMap<ArmRef, ArmResults>> {
                 value_squares,
                 messages,
                 withdrawn,
+                failed: people / 2,
             },
         );
     btree_map(arm(), results, 0..3).boxed()

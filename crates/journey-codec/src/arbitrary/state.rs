@@ -75,7 +75,7 @@ fn dedupe() -> BoxedStrategy<Dedupe> {
         .boxed()
 }
 
-fn early_match() -> impl Strategy<Value = EarlyMatch> {
+pub(super) fn early_match() -> impl Strategy<Value = EarlyMatch> {
     (id::<StepId>(), any::<(u16, bool)>(), of(value())).prop_map(
         |(step, (branch_idx, is_of_deferral), event)| EarlyMatch {
             step,
@@ -356,6 +356,7 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
                     profile(),
                     super::contact::contact(),
                     super::standing::standing(),
+                    super::steering::steering(instance(key.clone())),
                 ),
                 (btree_map(aggregate_id(), aggregate(), 0..3), dedupe()),
                 btree_map(instance_number(), instance(key.clone()), 0..3),
@@ -380,7 +381,7 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
         .prop_map(
             |(key, head, profile, seen, instances, remembered, effects, paused_turn, timeline)| {
                 let (birth, last_sequence, stamp, next_instance) = head;
-                let (profile, contact, standing) = profile;
+                let (profile, contact, standing, steering) = profile;
                 let (history, dedupe) = seen;
                 let (journeys, watched_goals) = remembered;
                 let (outbox, dead_letters, quarantined, parked) = effects;
@@ -407,6 +408,7 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
                     outbox: outbox.into(),
                     contact: contact.into(),
                     standing: standing.into(),
+                    steering: steering.into(),
                     incidents: incidents.into(),
                     paused_turn: paused_turn.map(Arc::new),
                     timeline: timeline.into_iter().collect(),
@@ -540,6 +542,9 @@ pub(crate) fn counts() -> BoxedStrategy<JourneyCounts> {
                     obstacles: others_still.2,
                     arms: others_still.3,
                     n_held_out_ended: others_still.4,
+                    n_moved_in: others_still.4 / 2,
+                    n_moved_out: others_still.4 / 3,
+                    operations: super::steering::operation_counts(others_still.4),
                 }
             },
         )

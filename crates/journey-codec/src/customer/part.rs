@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_customer::{
     Contact, CustomerState, DedupeChunk, Deletion, Empty, History, Instance, Instances, Interest,
-    Journeys, Outbox, Part, PausedTurn, Profile, Standing,
+    Journeys, Outbox, Part, PausedTurn, Profile, Standing, Steering,
 };
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 
@@ -125,6 +125,7 @@ parts! {
         6 => PausedTurn "paused turn" = paused_turn,
         13 => Contact "contact" = contact,
         14 => Standing "standing conditions" = standing,
+        15 => Steering "steering" = steering,
     }
     many {
         7 => Instance(InstanceNumber) "instance" = instances,
@@ -295,7 +296,7 @@ macro_rules! messages {
         }
     )*};
 }
-messages!(Profile, Journeys, Contact, Standing);
+messages!(Profile, Journeys, Contact, Standing, Steering);
 
 /// Parts that are maps, which are the one field of their message.
 macro_rules! maps {

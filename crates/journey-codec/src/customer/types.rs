@@ -68,6 +68,7 @@ message! {
         2 => arm,
         3 => instance,
         4 => value_micros,
+        5 => has_failed,
     }
 }
 

@@ -38,5 +38,6 @@ message! {
         4 => value_squares,
         5 => messages,
         6 => withdrawn,
+        7 => failed,
     }
 }

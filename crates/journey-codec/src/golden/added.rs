@@ -16,7 +16,7 @@ use journey_types::{
 
 use super::facts::{entered, granted};
 use super::rows::running;
-use super::{at, batch_of, id, instance, turn_of};
+use super::{at, batch_of, id, instance, steering, turn_of};
 use crate::journal::{BackupMarked, CatalogAdopted, JournalEntry, Record};
 use crate::wire::Writer;
 use crate::wire::message::Message;
@@ -212,6 +212,8 @@ fn asked_of_everybody() -> Vec<(&'static str, Bytes)> {
         ("interest_told", fact(interest_told())),
         ("operations", encode_entry(&turn_of(operations()))),
         ("moved_instance", moved_instance()),
+        ("steering_facts", encode_entry(&turn_of(steering::facts()))),
+        ("steering", steering::part()),
     ]
 }
 

@@ -28,6 +28,7 @@ fn results() -> BTreeMap<ArmRef, ArmResults> {
         value_squares: -24_500_000_000_000,
         messages: 5,
         withdrawn: 1,
+        failed: 0,
     };
     BTreeMap::from([(arm, results)])
 }
@@ -73,6 +74,7 @@ fn customer() -> CustomerState {
         arm: "b".to_owned(),
         instance: InstanceNumber::new(4),
         value_micros: -3_500_000,
+        has_failed: false,
     };
     let memory = JourneyMemory {
         newest: Some((instance.number, "held_out")),

@@ -142,11 +142,13 @@ pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
     let stop = |end_running| StopJourneyRequest {
         id: id.clone(),
         by: by.clone(),
+        reason: String::new(),
         end_running,
     };
     let request = ControlJourneyRequest {
         id: id.clone(),
         by: by.clone(),
+        reason: String::new(),
     };
     let answer = match choice {
         Choice::GoOn => app.client.resume_journey(request).await?,

@@ -17,7 +17,7 @@ pub(super) fn is_first(turn: &Turn<'_>, intent: &Intent<'_>, _channels: &[Channe
         return Verdict::Allow;
     };
     let journey = &intent.instance.journey;
-    let own_rank = rank(intent.plan, intent.instance.number);
+    let own_rank = rank(turn, intent.plan, intent.instance.number);
     for (name, group) in turn.context.catalog.policies.groups_of(journey) {
         let comes_first = |instance: &Instance| {
             let is_other = instance.journey != *journey && instance.parked.is_none();
@@ -28,7 +28,7 @@ pub(super) fn is_first(turn: &Turn<'_>, intent: &Intent<'_>, _channels: &[Channe
                     .any(|it| it.matches(&instance.journey))
             };
             let plan = turn.plan_of(instance);
-            is_other && is_in() && plan.is_some_and(|it| rank(it, instance.number) > own_rank)
+            is_other && is_in() && plan.is_some_and(|it| rank(turn, it, instance.number) > own_rank)
         };
         if turn.state().instances.values().any(|it| comes_first(it)) {
             let longest = group.action.defers_for().unwrap_or(TimeSpan::ZERO);
@@ -43,6 +43,10 @@ pub(super) fn is_first(turn: &Turn<'_>, intent: &Intent<'_>, _channels: &[Channe
 }
 
 /// Who comes first: the higher priority, then whoever entered earlier.
-fn rank(plan: &Plan, number: InstanceNumber) -> (u8, Reverse<InstanceNumber>) {
-    (plan.policy.priority, Reverse(number))
+fn rank(turn: &Turn<'_>, plan: &Plan, number: InstanceNumber) -> (u32, Reverse<InstanceNumber>) {
+    let steering = &turn.state().steering;
+    (
+        steering.priority_of(number, plan.policy.priority),
+        Reverse(number),
+    )
 }

@@ -123,6 +123,7 @@ fn ruling(
         n_sweeps: 0,
         waves: &[],
         worths: &GoalWorths::default(),
+        canary_places: &crate::CanaryPlaces::default(),
         stored_format: StoredFormat::NEWEST,
     };
     rule(&Turn::open(&state, &context), &intent)

@@ -157,6 +157,10 @@ pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, Obstacle)> {
         | Count::MessageGranted(_)
         | Count::MessageWithdrawn(_)
         | Count::MessageRefused(_)
+        | Count::Touched { .. }
+        | Count::MovedOut { .. }
+        | Count::MovedIn { .. }
+        | Count::ExitUndone(_)
         | Count::TaskOverdue => None,
     }
 }

@@ -26,7 +26,11 @@ pub(super) fn decide(
         }
         return Err(not_claimable("it is gone"));
     };
-    if turn.is_paused(&row.journey) {
+    if turn.holds_back(&row) {
+        if turn.has_recorded() {
+            // It was paused in this turn, and that stays.
+            return Ok(Reply::Held { until: turn.stamp });
+        }
         return Err(not_claimable("its journey is paused"));
     }
     let is_ordered = row.destination.is_ordered();
@@ -35,7 +39,7 @@ pub(super) fn decide(
         is_ordered
             && other.destination == row.destination
             && other.is_held() == row.is_held()
-            && !turn.is_paused(&other.journey)
+            && !turn.holds_back(other)
     });
     if oldest.is_some_and(|oldest| oldest.effect != effect) {
         return Err(not_claimable(

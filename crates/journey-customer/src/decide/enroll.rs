@@ -22,7 +22,7 @@ pub(super) fn decide(
         return Ok(Reply::Duplicate);
     }
     let refuse = |reason: String| Rejection::EnrollRefused { reason };
-    let Some(plan) = turn.context.catalog.newest_plan(journey) else {
+    let Some(plan) = turn.plan_to_enter(journey) else {
         let reason = format!("unknown_journey: no journey `{journey}` is published");
         return Err(refuse(reason));
     };

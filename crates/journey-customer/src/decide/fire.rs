@@ -73,7 +73,7 @@ fn fire(
         turn.end(&instance, Ending::Exited(Ending::HELD_OUT.to_owned()));
         return true;
     }
-    if kind != TimerKind::Recheck && turn.is_paused(&instance.journey) {
+    if kind != TimerKind::Recheck && turn.is_paused(&instance) {
         if instance.held_back.is_none() {
             turn.hold_back(&instance, false);
         }

@@ -92,8 +92,8 @@ pub(super) fn release(turn: &mut Turn<'_>) -> Reply {
         turn.record(IncidentFact::CustomerReleased);
         // Nobody visited it while it was parked.
         if turn.state().paused_turn.is_none() {
-            turn.follow_controls();
             turn.follow_operations_since(parked.since);
+            turn.follow_controls();
         }
     }
     Reply::Released { was_parked }

@@ -38,6 +38,7 @@ fn decide_for(state: &CustomerState, command: &Command) -> Result<(usize, Reply)
         n_sweeps: 0,
         waves: &[],
         worths: &GoalWorths::default(),
+        canary_places: &crate::CanaryPlaces::default(),
         stored_format: StoredFormat::NEWEST,
     };
     let decision = decide(state, command, &context)?;

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::Catalog;
+use journey_model::{Canary, Catalog};
 use journey_types::{DefinitionVersion, InstanceNumber, JourneyId};
 
 use super::{ArmRef, ArmResults, ExperimentFact};
 use crate::effect::{EffectFact, MessageRef};
 use crate::fact::FactBody;
-use crate::instance::InstanceFact;
+use crate::instance::{Departure, InstanceFact};
 use crate::limits::PERSON_VALUE_MICROS_MAX;
 use crate::state::CustomerState;
 
@@ -24,6 +24,7 @@ enum Outcome<'f> {
     Goal(&'f str),
     Message,
     Withdrawal,
+    Failure,
 }
 
 impl Tally {
@@ -37,6 +38,11 @@ impl Tally {
         };
         let parts = memory.participations.iter();
         for (experiment, part) in parts.filter(|(_, part)| part.instance == number) {
+            if matches!(outcome, Outcome::Failure)
+                && (part.has_failed || experiment != Canary::EXPERIMENT)
+            {
+                continue;
+            }
             let of_version = self.results.entry((journey.clone(), version)).or_default();
             let arm = ArmRef {
                 experiment: experiment.clone(),
@@ -58,6 +64,7 @@ impl Tally {
                 }
                 Outcome::Message => results.messages += 1,
                 Outcome::Withdrawal => results.withdrawn += 1,
+                Outcome::Failure => results.failed = 1,
             }
         }
     }
@@ -91,6 +98,19 @@ fn outcome_of<'f>(
             instance.version,
             Outcome::Goal(goal),
         )),
+        FactBody::Instance(
+            InstanceFact::Parked { instance, .. }
+            | InstanceFact::StepMoved {
+                instance,
+                how: Departure::Failed(_),
+                ..
+            },
+        ) => Some((
+            instance.number,
+            &instance.journey,
+            instance.version,
+            Outcome::Failure,
+        )),
         FactBody::Effect(EffectFact::MessageGranted(granted)) => Some((
             granted.position.instance,
             &granted.journey,
@@ -119,6 +139,7 @@ fn outcome_of<'f>(
         | FactBody::Experiment(_)
         | FactBody::Incident(_)
         | FactBody::Standing(_)
+        | FactBody::Steering(_)
         | FactBody::Turn(_) => None,
     }
 }

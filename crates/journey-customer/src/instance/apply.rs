@@ -15,6 +15,7 @@ use crate::entry::EntrySource;
 use crate::entry::{JourneyMemory, WatchedGoal};
 use crate::profile::write;
 use crate::state::CustomerState;
+use crate::steering::forget_ended;
 
 impl InstanceFact {
     pub(crate) fn apply(&self, state: &mut CustomerState) {
@@ -103,10 +104,7 @@ fn move_wait(instance: &mut Instance, operation: u32, by: TimeSpan) {
     let sum = |span: TimeSpan| TimeSpan::from_ms(span.ms().saturating_add(by.ms()));
     instance.delayed_by = sum(instance.delayed_by);
     for timer in &mut instance.wait.timers {
-        if matches!(
-            timer.kind,
-            TimerKind::Delay | TimerKind::Branch(_) | TimerKind::StepTimeout
-        ) {
+        if timer.kind.ends_wait() {
             timer.due_at = timer.due_at.plus(by);
         }
     }
@@ -270,6 +268,7 @@ fn end(state: &mut CustomerState, number: InstanceNumber, ending: &Ending, is_in
         "instance {number} ends but does not run"
     );
     let instance = instance.expect("asserted above");
+    forget_ended(state, number);
     if is_inside_still && !instance.is_beside {
         stand_for_customer(state, &instance.journey);
     }

@@ -106,6 +106,12 @@ impl Instance {
         timers.any(|timer| timer.kind == TimerKind::Deferral)
     }
 
+    /// The first end of a wait by time; `None` where it waits for an answer, or to be heard.
+    pub(crate) fn wait_ends_at(&self) -> Option<Timestamp> {
+        let is_for_time = self.wait.awaited_effect.is_none() && !self.is_deferred();
+        self.wait.ends_at().filter(|_| is_for_time)
+    }
+
     /// The earliest instant at which it has something to do. While a pause holds its timers back
     /// that is the next look at it; windowed conditions of exits are looked at all the same.
     pub(crate) fn next_due_at(&self) -> Option<Timestamp> {

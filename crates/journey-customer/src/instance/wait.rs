@@ -24,6 +24,14 @@ pub struct WaitState {
     pub depth: u8,
 }
 
+impl WaitState {
+    /// When time alone ends it.
+    pub(crate) fn ends_at(&self) -> Option<Timestamp> {
+        let ends = self.timers.iter().filter(|timer| timer.kind.ends_wait());
+        ends.map(|timer| timer.due_at).min()
+    }
+}
+
 impl Measure for WaitState {
     fn size_bytes(&self) -> usize {
         (self.timers.len() + self.when_values.len()) * TIMER_SIZE_BYTES + self.usage.size_bytes()
@@ -63,4 +71,11 @@ pub enum TimerKind {
     Sla,
     /// A message that waits is ruled on anew.
     Deferral,
+}
+
+impl TimerKind {
+    /// Whether the instance leaves its step by it.
+    pub(crate) const fn ends_wait(self) -> bool {
+        matches!(self, Self::Delay | Self::Branch(_) | Self::StepTimeout)
+    }
 }

@@ -6,7 +6,7 @@ use super::{JourneyPlace, Obstacle};
 use crate::frozen::WINDOW_EVENTS_MAX;
 
 /// What the codes of refusals say to people.
-const REFUSALS: [(&str, &str); 20] = [
+const REFUSALS: [(&str, &str); 21] = [
     (
         "another_workspace",
         "the journey is for customers of another workspace",
@@ -33,6 +33,7 @@ const REFUSALS: [(&str, &str); 20] = [
         "key_invalid",
         "`key` gave no int, boolean or text of 1 to 256 bytes",
     ),
+    ("launch_cancelled", "the launch was cancelled or reverted"),
     ("min_gap", "the last entry was less than `min_gap` ago"),
     (
         "no_consent",

@@ -48,5 +48,10 @@ fn results_text(results: &ArmResults) -> String {
     ];
     let messages = messages.into_iter().filter(|(_, n)| *n > 0);
     let messages = messages.map(|(how, n)| format!("messages {how}: {n}"));
-    goals.chain(messages).collect::<Vec<_>>().join(", ")
+    let failed = (results.failed > 0).then(|| "a failed step".to_owned());
+    goals
+        .chain(messages)
+        .chain(failed)
+        .collect::<Vec<_>>()
+        .join(", ")
 }

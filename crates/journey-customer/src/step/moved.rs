@@ -1,10 +1,10 @@
 //! Timers of a step whose journey was paused: as if the customer had come there by the length of
-//! the pause later.
+//! the pause later. And those of a step that an instance is migrated to.
 
 use journey_model::{Delay, StepKind, WaitTrigger, Window, until_local};
 use journey_types::{TimeSpan, Timestamp};
 
-use super::due;
+use super::{StepFailure, due};
 use crate::instance::{ArmedTimer, TimerKind};
 use crate::turn::{Position, Turn};
 
@@ -21,21 +21,39 @@ pub(crate) fn moved_timers(
     if by == TimeSpan::ZERO {
         return timers.clone();
     }
-    let by_operations = position.instance.moved_by.values().map(|by| by.ms()).sum();
-    let moved = Moved {
-        turn,
-        position,
-        by,
-        by_operations: TimeSpan::from_ms(by_operations),
-        not_before: resumed_at.unwrap_or(Timestamp::EPOCH),
-    };
-    let moved = timers.iter().map(|timer| ArmedTimer {
-        due_at: moved.due_at(timer),
-        kind: timer.kind,
-    });
-    let mut moved: Vec<ArmedTimer> = moved.collect();
-    moved.sort_unstable();
-    moved
+    Moved::new(turn, position, by, resumed_at.unwrap_or(Timestamp::EPOCH)).all(timers)
+}
+
+/// The timers that the step would have armed when the instance began to wait, with what pauses and
+/// operations have moved since.
+pub(crate) fn timers_since_arrival(
+    turn: &Turn<'_>,
+    position: &Position<'_>,
+) -> Result<Vec<ArmedTimer>, StepFailure> {
+    let moved = Moved::new(turn, position, TimeSpan::ZERO, Timestamp::EPOCH);
+    let date = |at| due::within_limit(turn, due::at(turn, position, at)?.plus(moved.by_operations));
+    // Spans and local times are found anew whatever a timer says.
+    let open = Timestamp::EPOCH;
+    let mut timers = Vec::new();
+    let mut arm = |kind, due_at| timers.push(ArmedTimer { due_at, kind });
+    if let Some(due_at) = position.times_out_at() {
+        arm(TimerKind::StepTimeout, due_at);
+    }
+    if let StepKind::Delay(delay) = &position.step.kind {
+        match delay {
+            Delay::Until { at, offset } => arm(TimerKind::Delay, date(at)?.plus(*offset)),
+            Delay::For { .. } | Delay::UntilLocal { .. } => arm(TimerKind::Delay, open),
+        }
+    } else if let StepKind::WaitUntil(branches) = &position.step.kind {
+        for (idx, branch) in (0..).zip(branches) {
+            match &branch.trigger {
+                WaitTrigger::After { .. } => arm(TimerKind::Branch(idx), open),
+                WaitTrigger::At { at } => arm(TimerKind::Branch(idx), date(at)?),
+                WaitTrigger::Event { .. } | WaitTrigger::When { .. } => {}
+            }
+        }
+    }
+    Ok(moved.all(&timers))
 }
 
 /// How timers are moved.
@@ -49,7 +67,33 @@ struct Moved<'m, 'a> {
     not_before: Timestamp,
 }
 
-impl Moved<'_, '_> {
+impl<'m, 'a> Moved<'m, 'a> {
+    fn new(
+        turn: &'m Turn<'a>,
+        position: &'m Position<'a>,
+        by: TimeSpan,
+        not_before: Timestamp,
+    ) -> Self {
+        let by_operations = position.instance.moved_by.values().map(|by| by.ms()).sum();
+        Self {
+            turn,
+            position,
+            by,
+            by_operations: TimeSpan::from_ms(by_operations),
+            not_before,
+        }
+    }
+
+    fn all(&self, timers: &[ArmedTimer]) -> Vec<ArmedTimer> {
+        let moved = timers.iter().map(|timer| ArmedTimer {
+            due_at: self.due_at(timer),
+            kind: timer.kind,
+        });
+        let mut moved: Vec<ArmedTimer> = moved.collect();
+        moved.sort_unstable();
+        moved
+    }
+
     fn due_at(&self, timer: &ArmedTimer) -> Timestamp {
         let later = timer.due_at.plus(self.by);
         match (timer.kind, &self.position.step.kind) {

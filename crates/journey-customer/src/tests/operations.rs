@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use super::run;
 use super::script::World;
 
-const VISITS: &str = "
+pub(super) const VISITS: &str = "
 journey: visit
 entry: [ { event: booked } ]
 key: event.properties.id
@@ -18,14 +18,14 @@ steps:
       - { after: 20d, next: end }
   remind: { emit: { event: reminded }, next: end }
 ";
-const HELP: &str = "
+pub(super) const HELP: &str = "
 journey: help
 entry: [ { api: enroll } ]
 reentry: { again: never }
 steps: { wait: { delay: 1d } }
 ";
 
-fn ends(world: &World) -> Vec<Timestamp> {
+pub(super) fn ends(world: &World) -> Vec<Timestamp> {
     let instances = world.state.instances.values();
     let timers = instances.flat_map(|it| it.wait.timers.iter().map(|timer| timer.due_at));
     timers.collect()
@@ -36,7 +36,7 @@ fn a_wait_moves_for_whom_it_is_meant_and_comes_back() {
     let mut world = World::new(VISITS);
     world.script("event booked id=a\n event booked id=b");
     let before = ends(&world);
-    world.script("longer 60d visit instance.key == \"a\"\n visit");
+    world.script("ask { reschedule: visit, to: +60d, where: instance.key == \"a\" }\n visit");
     let moved = ends(&world);
     assert_eq!(
         moved[..2],
@@ -45,11 +45,11 @@ fn a_wait_moves_for_whom_it_is_meant_and_comes_back() {
     assert_eq!(moved[2..], before[2..]);
     // What came later stays when what was before is taken back.
     world.script(
-        "advance 1d\n shorter 50 visit instance.key == \"b\"\n visit\n revert 1 visit\n visit",
+        "advance 1d\n ask { accelerate: visit, by: 50%, where: instance.key == \"b\" }\n visit\n revert 1\n visit",
     );
     let back = ends(&world);
     assert_eq!(back[..2], before[..2]);
-    world.script("revert 2 visit\n visit");
+    world.script("revert 2\n visit");
     assert_eq!(ends(&world), before);
 }
 
@@ -57,7 +57,7 @@ fn a_wait_moves_for_whom_it_is_meant_and_comes_back() {
 fn an_end_that_moves_into_the_past_comes_at_once() {
     let journal = run(
         VISITS,
-        "event booked id=a\n advance 1d\n at-most 0s visit\n visit\n advance 1s",
+        "event booked id=a\n advance 1d\n ask { accelerate: visit, to: 0s }\n visit\n advance 1s",
     );
     let told = "#1 waits 9d shorter, by operation 1";
     assert!(
@@ -68,7 +68,7 @@ fn an_end_that_moves_into_the_past_comes_at_once() {
 
 #[test]
 fn whoever_was_there_and_is_meant_is_launched_once() {
-    let launch = "launch help customer.traits.region == \"north\"";
+    let launch = "ask { launch: help, where: customer.traits.region == \"north\" }";
     let north = "event identify region=north";
     let entered = |script: &str| run(HELP, script).matches("entered help").count();
     assert_eq!(entered(&format!("{north}\n {launch}\n visit\n visit")), 1);
@@ -85,7 +85,7 @@ fn whoever_was_there_and_is_meant_is_launched_once() {
     assert_eq!(entered(&format!("{launch}\n {north}\n visit")), 0);
     let reverted = run(
         HELP,
-        &format!("{north}\n {launch}\n visit\n revert 1 help\n visit"),
+        &format!("{north}\n {launch}\n visit\n revert 1\n visit"),
     );
     assert!(reverted.contains("ended: exited:reverted"), "{reverted}");
 }
@@ -100,8 +100,10 @@ steps: { wait: { delay: { until_local: \"09:00\" } } }
     let mut world = World::new(morning);
     world.script("10:00 event start");
     let before = ends(&world);
-    world.script("longer 3h morning\n visit\n 15:00 pause morning\n 16:00 resume morning");
-    world.script("revert 1 morning\n visit");
+    world.script(
+        "ask { reschedule: morning, to: +3h }\n visit\n 15:00 pause morning\n 16:00 resume morning",
+    );
+    world.script("revert 1\n visit");
     assert_eq!(ends(&world), before);
 }
 
@@ -109,7 +111,7 @@ steps: { wait: { delay: { until_local: \"09:00\" } } }
 fn the_clock_of_a_paused_wait_stands_still() {
     let mut world = World::new(VISITS);
     world.script(
-        "event booked id=a\n advance 4d\n pause visit\n advance 20d\n at-most 0s visit\n visit",
+        "event booked id=a\n advance 4d\n pause visit\n advance 20d\n ask { accelerate: visit, to: 0s }\n visit",
     );
     world.script("resume visit\n visit\n advance 1s");
     assert!(world.state.instances.is_empty(), "{}", world.journal());
@@ -119,7 +121,7 @@ fn the_clock_of_a_paused_wait_stands_still() {
 fn whoever_is_parked_follows_when_released() {
     let journal = run(
         HELP,
-        "event seen\n park bad\n launch help\n release\n visit",
+        "event seen\n park bad\n ask { launch: help, everybody: true }\n release\n visit",
     );
     assert_eq!(journal.matches("entered help").count(), 1, "{journal}");
 }
@@ -132,7 +134,7 @@ when: history.absent(\"login\", \"7d\")
 ";
     let script = "event login
         advance 6d
-        launch help history.absent(\"login\", \"7d\")
+        ask { launch: help, where: 'history.absent(\"login\", \"7d\")' }
         event seen
         advance 2d
         event seen";
@@ -153,9 +155,9 @@ proptest! {
         let mut n_operations = 0;
         for (verb, by) in &moves {
             let verb = match verb {
-                0 => format!("longer {by}h"),
-                1 => format!("shorter {by}"),
-                2 => format!("until 2026-02-{:02}T00:00:00Z", by % 28 + 1),
+                0 => format!("reschedule: visit, to: +{by}h"),
+                1 => format!("accelerate: visit, by: {by}%"),
+                2 => format!("reschedule: visit, to: '2026-02-{:02}T00:00:00Z'", by % 28 + 1),
                 _ => {
                     paused_for += 1;
                     world.script("pause visit\n advance 1h\n resume visit\n visit");
@@ -163,12 +165,12 @@ proptest! {
                 }
             };
             n_operations += 1;
-            world.script(&format!("advance 1h\n {verb} visit\n visit"));
+            world.script(&format!("advance 1h\n ask {{ {verb} }}\n visit"));
         }
         let first = order.index(moves.len());
         for n in 0..n_operations {
             let number = (first + n) % n_operations + 1;
-            world.script(&format!("revert {number} visit\n visit"));
+            world.script(&format!("revert {number}\n visit"));
         }
         let later = journey_types::TimeSpan::from_hours(paused_for);
         let expected: Vec<Timestamp> = before.into_iter().map(|at| at.plus(later)).collect();

@@ -6,17 +6,18 @@
 //! `full`, `poison NAME`, `park NAME`, `release`, `replay [withdrawn]`, `discard` (both of the
 //! oldest thing set aside), `pause JOURNEY`, `resume JOURNEY`, `close JOURNEY`, `end JOURNEY` (what
 //! operators say of it), `set FACT VALUE [2h]` (of the world), `visit` (the customer follows),
-//! `retry JOURNEY [STEP]`, `launch JOURNEY [WHERE]`, `longer SPAN JOURNEY`, `shorter PERCENT
-//! JOURNEY`, `until INSTANT JOURNEY`, `at-most SPAN JOURNEY`, `revert NUMBER JOURNEY`. A time of day moves the clock there; timers that fall due on the way
+//! `retry JOURNEY [STEP]`, and the lines of `script/operations.rs`.
+//! A time of day moves the clock there; timers that fall due on the way
 //! fire 1 ms after their instant. After every command the laws are held against what was decided.
 //! Versions that the customer does not need are retired before every command.
+
+mod operations;
 
 use std::fmt::Write as _;
 use std::sync::Arc;
 
 use journey_model::{
-    Catalog, ContextValue, DocumentKind, Expression, Instruction, Operation, Operations,
-    PublishedDocument, Site, Source, Verb, check, operations_to_document,
+    Catalog, ContextValue, DocumentKind, Instruction, PublishedDocument, Source, check,
 };
 use journey_types::{
     BirthIndex, CatalogRevision, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EffectKey,
@@ -95,8 +96,13 @@ impl World {
     /// Another customer under the same journeys.
     pub(super) fn beside(&self, customer: &str) -> Self {
         let mut world = Self::of(customer);
-        world.catalog = Arc::clone(&self.catalog);
+        world.adopt(self);
         world
+    }
+
+    /// Goes by what was published and asked there.
+    pub(super) fn adopt(&mut self, other: &Self) {
+        self.catalog = Arc::clone(&other.catalog);
     }
 
     fn of(customer: &str) -> Self {
@@ -154,18 +160,19 @@ impl World {
 
     /// Retires versions of journeys that are superseded and that this customer does not need.
     fn retire(&mut self) {
-        let catalog = Arc::clone(&self.catalog);
+        let superseded = self.catalog.superseded(self.now);
         let needed = self.state.needed_versions(self.now);
         let needed: Vec<_> = needed
             .map(|(journey, version)| (journey.as_str(), version.get()))
             .collect();
         let n_before = self.documents.len();
         self.documents.retain(|document| {
-            let journey = JourneyId::new(&document.id).ok();
-            let newest = journey.and_then(|journey| catalog.newest_plan(&journey));
+            let key = (document.id.as_str(), document.version);
             document.kind != DocumentKind::Journey
-                || newest.is_none_or(|newest| newest.version.get() == document.version)
-                || needed.contains(&(document.id.as_str(), document.version))
+                || !superseded
+                    .iter()
+                    .any(|(id, version)| (id.as_str(), version.get()) == key)
+                || needed.contains(&key)
         });
         if self.documents.len() < n_before {
             self.rebuild();
@@ -228,41 +235,6 @@ impl World {
             said: Instruction::new(self.now, "ops"),
         };
         self.store((DocumentKind::ContextValue, fact), value.to_document());
-    }
-
-    /// An operator asks something of many: `launch JOURNEY [WHERE]`, `longer 60d JOURNEY [WHERE]`.
-    fn operate(&mut self, verb: &str, words: &str) {
-        let (value, words) = match verb {
-            "launch" => ("", words),
-            _ => words.split_once(' ').unwrap(),
-        };
-        let span = || TimeSpan::parse(value).unwrap();
-        let verb = match verb {
-            "launch" => Verb::Launch,
-            "longer" => Verb::WaitLonger(span()),
-            "shorter" => Verb::WaitShorter(value.parse().unwrap()),
-            "until" => Verb::WaitUntil(Timestamp::parse(value).unwrap()),
-            "at-most" => Verb::WaitAtMost(span()),
-            _ => Verb::Revert(value.parse().unwrap()),
-        };
-        let (journey, condition) = words.split_once(' ').unwrap_or((words, "true"));
-        let condition = Expression::compile(condition, &Site::at(verb.position()));
-        let operation = Operation {
-            journey: JourneyId::new(journey).unwrap(),
-            verb,
-            step: None,
-            condition: Some(condition.unwrap()),
-            id: String::new(),
-            sweep: self.catalog.n_sweeps() + 1,
-            said: Instruction::new(self.now, "ops"),
-            cancelled: None,
-        };
-        let mut operations = Operations::clone(&self.catalog.operations);
-        let newest = operations.last_key_value();
-        let number = newest.map_or(1, |(newest, _)| newest + 1);
-        operations.insert(number, operation);
-        let document = operations_to_document(&operations);
-        self.store((DocumentKind::Operations, "operations"), document);
     }
 
     fn store(&mut self, (kind, id): (DocumentKind, &str), (source, hash): (String, String)) {
@@ -347,7 +319,7 @@ impl World {
                 self.command(&Command::FollowControls);
                 self.n_sweeps = self.catalog.n_sweeps();
             }
-            "launch" | "longer" | "shorter" | "until" | "at-most" | "revert" => {
+            "ask" | "revert" | "cancel" | "promote" => {
                 self.operate(first, rest);
             }
             "retry" => self.retry(rest),
@@ -551,6 +523,7 @@ impl World {
         self.facts.extend(decision.events);
         self.state = decision.state;
         self.assert_people_are_counted();
+        self.assert_positions_are_counted();
         Ok(decision.reply)
     }
 
@@ -566,6 +539,9 @@ impl World {
                     is_inside_still, ..
                 },
             ) => -i32::from(!is_inside_still),
+            FactBody::Steering(crate::SteeringFact::Restored(it)) => {
+                i32::from(it.is_revived && !it.is_beside)
+            }
             _ => 0,
         });
         let instances = self.state.instances.values();
@@ -588,6 +564,7 @@ impl World {
             n_sweeps: self.n_sweeps,
             waves: &[],
             worths: &GoalWorths::default(),
+            canary_places: &crate::CanaryPlaces::default(),
             stored_format: StoredFormat::NEWEST,
         };
         decide(&self.state, command, &context)

@@ -128,7 +128,7 @@ impl Turn<'_> {
             self.park(&position.instance, "customer_too_large".to_owned());
             return;
         }
-        if self.is_paused(&position.instance.journey) {
+        if self.is_paused(&position.instance) {
             self.hold_back(&position.instance, true);
             self.refresh_wait(number);
             return;

@@ -93,7 +93,7 @@ impl<'a> Turn<'a> {
         let is_waiting = instance.parked.is_none()
             && !instance.held_out
             && !self.is_on_its_way(instance.number)
-            && !self.is_paused(&instance.journey);
+            && !self.is_paused(instance);
         if let StepKind::WaitUntil(branches) = &step.kind
             && is_waiting
         {

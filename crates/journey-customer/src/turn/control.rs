@@ -8,10 +8,12 @@
 use std::sync::Arc;
 
 use journey_model::{Catalog, JourneyControl, StepKind, WaitTrigger};
+use journey_types::limits::DELAY_MAX;
 use journey_types::{CustomerEvent, InstanceNumber, JourneyId, TimeSpan, Timestamp};
 
 use super::operations::may_follow;
 use super::{Position, Turn};
+use crate::effect::OutboxRow;
 use crate::instance::{Ending, Instance, InstanceFact};
 use crate::limits::{HELD_BACK_LOOK_MIN, KEPT_EVENTS_MAX, KEPT_EVENTS_SIZE_BYTES_MAX};
 use crate::measure::Measure as _;
@@ -19,7 +21,9 @@ use crate::state::CustomerState;
 use crate::step::moved_timers;
 
 /// Why an instance ended whose journey was stopped with those inside.
-const STOPPED: &str = "stopped";
+pub(super) const STOPPED: &str = "stopped";
+/// Why an instance ended whose paced launch was cancelled before its turn.
+const CANCELLED: &str = "cancelled";
 
 /// Whether something was said of a journey, or may be asked anew, that this customer has not
 /// followed yet and nothing else will let it follow in time: whoever visits customers one by one
@@ -85,29 +89,77 @@ impl<'a> Turn<'a> {
         self.context.catalog.controls.get(journey)
     }
 
-    /// Whether nothing of the journey moves now.
-    pub(crate) fn is_paused(&self, journey: &JourneyId) -> bool {
-        self.context.catalog.is_paused(journey)
+    /// Whether the instance stands still now: with its journey, by a pause of its own, or until its turn in
+    /// a launch.
+    pub(crate) fn is_paused(&self, instance: &Instance) -> bool {
+        let with_journey = self.control(&instance.journey).is_some_and(|control| {
+            let asked_at = self.following.map(|operation| operation.said.at);
+            control.paused.is_some() || asked_at.is_some_and(|at| control.resumed_at >= Some(at))
+        });
+        with_journey
+            || self.state.steering.pauses.contains_key(&instance.number)
+            || self.starts_at(instance).is_some()
+    }
+
+    /// Whether a pause keeps this effect from being handed over.
+    pub(crate) fn holds_back(&self, row: &OutboxRow) -> bool {
+        self.context.catalog.is_paused(&row.journey)
+            || self
+                .state
+                .steering
+                .pauses
+                .contains_key(&row.position.instance)
     }
 
     /// Lets every instance follow what was said of its journey since this customer's last turn.
     pub(crate) fn follow_controls(&mut self) {
-        if self.context.catalog.controls.is_empty() {
+        let is_held_back = || {
+            self.state
+                .instances
+                .values()
+                .any(|it| it.held_back.is_some())
+        };
+        if self.context.catalog.controls.is_empty() && !is_held_back() {
             return;
         }
+        let left_alone = JourneyControl::default();
         for number in self.running() {
             let instance = self.state.instances.get(&number).cloned();
             let Some(instance) = instance else { continue };
-            let Some(control) = self.control(&instance.journey) else {
-                continue;
-            };
-            if must_end(&instance, control) {
-                self.end(&instance, Ending::Exited(STOPPED.to_owned()));
+            let control = self.control(&instance.journey).unwrap_or(&left_alone);
+            let is_waiting_to_start = self.state.steering.starts.contains_key(&number);
+            let is_cancelled =
+                is_waiting_to_start && self.is_called_off(&instance.journey, &instance.entry);
+            if must_end(&instance, control) || is_cancelled {
+                // An operation that is still to be followed ends it itself, and counts it.
+                if self.following.is_none() {
+                    let reason = if is_cancelled { CANCELLED } else { STOPPED };
+                    self.end(&instance, Ending::Exited(reason.to_owned()));
+                }
+            } else if self.is_paused(&instance) {
+                self.stand_still(&instance, control);
             } else if may_go_on(&instance, control) {
                 self.go_on(&instance, control);
             }
         }
         self.advance_if_moving();
+    }
+
+    fn stand_still(&mut self, instance: &Instance, control: &JourneyControl) {
+        let is_held_anew = match instance.held_back.as_deref() {
+            // A pause that holds no timers leaves no other trace by which conditions are looked at again.
+            None => {
+                control.timers_run
+                    && !instance.held_out
+                    && waits_for_condition(instance, self.context.catalog)
+            }
+            Some(held) => self
+                .starts_at(instance)
+                .is_some_and(|start| start != held.look_at),
+        };
+        if is_held_anew {
+            self.hold_back(instance, false);
+        }
     }
 
     fn go_on(&mut self, instance: &Instance, control: &JourneyControl) {
@@ -121,7 +173,12 @@ impl<'a> Turn<'a> {
             difference(control.paused_total, instance.paused_total)
         };
         let timers = match self.position(number) {
-            Some(position) => moved_timers(self, &position, delayed_by, control.resumed_at),
+            Some(position) => moved_timers(
+                self,
+                &position,
+                delayed_by,
+                control.resumed_at.max(self.lifted_at),
+            ),
             None => instance.wait.timers.clone(),
         };
         self.record(InstanceFact::Resumed {
@@ -130,6 +187,7 @@ impl<'a> Turn<'a> {
             delayed_by,
             timers,
         });
+        self.keep_date(instance);
         if runs_step {
             self.ready.insert(number.into(), 0);
             self.advance();
@@ -139,7 +197,7 @@ impl<'a> Turn<'a> {
     }
 
     /// What it waits for by conditions may have come true meanwhile.
-    fn look_at_conditions(&mut self, number: InstanceNumber) {
+    pub(super) fn look_at_conditions(&mut self, number: InstanceNumber) {
         let Some(position) = self.position(number) else {
             return;
         };
@@ -172,11 +230,17 @@ impl<'a> Turn<'a> {
     pub(crate) fn hold_back(&mut self, instance: &Instance, runs_step: bool) {
         let control = self.control(&instance.journey);
         let pause = control.and_then(|control| control.paused.as_ref());
-        let paused_for = pause.map_or(TimeSpan::ZERO, |pause| self.stamp.since(pause.at));
+        let paused_for = if self.state.steering.pauses.contains_key(&instance.number) {
+            // Only an operation ends it, and that visits everybody.
+            DELAY_MAX
+        } else {
+            pause.map_or(TimeSpan::ZERO, |pause| self.stamp.since(pause.at))
+        };
+        let look_at = self.stamp.plus(paused_for.max(HELD_BACK_LOOK_MIN));
         self.record(InstanceFact::HeldBack {
             instance: instance.number,
             runs_step,
-            look_at: self.stamp.plus(paused_for.max(HELD_BACK_LOOK_MIN)),
+            look_at: self.starts_at(instance).unwrap_or(look_at),
         });
     }
 

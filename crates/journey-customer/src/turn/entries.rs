@@ -3,9 +3,7 @@
 
 use std::sync::Arc;
 
-use journey_model::{
-    Again, DocumentKind, EntryTrigger, ExitTrigger, Expression, JourneyControl, OnConflict, Plan,
-};
+use journey_model::{Again, DocumentKind, EntryTrigger, ExitTrigger, Expression, OnConflict, Plan};
 use journey_types::limits::{EMIT_DEPTH_MAX, INSTANCES_PER_CUSTOMER_MAX};
 use journey_types::{CustomerEvent, Fingerprint, InstanceNumber, JourneyId, TimeSpan, Timestamp};
 
@@ -71,7 +69,7 @@ impl<'a> Turn<'a> {
         for wave in self.context.waves {
             let memory = self.state.journeys.memories.get(&wave.journey);
             let entered_at = memory.and_then(|memory| memory.scheduled_at);
-            let Some(plan) = self.context.catalog.newest_plan(&wave.journey) else {
+            let Some(plan) = self.plan_to_enter(&wave.journey) else {
                 continue;
             };
             let is_asked = entered_at.is_none_or(|at| at < wave.due_at)
@@ -108,7 +106,7 @@ impl<'a> Turn<'a> {
 
     /// The entry into one journey, where its rules let the customer in.
     fn enter_if_let(&mut self, journey: &JourneyId, entry: &EntrySource) {
-        let Some(plan) = self.context.catalog.newest_plan(journey) else {
+        let Some(plan) = self.plan_to_enter(journey) else {
             return;
         };
         if !self.rule_matches(plan, entry) {
@@ -190,7 +188,7 @@ impl<'a> Turn<'a> {
         if self.entry_refusal(journey).is_some() {
             return;
         }
-        let Some(plan) = self.context.catalog.newest_plan(journey) else {
+        let Some(plan) = self.plan_to_enter(journey) else {
             return;
         };
         let key = plan.key.as_ref().map(|_| queue_key);
@@ -205,7 +203,7 @@ impl<'a> Turn<'a> {
                 journey: journey.clone(),
                 key: key.map(str::to_owned),
             });
-            if self.rule_matches(plan, &entry) && !self.is_taken_back(&entry) {
+            if self.rule_matches(plan, &entry) {
                 let entry = &entry;
                 let candidate = Candidate { plan, entry, key };
                 self.admit(candidate, self.admission(candidate));
@@ -238,7 +236,13 @@ impl<'a> Turn<'a> {
         if !owners.serves(DocumentKind::Journey, journey.as_str(), workspace) {
             return Some("another_workspace");
         }
-        self.control(journey).and_then(JourneyControl::refusal)
+        let control = self.control(journey)?;
+        // A pause that overtakes a launch loses nobody: they enter, and wait before their first step.
+        let pause = control.paused.as_ref().zip(self.following);
+        if pause.is_some_and(|(pause, operation)| pause.at >= operation.said.at) {
+            return control.stopped.as_ref().map(|_| "stopped");
+        }
+        control.refusal()
     }
 
     /// The rules in their order: what operators said, `never`, a held exit condition, places, the
@@ -253,8 +257,25 @@ impl<'a> Turn<'a> {
         let has_entered = !running.is_empty()
             || last.is_some_and(|(_, remembered_until)| *remembered_until == Timestamp::MAX)
             || (key.is_none() && memory.is_some_and(|memory| memory.newest.is_some()));
-        if let Some(reason) = self.entry_refusal(&plan.journey) {
+        let vars = std::collections::BTreeMap::new();
+        // The instance that would begin.
+        let subject = EvaluationSubject {
+            entry: entry.event(),
+            input: entry.input(),
+            instance: Some(journey_model::InstanceScope {
+                key,
+                step: &plan.step(plan.start).id,
+                entered_at: self.stamp,
+            }),
+            vars: Some(&vars),
+            ..EvaluationSubject::outside(plan)
+        };
+        let refusal = self.entry_refusal(&plan.journey);
+        if let Some(reason) = refusal.or_else(|| self.filter_refusal(&plan.journey, subject)) {
             return Admission::Refuse(reason);
+        }
+        if self.is_called_off(&plan.journey, entry) {
+            return Admission::Refuse("launch_cancelled");
         }
         if self.is_over_size {
             return Admission::Refuse("customer_too_large");
@@ -266,7 +287,7 @@ impl<'a> Turn<'a> {
         if reentry.again == Again::Never && has_entered {
             return Admission::Refuse("reentry_never");
         }
-        if self.exit_holds_already(candidate) {
+        if self.exit_holds_already(plan, subject) {
             return Admission::Refuse("exit_rule");
         }
         let n_places = usize::try_from(reentry.concurrent).unwrap_or(usize::MAX);
@@ -295,20 +316,7 @@ impl<'a> Turn<'a> {
     }
 
     /// Whether a `when` exit holds for the instance that would begin.
-    fn exit_holds_already(&self, candidate: Candidate<'a, '_>) -> bool {
-        let Candidate { plan, entry, key } = candidate;
-        let vars = std::collections::BTreeMap::new();
-        let subject = EvaluationSubject {
-            entry: entry.event(),
-            input: entry.input(),
-            instance: Some(journey_model::InstanceScope {
-                key,
-                step: &plan.step(plan.start).id,
-                entered_at: self.stamp,
-            }),
-            vars: Some(&vars),
-            ..EvaluationSubject::outside(plan)
-        };
+    fn exit_holds_already(&self, plan: &Plan, subject: EvaluationSubject<'_>) -> bool {
         plan.exits.iter().any(|exit| match &exit.trigger {
             ExitTrigger::When(condition) => {
                 self.holds(condition, subject, ConditionPlace::Exit(&exit.reason))
@@ -317,7 +325,7 @@ impl<'a> Turn<'a> {
         })
     }
 
-    fn has_place(&self, plan: &Plan, key: Option<&str>) -> bool {
+    pub(super) fn has_place(&self, plan: &Plan, key: Option<&str>) -> bool {
         let n_places = usize::try_from(plan.reentry.concurrent).unwrap_or(usize::MAX);
         self.running_with(plan, key).len() < n_places
     }
@@ -383,15 +391,19 @@ impl<'a> Turn<'a> {
             paused_total: control.map_or(TimeSpan::ZERO, |control| control.paused_total),
             held_out_until,
         })));
+        let entered = || InstanceRef {
+            number: instance,
+            journey: plan.journey.clone(),
+            version: plan.version,
+        };
         if plan.policy.holdout > 0 {
             let arm = ArmRef::of_holdout(plan.policy.holdout, held_out_until.is_some());
-            let instance = InstanceRef {
-                number: instance,
-                journey: plan.journey.clone(),
-                version: plan.version,
-            };
-            self.record_draw(instance, arm);
+            self.record_draw(entered(), arm);
         }
+        if control.is_some() {
+            self.record_canary_arm(entered());
+        }
+        self.note_launched(instance);
         if held_out_until.is_some() {
             self.refresh_wait(instance);
         } else {

@@ -34,8 +34,11 @@ impl<'a> Turn<'a> {
         intents.retain(|intent| self.still_stands(intent));
         intents.sort_by(|one, other| {
             let worth = |intent: &Intent<'a>| self.context.worths.of_plan(intent.plan);
-            let by_priority = other.plan.policy.priority.cmp(&one.plan.policy.priority);
-            by_priority
+            let steering = &self.state.steering;
+            let priority =
+                |it: &Intent<'a>| steering.priority_of(it.instance.number, it.plan.policy.priority);
+            priority(other)
+                .cmp(&priority(one))
                 .then_with(|| worth(other).total_cmp(&worth(one)))
                 .then_with(|| one.instance.number.cmp(&other.instance.number))
         });

@@ -25,6 +25,7 @@ impl<'a> Turn<'a> {
         for number in self.running() {
             self.match_event(number, event);
         }
+        self.drop_savepoints_missing(event);
         let watched = self.state.journeys.watched_goals.iter();
         let watched = watched.filter(|watched| self.goal_of(watched, event).is_some());
         for watched in watched.cloned().collect::<Vec<WatchedGoal>>() {
@@ -49,12 +50,24 @@ impl<'a> Turn<'a> {
     }
 
     fn move_by(&mut self, position: &Position<'a>, event: &Arc<CustomerEvent>) {
-        if self.is_paused(&position.instance.journey) {
+        if self.is_paused(&position.instance) {
             self.match_or_keep(position, event);
         } else if !self.wake_waiting(position, event) {
             self.remember_early_match(position, event);
             self.match_behind_deferral(position, event);
         }
+    }
+
+    /// Whether the event would end or move an instance that does not run now, or count for it.
+    pub(super) fn would_hear(&self, instance: &Instance, event: &CustomerEvent) -> bool {
+        let plan = self
+            .plan_of(instance)
+            .filter(|it| it.listeners.of_event(&event.name).is_some());
+        plan.is_some_and(|plan| {
+            let place = ConditionPlace::Step(&instance.step);
+            plan.event_matches()
+                .any(|it| self.matches((it, place), instance, plan, event))
+        })
     }
 
     /// The reason of the first exit rule that holds.

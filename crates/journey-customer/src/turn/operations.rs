@@ -5,89 +5,103 @@
 //! as long as nothing changes them, asking again gives the same answer. Whoever does change, by
 //! themselves or by time, notes what was asked by then: only the customer as of the operation counts.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+mod launch;
+mod migration;
+mod pauses;
+mod preview;
+mod revert;
+mod waits;
 
-use journey_model::{Catalog, DocumentKind, Operation, Plan, Verb};
-use journey_types::limits::DELAY_MAX;
-use journey_types::{EnrollmentId, Fingerprint, Sequence, TimeSpan, Timestamp};
+use journey_model::{Catalog, Directive, Operation, Verb};
+use journey_types::{Sequence, StepId, Timestamp};
 
+pub use self::preview::preview_operation;
+use super::control::STOPPED;
 use super::{EvaluationSubject, Position, Turn};
-use crate::command::Command;
-use crate::decide::{DecideContext, decide};
-use crate::dedupe::RowsOfIds;
-use crate::entry::{Enrollment, EntrySource};
-use crate::fact::FactBody;
-use crate::instance::{Ending, Instance, InstanceFact, TimerKind};
+use crate::fact::InstanceRef;
+use crate::instance::Instance;
 use crate::standing::StandingFact;
 use crate::state::CustomerState;
+use crate::steering::{InstanceChange, SteeringFact};
 
-/// Why an instance ended whose launch was taken back.
-const REVERTED: &str = "reverted";
-
-/// The id of the enroll call that an operation stands for.
-fn enrollment_id(operation: u32) -> String {
-    format!("operation {operation}")
+/// The operations that a customer may not have followed, the newest first, where everybody has been
+/// visited up to this sweep.
+fn outstanding<'c>(
+    state: &CustomerState,
+    catalog: &'c Catalog,
+    n_sweeps: u64,
+) -> impl Iterator<Item = &'c Operation> + use<'c> {
+    let later = catalog
+        .operations
+        .range(state.standing.operation + 1..)
+        .rev();
+    let later = later.map(|(_, operation)| &**operation);
+    later.take_while(move |operation| operation.sweep > n_sweeps)
 }
 
 /// Whether a customer may have to follow an operation, where everybody has been visited up to this
 /// sweep.
 pub(super) fn may_follow(state: &CustomerState, catalog: &Catalog, n_sweeps: u64) -> bool {
-    let asked = catalog.operations.range(state.standing.operation + 1..);
-    let mut asked = asked.filter(|(_, operation)| is_asked(operation, n_sweeps));
-    asked.any(|(_, operation)| {
-        let mut instances = state.instances.values();
-        operation.verb == Verb::Launch || instances.any(|it| it.journey == operation.journey)
+    let asked = outstanding(state, catalog, n_sweeps).filter(|it| it.cancelled.is_none());
+    asked.flat_map(|it| &it.directives).any(|directive| {
+        matches!(directive.verb, Verb::Launch { .. })
+            || state.journeys.memories.contains_key(&directive.journey)
     })
-}
-
-fn is_asked(operation: &Operation, n_sweeps: u64) -> bool {
-    operation.sweep > n_sweeps && operation.cancelled.is_none()
 }
 
 impl<'a> Turn<'a> {
     /// Follows what was asked since everybody was visited.
     pub(crate) fn follow_operations(&mut self) {
-        let operations = &self.context.catalog.operations;
-        let Some((newest, last)) = operations.last_key_value() else {
-            return;
-        };
-        if last.sweep <= self.context.n_sweeps || *newest <= self.state.standing.operation {
-            return;
+        let asked = outstanding(&self.state, self.context.catalog, self.context.n_sweeps);
+        let asked: Vec<&'a Operation> = asked.collect();
+        if self.state.last_sequence == Sequence::default() {
+            // Whoever is born now was not there when it was asked.
+            self.followed = asked.first().map_or(0, |newest| newest.number);
+        } else {
+            self.follow_those(asked.into_iter().rev());
         }
-        // Whoever is born now was not there when it was asked.
-        let was_there = self.state.last_sequence > Sequence::default();
-        let n_sweeps = self.context.n_sweeps;
-        self.follow_those(|operation| was_there && is_asked(operation, n_sweeps));
     }
 
     /// Follows what was asked while the customer was parked: those who visited everybody passed it
     /// over.
     pub(crate) fn follow_operations_since(&mut self, parked_at: Timestamp) {
-        self.follow_those(|operation| {
-            operation.said.at >= parked_at && operation.cancelled.is_none()
-        });
+        let later = self
+            .context
+            .catalog
+            .operations
+            .range(self.state.standing.operation + 1..);
+        self.follow_those(
+            later
+                .map(|(_, it)| &**it)
+                .filter(|it| it.said.at >= parked_at),
+        );
     }
 
-    fn follow_those(&mut self, is_asked: impl Fn(&Operation) -> bool) {
-        let operations = &self.context.catalog.operations;
-        let followed = self.state.standing.operation;
+    fn follow_those(&mut self, operations: impl Iterator<Item = &'a Operation>) {
         let mut may_change_alone = false;
-        for (number, operation) in operations.range(followed + 1..) {
-            if is_asked(operation) {
-                self.carry_out_operation(*number, operation);
-                may_change_alone |= operation.condition.as_ref().is_some_and(|condition| {
+        for operation in operations {
+            self.followed = operation.number;
+            if operation.cancelled.is_some() {
+                continue;
+            }
+            self.following = Some(operation);
+            self.follow_controls();
+            for directive in operation.directives.iter().filter(|it| it.visits()) {
+                self.follow_directive(operation, directive);
+                // Who is resumed makes up for the pause before the next directive moves them.
+                self.follow_controls();
+                self.advance_if_moving();
+                may_change_alone |= directive.condition.as_ref().is_some_and(|condition| {
                     let reads = condition.dependencies();
                     reads.ages || reads.time || !reads.context.is_empty()
                 });
             }
         }
-        self.followed = operations.last_key_value().map_or(0, |(newest, _)| *newest);
+        self.following = None;
         if may_change_alone {
             // Asked again a moment later, the answer might be another one.
             self.record_followed();
         }
-        self.advance_if_moving();
     }
 
     /// Notes what was followed, in a turn that changes the customer anyway.
@@ -98,195 +112,109 @@ impl<'a> Turn<'a> {
         }
     }
 
-    fn carry_out_operation(&mut self, number: u32, operation: &'a Operation) {
-        match operation.verb {
-            Verb::Launch => self.launch(number, operation),
-            Verb::Revert(of) => self.revert(of, operation),
+    fn follow_directive(&mut self, operation: &'a Operation, directive: &'a Directive) {
+        match &directive.verb {
+            Verb::Launch { .. } => self.launch(operation, directive),
+            Verb::Pause { timers_run } => self.pause_meant(operation, directive, *timers_run),
+            Verb::Resume => self.resume_meant(operation, directive),
+            Verb::Revert(of) => self.revert(*of, operation, &directive.journey),
             Verb::WaitLonger(_)
             | Verb::WaitUntil(_)
             | Verb::WaitAtMost(_)
-            | Verb::WaitShorter(_) => self.move_waits(number, operation),
+            | Verb::WaitShorter(_) => {
+                self.with_meant(directive, |turn, at| {
+                    turn.move_wait(operation, &directive.verb, &at.instance)
+                });
+            }
+            Verb::SkipTo(step) => {
+                self.with_meant(directive, |turn, at| turn.skip(operation, at, step))
+            }
+            Verb::Migrate(to) => {
+                self.with_meant(directive, |turn, at| turn.migrate(operation, at, *to))
+            }
+            Verb::Prioritize(to) => {
+                self.with_meant(directive, |turn, at| turn.prioritize(operation, at, *to))
+            }
+            Verb::Stop { .. } => {
+                self.with_meant(directive, |turn, at| {
+                    turn.exit(operation, &at.instance, STOPPED)
+                });
+            }
+            Verb::Promote | Verb::Publish { .. } => {}
         }
     }
 
-    fn is_meant(&self, operation: &Operation, subject: EvaluationSubject<'_>) -> bool {
-        let condition = operation.condition.as_ref();
-        condition.is_none_or(|condition| {
+    /// The instances that a directive means. The journey does nothing for whoever is held out, and
+    /// neither do operators.
+    fn meant(&self, directive: &Directive) -> Vec<Position<'a>> {
+        let inside = self.state.instances.values();
+        let inside = inside.filter(|it| it.journey == directive.journey && !it.held_out);
+        let positions = inside.filter_map(|instance| self.position(instance.number));
+        let is_meant = |at: &Position<'a>| {
+            directive
+                .step
+                .as_ref()
+                .is_none_or(|step| *step == at.instance.step)
+                && self.meets(directive, EvaluationSubject::of(&at.instance, at.plan))
+        };
+        positions.filter(is_meant).collect()
+    }
+
+    fn with_meant(&mut self, directive: &Directive, change: impl Fn(&mut Self, &Position<'a>)) {
+        for meant in self.meant(directive) {
+            // The end of one instance may have changed the next.
+            if let Some(position) = self.position(meant.instance.number) {
+                change(self, &position);
+            }
+        }
+    }
+
+    fn meets(&self, directive: &Directive, subject: EvaluationSubject<'_>) -> bool {
+        directive.condition.as_ref().is_none_or(|condition| {
             let (holds, _) = self.read(subject, |scope| condition.holds(scope));
             holds.unwrap_or(false)
         })
     }
 
-    fn launch(&mut self, number: u32, operation: &'a Operation) {
-        let catalog = self.context.catalog;
-        let id = operation.journey.as_str();
-        let workspace = Some(&self.state.key.workspace);
-        let is_open = catalog.owners.serves(DocumentKind::Journey, id, workspace);
-        let plan: Option<&'a Plan> = catalog.newest_plan(&operation.journey).map(|it| &**it);
-        let Some(plan) = plan.filter(|_| is_open) else {
-            return;
-        };
-        if !self.is_meant(operation, EvaluationSubject::outside(plan)) {
+    fn prioritize(&mut self, operation: &Operation, at: &Position<'a>, priority: u8) {
+        let instance = at.instance.number;
+        if priority <= at.plan.policy.priority {
             return;
         }
-        let id = EnrollmentId::new(enrollment_id(number)).expect("a word and a number are an id");
-        let journey = operation.journey.clone();
-        let key = self.context.cluster_key;
-        let fingerprint = Fingerprint::of_enrollment(key, &journey, &id);
-        let input = BTreeMap::new();
-        let enrollment = Arc::new(Enrollment { journey, id, input });
-        self.enroll(plan, &enrollment, fingerprint);
-    }
-
-    fn move_waits(&mut self, number: u32, operation: &'a Operation) {
-        for instance in self.running() {
-            let Some(position) = self.position(instance) else {
-                continue;
-            };
-            let Some(by) = self.moves(&position, operation) else {
-                continue;
-            };
-            let subject = EvaluationSubject::of(&position.instance, position.plan);
-            if self.is_meant(operation, subject) {
-                self.record(InstanceFact::WaitMoved {
-                    instance: position.instance_ref(),
-                    operation: number,
-                    by,
-                });
-            }
-        }
-    }
-
-    /// By how much the operation moves the end of a wait; `None` where it has none to move, or would
-    /// move it further than anybody waits.
-    fn moves(&self, position: &Position<'_>, operation: &Operation) -> Option<TimeSpan> {
-        let instance = &position.instance;
-        let is_elsewhere = operation
-            .step
-            .as_ref()
-            .is_some_and(|it| *it != instance.step);
-        let is_none_of_them = instance.journey != operation.journey || is_elsewhere;
-        // Whoever is held out waits for nothing but the end of that.
-        if is_none_of_them || instance.held_out || instance.parked.is_some() {
-            return None;
-        }
-        let due_at = ends_at(instance)?;
-        let by = operation.verb.moves(due_at, self.now_of(instance));
-        let is_far = due_at.plus(by) > self.stamp.plus(DELAY_MAX);
-        (by != TimeSpan::ZERO && !is_far).then_some(by)
-    }
-
-    /// The present on the clock of a wait, which stands still while its journey is paused.
-    fn now_of(&self, instance: &Instance) -> Timestamp {
-        let control = self.control(&instance.journey);
-        let paused = control.and_then(|control| {
-            let pause = control.paused.as_ref()?;
-            let behind_ms = control.paused_total.ms() - instance.paused_total.ms();
-            Some(pause.at.plus(TimeSpan::from_ms(-behind_ms)))
+        self.touch(operation, &at.instance, InstanceChange::Prioritized);
+        self.record(SteeringFact::PrioritySet {
+            instance,
+            operation: operation.number,
+            priority: Some(priority.into()),
         });
-        paused.unwrap_or(self.stamp)
-    }
-
-    /// Whether what somebody would enter by was taken back.
-    pub(super) fn is_taken_back(&self, entry: &EntrySource) -> bool {
-        let mut operations = self.context.catalog.operations.values();
-        operations.any(|operation| {
-            let is_in_force = operation.cancelled.is_none();
-            matches!(operation.verb, Verb::Revert(of) if is_in_force && is_launched_by(entry, of))
-        })
-    }
-
-    fn revert(&mut self, of: u32, operation: &Operation) {
-        for number in self.running() {
-            let Some(instance) = self.state.instances.get(&number).cloned() else {
-                continue;
-            };
-            if instance.journey != operation.journey {
-                continue;
-            }
-            if let Some(by) = instance.moved_by.get(&of) {
-                self.record(InstanceFact::WaitMoved {
-                    instance: instance.to_ref(),
-                    operation: of,
-                    by: TimeSpan::from_ms(-by.ms()),
-                });
-            } else if is_launched_by(&instance.entry, of) {
-                self.end(&instance, Ending::Exited(REVERTED.to_owned()));
-            }
+        if at.instance.is_deferred() {
+            self.make_ready(instance);
         }
     }
-}
 
-fn is_launched_by(entry: &EntrySource, operation: u32) -> bool {
-    matches!(entry, EntrySource::Enrolled(enrollment) if enrollment.id.as_str() == enrollment_id(operation))
-}
-
-/// The first end of a wait by time; `None` where it waits for an answer, or to be heard.
-fn ends_at(instance: &Instance) -> Option<Timestamp> {
-    if instance.wait.awaited_effect.is_some() || instance.is_deferred() {
-        return None;
+    /// Counts an instance for an operation.
+    fn touch(&mut self, operation: &Operation, instance: &Instance, change: InstanceChange) {
+        self.touch_at(
+            operation,
+            (instance.to_ref(), instance.step.clone()),
+            change,
+        );
     }
-    let timers = instance.wait.timers.iter();
-    let ends = timers.filter(|timer| {
-        matches!(
-            timer.kind,
-            TimerKind::Delay | TimerKind::Branch(_) | TimerKind::StepTimeout
-        )
-    });
-    ends.map(|timer| timer.due_at).min()
-}
 
-/// What an operation does to a customer.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct OperationEffect {
-    /// Instances that begin.
-    pub n_entered: u64,
-    /// Instances whose wait moves.
-    pub n_moved: u64,
-    /// Instances that end.
-    pub n_ended: u64,
-}
-
-/// What the newest operation of a catalog would do to a customer at that instant: it is carried out on
-/// a copy.
-#[must_use]
-pub fn preview_operation(
-    state: &CustomerState,
-    catalog: &Catalog,
-    context: DecideContext<'_>,
-) -> OperationEffect {
-    let mut effect = OperationEffect::default();
-    let Some((number, operation)) = catalog.operations.last_key_value() else {
-        return effect;
-    };
-    if state.incidents.parked.is_some() || state.paused_turn.is_some() {
-        return effect;
+    fn touch_at(
+        &mut self,
+        operation: &Operation,
+        (instance, step): (InstanceRef, StepId),
+        change: InstanceChange,
+    ) {
+        let operation = operation.number;
+        let is_first = std::mem::replace(&mut self.touched_by, operation) != operation;
+        self.record(SteeringFact::Touched {
+            instance,
+            operation,
+            step,
+            change,
+            is_first,
+        });
     }
-    let context = DecideContext {
-        stamp: context.stamp.max(state.stamp),
-        catalog,
-        birth: state.birth,
-        rows_of_ids: RowsOfIds::NotAsked,
-        n_sweeps: operation.sweep - 1,
-        ..context
-    };
-    let Ok(decision) = decide(state, &Command::FollowControls, &context) else {
-        return effect;
-    };
-    for fact in &decision.events {
-        let FactBody::Instance(fact) = &fact.body else {
-            continue;
-        };
-        if let InstanceFact::Entered(entered) = fact {
-            effect.n_entered += u64::from(is_launched_by(&entered.entry, *number));
-        } else if let InstanceFact::WaitMoved { .. } = fact {
-            effect.n_moved += 1;
-        } else if let InstanceFact::Ended { ending, .. }
-        | InstanceFact::HoldoutEnded { ending, .. } = fact
-        {
-            let is_reverted = *ending == Ending::Exited(REVERTED.to_owned());
-            effect.n_ended += u64::from(is_reverted);
-        }
-    }
-    effect
 }

@@ -81,7 +81,7 @@ impl<'a> Turn<'a> {
             }
         }
         // What has risen in a pause rises when the journey goes on.
-        let mut when_values = if self.is_paused(&position.instance.journey) {
+        let mut when_values = if self.is_paused(&position.instance) {
             position.instance.wait.when_values.clone()
         } else {
             BTreeMap::new()

@@ -1,6 +1,6 @@
 //! Documents as authors write them.
 
-use journey_model::{Catalog, Source, check};
+use journey_model::{Catalog, Source, check, read_change_set};
 
 use crate::target::{Target, outcome_of, shape_of};
 
@@ -13,6 +13,8 @@ const SEEDS: &[&str] = &[
     "content: hello\nvariants:\n  - { channel: push, body: 'Hi {{ customer.traits.name }}' }\n  - { channel: email, subject: s, body: '{% if vars.x %}a{% else %}b{% endif %}' }\n",
     "schema: purchase\nproperties:\n  total: { type: number, required: true }\n  items: { type: list }\n",
     "map: shop\nformat: { delimiter: ',', columns: [a, b, c] }\nevent:\n  name: purchase\n  customer_id: '{a}'\n  id: '{a}-{b}'\n  occurred_at: { column: b, format: '%Y%m%d' }\n",
+    "journey: bill\nentry: [ { api: enroll } ]\nmigrate: { from: previous, map: { remind: wait, call: keep }, timers: restart, unknown: exit }\nsteps: { wait: { delay: 1d } }\n",
+    "change_set: week\nreason: cold\nchanges:\n  - { pause: a, timers: run, where: x }\n  - { reschedule: b, to: -60d, segment: s }\n  - { accelerate: c, by: 50%, step: w }\n  - { launch: d, everybody: true, over: 2d }\n",
     "a: &x [1, 2]\nb: *x\n---\n- !tag {c: |\n  text\n  more}\n",
 ];
 const DICTIONARY: &[&str] = &[
@@ -83,7 +85,7 @@ impl Target for Yaml {
     }
 
     fn about(&self) -> &'static str {
-        "files of documents, through `check`"
+        "files of documents, through `check`, and of change-sets"
     }
 
     fn seeds(&self) -> Vec<Vec<u8>> {
@@ -96,7 +98,15 @@ impl Target for Yaml {
 
     fn run(&self, input: &[u8]) -> u64 {
         let text = String::from_utf8_lossy(input).into_owned();
-        let report = check(&[Source::new("fuzz.yaml", text)], &Catalog::default());
+        let source = Source::new("fuzz.yaml", text);
+        if source.text.starts_with("change_set") {
+            let problems = read_change_set(&source).err();
+            // Whatever is refused has a reason, and that can be drawn.
+            return outcome_of(
+                &problems.map(|all| (shape_of(&all[0].message), all[0].render().is_empty())),
+            );
+        }
+        let report = check(&[source], &Catalog::default());
         let rendered = report.render();
         assert!(
             report.is_publishable() || !rendered.is_empty(),

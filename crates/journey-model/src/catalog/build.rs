@@ -17,7 +17,7 @@ use crate::diagnostic::Severity;
 use crate::document::{Document, DocumentKind, read_document};
 use crate::known::Known;
 use crate::map_document::MapDocument;
-use crate::operation::{Operations, read_operations};
+use crate::operation::{Operation, Operations};
 use crate::owners::{self, Owners};
 use crate::plan::{Plan, StepKind};
 use crate::policy::PolicyDocument;
@@ -168,8 +168,10 @@ impl Documents {
             DocumentKind::Control => return self.add_control(published),
             DocumentKind::ContextValue => return self.add_context_value(published),
             DocumentKind::Operations => {
-                let operations = read_operations(&published.source);
-                self.operations = operations.map_err(|problem| unreadable(published, problem))?;
+                let operation = Operation::read(&published.source);
+                let operation = operation.map_err(|problem| unreadable(published, problem))?;
+                self.operations
+                    .insert(operation.number, Arc::new(operation));
                 return Ok(());
             }
             DocumentKind::Journey

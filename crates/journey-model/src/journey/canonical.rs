@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_types::Value;
 
-use super::{entry, exit, goal, policy, reentry};
+use super::{entry, exit, goal, migration, policy, reentry};
 use crate::plan::{Plan, Target};
 use crate::step::{self, StepNames};
 
@@ -46,6 +46,9 @@ pub(crate) fn canonical(plan: &Plan) -> Value {
     }
     if let Some(policy) = policy::canonical(&plan.policy) {
         fields.insert("policy".to_owned(), policy);
+    }
+    if let Some(rules) = &plan.migration {
+        fields.insert("migrate".to_owned(), migration::canonical(rules, &names));
     }
     Value::Map(fields)
 }

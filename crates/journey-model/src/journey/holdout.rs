@@ -40,7 +40,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<u16> {
 }
 
 /// `5%`, `0.25 %` in hundredths of a percent; `None` where the text is something else or too fine.
-fn share_of(text: &str) -> Option<u16> {
+pub(crate) fn share_of(text: &str) -> Option<u16> {
     let number = text.trim_end().strip_suffix('%')?.trim_end();
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     let are_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
@@ -53,11 +53,12 @@ fn share_of(text: &str) -> Option<u16> {
 }
 
 /// The share as it is written.
-pub(super) fn canonical(share: u16) -> Value {
+pub(crate) fn share_text(share: u16) -> String {
     let (whole, fraction) = (share / 100, share % 100);
     let number = format!("{whole}.{fraction:02}");
-    Value::text(format!(
-        "{}%",
-        number.trim_end_matches('0').trim_end_matches('.')
-    ))
+    format!("{}%", number.trim_end_matches('0').trim_end_matches('.'))
+}
+
+pub(super) fn canonical(share: u16) -> Value {
+    Value::text(share_text(share))
 }

@@ -8,13 +8,12 @@ use journey_types::{CapId, Value};
 use super::holdout;
 use crate::expression::nearest;
 use crate::fields::{Fields, Later};
+use crate::limits::PRIORITY_MAX;
 use crate::plan::JourneyPolicy;
 use crate::policy::{SERVICE_PURPOSE, of_hours, read_purpose, read_quiet_hours};
 use crate::reading::Reader;
 use crate::yaml::Node;
 
-/// Priorities are read as parts of a hundred.
-const PRIORITY_MAX: i64 = 100;
 /// In the middle: there is room above and below.
 const PRIORITY_DEFAULT: u8 = 50;
 /// Fields that are not delivered.
@@ -53,7 +52,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<JourneyPo
         Some(purpose)
     });
     let priority = priority.map(|node| {
-        let priority = reader.whole_number(node, 0, PRIORITY_MAX)?;
+        let priority = reader.whole_number(node, 0, PRIORITY_MAX.into())?;
         u8::try_from(priority).ok()
     });
     let quiet_hours = quiet_hours.map(|node| read_quiet_hours(reader, node));

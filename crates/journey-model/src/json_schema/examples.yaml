@@ -34,6 +34,18 @@ reentry:
   min_gap: 1h
   # Where all places are taken: ignore the entry, restart the oldest instance, or queue the entry.
   on_conflict: queue
+# What becomes of those inside earlier versions, by `journeyctl journey plan` or `migrate`.
+migrate:
+  # Who moves: those on all earlier versions, or on the previous one alone; all unless set.
+  from: previous
+  # By the step that they are at: the step to go on at, or keep, restart or exit.
+  map:
+    # Where those go who are at this step.
+    thanks: receipt
+  # When waits end: keep their end, recompute it from when they began, or restart them now.
+  timers: keep
+  # For those at a step that this version lacks: keep them on theirs, restart or exit.
+  unknown: exit
 # What counts as success, once for each instance.
 goals:
   # The id of the goal: the outcome of instances that it ends.

@@ -1,59 +1,78 @@
-//! Operations as they are stored, and by how much each moves a wait.
+//! Change-sets as they are read, operations as they are stored, and by how much each moves a wait.
 
-use journey_types::{JourneyId, TimeSpan, Timestamp};
+use journey_types::{TimeSpan, Timestamp};
 
-use super::{Operation, Operations, Verb, operations_to_document, read_operations};
-use crate::control::Instruction;
-use crate::expression::{Expression, Site};
-use crate::limits::OPERATIONS_KEPT_MAX;
+use super::{Operation, OperationDraft, Verb, read_change_set};
+use crate::{Catalog, Instruction, Source};
 
-fn operation(verb: Verb) -> Operation {
-    let said = Instruction::new(Timestamp::from_unix_ms(5), "ops");
-    let condition = Expression::compile(
-        "customer.traits.region == 'north'",
-        &Site::at(verb.position()),
+const EVERY_VERB: &str = "
+change_set: cold_week
+changes:
+  - { launch: help, segment: north, over: 2d }
+  - { pause: upsell, timers: run }
+  - { resume: upsell }
+  - { stop: survey, end_running: true, step: ask }
+  - { reschedule: visit, to: -2d, where: customer.traits.region == 'north' }
+  - { reschedule: visit, to: '2026-03-01T09:00:00Z' }
+  - { accelerate: reading, to: 0s }
+  - { accelerate: reading, by: 50% }
+  - { accelerate: reading, step: wait, skip_to: help }
+  - { accelerate: reading, priority: 90 }
+  - { migrate: bill }
+";
+
+#[test]
+fn a_change_set_is_read_stored_and_read_back() {
+    let changes = read_change_set(&Source::new("set.yaml", EVERY_VERB)).unwrap();
+    let told: Vec<String> = changes.directives.iter().map(ToString::to_string).collect();
+    assert_eq!(
+        told,
+        [
+            "help: launch over 2d, where \"north\" in customer.segments",
+            "upsell: pause with timers running",
+            "upsell: resume",
+            "survey: stop and end those inside, at step ask",
+            "visit: wait 2d shorter, where customer.traits.region == 'north'",
+            "visit: wait until 2026-03-01T09:00:00Z",
+            "reading: wait 0s at most",
+            "reading: wait 50% shorter",
+            "reading: skip to help, at step wait",
+            "reading: raise the priority to 90",
+            "bill: migrate",
+        ]
     );
-    Operation {
-        journey: JourneyId::new("meters").unwrap(),
-        verb,
-        step: None,
-        condition: Some(condition.unwrap()),
-        id: "once".to_owned(),
-        sweep: 7,
-        cancelled: Some(said.clone()),
-        said,
+    let catalog = Catalog::default();
+    let mut draft = OperationDraft::new(
+        &catalog,
+        Instruction::new(Timestamp::from_unix_ms(5), "ops"),
+    );
+    for directive in changes.directives {
+        draft.add(directive.try_into().unwrap()).unwrap();
     }
+    let (text, _) = draft.operation.to_document();
+    assert_eq!(Operation::read(&text), Ok(draft.operation));
+    assert!(Operation::read(&text.replace("reason", "raisin")).is_err());
 }
 
 #[test]
-fn the_newest_are_stored_and_read_back() {
-    let verbs = [
-        Verb::Launch,
-        Verb::WaitLonger(TimeSpan::from_days(-2)),
-        Verb::WaitUntil(Timestamp::from_unix_ms(9)),
-        Verb::WaitAtMost(TimeSpan::ZERO),
-        Verb::WaitShorter(50),
-        Verb::Revert(3),
-    ];
-    let first = u32::try_from(OPERATIONS_KEPT_MAX).unwrap();
-    let mut operations: Operations = (1..=first)
-        .map(|number| (number, operation(Verb::Launch)))
-        .collect();
-    operations.extend((first + 1..).zip(verbs.map(operation)));
-    let (text, _) = operations_to_document(&operations);
-    let read = read_operations(&text).unwrap();
-    assert_eq!(read.len(), OPERATIONS_KEPT_MAX);
-    assert_eq!(*read.first_key_value().unwrap().0, 7);
-    let last: Vec<Verb> = read
-        .values()
-        .rev()
-        .take(6)
-        .rev()
-        .map(|it| it.verb)
-        .collect();
-    assert_eq!(last, verbs);
-    assert_eq!(operations_to_document(&read).0, text);
-    assert!(read_operations(&text.replace("sweep", "swept")).is_err());
+fn no_mistake_in_a_change_set_means_everybody() {
+    for (change, told) in [
+        ("{ pause: a, wher: x }", "did you mean `where`?"),
+        ("{ pause: a, where: '' }", "`where` is empty"),
+        ("{ pause: a, where: }", "found nothing"),
+        ("{ launch: a }", "a launch says whom it is for"),
+        ("{ pause: a, stop: b }", "exactly one of"),
+        ("{ accelerate: a, to: 1h, by: 5% }", "exactly one of"),
+        ("{ reschedule: a, to: 60d }", "write `+60d`"),
+    ] {
+        let text = format!("change_set: c\nchanges:\n  - {change}");
+        let problems = read_change_set(&Source::new("set.yaml", text)).unwrap_err();
+        let problem = problems[0].render();
+        assert!(
+            problem.contains(told) && problem.contains("set.yaml:3:"),
+            "{problem}"
+        );
+    }
 }
 
 #[test]
@@ -69,5 +88,5 @@ fn each_verb_moves_a_wait_by_what_it_says() {
         Verb::WaitShorter(100).moves(at(30), at(20)),
         TimeSpan::from_hours(-10)
     );
-    assert_eq!(moved(Verb::Launch), 0);
+    assert_eq!(moved(Verb::Resume), 0);
 }

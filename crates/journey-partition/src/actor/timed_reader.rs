@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
-use journey_customer::{CustomerState, GoalWorths, IdPlace};
+use journey_customer::{CanaryPlaces, CustomerState, GoalWorths, IdPlace};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
 use journey_types::{CustomerKey, DefinitionVersion, Fingerprint, JourneyId, Timestamp};
@@ -28,6 +28,10 @@ impl TimedReader {
 impl CommittedReader for TimedReader {
     fn waves(&self) -> BTreeMap<JourneyId, Timestamp> {
         self.0.options.replica.waves()
+    }
+
+    fn canary_places(&self, catalog: &Catalog, n_partitions: u32) -> CanaryPlaces {
+        CommittedReader::canary_places(&self.0.options.replica, catalog, n_partitions)
     }
 
     fn goal_worths(&self, catalog: &Catalog) -> GoalWorths {

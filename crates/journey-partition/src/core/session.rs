@@ -251,6 +251,7 @@ impl PartitionCore {
         self.stored_format = control.stored_format;
         self.clock.begin(control.stamp, now);
         self.look_for_sweeps();
+        self.count_canary_places();
         let (next, is_adopting) = (BatchNumber::new(1), false);
         self.leadership = Leadership::Leading(Session {
             id,

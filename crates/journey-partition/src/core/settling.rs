@@ -35,6 +35,7 @@ impl PartitionCore {
             let control = self.reader.control();
             self.stored_format = control.stored_format;
             self.look_for_sweeps();
+            self.count_canary_places();
             if let Leadership::Leading(session) = &mut self.leadership {
                 session.is_adopting = false;
             }

@@ -86,15 +86,14 @@ impl PartitionCore {
             n_sweeps: self.sweep.done(),
             waves: self.sweep.waves(),
             worths: &self.worths,
+            canary_places: &self.canary_places,
             stored_format: self.stored_format,
         };
         self.counters.n_turns += 1;
         tracing::debug!(stamp_ms = turn_stamp.unix_ms(), "turn begun");
         let decided = catch_unwind(AssertUnwindSafe(|| {
             let decided = (self.options.decide)(&state, &command, &context);
-            let changes = decided
-                .as_ref()
-                .is_ok_and(|decision| !decision.events.is_empty());
+            let changes = decided.as_ref().is_ok_and(|it| !it.events.is_empty());
             // Otherwise it would be tried again for ever, before anything else of that customer.
             assert!(
                 changes || !matches!(command, Command::ContinueTurn),
@@ -150,6 +149,12 @@ impl PartitionCore {
         self.counters.n_id_reads += 1;
         let accepted_at = self.reader.accepted_at(&state.key, &fingerprint, &places)?;
         Ok(RowsOfIds::Asked(accepted_at))
+    }
+
+    /// Counts them anew, while no turn is in flight.
+    pub(crate) fn count_canary_places(&mut self) {
+        let n_partitions = self.options.n_partitions;
+        self.canary_places = self.reader.canary_places(&self.catalog, n_partitions);
     }
 
     /// Whether the customer is in memory or may be read from rows now.
@@ -229,6 +234,7 @@ impl PartitionCore {
             state,
             reply,
         } = decision;
+        self.canary_places.take(&events);
         let customer = state.key.clone();
         let turn = Turn { customer, events };
         let state = Arc::new(state);

@@ -58,7 +58,7 @@ impl Replica {
         if self.control.catalog_revision < catalog.revision {
             return;
         }
-        let superseded = catalog.superseded().collect();
+        let superseded = catalog.superseded(self.control.stamp);
         let found = &mut self.unused_versions;
         found.keep(&superseded);
         for (place, versions) in std::mem::take(&mut found.waiting) {
@@ -69,7 +69,7 @@ impl Replica {
             if found.contains(&key) || counts.is_some_and(has_instances) {
                 continue;
             }
-            if counts.is_none_or(|counts| counts.entered == 0) {
+            if counts.is_none_or(|counts| counts.entered + counts.n_moved_in == 0) {
                 found.unused.insert(key);
             } else {
                 found.under_way.entry(None).or_default().insert(key);

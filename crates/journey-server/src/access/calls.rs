@@ -39,6 +39,8 @@ const OPERATOR: &[Role] = &[Role::Operator];
 const AUTHOR: &[Role] = &[Role::Author];
 const WORKER: &[Role] = &[Role::Worker];
 const SENDERS: &[Role] = &[Role::Ingest, Role::Care];
+/// Operators too: a launch to a list is enroll calls.
+const ENROLLERS: &[Role] = &[Role::Ingest, Role::Operator, Role::Care];
 const RUNNERS: &[Role] = &[Role::Author, Role::Operator];
 const MENDERS: &[Role] = &[Role::Operator, Role::Care];
 const ADMIN: &[Role] = &[];
@@ -86,7 +88,7 @@ const CALLS: &[Call] = &[
     call("JourneyService/ApproveJourneys", AUTHOR, Workspaces),
     call("JourneyService/AwaitRevision", PEOPLE, Workspaces),
     call("JourneyService/CheckJourneys", AUTHOR, Workspaces),
-    call("JourneyService/Enroll", SENDERS, Workspaces),
+    call("JourneyService/Enroll", ENROLLERS, Workspaces),
     call("JourneyService/GetDocument", PEOPLE, Workspaces),
     call("JourneyService/GetJourney", PEOPLE, Workspaces),
     call("JourneyService/GetJourneyControl", PEOPLE, Workspaces),
@@ -105,7 +107,9 @@ const CALLS: &[Call] = &[
     call("JourneyService/StopJourney", OPERATOR, Workspaces),
     call("OperationService/CancelOperation", OPERATOR, Workspaces),
     call("OperationService/ListOperations", PEOPLE, Workspaces),
+    call("OperationService/PlanEdit", AUTHOR, Workspaces),
     call("OperationService/PreviewOperation", OPERATOR, Workspaces),
+    call("OperationService/PublishEdit", AUTHOR, Workspaces),
     call("OperationService/StartOperation", OPERATOR, Workspaces),
     call("QuarantineService/DiscardQuarantined", OPERATOR, Workspaces),
     call("QuarantineService/GetQuarantined", MENDERS, Workspaces),

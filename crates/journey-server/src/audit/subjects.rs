@@ -23,19 +23,20 @@ macro_rules! audited {
 audited! {
     PublishJourneysRequest: it => Some(names_of(&it.files));
     ApproveJourneysRequest: it => Some(names_of(&it.files));
-    ControlJourneyRequest: it => Some(it.id.clone());
+    ControlJourneyRequest: it => Some(with_reason(it.id.clone(), &it.reason));
     StopJourneyRequest: it => {
         let ends = if it.end_running { ", ending those inside" } else { "" };
-        Some(format!("{}{ends}", it.id))
+        Some(with_reason(format!("{}{ends}", it.id), &it.reason))
     };
     RetryJourneyRequest: it => (it.page_token.is_empty() && !it.dry_run).then(|| it.id.clone());
     SetContextRequest: it => Some(match it.workspace.as_str() {
         "" => it.name.clone(),
         workspace => format!("{} of workspace {workspace}", it.name),
     });
-    StartOperationRequest: it => {
-        let plan = it.plan.as_ref();
-        Some(plan.map_or_else(String::new, |plan| plan.journey.clone()))
+    StartOperationRequest: it => Some(with_reason(asked(&it.directives), &it.reason));
+    PublishEditRequest: it => {
+        let how = if it.canary.is_empty() { "" } else { " as a canary" };
+        Some(with_reason(format!("{}{how}", names_of(&it.files)), &it.reason))
     };
     CancelOperationRequest: it => Some(format!("operation {}", it.number));
     SetQuotaRequest: it => Some(it.workspace.clone());
@@ -52,6 +53,28 @@ audited! {
     };
     ReleaseCustomerRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     SetAsideRequest: it => (!it.dry_run).then(|| set_aside(it));
+}
+
+/// The reason comes first, since a long subject is cut.
+fn with_reason(subject: String, reason: &str) -> String {
+    if reason.is_empty() {
+        subject
+    } else {
+        format!("({reason}) {subject}")
+    }
+}
+
+/// Without their conditions, which may name customers.
+fn asked(directives: &[wire::Directive]) -> String {
+    let read = directives
+        .iter()
+        .cloned()
+        .flat_map(journey_wire::directive_from_wire);
+    let texts = read.map(|mut directive| {
+        directive.condition = directive.condition.map(|_| "…".to_owned());
+        directive.to_string()
+    });
+    texts.collect::<Vec<_>>().join("; ")
 }
 
 fn names_of(files: &[wire::SourceFile]) -> String {

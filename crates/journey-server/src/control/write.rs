@@ -4,27 +4,28 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use journey_consensus::{MetadataError, MetadataState, NewDocument, Publication};
+use journey_model::Catalog;
 
 use crate::error::ServerError;
 use crate::limits::{CONTROL_ATTEMPTS_MAX, SURVEY_ANSWER_MAX};
 use crate::node::{Node, within};
-use crate::retirement;
+use crate::{catalogs, retirement};
 
-/// Writes the document that `say` makes of what was said so far, `None` where there is nothing to
+/// Writes the documents that `say` makes of what was said so far, none where there is nothing to
 /// say; answers the revision to wait for, and whether anything was written. Publishes that come
 /// between are no reason to refuse it.
 pub(crate) async fn write(
     node: &Node,
-    say: impl Fn(&MetadataState) -> Result<Option<NewDocument>, ServerError>,
+    say: impl Fn(&MetadataState, &Catalog) -> Result<Vec<NewDocument>, ServerError>,
 ) -> Result<(u64, bool), ServerError> {
     let mut conflict = None;
     for _ in 0..CONTROL_ATTEMPTS_MAX {
-        let metadata = node.metadata().current();
-        let Some(document) = say(&metadata)? else {
+        let (metadata, catalog) = catalogs::current(node).await?;
+        let documents = say(&metadata, &catalog)?;
+        let Some(document) = documents.first() else {
             return Ok((metadata.revision(), false));
         };
         refuse_older_nodes(node, &metadata, &document.kind).await?;
-        let documents = vec![document];
         let retired = retirement::replaced(&metadata, &documents);
         let publication = Publication { documents, retired };
         let at_ms = node.now().unix_ms();

@@ -1,8 +1,9 @@
 //! A publish, from its files to the revision that every partition decides with.
 
 use journey_consensus::{MetadataError, NewDocument, Publication};
-use journey_model::{Catalog, CheckReport, CheckedDocument, ConditionOwner, Source};
+use journey_model::{Catalog, CheckReport, CheckedDocument, ConditionOwner, DocumentKind, Source};
 use journey_proto::v1 as wire;
+use journey_types::JourneyId;
 use prost::Message as _;
 
 use crate::catalogs;
@@ -14,7 +15,7 @@ use crate::limits::{FILES_PER_PUBLISH_MAX, GRAPHS_SIZE_BYTES_MAX};
 use crate::node::{Node, within};
 use crate::retirement;
 
-pub(super) fn sources_of(files: Vec<wire::SourceFile>) -> Result<Vec<Source>, ServerError> {
+pub(crate) fn sources_of(files: Vec<wire::SourceFile>) -> Result<Vec<Source>, ServerError> {
     if files.is_empty() || files.len() > FILES_PER_PUBLISH_MAX {
         let text = format!(
             "holds {} files, 1 to {FILES_PER_PUBLISH_MAX} are allowed",
@@ -32,11 +33,14 @@ pub(super) fn sources_of(files: Vec<wire::SourceFile>) -> Result<Vec<Source>, Se
 }
 
 /// Writes the documents into the metadata group and waits until every partition decides with them.
-pub(super) async fn publish(
+/// Those of an `operation` go with them.
+pub(crate) async fn publish(
     node: &Node,
     catalog: &Catalog,
     report: CheckReport,
+    operation: Option<Vec<NewDocument>>,
 ) -> Result<wire::PublishJourneysResponse, ServerError> {
+    let is_operation = operation.is_some();
     let documents = report
         .documents
         .iter()
@@ -47,7 +51,7 @@ pub(super) async fn publish(
             source_name: document.source_name.clone(),
             source: document.source.clone(),
         })
-        .chain(control::visits(node, &report.new_conditions)?)
+        .chain(operation.unwrap_or_else(|| control::visits(catalog, &report.new_conditions)))
         .collect::<Vec<_>>();
     let retired = retirement::retired_by(node, catalog, &documents).await;
     let publication = Publication { documents, retired };
@@ -78,11 +82,43 @@ pub(super) async fn publish(
             "segment {segment} is being counted: `journeyctl segment show {segment}`; whoever is in it already raises no event"
         ),
     });
+    let live = node.catalog();
+    let staying = changed_journeys(catalog, &report).filter(|journey| {
+        !is_operation
+            && live
+                .newest_plan(journey)
+                .is_some_and(|plan| plan.migration.is_some())
+    });
+    let staying = staying.map(|journey| format!(
+        "those inside {journey} stay on their versions until `journeyctl journey migrate {journey}` moves them"
+    ));
     Ok(wire::PublishJourneysResponse {
         revision,
         documents,
         diagnostics: diagnostics_to_wire(&report.diagnostics),
-        notes: counting.chain(asking).collect(),
+        notes: counting.chain(asking).chain(staying).collect(),
+    })
+}
+
+/// Refuses a third version beside the two that a canary compares.
+pub(crate) fn refuse_canaries(catalog: &Catalog, report: &CheckReport) -> Result<(), ServerError> {
+    let refusal =
+        changed_journeys(catalog, report).find_map(|it| Some(catalog.canary(it)?.refusal(it)));
+    refusal.map_or(Ok(()), |reason| Err(ServerError::Precondition { reason }))
+}
+
+/// The live journeys that get a new version.
+fn changed_journeys<'c>(
+    catalog: &'c Catalog,
+    report: &CheckReport,
+) -> impl Iterator<Item = &'c JourneyId> {
+    let journeys = report
+        .documents
+        .iter()
+        .filter(|it| it.kind == DocumentKind::Journey);
+    journeys.filter_map(|document| {
+        let live = catalog.newest_plan(&JourneyId::new(&document.id).ok()?)?;
+        (live.hash != document.hash).then_some(&live.journey)
     })
 }
 

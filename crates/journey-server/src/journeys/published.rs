@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_consensus::StoredDocument;
-use journey_model::{Catalog, DocumentKind, EntryRule, EntryTrigger, JourneyGraph};
+use journey_model::{Catalog, DirectiveText, DocumentKind, EntryRule, EntryTrigger, JourneyGraph};
 use journey_proto::v1 as wire;
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 use tonic::{Code, Response, Status};
@@ -74,7 +74,13 @@ pub(super) async fn list(
     let next_page_token = last.map_or_else(String::new, |last| token_text(0, &last.id));
     let mut journeys = page.into_items();
     for journey in &mut journeys {
-        let counts = sum_here(&spread.here, &journey_id(&journey.id)?, 0);
+        let id = journey_id(&journey.id)?;
+        let inside = journey.versions.iter().map(|version| {
+            let counts = sum_here(&spread.here, &id, *version);
+            (*version, counts.active() + counts.parked())
+        });
+        journey.inside_by_version = inside.filter(|(_, n)| *n > 0).collect();
+        let counts = sum_here(&spread.here, &id, 0);
         (journey.entered, journey.active) = (counts.entered, counts.active());
     }
     let call = |channel, request| async move { service(channel).list_journeys(request).await };
@@ -83,6 +89,9 @@ pub(super) async fn list(
         if let Some(journey) = journeys.iter_mut().find(|journey| journey.id == other.id) {
             journey.entered += other.entered;
             journey.active += other.active;
+            for (version, n) in other.inside_by_version {
+                *journey.inside_by_version.entry(version).or_default() += n;
+            }
         }
     }
     Ok(wire::ListJourneysResponse {
@@ -202,6 +211,22 @@ fn journey_to_wire(
         stopped: control.and_then(|it| it.stopped.as_ref().map(instruction_to_wire)),
         entry_events: plan.entry.iter().filter_map(entry_event).collect(),
         versions: versions_of(node, id),
+        inside_by_version: Default::default(),
+        filters: control
+            .iter()
+            .flat_map(|it| &it.filters)
+            .map(|(number, it)| {
+                let text = DirectiveText {
+                    journey: String::new(),
+                    ..it.clone().into()
+                };
+                format!("operation {number}: {text}")
+            })
+            .collect(),
+        canary: catalog
+            .canary(id)
+            .map(|it| it.size().to_string())
+            .unwrap_or_default(),
         workspace: workspace_of(&catalog.owners, DocumentKind::Journey, id.as_str()),
     })
 }

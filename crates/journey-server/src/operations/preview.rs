@@ -1,139 +1,296 @@
 //! What an operation would do, found by doing it on copies of the customers.
 
-use journey_customer::{DecideContext, DeliverySettings, GoalWorths, RowsOfIds, preview_operation};
-use journey_model::Catalog;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_customer::{
+    CanaryPlaces, Command, CustomerState, DecideContext, DeliverySettings, GoalWorths,
+    OperationCounts, RowsOfIds, preview_operation,
+};
+use journey_model::{Catalog, Operation, OperationDraft, Verb};
 use journey_partition::PartitionHandle;
+use journey_partition::core::limits::CUSTOMERS_LISTED_AT_ONCE;
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
-use journey_types::{BirthIndex, PartitionId, StoredFormat};
+use journey_transport::CallChannel;
+use journey_types::{JourneyId, PartitionId, StoredFormat};
+use journey_wire::add_effect;
 use tokio::time::Instant;
-use tonic::Status;
+use tonic::{Request, Response, Status};
 
-use super::newest_number;
-use super::plan::operation_of;
+use super::directives::add_directives;
+use super::start::Asker;
 use crate::customers::internal;
-use crate::limits::{CUSTOMERS_READ_AT_ONCE, RETRY_PAGE_MAX};
+use crate::error::ServerError;
+use crate::limits::{CUSTOMERS_READ_AT_ONCE, ENROLLMENTS_PER_CALL_MAX, RETRY_PAGE_MAX};
 use crate::node::Node;
 use crate::paging::{customer_of_token, token_of_customer, token_parts, token_text};
 use crate::router::{Hop, Target, hop_request};
-use journey_partition::core::limits::CUSTOMERS_LISTED_AT_ONCE;
+use crate::{catalogs, enroll};
 
-/// One page: as many customers as are looked at in [`RETRY_PAGE_MAX`].
-pub(super) async fn page(
+/// One page of customers, or those of a list.
+pub(super) async fn preview(
     node: &Node,
     hop: &Hop,
-    request: wire::PreviewOperationRequest,
+    request: &wire::PreviewOperationRequest,
 ) -> Result<wire::OperationEffect, Status> {
-    let plan = request.plan.clone().unwrap_or_default();
-    let mut operation = operation_of(&node.catalog_for(&hop.workspaces), plan)?;
-    let catalog = node.catalog();
-    operation.sweep = catalog.n_sweeps() + 1;
-    let number = newest_number(&catalog.operations) + 1;
-    let catalog = catalog.with_operation(number, operation);
-    let token = token_parts(&request.page_token)?.unwrap_or_default();
+    let (_, catalog) = catalogs::current(node).await?;
+    let mut draft = Asker::default().draft(node, &catalog)?;
+    add_directives(&mut draft, (&catalog, &hop.workspaces), &request.directives)?;
+    if !request.customers.is_empty() {
+        return node.read(hop, || of_list(node, hop, &draft, request)).await;
+    }
+    let with_token = |page_token| wire::PreviewOperationRequest {
+        page_token,
+        ..request.clone()
+    };
+    page(
+        (node, hop),
+        &draft,
+        &request.page_token,
+        with_token,
+        ask_elsewhere,
+    )
+    .await
+}
+
+async fn ask_elsewhere(
+    channel: CallChannel,
+    request: Request<wire::PreviewOperationRequest>,
+) -> Result<Response<wire::OperationEffect>, Status> {
+    OperationServiceClient::new(channel)
+        .preview_operation(request)
+        .await
+}
+
+/// One page: as many customers as are looked at in [`RETRY_PAGE_MAX`]. Partitions that are led elsewhere
+/// are asked by `call`, with the request for a token.
+pub(super) async fn page<M, F>(
+    (node, hop): (&Node, &Hop),
+    draft: &OperationDraft<'_>,
+    token: &str,
+    with_token: impl Fn(String) -> M,
+    call: impl Fn(CallChannel, Request<M>) -> F,
+) -> Result<wire::OperationEffect, Status>
+where
+    F: Future<Output = Result<Response<wire::OperationEffect>, Status>>,
+{
+    let mut page = wire::OperationEffect::default();
+    if !draft.operation.visits() {
+        return Ok(page);
+    }
+    let catalog = draft.in_force();
+    let token = token_parts(token)?.unwrap_or_default();
     let (first, mut after) = (PartitionId::new(token.0), token.1);
     let deadline = Instant::now() + RETRY_PAGE_MAX;
-    let mut page = wire::OperationEffect::default();
-    let partitions = node.partition_ids().filter(|it| hop.means(*it));
-    for partition in partitions.filter(|partition| *partition >= first) {
+    for partition in node
+        .partition_ids()
+        .filter(|it| hop.means(*it) && *it >= first)
+    {
         let after = std::mem::take(&mut after);
         if Instant::now() > deadline {
             page.next_page_token = token_text(partition.get(), &after);
-            return Ok(page);
+            break;
         }
-        let next = match node.reader_of(hop, partition).await? {
+        let more = match node.reader_of(hop, partition).await? {
             Target::Here(handle) => {
-                let place = (hop, after.as_str(), deadline);
-                look(node, (&handle, &catalog), place, &mut page).await?
+                look(Trial::new(node, &handle, &catalog), hop, &after, deadline).await?
             }
             Target::There(leader) => {
-                let request = wire::PreviewOperationRequest {
-                    page_token: token_text(partition.get(), &after),
-                    ..request.clone()
-                };
                 let call = |channel| {
-                    let mut request = hop_request(request.clone(), &[partition]);
+                    let request = with_token(token_text(partition.get(), &after));
+                    let mut request = hop_request(request, &[partition]);
                     hop.workspaces.mark(&mut request);
-                    async move {
-                        let mut service = OperationServiceClient::new(channel);
-                        service.preview_operation(request).await
-                    }
+                    call(channel, request)
                 };
-                let other = node.hop(partition, leader, call).await?;
-                page.customers += other.customers;
-                page.people += other.people;
-                page.entered += other.entered;
-                page.moved += other.moved;
-                page.ended += other.ended;
-                other.next_page_token
+                node.hop(partition, leader, call).await?
             }
             Target::Nowhere => return Err(node.not_leader(partition).into()),
         };
-        if !next.is_empty() {
-            page.next_page_token = next;
-            return Ok(page);
+        add_effect(&mut page, more);
+        if !page.next_page_token.is_empty() {
+            break;
         }
     }
     Ok(page)
 }
 
-/// Goes on behind the customer that a token names; gives the token of the next page, empty where there
-/// is none.
+/// Goes on behind the customer that a token names.
 async fn look(
-    node: &Node,
-    (handle, catalog): (&PartitionHandle, &Catalog),
-    (hop, after, deadline): (&Hop, &str, Instant),
-    page: &mut wire::OperationEffect,
-) -> Result<String, Status> {
+    mut trial: Trial<'_>,
+    hop: &Hop,
+    after: &str,
+    deadline: Instant,
+) -> Result<wire::OperationEffect, Status> {
+    let handle = trial.handle;
     let mut after = customer_of_token(after)?;
-    let (delivery, worths) = (DeliverySettings::default(), GoalWorths::default());
     loop {
-        let found = handle.customers_after(after.as_ref(), CUSTOMERS_LISTED_AT_ONCE);
-        let found = found.map_err(internal)?;
-        let theirs = found.iter();
-        let theirs = theirs.filter(|it| hop.workspaces.admit(&it.workspace).is_ok());
-        for (n_read, customer) in theirs.enumerate() {
+        let found = handle
+            .customers_after(after.as_ref(), CUSTOMERS_LISTED_AT_ONCE)
+            .map_err(internal)?;
+        for (n_read, customer) in found.iter().enumerate() {
             if n_read % CUSTOMERS_READ_AT_ONCE == 0 {
                 tokio::task::yield_now().await;
             }
-            let Some(state) = handle.customer(customer).map_err(internal)? else {
-                continue;
-            };
-            let catalog = catalog.within(&customer.workspace);
-            let context = DecideContext {
-                stamp: node.now(),
-                catalog,
-                cluster_key: node.cluster_key(),
-                birth: BirthIndex::default(),
-                workspace_zone: "UTC",
-                delivery: &delivery,
-                set_aside_has_room: true,
-                rows_of_ids: RowsOfIds::NotAsked,
-                may_be_behind: false,
-                n_sweeps: 0,
-                waves: &[],
-                worths: &worths,
-                stored_format: StoredFormat::NEWEST,
-            };
-            let effect = preview_operation(&state, catalog, context);
-            page.customers += 1;
-            page.people += u64::from(effect.n_entered + effect.n_moved + effect.n_ended > 0);
-            page.entered += effect.n_entered;
-            page.moved += effect.n_moved;
-            page.ended += effect.n_ended;
+            if hop.workspaces.admit(&customer.workspace).is_ok()
+                && let Some(state) = handle.customer(customer).map_err(internal)?
+            {
+                trial.decide(&state, &Command::FollowControls);
+            }
         }
         let Some(last) = found
             .last()
             .filter(|_| found.len() == CUSTOMERS_LISTED_AT_ONCE)
         else {
-            return Ok(String::new());
+            return Ok(trial.into_effect());
         };
         if Instant::now() > deadline {
-            return Ok(token_text(
-                handle.partition().get(),
-                &token_of_customer(last),
-            ));
+            let next_page_token = token_text(handle.partition().get(), &token_of_customer(last));
+            return Ok(wire::OperationEffect {
+                next_page_token,
+                ..trial.into_effect()
+            });
         }
         after = Some(last.clone());
     }
+}
+
+/// What enroll calls for these customers would do.
+async fn of_list(
+    node: &Node,
+    hop: &Hop,
+    draft: &OperationDraft<'_>,
+    request: &wire::PreviewOperationRequest,
+) -> Result<wire::OperationEffect, Status> {
+    let mut directives = draft.operation.directives.iter();
+    let launch = directives.find(|it| {
+        matches!(
+            it.verb,
+            Verb::Launch {
+                is_by_list: true,
+                ..
+            }
+        )
+    });
+    let Some(launch) = launch.filter(|_| request.customers.len() <= ENROLLMENTS_PER_CALL_MAX)
+    else {
+        let text =
+            format!("are for a launch `by_list`, at most {ENROLLMENTS_PER_CALL_MAX} at once");
+        return Err(ServerError::invalid("customers", text).into());
+    };
+    let id = Operation::enrollment_id(draft.operation.number);
+    let mut listed: BTreeMap<PartitionId, Vec<_>> = BTreeMap::new();
+    for one in &request.customers {
+        let one = wire::Enrollment {
+            id: id.clone(),
+            ..one.clone()
+        };
+        // Who cannot be read would not enter.
+        if let Ok((customer, enrollment)) = enroll::read(&request.workspace, &launch.journey, &one)
+        {
+            hop.workspaces.admit(&customer.workspace)?;
+            listed
+                .entry(node.partition_of(&customer))
+                .or_default()
+                .push((customer, enrollment));
+        }
+    }
+    let (spread, catalog) = (node.spread(hop).await?, draft.in_force());
+    let mut sum = wire::OperationEffect::default();
+    for handle in &spread.here {
+        let mut trial = Trial::new(node, handle, &catalog);
+        for (customer, enrollment) in listed.remove(&handle.partition()).unwrap_or_default() {
+            let state = handle.customer(&customer).map_err(internal)?;
+            let state = state.unwrap_or_else(|| Arc::new(CustomerState::new(customer)));
+            trial.decide(&state, &Command::Enroll(Arc::new(enrollment)));
+        }
+        add_effect(&mut sum, trial.into_effect());
+        tokio::task::yield_now().await;
+    }
+    for more in spread.ask(node, request, ask_elsewhere).await? {
+        add_effect(&mut sum, more);
+    }
+    Ok(sum)
+}
+
+/// Turns on copies of one partition's customers.
+struct Trial<'t> {
+    node: &'t Node,
+    handle: &'t PartitionHandle,
+    catalog: &'t Catalog,
+    n_sweeps: u64,
+    delivery: DeliverySettings,
+    n_customers: u64,
+    counts: BTreeMap<JourneyId, OperationCounts>,
+}
+
+impl<'t> Trial<'t> {
+    fn new(node: &'t Node, handle: &'t PartitionHandle, catalog: &'t Catalog) -> Self {
+        Self {
+            node,
+            handle,
+            catalog,
+            n_sweeps: handle.n_sweeps(),
+            delivery: DeliverySettings::default(),
+            n_customers: 0,
+            counts: BTreeMap::new(),
+        }
+    }
+
+    fn decide(&mut self, state: &CustomerState, command: &Command) {
+        let context = DecideContext {
+            stamp: self.node.now(),
+            catalog: self.catalog.within(&state.key.workspace),
+            cluster_key: self.node.cluster_key(),
+            birth: state.birth,
+            workspace_zone: "UTC",
+            delivery: &self.delivery,
+            set_aside_has_room: true,
+            rows_of_ids: RowsOfIds::NotNeeded { is_known: false },
+            may_be_behind: true,
+            n_sweeps: self.n_sweeps,
+            waves: &[],
+            worths: &GoalWorths::default(),
+            canary_places: &CanaryPlaces::default(),
+            stored_format: StoredFormat::NEWEST,
+        };
+        self.n_customers += 1;
+        preview_operation(state, command, &context, &mut self.counts);
+    }
+
+    fn into_effect(self) -> wire::OperationEffect {
+        let mut effect = wire::OperationEffect {
+            customers: self.n_customers,
+            ..Default::default()
+        };
+        for (journey, counts) in &self.counts {
+            add_counts(&mut effect, journey, counts);
+        }
+        effect
+    }
+}
+
+/// Adds what was counted in one journey.
+pub(super) fn add_counts(
+    effect: &mut wire::OperationEffect,
+    journey: &JourneyId,
+    counts: &OperationCounts,
+) {
+    let changes = counts
+        .instances
+        .iter()
+        .map(|((step, change), n)| wire::ChangedInstances {
+            journey: journey.to_string(),
+            step: step.to_string(),
+            change: change.word().to_owned(),
+            instances: *n,
+        });
+    add_effect(
+        effect,
+        wire::OperationEffect {
+            people: counts.people,
+            changes: changes.collect(),
+            ..Default::default()
+        },
+    );
 }

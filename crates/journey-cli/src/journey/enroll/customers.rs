@@ -6,6 +6,7 @@ use std::sync::Arc;
 use journey_client::limits::EVENTS_PER_BATCH_MAX;
 use journey_client::{exact_map, read_map, struct_from_map, wire};
 use journey_event_files::{BadLine, InputFile, Listed, read_customers as read_list};
+use journey_model::Operation;
 use journey_types::{Value, read_json};
 use tokio::sync::mpsc;
 
@@ -16,7 +17,7 @@ use crate::event_files::tell_remarks;
 const BATCH_INPUT_SIZE_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 /// What the reader found.
-pub(super) enum Read {
+pub(in crate::journey) enum Read {
     /// Customers of one call.
     Batch(Vec<wire::Enrollment>),
     /// A line that names no customer.
@@ -52,9 +53,13 @@ impl Given {
 
     fn complete(&self, line: Line) -> wire::Enrollment {
         let input = line.input.as_ref().or(self.input.as_ref());
+        // By this id a launch finds those whom it has let in.
+        let own_id = line
+            .id
+            .filter(|_| Operation::of_enrollment(&self.id).is_none());
         wire::Enrollment {
             customer_id: line.customer_id,
-            id: line.id.unwrap_or_else(|| self.id.clone()),
+            id: own_id.unwrap_or_else(|| self.id.clone()),
             input: input.map(struct_from_map),
             input_json: input.map(exact_map).unwrap_or_default(),
         }

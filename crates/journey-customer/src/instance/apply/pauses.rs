@@ -69,6 +69,9 @@ pub(super) fn resume(
     timers: &[ArmedTimer],
 ) {
     let stamp = state.stamp;
+    if state.steering.starts.contains_key(&number) {
+        state.steering.starts.remove(&number);
+    }
     let instance = of(state, number);
     instance.paused_total = paused_total;
     instance.delayed_by = sum(instance.delayed_by, delayed_by);

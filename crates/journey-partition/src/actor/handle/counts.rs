@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{JourneyCounts, JourneyPlace, Obstacles};
+use journey_customer::{JourneyCounts, JourneyPlace, Obstacles, OperationCounts};
 use journey_types::{DefinitionVersion, JourneyId};
 
 use super::PartitionHandle;
@@ -19,6 +19,18 @@ impl PartitionHandle {
             .filter(|(of, _)| wanted(*of))
             .map(|(_, counts)| counts.clone())
             .collect()
+    }
+
+    /// What an operation did in a journey, over all versions.
+    #[must_use]
+    pub fn operation_counts(&self, journey: &JourneyId, number: u32) -> OperationCounts {
+        let mut sum = OperationCounts::default();
+        let replica = self.shared.options.replica.lock();
+        let versions = versions_of(replica.counts(), journey);
+        for counts in versions.filter_map(|(_, counts)| counts.operations.get(&number)) {
+            sum.add(counts);
+        }
+        sum
     }
 
     /// What stood in the way in a journey, over all versions.

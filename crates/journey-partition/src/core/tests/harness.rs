@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use journey_codec::{Held, JournalEntry, Record};
 use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, DeliverySettings, EffectFact, Fact, FactBody,
-    GoalWorths, HistoryFact, IdPlace, IncidentFact, IngestMode, InstanceFact, MessageGranted,
-    Outcome, ProfileFact, Rejection, TurnFact, apply, decide,
+    CanaryPlaces, Command, CustomerState, DecideContext, Decision, DeliverySettings, EffectFact,
+    Fact, FactBody, GoalWorths, HistoryFact, IdPlace, IncidentFact, IngestMode, InstanceFact,
+    MessageGranted, Outcome, ProfileFact, Rejection, TurnFact, apply, decide,
 };
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_storage::IndexPlace;
@@ -123,6 +123,10 @@ impl CommittedReader for FakeReplica {
 
     fn waves(&self) -> BTreeMap<JourneyId, Timestamp> {
         self.0.lock().waves.clone()
+    }
+
+    fn canary_places(&self, _catalog: &Catalog, _n_partitions: u32) -> CanaryPlaces {
+        CanaryPlaces::default()
     }
 
     fn goal_worths(&self, _catalog: &Catalog) -> GoalWorths {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_codec::Held;
-use journey_customer::{CustomerState, GoalWorths, IdPlace};
+use journey_customer::{CanaryPlaces, CustomerState, GoalWorths, IdPlace};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
 use journey_types::{
@@ -60,6 +60,10 @@ impl CommittedReader for Rows {
 
     fn waves(&self) -> BTreeMap<JourneyId, Timestamp> {
         BTreeMap::new()
+    }
+
+    fn canary_places(&self, _catalog: &Catalog, _n_partitions: u32) -> CanaryPlaces {
+        CanaryPlaces::default()
     }
 
     fn goal_worths(&self, _catalog: &Catalog) -> GoalWorths {

@@ -53,6 +53,10 @@ pub(super) fn sentences(explained: &Explained<'_>, instance: &Instance) -> Vec<S
         ));
         return sentences;
     }
+    if let Some(reason) = crate::waits_for::held_by_operation(instance, explained.state) {
+        sentences.push(format!("Nothing moves until {reason}."));
+        return sentences;
+    }
     let next = next_of(step, instance);
     sentences.extend(
         next.into_iter()

@@ -1,0 +1,123 @@
+//! Operations for people.
+
+use std::collections::BTreeMap;
+
+use journey_client::wire;
+use journey_wire::directive_from_wire;
+
+use crate::journey::people_text;
+use crate::output::{Output, counted, instant, table_text};
+
+/// What becomes of how many at each step; `None` where nothing does.
+pub(crate) fn changes_table(effect: &wire::OperationEffect) -> Option<String> {
+    let rows = effect.changes.iter().map(|it| {
+        vec![
+            it.journey.clone(),
+            it.step.clone(),
+            it.change.replace('_', " "),
+            it.instances.to_string(),
+        ]
+    });
+    let table = table_text(&["journey", "step", "change", "instances"], rows.collect());
+    (!effect.changes.is_empty()).then(|| table.trim_end().to_owned())
+}
+
+/// `: 3 entered, 2 paused`; empty where nothing was done.
+pub(super) fn outcome(effect: &wire::OperationEffect) -> String {
+    let mut sums = BTreeMap::<_, u64>::new();
+    for line in &effect.changes {
+        *sums.entry(line.change.replace('_', " ")).or_default() += line.instances;
+    }
+    let sums: Vec<String> = sums
+        .iter()
+        .map(|(change, n)| format!("{n} {change}"))
+        .collect();
+    if sums.is_empty() {
+        String::new()
+    } else {
+        format!(": {}", sums.join(", "))
+    }
+}
+
+pub(super) fn progress(operation: &wire::Operation) -> String {
+    format!(
+        "about {} left in {}",
+        counted(operation.customers_left, "customer"),
+        counted(operation.partitions_behind, "partition")
+    )
+}
+
+fn state(operation: &wire::Operation) -> String {
+    match (
+        operation.reverted_by,
+        &operation.cancelled_at,
+        operation.partitions_behind,
+    ) {
+        (0, Some(at), _) => format!("cancelled {}", instant(Some(at))),
+        (0, None, 0) => "done".to_owned(),
+        (0, None, _) => progress(operation),
+        (by, ..) => format!("reverted by {by}"),
+    }
+}
+
+fn asked(operation: &wire::Operation) -> Vec<String> {
+    let directives = operation
+        .directives
+        .iter()
+        .cloned()
+        .map(directive_from_wire);
+    let unknown = |_| "something that this journeyctl does not know".to_owned();
+    directives
+        .map(|it| it.map_or_else(unknown, |it| it.to_string()))
+        .collect()
+}
+
+pub(super) fn list(operations: &[wire::Operation], output: Output) -> anyhow::Result<()> {
+    if output.is_json() {
+        return output.json(&operations);
+    }
+    if operations.is_empty() {
+        return output.text("nothing was asked of many customers yet");
+    }
+    let row = |operation: &wire::Operation| {
+        let asks = match asked(operation).as_slice() {
+            [first, others @ ..] if !others.is_empty() => {
+                format!("{first}; and {} more", others.len())
+            }
+            one => one.concat(),
+        };
+        vec![
+            operation.number.to_string(),
+            state(operation),
+            instant(operation.at.as_ref()),
+            operation.by.clone(),
+            asks,
+        ]
+    };
+    let headings = ["operation", "state", "at", "by", "asks"];
+    output.table(&headings, operations.iter().map(row).collect())
+}
+
+pub(super) fn describe(operation: &wire::Operation, output: Output) -> anyhow::Result<()> {
+    if output.is_json() {
+        return output.json(operation);
+    }
+    let effect = operation.effect.clone().unwrap_or_default();
+    let mut fields = vec![("operation", operation.number.to_string())];
+    fields.extend(asked(operation).into_iter().map(|it| ("asks", it)));
+    fields.extend([
+        ("state", state(operation)),
+        ("at", instant(operation.at.as_ref())),
+        ("by", operation.by.clone()),
+        ("reason", operation.reason.clone()),
+    ]);
+    fields.extend((effect.people > 0).then(|| ("touched", people_text(effect.people))));
+    let lines = fields.iter().filter(|(_, text)| !text.is_empty());
+    let lines = lines.map(|(name, text)| format!("{name:11}{text}"));
+    output.text(
+        &lines
+            .chain(changes_table(&effect))
+            .collect::<Vec<_>>()
+            .join("\n"),
+    )
+}

@@ -1,0 +1,62 @@
+//! The places that are left in canaries for a number of customers. Each partition has its share of the
+//! number, so none has to ask another, and it is never exceeded.
+
+use std::collections::BTreeMap;
+
+use journey_model::{Canary, CanarySize, Catalog};
+use journey_types::{DefinitionVersion, JourneyId};
+
+use super::{ArmRef, ExperimentFact};
+use crate::counts::JourneyCounts;
+use crate::fact::{Fact, FactBody};
+
+/// Those of one partition, by journey.
+#[derive(Debug, Clone, Default)]
+pub struct CanaryPlaces(BTreeMap<JourneyId, u64>);
+
+impl CanaryPlaces {
+    /// What is left for the partition of that index among so many, by what it has counted.
+    #[must_use]
+    pub fn of(
+        catalog: &Catalog,
+        counts: &BTreeMap<(JourneyId, DefinitionVersion), JourneyCounts>,
+        (partition, n_partitions): (u32, u32),
+    ) -> Self {
+        let places = catalog.controls.iter().filter_map(|(journey, control)| {
+            let canary = control.canary.as_ref()?;
+            let CanarySize::People(n) = canary.size() else {
+                return None;
+            };
+            let share = n / n_partitions + u32::from(partition % n_partitions < n % n_partitions);
+            let counts = counts.get(&(journey.clone(), catalog.newest_plan(journey)?.version));
+            let arm = counts.and_then(|it| it.arms.get(&ArmRef::of_canary(canary, Canary::NEW)));
+            let n_taken = arm.map_or(0, |arm| arm.people);
+            Some((journey.clone(), u64::from(share).saturating_sub(n_taken)))
+        });
+        Self(places.collect())
+    }
+
+    /// Takes the places that the facts of a turn give away.
+    pub fn take(&mut self, facts: &[Fact]) {
+        if self.0.is_empty() {
+            return;
+        }
+        for fact in facts {
+            if let FactBody::Experiment(ExperimentFact::ArmDrawn {
+                instance,
+                arm,
+                is_first: true,
+                ..
+            }) = &fact.body
+                && (arm.experiment.as_str(), arm.arm.as_str()) == (Canary::EXPERIMENT, Canary::NEW)
+                && let Some(left) = self.0.get_mut(&instance.journey)
+            {
+                *left = left.saturating_sub(1);
+            }
+        }
+    }
+
+    pub(crate) fn has_room(&self, journey: &JourneyId) -> bool {
+        self.0.get(journey).is_none_or(|left| *left > 0)
+    }
+}

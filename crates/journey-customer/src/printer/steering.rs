@@ -1,0 +1,90 @@
+//! What is said of the facts of operations.
+
+use journey_types::StepId;
+
+use super::number;
+use crate::fact::InstanceRef;
+use crate::phrases::{Phrase, PhraseValue, Phrases};
+use crate::steering::SteeringFact;
+
+pub(super) fn steering(fact: &SteeringFact, out: &mut Phrases) {
+    let whole = |number: &u32| PhraseValue::Number((*number).into());
+    match fact {
+        SteeringFact::Touched {
+            instance,
+            operation,
+            change,
+            ..
+        } => {
+            let (instance, change) = (number(instance.number), change.word().into());
+            out.say(Phrase::Touched, &[instance, change, whole(operation)]);
+        }
+        SteeringFact::PauseSet {
+            instance,
+            pause: Some(_),
+            ..
+        } => {
+            out.say(Phrase::OwnPause, &[number(*instance)]);
+        }
+        SteeringFact::PauseSet {
+            instance,
+            pause: None,
+            held_for,
+        } => {
+            out.say(
+                Phrase::OwnPauseEnded,
+                &[number(*instance), PhraseValue::Span(*held_for)],
+            );
+        }
+        SteeringFact::StartDeferred { instance, until } => {
+            out.say(
+                Phrase::StartDeferred,
+                &[number(*instance), PhraseValue::At(*until)],
+            );
+        }
+        SteeringFact::PrioritySet {
+            instance, priority, ..
+        } => {
+            out.say(
+                Phrase::PrioritySet,
+                &[number(*instance), whole(&priority.unwrap_or(0))],
+            );
+        }
+        SteeringFact::Saved {
+            instance,
+            operation,
+            ..
+        } => {
+            out.say(Phrase::Saved, &[number(*instance), whole(operation)]);
+        }
+        SteeringFact::SavepointDropped {
+            instance,
+            operation,
+        } => {
+            out.say(
+                Phrase::SavepointDropped,
+                &[number(*instance), whole(operation)],
+            );
+        }
+        SteeringFact::Left { instance, step, .. } => at(Phrase::Left, instance, step, out),
+        SteeringFact::ExitUndone { instance, .. } => {
+            out.say(Phrase::ExitUndone, &[number(instance.number)])
+        }
+        SteeringFact::Placed(it) => at(Phrase::Placed, &it.instance, &it.step, out),
+        SteeringFact::Restored(it) => at(Phrase::Placed, &it.instance, &it.step, out),
+    }
+}
+
+fn at(phrase: Phrase, instance: &InstanceRef, step: &StepId, out: &mut Phrases) {
+    let version = PhraseValue::Number(instance.version.get().into());
+    let journey = instance.journey.as_str().into();
+    out.say(
+        phrase,
+        &[
+            number(instance.number),
+            step.as_str().into(),
+            journey,
+            version,
+        ],
+    );
+}

@@ -1,0 +1,104 @@
+//! What operations have done to single instances, beside moving their waits: paused them, raised them,
+//! put them elsewhere; and how the instances were before, for a revert.
+
+mod apply;
+mod fact;
+mod outcome;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, Timestamp};
+
+pub(crate) use self::apply::forget_ended;
+pub use self::fact::{Placement, Restoration, SteeringFact};
+pub use self::outcome::{InstanceChange, OperationCounts};
+use crate::instance::Instance;
+use crate::measure::{Measure, RECORD_SIZE_BYTES};
+use crate::part::{Empty, MeasureInMemory};
+
+/// The part of a customer's state.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct Steering {
+    /// Instances that are paused by a filter. A pause outlasts its instance, as messages do.
+    pub pauses: BTreeMap<InstanceNumber, InstancePause>,
+    /// When instances of a paced launch take their first step.
+    pub starts: BTreeMap<InstanceNumber, Timestamp>,
+    /// Raised priorities, by instance and operation.
+    pub priorities: BTreeMap<(InstanceNumber, u32), u32>,
+    /// Instances as they were before an operation moved or ended them, by instance and operation.
+    pub savepoints: BTreeMap<(InstanceNumber, u32), Savepoint>,
+}
+
+/// A pause of one instance.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct InstancePause {
+    /// Of which journey it is.
+    pub journey: JourneyId,
+    /// The operations that asked for it; it lasts until the last of them is lifted.
+    pub operations: BTreeSet<u32>,
+    /// Since when its timers are held, on the clock that stands still while the whole journey is paused:
+    /// so no time counts twice. `None`: they run.
+    pub held_since: Option<Timestamp>,
+}
+
+/// What a revert puts back.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Savepoint {
+    /// The instance as it was.
+    pub instance: Arc<Instance>,
+    /// Until when it is kept.
+    pub until: Timestamp,
+    /// In which version the operation ended the instance and for which reason, if it did.
+    pub exited: Option<(DefinitionVersion, String)>,
+}
+
+impl Steering {
+    /// The priority of an instance whose journey has this one.
+    pub(crate) fn priority_of(&self, instance: InstanceNumber, of_journey: u8) -> u32 {
+        let raised = self.priorities.range((instance, 0)..=(instance, u32::MAX));
+        raised.map(|(_, it)| *it).fold(of_journey.into(), u32::max)
+    }
+
+    /// The savepoints of one instance with their operations, the oldest first.
+    pub(crate) fn savepoints_of(
+        &self,
+        instance: InstanceNumber,
+    ) -> impl Iterator<Item = (u32, &Savepoint)> {
+        let savepoints = self.savepoints.range((instance, 0)..=(instance, u32::MAX));
+        savepoints.map(|((_, operation), savepoint)| (*operation, savepoint))
+    }
+}
+
+impl Empty for Steering {
+    const EMPTY: &'static Self = &Self {
+        pauses: BTreeMap::new(),
+        starts: BTreeMap::new(),
+        priorities: BTreeMap::new(),
+        savepoints: BTreeMap::new(),
+    };
+}
+
+impl Measure for Steering {
+    fn size_bytes(&self) -> usize {
+        let n_records = self.pauses.len() + self.starts.len() + self.priorities.len();
+        let saved = self.savepoints.values().map(|it| it.instance.size_bytes());
+        n_records * RECORD_SIZE_BYTES + saved.sum::<usize>()
+    }
+}
+
+impl MeasureInMemory for Steering {
+    fn memory_size_bytes(&self) -> usize {
+        // An ordered map takes room for eleven with its first entry.
+        let n_maps = [
+            self.pauses.len(),
+            self.starts.len(),
+            self.priorities.len(),
+            self.savepoints.len(),
+        ];
+        let n_maps = n_maps.iter().filter(|n| **n > 0).count();
+        self.size_bytes()
+            + n_maps * 11 * RECORD_SIZE_BYTES
+            + self.savepoints.len() * size_of::<Instance>()
+    }
+}

@@ -1,0 +1,171 @@
+//! What the facts of operations do to the state.
+
+use std::sync::Arc;
+
+use journey_types::{InstanceNumber, TimeSpan};
+
+use super::{Placement, Restoration, Savepoint, Steering, SteeringFact};
+use crate::instance::{HeldBack, Instance};
+use crate::part::Empty as _;
+use crate::state::CustomerState;
+
+impl SteeringFact {
+    pub(crate) fn apply(&self, state: &mut CustomerState) {
+        match self {
+            Self::Touched { .. } | Self::Left { .. } | Self::ExitUndone { .. } => {}
+            Self::PauseSet {
+                instance,
+                pause: Some(pause),
+                ..
+            } => {
+                state.steering.pauses.insert(*instance, pause.clone());
+            }
+            Self::PauseSet {
+                instance,
+                pause: None,
+                held_for,
+            } => end_pause(state, *instance, *held_for),
+            Self::StartDeferred { instance, until } => {
+                state.steering.starts.insert(*instance, *until);
+            }
+            Self::PrioritySet {
+                instance,
+                operation,
+                priority,
+            } => {
+                let (priorities, key) = (&mut state.steering.priorities, (*instance, *operation));
+                match priority {
+                    Some(priority) => priorities.insert(key, *priority),
+                    None => priorities.remove(&key),
+                };
+            }
+            Self::Saved {
+                instance,
+                operation,
+                until,
+                exited,
+            } => {
+                let running = state.instances.get(instance);
+                let saved = Savepoint {
+                    instance: Arc::clone(running.expect("only what runs is saved")),
+                    until: *until,
+                    exited: None,
+                };
+                let savepoint = state.steering.savepoints.entry((*instance, *operation));
+                let version = saved.instance.version;
+                savepoint.or_insert(saved).exited = exited.clone().map(|reason| (version, reason));
+            }
+            Self::SavepointDropped {
+                instance,
+                operation,
+            } => {
+                state.steering.savepoints.remove(&(*instance, *operation));
+                forget_ended(state, *instance);
+            }
+            Self::Placed(placement) => place(state, placement),
+            Self::Restored(restoration) => restore(state, restoration),
+        }
+    }
+}
+
+/// Lets go of what is kept for an instance that has ended, unless a revert may bring it back.
+pub(crate) fn forget_ended(state: &mut CustomerState, number: InstanceNumber) {
+    // Looked at first: a change would make the part.
+    let stays = *state.steering == *Steering::EMPTY
+        || state.instances.contains_key(&number)
+        || state
+            .steering
+            .savepoints_of(number)
+            .any(|(_, it)| it.exited.is_some());
+    if !stays {
+        let steering = &mut *state.steering;
+        steering.starts.remove(&number);
+        steering.priorities.retain(|(of, _), _| *of != number);
+        steering.savepoints.retain(|(of, _), _| *of != number);
+    }
+}
+
+/// The instance has as much more to make up for as if its whole journey had been paused; so have its
+/// savepoints.
+fn end_pause(state: &mut CustomerState, number: InstanceNumber, held_for: TimeSpan) {
+    state.steering.pauses.remove(&number);
+    let saved = state
+        .steering
+        .savepoints
+        .range_mut((number, 0)..=(number, u32::MAX));
+    let saved = saved.map(|(_, savepoint)| &mut savepoint.instance);
+    for instance in saved.chain(state.instances.get_mut(&number)) {
+        let made_up = &mut Arc::make_mut(instance).paused_total;
+        *made_up = TimeSpan::from_ms(made_up.ms().saturating_sub(held_for.ms()));
+    }
+}
+
+fn place(state: &mut CustomerState, placement: &Placement) {
+    let running = state.instances.get(&placement.instance.number);
+    let mut instance = Instance::clone(running.expect("only what runs is placed"));
+    instance.version = placement.instance.version;
+    instance.step = placement.step.clone();
+    instance.parked = None;
+    instance.wait = placement.wait.clone();
+    instance.open_goals = placement.open_goals.clone();
+    instance.early_matches = placement.early_matches.clone();
+    if placement.is_anew {
+        instance.step_entered_at = state.stamp;
+        instance.delayed_by = TimeSpan::ZERO;
+        instance.moved_by.clear();
+    }
+    put(state, instance);
+}
+
+fn restore(state: &mut CustomerState, restoration: &Restoration) {
+    let (number, operation) = (restoration.instance.number, restoration.operation);
+    let savepoints = &mut state.steering.savepoints;
+    let saved = savepoints.remove(&(number, operation));
+    let mut instance =
+        Arc::unwrap_or_clone(saved.expect("only what is saved is restored").instance);
+    // What later operations saved has not happened now.
+    savepoints.retain(|(of, by), _| *of != number || *by < operation);
+    let runs_step = instance
+        .held_back
+        .as_ref()
+        .is_some_and(|held| held.runs_step);
+    let latest = state.instances.get(&number).map_or(&instance, Arc::as_ref);
+    let kept = latest.held_back.as_ref().map(|held| held.events.clone());
+    instance.held_back = (runs_step || kept.is_some()).then(|| {
+        Arc::new(HeldBack {
+            look_at: state.stamp,
+            runs_step,
+            events: kept.unwrap_or_default(),
+        })
+    });
+    instance.is_beside = restoration.is_beside;
+    instance.n_endings = restoration.n_endings;
+    instance
+        .open_goals
+        .retain(|goal, _| !restoration.reached.contains(goal));
+    state
+        .journeys
+        .watched_goals
+        .retain(|goal| goal.instance != number);
+    put(state, instance);
+}
+
+fn put(state: &mut CustomerState, instance: Instance) {
+    let memory = state
+        .journeys
+        .memories
+        .get_or_default(instance.journey.clone());
+    if let Some((_, name)) = memory
+        .newest
+        .as_mut()
+        .filter(|(it, _)| *it == instance.number)
+    {
+        *name = if instance.parked.is_some() {
+            "parked"
+        } else {
+            "active"
+        };
+        memory.outcome.clear();
+    }
+    state.instances.insert(instance.number, Arc::new(instance));
+}

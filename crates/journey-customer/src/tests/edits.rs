@@ -1,0 +1,244 @@
+//! Journeys that change while people are inside: migration, canaries, and the way back.
+
+use journey_types::{TimeSpan, Timestamp};
+use proptest::prelude::*;
+
+use super::operations::ends;
+use super::script::World;
+use crate::Instance;
+
+const BILL: &str = "
+journey: bill
+entry: [ { event: billed } ]
+key: event.properties.id
+goals: [ { id: read, event: opened, within: 90d } ]
+steps:
+  due:
+    wait_until:
+      - { event: paid, match_key: true, next: rest }
+      - { after: 10d, next: remind }
+  remind: { message: { content: hi, channels: [push] }, next: rest }
+  rest: { delay: 50d }
+";
+const CONTENT: &str = "---\ncontent: hi\nvariants: [ { channel: push, body: Hey } ]";
+
+/// Two days into the wait of ten.
+fn billed() -> World {
+    let mut world = World::new(&format!("{BILL}{CONTENT}"));
+    world.script("event billed id=a\n advance 2d");
+    world
+}
+
+/// The wait has another id, and takes four days.
+fn edited(rules: &str) -> String {
+    format!(
+        "{}migrate: {{ {rules} }}",
+        BILL.replace("10d", "4d").replace("due:", "open:")
+    )
+}
+
+fn places(world: &World) -> Vec<(u32, &str)> {
+    world
+        .state
+        .instances
+        .values()
+        .map(|it| (it.version.get(), it.step.as_str()))
+        .collect()
+}
+
+fn day(n: i64) -> Timestamp {
+    Timestamp::parse("2026-01-05T09:00:00Z")
+        .unwrap()
+        .plus(TimeSpan::from_days(n))
+}
+
+#[test]
+fn each_rule_does_what_it_says_and_is_reverted() {
+    for (rules, place, ends_on) in [
+        ("map: { due: open }", Some((2, "open")), Some(10)),
+        (
+            "map: { due: open }, timers: recompute",
+            Some((2, "open")),
+            Some(4),
+        ),
+        (
+            "map: { due: open }, timers: restart",
+            Some((2, "open")),
+            Some(6),
+        ),
+        ("map: { due: remind }", Some((2, "rest")), Some(52)),
+        ("unknown: restart", Some((2, "open")), Some(6)),
+        (
+            "unknown: exit, map: { due: keep }",
+            Some((1, "due")),
+            Some(10),
+        ),
+        ("from: previous", Some((1, "due")), Some(10)),
+        ("unknown: exit", None, None),
+    ] {
+        let mut world = billed();
+        let before = world.state.instances.clone();
+        world.edit("bill", &edited(rules), None);
+        world.script("visit");
+        assert_eq!(places(&world), Vec::from_iter(place), "{rules}");
+        assert_eq!(ends(&world), Vec::from_iter(ends_on.map(day)), "{rules}");
+        world.script("advance 5d\n revert 1\n visit");
+        assert_eq!(world.state.instances, before, "{rules}");
+        world.script("event billed id=b");
+        assert_eq!(
+            places(&world)[1],
+            (3, "due"),
+            "the earlier version is live again"
+        );
+    }
+}
+
+#[test]
+fn a_kept_timer_moves_with_a_later_pause() {
+    let mut world = billed();
+    world.edit("bill", &edited("map: { due: open }"), None);
+    world.script("visit\n pause bill\n advance 1d\n resume bill\n visit");
+    assert_eq!(ends(&world), [day(11)]);
+}
+
+#[test]
+fn who_has_paid_since_is_not_put_back_and_no_goal_counts_twice() {
+    let mut world = billed();
+    world.script("event billed id=b");
+    world.edit("bill", &edited("map: { due: open }"), None);
+    world.script("event paid id=a\n event opened\n revert 1\n visit\n event opened");
+    assert_eq!(places(&world), [(2, "rest"), (1, "due")]);
+    assert_eq!(
+        world
+            .counts()
+            .values()
+            .flat_map(|it| it.goals.values())
+            .sum::<u64>(),
+        2
+    );
+}
+
+#[test]
+fn after_seven_days_nothing_is_kept_for_a_revert() {
+    let mut world = billed();
+    world.edit("bill", &edited("map: { due: open }"), None);
+    world.script("visit\n advance 6d\n event seen");
+    assert_eq!(world.versions("bill"), [1, 2]);
+    world.script("advance 3d\n revert 1\n event seen");
+    assert!(
+        world
+            .journal()
+            .contains("refused: operation 1 is older than 1w")
+    );
+    assert!(world.state.steering.savepoints.is_empty());
+    assert_eq!(world.versions("bill"), [2]);
+}
+
+#[test]
+fn a_call_under_way_is_not_made_again_and_a_parked_instance_runs_the_mended_step() {
+    let score = "
+journey: score
+entry: [ { event: go } ]
+steps:
+  ask: { call: { worker: scores }, next: add }
+  add: { update: { traits.points: 'customer.traits.points + 1' } }
+";
+    let mut world = World::new(score);
+    world.script("event go\n claim");
+    world.publish(&score.replace("+ 1", "+ 2"));
+    world.script("ask { migrate: score }\n done 7");
+    assert!(world.state.outbox.is_empty());
+    assert_eq!(places(&world), [(2, "add")], "{}", world.journal());
+    world.publish(&score.replace("customer.traits.points", "1"));
+    world.script("ask { migrate: score }\n visit");
+    assert_eq!(places(&world), []);
+}
+
+#[test]
+fn a_canary_takes_its_share_and_each_customer_stays_on_their_side() {
+    let mut asked = billed();
+    asked.edit("bill", &edited("map: { due: open }"), Some("20%"));
+    let is_new = |n: &u32| {
+        let mut customer = asked.beside(&format!("c{n}"));
+        customer.script("event billed id=a\n event billed id=b");
+        let places = places(&customer);
+        assert_eq!(places[0], places[1]);
+        places[0].0 == 2
+    };
+    assert!((40..80).contains(&(0..300).filter(is_new).count()));
+    asked.script("visit");
+    assert_eq!(places(&asked), [(1, "due")]);
+    asked.script("promote bill\n visit");
+    assert_eq!(places(&asked), [(2, "open")]);
+}
+
+const CHANGES: [&str; 9] = [
+    "{ migrate: bill }",
+    "{ migrate: bill, where: 'instance.key == \"a\"' }",
+    "{ reschedule: bill, to: +3d }",
+    "{ accelerate: bill, by: 10% }",
+    "{ accelerate: bill, step: due, skip_to: rest }",
+    "{ accelerate: bill, priority: 80 }",
+    "{ stop: bill, end_running: true, where: 'instance.key == \"b\"' }",
+    "{ pause: bill, timers: run, step: rest }",
+    "{ pause: bill, timers: run }",
+];
+const RULES: [&str; 4] = [
+    "map: { due: open }",
+    "map: { due: open }, timers: restart",
+    "unknown: restart",
+    "unknown: exit",
+];
+
+fn with_three_bills(rules: &str) -> World {
+    let mut world = billed();
+    world.script("event billed id=b\n event billed id=c\n event paid id=c");
+    world.publish(&edited(rules));
+    world
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
+    #[test]
+    fn reverts_restore_positions_and_timers_exactly(
+        rules in proptest::sample::select(&RULES[..]),
+        sets in proptest::collection::vec((proptest::collection::vec(proptest::sample::select(&CHANGES[..]), 1..4), any::<bool>()), 1..4),
+    ) {
+        let mut world = with_three_bills(rules);
+        // Which of them stands for the customer in counts is no position.
+        let instances = |world: &World| -> Vec<Instance> {
+            world.state.instances.values().map(|it| Instance { is_beside: false, ..Instance::clone(it) }).collect()
+        };
+        let before = instances(&world);
+        for (changes, is_visited) in &sets {
+            world.script(&format!("ask {}\n advance 1h\n {}", changes.join(", "), if *is_visited { "visit" } else { "" }));
+        }
+        for number in (1..=world.n_operations()).rev() {
+            world.script(&format!("revert {number}\n advance 1h"));
+        }
+        world.script("visit");
+        prop_assert_eq!(instances(&world), before, "{}", world.journal());
+        prop_assert_eq!(&*world.state.steering, &crate::Steering::default());
+    }
+
+    /// The script holds counts and the laws against every turn.
+    #[test]
+    fn whatever_is_asked_in_any_order_everybody_comes_to_an_end(
+        rules in proptest::sample::select(&RULES[..]),
+        lines in proptest::collection::vec(prop_oneof![
+            proptest::sample::select(&CHANGES[..]).prop_map(|change| format!("ask {change}")),
+            (1..5_u32).prop_map(|number| format!("revert {number}")),
+            proptest::sample::select(&[
+                "visit", "advance 3d", "event paid id=a", "event billed id=b", "event opened", "claim",
+                "ask { pause: bill }", "ask { pause: bill, where: 'true' }", "ask { resume: bill }",
+                "ask { stop: bill, end_running: true }",
+            ][..]).prop_map(str::to_owned),
+        ], 1..14),
+    ) {
+        let mut world = with_three_bills(rules);
+        world.script(&lines.join("\n"));
+        world.script("ask { resume: bill }\n visit\n advance 200d");
+        prop_assert!(world.state.instances.is_empty(), "{}", world.journal());
+    }
+}

@@ -1,0 +1,268 @@
+//! Pauses and stops by a filter, paced launches, skips and priorities.
+
+use journey_types::TimeSpan;
+use proptest::prelude::*;
+
+use super::operations::{HELP, VISITS, ends};
+use super::run;
+use super::script::World;
+
+const OF_A: &str = "where: 'instance.key == \"a\"'";
+const NEWS: &str = "
+journey: news
+entry: [ { event: asked }, { api: enroll } ]
+steps: { tell: { message: { content: hi, channels: [push] } } }
+---
+content: hi
+variants: [ { channel: push, body: Hey } ]
+";
+
+fn booked() -> World {
+    let mut world = World::new(VISITS);
+    world.script("event booked id=a\n event booked id=b");
+    world
+}
+
+fn keys(world: &World) -> String {
+    world
+        .state
+        .instances
+        .values()
+        .filter_map(|it| it.key.as_deref())
+        .collect()
+}
+
+#[test]
+fn who_is_paused_by_a_filter_loses_no_event_and_the_others_go_on() {
+    let mut world = booked();
+    world.script(&format!(
+        "ask {{ pause: visit, {OF_A} }}\n event cancelled id=a\n advance 30d"
+    ));
+    assert_eq!(keys(&world), "a");
+    world.script(&format!("ask {{ resume: visit, {OF_A} }}\n visit"));
+    assert_eq!(keys(&world), "");
+    assert_eq!(world.journal().matches("event reminded").count(), 1);
+}
+
+#[test]
+fn a_filter_keeps_out_whom_it_means_until_it_is_lifted() {
+    for (verb, lift) in [("pause", "ask { resume: visit }"), ("stop", "revert 1")] {
+        let mut world = World::new(VISITS);
+        world.script(&format!(
+            "ask {{ {verb}: visit, {OF_A} }}\n event booked id=a\n event booked id=b"
+        ));
+        assert_eq!(keys(&world), "b");
+        world.script(&format!("{lift}\n event booked id=a"));
+        assert_eq!(keys(&world), "ba");
+    }
+}
+
+#[test]
+fn the_filter_of_a_pause_resumes_also_who_does_not_meet_it_any_more() {
+    let north = "where: 'customer.traits.region == \"north\"'";
+    let mut world = booked();
+    world.script(&format!("event identify region=north\n ask {{ pause: visit, {north} }}\n event identify region=south"));
+    world.script(&format!(
+        "ask {{ resume: visit, {OF_A} }}\n visit\n advance 11d"
+    ));
+    assert_eq!(keys(&world), "b", "an exception for one");
+    world.script(&format!(
+        "ask {{ resume: visit, {north} }}\n visit\n advance 11d"
+    ));
+    assert_eq!(keys(&world), "");
+}
+
+#[test]
+fn a_message_is_held_back_before_anybody_visits_though_its_instance_has_ended() {
+    let mut world = World::new(NEWS);
+    world.script(
+        "event asked\n ask { pause: news, where: 'customer.id == \"anna\"' }\n claim\n claim",
+    );
+    assert!(!world.has_claimed());
+    world.script("revert 1\n visit\n claim");
+    assert!(world.has_claimed(), "{}", world.journal());
+}
+
+#[test]
+fn timers_that_run_fire_at_the_resume_and_conditions_are_looked_at() {
+    let gold = "---\njourney: gold\nentry: [ { event: booked } ]\nsteps: { wait: { wait_until: [ { when: has(customer.traits.gold), next: end } ] } }";
+    for filter in ["", ", step: wait"] {
+        let mut world = World::new(&format!("{VISITS}{gold}"));
+        world.script("event booked id=a");
+        world.script(&format!(
+            "ask {{ pause: visit, timers: run{filter} }}, {{ pause: gold, timers: run{filter} }}"
+        ));
+        world.script("advance 15d\n event identify gold=true");
+        assert_eq!(world.state.instances.len(), 2);
+        world.script("revert 1\n visit\n advance 1s");
+        assert!(world.state.instances.is_empty(), "{}", world.journal());
+    }
+}
+
+#[test]
+fn a_date_that_an_operator_sets_stays_that_date_over_a_pause() {
+    let mut world = booked();
+    let before = ends(&world);
+    world.script(
+        "ask { pause: visit }\n advance 1d\n ask { reschedule: visit, to: '2026-03-01T00:00:00Z' }",
+    );
+    world.script("advance 1d\n ask { resume: visit }\n visit");
+    assert_eq!(ends(&world)[0].to_string(), "2026-03-01T00:00:00Z");
+    world.script("revert 2\n visit");
+    assert_eq!(ends(&world)[0], before[0].plus(TimeSpan::from_days(2)));
+}
+
+#[test]
+fn a_pause_is_made_up_for_before_the_next_change_of_the_same_set() {
+    let mut world = booked();
+    world.script("ask { pause: visit, step: wait }\n advance 3d");
+    world.script("ask { resume: visit }, { accelerate: visit, to: 1h }\n visit");
+    assert_eq!(ends(&world)[0], world.now.plus(TimeSpan::from_hours(1)));
+}
+
+#[test]
+fn who_was_stopped_comes_back_unless_they_have_missed_an_event() {
+    let mut world = booked();
+    let before = ends(&world);
+    world.script("ask { stop: visit, end_running: true }\n visit");
+    assert_eq!(keys(&world), "");
+    world.script("advance 1d\n revert 1\n visit");
+    assert_eq!(ends(&world), before);
+    world
+        .script("ask { stop: visit, end_running: true }\n event cancelled id=a\n revert 3\n visit");
+    assert_eq!(keys(&world), "b");
+}
+
+#[test]
+fn a_pause_that_overtakes_a_launch_loses_nobody() {
+    let script = "event seen\n ask { launch: help, everybody: true }\n advance 1s\n ask { pause: help }\n visit";
+    assert!(run(HELP, script).contains("waits before its step"));
+}
+
+#[test]
+fn a_paced_launch_spreads_first_steps_evenly() {
+    let mut asked = World::new(NEWS);
+    let customers = (0..200).map(|n| asked.beside(&format!("c{n}")));
+    let mut customers: Vec<World> = customers.collect();
+    customers.iter_mut().for_each(|it| it.script("event seen"));
+    asked.script("ask { launch: news, everybody: true, over: 4h }");
+    for hour in 1..=4_usize {
+        let mut n_told = 0_usize;
+        for customer in &mut customers {
+            customer.adopt(&asked);
+            customer.script("visit\n advance 1h");
+            n_told += customer.state.outbox.len();
+        }
+        assert!(
+            n_told.abs_diff(hour * 50) <= if hour == 4 { 0 } else { 20 },
+            "{n_told} after {hour}h"
+        );
+    }
+}
+
+#[test]
+fn a_paced_launch_waits_with_a_pause_and_ends_with_a_cancel() {
+    let launch = "event seen\n ask { launch: news, everybody: true, over: 4h }\n visit";
+    let told_at = |script: &str| {
+        let mut world = World::new(NEWS);
+        world.script(&format!("{launch}\n {script}\n advance 5h"));
+        assert!(world.state.instances.is_empty() && world.state.steering.starts.is_empty());
+        world.state.outbox.values().next().map(|row| row.created_at)
+    };
+    let later = told_at("").unwrap().plus(TimeSpan::from_days(1));
+    assert_eq!(
+        told_at("ask { pause: news }\n advance 1d\n revert 2\n visit"),
+        Some(later)
+    );
+    assert_eq!(told_at("cancel 1"), None);
+    assert_eq!(told_at("revert 1"), None);
+}
+
+#[test]
+fn a_skip_runs_the_step_at_once() {
+    let mut world = booked();
+    world.script(&format!(
+        "ask {{ accelerate: visit, step: wait, skip_to: remind, {OF_A} }}\n visit"
+    ));
+    assert_eq!(keys(&world), "b");
+    assert!(world.journal().contains("event reminded"));
+}
+
+#[test]
+fn a_raised_priority_comes_first_until_it_is_reverted() {
+    let journey = |id| {
+        format!(
+            "journey: {id}\nentry: [ {{ event: go }} ]\nsteps:\n  wait: {{ delay: 1d, next: tell }}\n  tell: {{ message: {{ content: hi, channels: [push] }} }}\n---\n"
+        )
+    };
+    let first = |script: &str| {
+        let mut world = World::new(&format!("{}{}{NEWS}", journey("a"), journey("b")));
+        world.script(&format!(
+            "event go\n ask {{ accelerate: b, priority: 90 }}\n visit\n {script}\n advance 2d"
+        ));
+        world
+            .state
+            .outbox
+            .values()
+            .next()
+            .unwrap()
+            .journey
+            .to_string()
+    };
+    assert_eq!(
+        (first(""), first("revert 1")),
+        ("b".to_owned(), "a".to_owned())
+    );
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
+    /// However pauses of all and of some overlap, and however late the customer hears of them.
+    #[test]
+    fn timers_move_by_exactly_the_time_that_some_pause_held_them(
+        toggles in proptest::collection::vec((0..3_usize, 1..20_i64, any::<bool>()), 1..9),
+    ) {
+        let mut world = booked();
+        let before = ends(&world);
+        let filters = [String::new(), ", step: wait".to_owned(), format!(", {OF_A}")];
+        let (mut paused_by, mut held) = ([None; 3], [0, 0]);
+        for (which, hours, is_visited) in toggles {
+            if let Some(number) = paused_by[which].take() {
+                world.script(&format!("revert {number}"));
+            } else {
+                world.script(&format!("ask {{ pause: visit{} }}", filters[which]));
+                paused_by[which] = Some(world.n_operations());
+            }
+            world.script(&format!("advance {hours}h\n {}", if is_visited { "visit" } else { "" }));
+            held[0] += hours * i64::from(paused_by.iter().any(Option::is_some));
+            held[1] += hours * i64::from(paused_by[..2].iter().any(Option::is_some));
+        }
+        world.script("ask { resume: visit }\n visit");
+        let expected = before.iter().enumerate().map(|(n, at)| at.plus(TimeSpan::from_hours(held[n / 2])));
+        prop_assert_eq!(ends(&world), expected.collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn a_pause_changes_nothing_of_what_events_lead_to(
+        events in proptest::collection::vec(0..3_usize, 0..12),
+        filter in prop_oneof![Just(""), Just(", where: 'true'")],
+    ) {
+        let relay = "
+journey: relay
+entry: [ { event: go } ]
+steps:
+  one: { wait_until: [ { event: e0, next: two }, { event: e1, next: three } ] }
+  two: { wait_until: [ { event: e1, next: one }, { event: e2, next: three } ] }
+  three: { wait_until: [ { event: e0, next: one }, { event: done, next: end } ] }
+";
+        let events: String = events.iter().map(|n| format!("event e{n}\n")).collect();
+        let steps = |script: String| {
+            let mut world = World::new(relay);
+            world.script(&format!("event go\n {script}"));
+            world.counts().into_values().next().unwrap().steps
+        };
+        let paused = format!("ask {{ pause: relay{filter} }}\n {events} ask {{ resume: relay }}\n visit");
+        prop_assert_eq!(steps(paused), steps(events));
+    }
+}

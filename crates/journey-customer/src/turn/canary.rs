@@ -1,0 +1,47 @@
+//! Which version a customer enters while the newest one is on trial. The two sides are arms of an
+//! experiment, so they are counted and compared like any other.
+
+use journey_model::{Canary, Plan};
+use journey_types::JourneyId;
+
+use super::Turn;
+use crate::experiment::ArmRef;
+use crate::fact::InstanceRef;
+
+impl<'a> Turn<'a> {
+    /// The version of a journey that this customer enters now.
+    pub(crate) fn plan_to_enter(&self, journey: &JourneyId) -> Option<&'a Plan> {
+        let catalog = self.context.catalog;
+        let plan = match catalog.canary(journey) {
+            Some(canary) if self.canary_arm(journey, canary) != Some(Canary::NEW) => {
+                catalog.plan(journey, canary.baseline)
+            }
+            _ => catalog.newest_plan(journey),
+        };
+        plan.map(|plan| &**plan)
+    }
+
+    /// Journals for which side of a canary an instance counts that has just entered.
+    pub(super) fn record_canary_arm(&mut self, instance: InstanceRef) {
+        if let Some(canary) = self.context.catalog.canary(&instance.journey)
+            && let Some(arm) = self.canary_arm(&instance.journey, canary)
+        {
+            self.record_draw(instance, ArmRef::of_canary(canary, arm));
+        }
+    }
+
+    /// `None` for who comes when all places are taken: both sides are of the same time.
+    fn canary_arm(&self, journey: &JourneyId, canary: &Canary) -> Option<&'static str> {
+        let memory = self.state.journeys.memories.get(journey);
+        let part = memory.and_then(|it| it.participations.get(Canary::EXPERIMENT));
+        if part.is_some_and(|part| canary.has_phase(part.phase) && part.arm == Canary::NEW) {
+            return Some(Canary::NEW);
+        }
+        let arm = if canary.draws(&self.state.key) {
+            Canary::NEW
+        } else {
+            Canary::CONTROL
+        };
+        self.context.canary_places.has_room(journey).then_some(arm)
+    }
+}

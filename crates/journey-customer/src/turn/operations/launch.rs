@@ -1,0 +1,113 @@
+//! A launch: an enroll call for everybody who is meant.
+//!
+//! A paced one lets all in at once and spreads their first steps: so its pace needs nobody to keep it,
+//! survives every failover, and holds up no operation behind it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_model::{Directive, DocumentKind, Operation, Verb};
+use journey_types::{
+    EnrollmentId, Fingerprint, InstanceNumber, JourneyId, TimeSpan, Timestamp, draw,
+};
+
+use crate::entry::{Enrollment, EntrySource};
+use crate::instance::Instance;
+use crate::steering::{InstanceChange, SteeringFact};
+use crate::turn::{EvaluationSubject, Turn};
+
+impl<'a> Turn<'a> {
+    pub(super) fn launch(&mut self, operation: &Operation, directive: &Directive) {
+        let journey = directive.journey.clone();
+        let (owners, workspace) = (
+            &self.context.catalog.owners,
+            Some(&self.state.key.workspace),
+        );
+        let is_open = owners.serves(DocumentKind::Journey, journey.as_str(), workspace);
+        let Some(plan) = self.plan_to_enter(&journey).filter(|_| is_open) else {
+            return;
+        };
+        if !self.meets(directive, EvaluationSubject::outside(plan)) {
+            return;
+        }
+        let id = EnrollmentId::new(Operation::enrollment_id(operation.number));
+        let id = id.expect("a word and a number are an id");
+        let fingerprint = Fingerprint::of_enrollment(self.context.cluster_key, &journey, &id);
+        let input = BTreeMap::new();
+        self.enroll(
+            plan,
+            &Arc::new(Enrollment { journey, id, input }),
+            fingerprint,
+        );
+    }
+
+    /// The launch by which somebody enters, with the time over which it is spread.
+    pub(super) fn launch_of(
+        &self,
+        journey: &JourneyId,
+        entry: &EntrySource,
+    ) -> Option<(&'a Operation, TimeSpan)> {
+        let EntrySource::Enrolled(enrollment) = entry else {
+            return None;
+        };
+        let number = Operation::of_enrollment(enrollment.id.as_str())?;
+        let operation = self.context.catalog.operations.get(&number)?;
+        operation.verbs_of(journey).find_map(|verb| {
+            let Verb::Launch { over, .. } = verb else {
+                return None;
+            };
+            Some((&**operation, *over))
+        })
+    }
+
+    /// Whether somebody would enter by a launch that was cancelled or reverted.
+    pub(in crate::turn) fn is_called_off(&self, journey: &JourneyId, entry: &EntrySource) -> bool {
+        self.launch_of(journey, entry).is_some_and(|(launch, _)| {
+            launch.cancelled.is_some() || self.context.catalog.reverted_by(launch.number).is_some()
+        })
+    }
+
+    /// Counts an instance that has just entered for its launch, and gives it its place in time.
+    pub(in crate::turn) fn note_launched(&mut self, number: InstanceNumber) {
+        let Some(instance) = self.state.instances.get(&number) else {
+            return;
+        };
+        let Some((launch, over)) = self.launch_of(&instance.journey, &instance.entry) else {
+            return;
+        };
+        let instance = Arc::clone(instance);
+        self.touch(launch, &instance, InstanceChange::Entered);
+        if over <= TimeSpan::ZERO || instance.held_out {
+            return;
+        }
+        let key = &self.state.key;
+        let drawn = draw([
+            "launch",
+            key.workspace.as_str(),
+            instance.journey.as_str(),
+            key.customer.as_str(),
+        ]);
+        let after_ms = drawn % over.ms().unsigned_abs();
+        let until = launch
+            .said
+            .at
+            .plus(TimeSpan::from_ms(after_ms.cast_signed()));
+        if until > self.stamp {
+            self.record(SteeringFact::StartDeferred {
+                instance: number,
+                until,
+            });
+        }
+    }
+
+    /// When an instance takes its first step, while it waits for that. Pauses move it like a timer, so
+    /// that the pace holds after them.
+    pub(in crate::turn) fn starts_at(&self, instance: &Instance) -> Option<Timestamp> {
+        let start = self.state.steering.starts.get(&instance.number)?;
+        let paused = self
+            .control(&instance.journey)
+            .map_or(0, |it| it.paused_total.ms());
+        let start = start.plus(TimeSpan::from_ms(paused - instance.paused_total.ms()));
+        (start > self.stamp).then_some(start)
+    }
+}

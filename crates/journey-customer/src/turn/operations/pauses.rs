@@ -1,0 +1,153 @@
+//! Pauses and stops of those whom a filter means. A paused instance behaves as in a paused journey.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use journey_model::{Directive, Operation, Verb};
+use journey_types::{InstanceNumber, JourneyId, StepId, TimeSpan};
+
+use crate::fact::InstanceRef;
+use crate::steering::{InstanceChange, InstancePause, SteeringFact};
+use crate::turn::{EvaluationSubject, Turn};
+
+impl Turn<'_> {
+    pub(super) fn pause_meant(
+        &mut self,
+        operation: &Operation,
+        directive: &Directive,
+        timers_run: bool,
+    ) {
+        let journey = &directive.journey;
+        for (instance, place) in self.meant_with_senders(directive) {
+            let known = self.state.steering.pauses.get(&instance).cloned();
+            let mut pause = known.unwrap_or_else(|| InstancePause {
+                journey: journey.clone(),
+                operations: BTreeSet::new(),
+                held_since: None,
+            });
+            if !pause.operations.insert(operation.number) {
+                continue;
+            }
+            if !timers_run {
+                pause.held_since.get_or_insert(operation.clock_of(journey));
+            }
+            self.touch_at(operation, place, InstanceChange::Paused);
+            let (pause, held_for) = (Some(pause), TimeSpan::ZERO);
+            self.record(SteeringFact::PauseSet {
+                instance,
+                pause,
+                held_for,
+            });
+            if let Some(running) = self.state.instances.get(&instance).cloned() {
+                self.hold_back(&running, false);
+            }
+        }
+    }
+
+    pub(super) fn resume_meant(&mut self, operation: &Operation, directive: &Directive) {
+        if self.state.steering.pauses.is_empty() {
+            return;
+        }
+        let journey = &directive.journey;
+        let lifts = operation
+            .lifts
+            .iter()
+            .filter(|(_, of)| of == journey.as_str());
+        let lifts: Vec<u32> = lifts.map(|(number, _)| *number).collect();
+        if directive.is_of_all() {
+            self.lift_pauses(operation, journey, |_, _| true);
+        } else if operation
+            .lifted
+            .iter()
+            .any(|it| it.has_filter_of(directive))
+        {
+            self.lift_pauses(operation, journey, |_, by| lifts.contains(&by));
+        } else {
+            let meant = self.meant_with_senders(directive);
+            self.lift_pauses(operation, journey, |instance, _| {
+                meant.contains_key(&instance)
+            });
+        }
+    }
+
+    /// Lifts the pauses of a journey's instances that are named by instance and operation.
+    pub(super) fn lift_pauses(
+        &mut self,
+        operation: &Operation,
+        journey: &JourneyId,
+        is_lifted: impl Fn(InstanceNumber, u32) -> bool,
+    ) {
+        let mut pauses = self.state.steering.pauses.clone();
+        pauses.retain(|instance, pause| {
+            let n_before = pause.operations.len();
+            pause.operations.retain(|by| !is_lifted(*instance, *by));
+            pause.journey == *journey && pause.operations.len() < n_before
+        });
+        if pauses.is_empty() {
+            return;
+        }
+        self.lifted_at = Some(operation.said.at);
+        let mut places = self.meant_with_senders(&Directive::of_all(journey.clone(), Verb::Resume));
+        for (instance, pause) in pauses {
+            let is_over = pause.operations.is_empty();
+            if let Some(place) = places.remove(&instance).filter(|_| is_over) {
+                self.touch_at(operation, place, InstanceChange::Resumed);
+            }
+            let held_since = pause.held_since.filter(|_| is_over);
+            let held_for = held_since.map(|since| operation.clock_of(journey).since(since));
+            self.record(SteeringFact::PauseSet {
+                instance,
+                pause: (!is_over).then_some(pause),
+                held_for: held_for.unwrap_or_default().max(TimeSpan::ZERO),
+            });
+        }
+    }
+
+    /// The instances that are meant, also those that have ended while a message of theirs waits for a
+    /// worker. Of these a condition sees the customer alone.
+    fn meant_with_senders(
+        &self,
+        directive: &Directive,
+    ) -> BTreeMap<InstanceNumber, (InstanceRef, StepId)> {
+        let rows = self.state.outbox.values().filter(|row| {
+            let plan = self.context.catalog.plan(&row.journey, row.version);
+            row.journey == directive.journey
+                && !self.state.instances.contains_key(&row.position.instance)
+                && directive.step.as_ref().is_none_or(|step| *step == row.step)
+                && plan.is_some_and(|plan| self.meets(directive, EvaluationSubject::outside(plan)))
+        });
+        let ended = rows.map(|row| {
+            let (number, journey) = (row.position.instance, row.journey.clone());
+            (
+                InstanceRef {
+                    number,
+                    journey,
+                    version: row.version,
+                },
+                row.step.clone(),
+            )
+        });
+        let running = self.meant(directive).into_iter();
+        let running = running.map(|at| (at.instance_ref(), at.instance.step.clone()));
+        running
+            .chain(ended)
+            .map(|place| (place.0.number, place))
+            .collect()
+    }
+
+    /// Why a filter keeps somebody out who would enter like this.
+    pub(in crate::turn) fn filter_refusal(
+        &self,
+        journey: &JourneyId,
+        subject: EvaluationSubject<'_>,
+    ) -> Option<&'static str> {
+        let mut filters = self.control(journey)?.filters.iter();
+        let (_, last) = filters.rfind(|(number, directive)| {
+            // Who enters by an earlier operation follows this one next.
+            self.following.is_none_or(|it| it.number >= *number)
+                && directive.step.is_none()
+                && self.meets(directive, subject)
+        })?;
+        let is_pause = matches!(last.verb, Verb::Pause { .. });
+        (last.verb != Verb::Resume).then_some(if is_pause { "paused" } else { "stopped" })
+    }
+}

@@ -1,0 +1,51 @@
+//! What an operation would do, by the very code that will do it.
+
+use std::collections::BTreeMap;
+
+use journey_types::JourneyId;
+
+use super::may_follow;
+use crate::command::Command;
+use crate::decide::{DecideContext, decide};
+use crate::fact::FactBody;
+use crate::state::CustomerState;
+use crate::steering::{OperationCounts, SteeringFact};
+
+/// Adds what the newest operation of the catalog would do to a customer in the turn of this command,
+/// which is decided on a copy.
+pub fn preview_operation(
+    state: &CustomerState,
+    command: &Command,
+    context: &DecideContext<'_>,
+    counts: &mut BTreeMap<JourneyId, OperationCounts>,
+) {
+    let is_asked = matches!(command, Command::Enroll(_))
+        || may_follow(state, context.catalog, context.n_sweeps);
+    if !is_asked || state.incidents.parked.is_some() || state.paused_turn.is_some() {
+        return;
+    }
+    let context = DecideContext {
+        stamp: context.stamp.max(state.stamp),
+        ..*context
+    };
+    let Ok(decision) = decide(state, command, &context) else {
+        return;
+    };
+    let newest = context.catalog.operations.keys().next_back();
+    for fact in &decision.events {
+        if let FactBody::Steering(SteeringFact::Touched {
+            instance,
+            operation,
+            step,
+            change,
+            is_first,
+        }) = &fact.body
+            && Some(operation) == newest
+        {
+            counts
+                .entry(instance.journey.clone())
+                .or_default()
+                .count(step, *change, *is_first);
+        }
+    }
+}

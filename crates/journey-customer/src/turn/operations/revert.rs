@@ -1,0 +1,220 @@
+//! Taking an operation back, and the savepoints that this needs.
+//!
+//! What time has done since is undone with it. What the customer or a worker has done since is not:
+//! whoever has paid is not put back to where they are reminded to.
+
+use journey_model::{Operation, StepKind, WaitTrigger};
+use journey_types::{CustomerEvent, InstanceNumber, JourneyId, TimeSpan};
+
+use crate::fact::InstanceRef;
+use crate::instance::{Departure, Ending, Instance};
+use crate::limits::{REVERT_FOLLOWED_WITHIN, SAVING_CUSTOMER_SIZE_BYTES_MAX};
+use crate::measure::Measure as _;
+use crate::steering::{InstanceChange, Restoration, Savepoint, SteeringFact};
+use crate::step::{can_wake, work};
+use crate::turn::{Position, Turn};
+
+/// Why an instance ended whose launch was taken back.
+const REVERTED: &str = "reverted";
+
+impl<'a> Turn<'a> {
+    /// Ends an instance so that a revert can bring it back.
+    pub(super) fn exit(&mut self, operation: &Operation, instance: &Instance, reason: &str) {
+        self.touch(operation, instance, InstanceChange::Exited);
+        self.save(operation, instance, Some(reason.to_owned()));
+        self.end(instance, Ending::Exited(reason.to_owned()));
+    }
+
+    pub(super) fn save(
+        &mut self,
+        operation: &Operation,
+        instance: &Instance,
+        exited: Option<String>,
+    ) {
+        if self.state.bounded_size_bytes() + instance.size_bytes() > SAVING_CUSTOMER_SIZE_BYTES_MAX
+        {
+            return self.touch(operation, instance, InstanceChange::NotRevertible);
+        }
+        self.record(SteeringFact::Saved {
+            instance: instance.number,
+            operation: operation.number,
+            until: operation.revertible_until(),
+            exited,
+        });
+    }
+
+    pub(super) fn revert(&mut self, of: u32, operation: &Operation, journey: &JourneyId) {
+        let saved = self.state.steering.savepoints.iter();
+        let saved = saved.filter(|((_, by), it)| *by == of && it.instance.journey == *journey);
+        for savepoint in saved.map(|(_, it)| it.clone()).collect::<Vec<_>>() {
+            self.restore(of, operation, &savepoint);
+        }
+        for number in self.running() {
+            let instance = self.state.instances.get(&number).cloned();
+            let Some(instance) = instance.filter(|it| it.journey == *journey) else {
+                continue;
+            };
+            if self
+                .launch_of(journey, &instance.entry)
+                .is_some_and(|(it, _)| it.number == of)
+            {
+                self.touch(operation, &instance, InstanceChange::Exited);
+                self.end(&instance, Ending::Exited(REVERTED.to_owned()));
+                continue;
+            }
+            if let Some(by) = instance.moved_by.get(&of) {
+                self.touch(operation, &instance, InstanceChange::Rescheduled);
+                self.shift_wait(&instance, of, TimeSpan::from_ms(-by.ms()));
+            }
+            if self.state.steering.priorities.contains_key(&(number, of)) {
+                self.touch(operation, &instance, InstanceChange::Prioritized);
+                self.record(SteeringFact::PrioritySet {
+                    instance: number,
+                    operation: of,
+                    priority: None,
+                });
+            }
+        }
+        self.lift_pauses(operation, journey, |_, by| by == of);
+    }
+
+    fn restore(&mut self, of: u32, operation: &Operation, savepoint: &Savepoint) {
+        let saved = &savepoint.instance;
+        let (number, now) = (saved.number, self.position(saved.number));
+        let is_kept = self.stamp <= savepoint.until.plus(REVERT_FOLLOWED_WITHIN);
+        let Some(plan) = self.plan_of(saved).filter(|_| is_kept) else {
+            return;
+        };
+        let comes_back = savepoint.exited.is_some() && self.has_place(plan, saved.key.as_deref());
+        if now.is_none() && !comes_back {
+            return;
+        }
+        self.touch(operation, saved, InstanceChange::Restored);
+        let awaited = now
+            .as_ref()
+            .and_then(|now| now.instance.wait.awaited_effect);
+        if let Some(now) = &now {
+            if awaited != saved.wait.awaited_effect {
+                work::recall(self, number, "its step was left");
+            }
+            self.leave(&now.instance);
+        } else if let Some((version, reason)) = savepoint.exited.clone() {
+            let instance = InstanceRef {
+                version,
+                ..saved.to_ref()
+            };
+            self.record(SteeringFact::ExitUndone { instance, reason });
+        }
+        let reached = saved.open_goals.keys();
+        let reached = reached.filter(|goal| now.as_ref().is_some_and(|now| now.has_reached(goal)));
+        self.record(SteeringFact::Restored(Box::new(Restoration {
+            instance: saved.to_ref(),
+            operation: of,
+            step: saved.step.clone(),
+            is_parked: saved.parked.is_some(),
+            is_revived: now.is_none(),
+            is_beside: now.as_ref().map_or_else(
+                || self.is_inside(&saved.journey),
+                |now| now.instance.is_beside,
+            ),
+            n_endings: self.control(&saved.journey).map_or(0, |it| it.n_endings),
+            reached: reached.cloned().collect(),
+        })));
+        self.catch_up_on_moves(of, operation, saved, now.as_ref());
+        let is_recalled = saved.wait.awaited_effect.is_some_and(|effect| {
+            awaited != Some(effect) && !self.state.outbox.contains_key(&effect)
+        });
+        let stands_before_step = saved.held_back.as_ref().is_some_and(|held| held.runs_step);
+        let is_asleep = self.position(number).is_some_and(|at| !can_wake(&at));
+        if saved.parked.is_none() && !stands_before_step {
+            if is_recalled || is_asleep {
+                self.make_ready(number);
+            }
+            self.look_at_conditions(number);
+        }
+    }
+
+    /// A restored wait loses the moves that were reverted meanwhile, and gets those that were asked
+    /// since.
+    fn catch_up_on_moves(
+        &mut self,
+        of: u32,
+        operation: &Operation,
+        saved: &Instance,
+        now: Option<&Position<'a>>,
+    ) {
+        let catalog = self.context.catalog;
+        for (number, by) in &saved.moved_by {
+            if catalog
+                .reverted_by(*number)
+                .is_some_and(|by| by <= operation.number)
+            {
+                self.shift_wait(saved, *number, TimeSpan::from_ms(-by.ms()));
+            }
+        }
+        for (number, by) in now
+            .into_iter()
+            .flat_map(|now| now.instance.moved_by.range(of + 1..))
+        {
+            // What a later migration moved made up for a step that the instance is not at any more.
+            let mut verbs = catalog
+                .operations
+                .get(number)
+                .into_iter()
+                .flat_map(|it| it.verbs_of(&saved.journey));
+            if !verbs.any(journey_model::Verb::expires) {
+                self.shift_wait(saved, *number, *by);
+            }
+        }
+    }
+
+    /// An instance that leaves its step by an event, a condition or an answer is not put back.
+    pub(in crate::turn) fn drop_savepoints_behind(&mut self, at: &Position<'a>, how: &Departure) {
+        if self.state.steering.savepoints.is_empty() {
+            return;
+        }
+        let has_acted =
+            if let (StepKind::WaitUntil(branches), Departure::Branch(idx)) = (&at.step.kind, how) {
+                let trigger = branches
+                    .get(usize::from(*idx))
+                    .map(|branch| &branch.trigger);
+                matches!(
+                    trigger,
+                    Some(WaitTrigger::Event { .. } | WaitTrigger::When { .. })
+                )
+            } else {
+                at.instance.wait.awaited_effect.is_some()
+            };
+        if has_acted {
+            self.drop_savepoints(|_, savepoint| savepoint.instance.number == at.instance.number);
+        }
+    }
+
+    /// Nor does one come back that has missed an event while it was ended.
+    pub(in crate::turn) fn drop_savepoints_missing(&mut self, event: &CustomerEvent) {
+        self.drop_savepoints(|turn, savepoint| {
+            savepoint.exited.is_some() && turn.would_hear(&savepoint.instance, event)
+        });
+    }
+
+    /// Lets go of those whose time is over, in a turn that changes the customer anyway.
+    pub(in crate::turn) fn drop_expired_savepoints(&mut self) {
+        self.drop_savepoints(|turn, savepoint| savepoint.until < turn.stamp);
+    }
+
+    fn drop_savepoints(&mut self, goes: impl Fn(&Self, &Savepoint) -> bool) {
+        let going = self
+            .state
+            .steering
+            .savepoints
+            .iter()
+            .filter(|(_, it)| goes(self, it));
+        let going: Vec<(InstanceNumber, u32)> = going.map(|(key, _)| *key).collect();
+        for (instance, operation) in going {
+            self.record(SteeringFact::SavepointDropped {
+                instance,
+                operation,
+            });
+        }
+    }
+}

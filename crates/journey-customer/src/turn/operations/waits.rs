@@ -1,0 +1,63 @@
+//! Waits that end earlier or later. What each operation has moved is kept apart, so that they can be
+//! reverted in any order.
+
+use journey_model::{Operation, Verb};
+use journey_types::limits::DELAY_MAX;
+use journey_types::{TimeSpan, Timestamp};
+
+use crate::instance::{Instance, InstanceFact};
+use crate::steering::InstanceChange;
+use crate::turn::Turn;
+
+impl Turn<'_> {
+    /// Moves the end of a wait, unless it has none, or would end later than anybody waits.
+    pub(super) fn move_wait(&mut self, operation: &Operation, verb: &Verb, instance: &Instance) {
+        let Some(due_at) = instance.wait_ends_at() else {
+            return;
+        };
+        let by = verb.moves(due_at, self.now_of(instance, operation));
+        if by != TimeSpan::ZERO && due_at.plus(by) <= self.stamp.plus(DELAY_MAX) {
+            self.touch(operation, instance, InstanceChange::Rescheduled);
+            self.shift_wait(instance, operation.number, by);
+        }
+    }
+
+    pub(super) fn shift_wait(&mut self, instance: &Instance, operation: u32, by: TimeSpan) {
+        if by != TimeSpan::ZERO {
+            let instance = instance.to_ref();
+            self.record(InstanceFact::WaitMoved {
+                instance,
+                operation,
+                by,
+            });
+        }
+    }
+
+    /// The present on the clock of a wait, which stands still while it is held.
+    pub(super) fn now_of(&self, instance: &Instance, operation: &Operation) -> Timestamp {
+        if !self.is_paused(instance) {
+            return self.stamp;
+        }
+        let own = self.state.steering.pauses.get(&instance.number);
+        let clock = own.and_then(|pause| pause.held_since);
+        let clock = clock.unwrap_or_else(|| operation.clock_of(&instance.journey));
+        clock.plus(instance.paused_total)
+    }
+
+    /// A date stays a date, also where an operator has set it: takes back what the pause has moved that
+    /// this instance was in.
+    pub(in crate::turn) fn keep_date(&mut self, before: &Instance) {
+        let last = before.moved_by.keys().next_back();
+        let last = last.and_then(|number| self.context.catalog.operations.get(number));
+        let now = self.state.instances.get(&before.number);
+        if let Some(operation) = last
+            && let Some(date) = before.wait_ends_at()
+            && operation
+                .verbs_of(&before.journey)
+                .any(|it| *it == Verb::WaitUntil(date))
+            && let Some(moved) = now.and_then(|it| it.wait_ends_at())
+        {
+            self.shift_wait(before, operation.number, date.since(moved));
+        }
+    }
+}

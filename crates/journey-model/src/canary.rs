@@ -1,0 +1,146 @@
+//! A new version of a journey that only some customers enter at first (JOURNEYS section 8).
+
+use std::fmt;
+use std::str::FromStr;
+
+use journey_types::{CustomerKey, DefinitionVersion, JourneyId, TimeSpan, Timestamp, draw};
+use serde::{Deserialize, Serialize};
+
+use crate::journey::{share_of, share_text};
+use crate::plan::HOLDOUT_WHOLE;
+use crate::stored;
+
+/// Stages before everybody enters the new version.
+const N_STAGES: u32 = 2;
+/// How many times larger a stage is than the one before: 5 %, 25 %, everybody.
+const WIDENING: u16 = 5;
+/// The largest share that widening comes to, and that of a canary by number: the others are what it is
+/// compared with.
+const HALF: u16 = HOLDOUT_WHOLE / 2;
+
+/// The newest version of a journey, while it is on trial.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Canary {
+    /// The operation that published it.
+    pub operation: u32,
+    /// The version that all others enter.
+    #[serde(with = "stored::version")]
+    pub baseline: DefinitionVersion,
+    /// What was asked for.
+    pub settings: CanarySettings,
+    /// How often it was widened.
+    pub stage: u32,
+    /// When this stage began.
+    #[serde(with = "stored::instant")]
+    pub since: Timestamp,
+}
+
+/// How a canary is run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CanarySettings {
+    /// Of its first stage.
+    pub size: CanarySize,
+    /// How long each stage lasts at least.
+    #[serde(with = "stored::span")]
+    pub bake: TimeSpan,
+}
+
+/// How many enter the new version.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CanarySize {
+    /// So many of [`HOLDOUT_WHOLE`].
+    Share(u16),
+    /// So many customers at most.
+    People(u32),
+}
+
+impl Canary {
+    /// What results are counted under, where they are else under the id of a step: no step has it.
+    pub const EXPERIMENT: &str = "(canary)";
+    /// The arm of those who enter the new version.
+    pub const NEW: &str = "new";
+    /// The arm of those who are compared with them.
+    pub const CONTROL: &str = "control";
+
+    /// How many enter the new version in this stage.
+    #[must_use]
+    pub fn size(&self) -> CanarySize {
+        let times = WIDENING.saturating_pow(self.stage);
+        match self.settings.size {
+            CanarySize::Share(share) => {
+                CanarySize::Share(share.saturating_mul(times).min(HALF).max(share))
+            }
+            CanarySize::People(n) => CanarySize::People(n.saturating_mul(times.into())),
+        }
+    }
+
+    /// Each stage is compared by itself: who came earlier had more time to reach a goal.
+    #[must_use]
+    pub const fn phase(&self) -> u32 {
+        self.operation * N_STAGES + self.stage
+    }
+
+    /// Whether that phase is one of its stages.
+    #[must_use]
+    pub const fn has_phase(&self, phase: u32) -> bool {
+        phase / N_STAGES == self.operation
+    }
+
+    /// Whether a customer falls to the new version: the same on every node, and in a wider stage.
+    #[must_use]
+    pub fn draws(&self, customer: &CustomerKey) -> bool {
+        let share = match self.size() {
+            CanarySize::Share(share) => share,
+            CanarySize::People(_) => HALF,
+        };
+        let (workspace, id) = (customer.workspace.as_str(), customer.customer.as_str());
+        let drawn = draw(["canary", workspace, &self.operation.to_string(), id]);
+        drawn % u64::from(HOLDOUT_WHOLE) < u64::from(share)
+    }
+
+    /// Its next stage; `None` where everybody is next.
+    #[must_use]
+    pub fn widened(&self, now: Timestamp) -> Option<Self> {
+        let (stage, since) = (self.stage + 1, now);
+        (stage < N_STAGES).then(|| Self {
+            stage,
+            since,
+            ..self.clone()
+        })
+    }
+
+    /// What is answered to whoever would change the journey meanwhile.
+    #[must_use]
+    pub fn refusal(&self, journey: &JourneyId) -> String {
+        format!(
+            "journey `{journey}` has a canary; end that first, by `journeyctl journey promote {journey}` or `journeyctl op revert {}`",
+            self.operation
+        )
+    }
+}
+
+impl FromStr for CanarySize {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let share = share_of(text).filter(|share| (1..HOLDOUT_WHOLE).contains(share));
+        let people = text.parse().ok().filter(|n| *n > 0);
+        let size = share.map(Self::Share).or(people.map(Self::People));
+        size.ok_or_else(|| {
+            "write a share between 0% and 100%, such as `5%`, or a number of customers, such as `500`"
+                .to_owned()
+        })
+    }
+}
+
+impl fmt::Display for CanarySize {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Share(share) => out.write_str(&share_text(*share)),
+            Self::People(n) => n.fmt(out),
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! One thing that is asked of the customers of one journey.
+
+use std::fmt;
+
+use journey_types::{JourneyId, StepId, Value};
+use serde::{Deserialize, Serialize};
+
+use super::Verb;
+use crate::expression::{Expression, Site};
+
+/// A verb, and whom it is asked of.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(into = "DirectiveText", try_from = "DirectiveText")]
+pub struct Directive {
+    /// The journey that it is about.
+    pub journey: JourneyId,
+    /// What is asked.
+    pub verb: Verb,
+    /// Only of instances at this step.
+    pub step: Option<StepId>,
+    /// Only where this holds.
+    pub condition: Option<Expression>,
+}
+
+/// A directive as it is typed, sent and stored: not yet held against what is published.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct DirectiveText {
+    /// The journey that it is about.
+    pub journey: String,
+    /// What is asked.
+    pub verb: Verb,
+    /// Only of instances at this step.
+    pub step: Option<String>,
+    /// Only where this holds.
+    pub condition: Option<String>,
+}
+
+impl Directive {
+    /// What is asked of a journey as a whole.
+    #[must_use]
+    pub const fn of_all(journey: JourneyId, verb: Verb) -> Self {
+        Self {
+            journey,
+            verb,
+            step: None,
+            condition: None,
+        }
+    }
+
+    /// Whether it is asked of the journey as a whole.
+    #[must_use]
+    pub const fn is_of_all(&self) -> bool {
+        self.step.is_none() && self.condition.is_none()
+    }
+
+    /// Whether customers have to be visited for it.
+    #[must_use]
+    pub const fn visits(&self) -> bool {
+        match self.verb {
+            Verb::Launch { is_by_list, .. } => !is_by_list,
+            Verb::Pause { .. } => !self.is_of_all(),
+            Verb::Stop { ends_running } => ends_running,
+            Verb::Promote | Verb::Publish { .. } => false,
+            Verb::WaitLonger(_)
+            | Verb::WaitUntil(_)
+            | Verb::WaitAtMost(_)
+            | Verb::WaitShorter(_)
+            | Verb::SkipTo(_)
+            | Verb::Prioritize(_)
+            | Verb::Resume
+            | Verb::Migrate(_)
+            | Verb::Revert(_) => true,
+        }
+    }
+
+    /// Whether both say in the same words whom they mean.
+    #[must_use]
+    pub fn has_filter_of(&self, other: &Self) -> bool {
+        let [own, others] = [self, other].map(|it| it.condition.as_ref().map(Expression::source));
+        self.journey == other.journey && self.step == other.step && own == others
+    }
+}
+
+impl DirectiveText {
+    /// The condition for those who meet another one and are in a segment, as far as each is given.
+    #[must_use]
+    pub fn condition_of(condition: Option<String>, segment: Option<&str>) -> Option<String> {
+        let segment = segment.map(|it| format!("{} in customer.segments", Value::text(it)));
+        match (condition, segment) {
+            (Some(condition), Some(segment)) => Some(format!("({condition}) && {segment}")),
+            (condition, segment) => condition.or(segment),
+        }
+    }
+}
+
+impl PartialEq for Directive {
+    fn eq(&self, other: &Self) -> bool {
+        self.verb == other.verb && self.has_filter_of(other)
+    }
+}
+
+impl Eq for Directive {}
+
+impl From<Directive> for DirectiveText {
+    fn from(directive: Directive) -> Self {
+        Self {
+            journey: directive.journey.to_string(),
+            verb: directive.verb,
+            step: directive.step.map(|step| step.to_string()),
+            condition: directive.condition.map(|it| it.source().to_owned()),
+        }
+    }
+}
+
+impl TryFrom<DirectiveText> for Directive {
+    type Error = String;
+
+    fn try_from(text: DirectiveText) -> Result<Self, String> {
+        let site = Site::at(text.verb.position());
+        let condition = text.condition.map(|it| Expression::compile(&it, &site));
+        let step = text.step.map(StepId::new).transpose();
+        Ok(Self {
+            journey: JourneyId::new(&text.journey).map_err(|error| error.to_string())?,
+            verb: text.verb,
+            step: step.map_err(|error| error.to_string())?,
+            condition: condition
+                .transpose()
+                .map_err(|_| "a condition does not compile")?,
+        })
+    }
+}
+
+impl fmt::Display for DirectiveText {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.journey.is_empty() {
+            write!(out, "{}: ", self.journey)?;
+        }
+        self.verb.fmt(out)?;
+        if let Some(step) = &self.step {
+            write!(out, ", at step {step}")?;
+        }
+        if let Some(condition) = &self.condition {
+            write!(out, ", where {condition}")?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,370 @@
+//! An operation before it is written: its number, and what it changes in how journeys are controlled.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use journey_types::{DefinitionVersion, JourneyId};
+
+use super::{Directive, Operation, Verb};
+use crate::canary::{Canary, CanarySettings};
+use crate::catalog::Catalog;
+use crate::control::{Instruction, JourneyControl};
+use crate::limits::{FILTERS_PER_JOURNEY_MAX, REVERTIBLE_FOR};
+
+/// The next operation on top of a catalog. Whatever cannot be asked is refused with its reason.
+#[derive(Debug, Clone)]
+pub struct OperationDraft<'c> {
+    catalog: &'c Catalog,
+    /// The operation so far.
+    pub operation: Operation,
+    /// How its journeys are controlled afterwards.
+    pub controls: BTreeMap<JourneyId, JourneyControl>,
+    /// Earlier versions that are to be published again, as the next ones: only the newest version ever
+    /// gains customers, which is what lets older ones be retired.
+    pub republished: Vec<(JourneyId, DefinitionVersion)>,
+}
+
+impl<'c> OperationDraft<'c> {
+    /// One that asks nothing yet.
+    #[must_use]
+    pub fn new(catalog: &'c Catalog, mut said: Instruction) -> Self {
+        let last = catalog.operations.values().next_back();
+        // Nodes differ a little in their clocks, and none is asked before the one before it.
+        said.at = last.map_or(said.at, |last| said.at.max(last.said.at));
+        let operation = Operation {
+            number: last.map_or(1, |last| last.number + 1),
+            directives: Vec::new(),
+            lifted: Vec::new(),
+            lifts: Vec::new(),
+            clocks: BTreeMap::new(),
+            id: String::new(),
+            reason: String::new(),
+            sweep: last.map_or(0, |last| last.sweep),
+            n_sweeps: last.map_or(0, |last| last.n_sweeps),
+            said,
+            cancelled: None,
+        };
+        Self {
+            catalog,
+            operation,
+            controls: BTreeMap::new(),
+            republished: Vec::new(),
+        }
+    }
+
+    /// Asks one thing more.
+    ///
+    /// # Errors
+    /// Why that cannot be asked of the journey as it stands.
+    pub fn add(&mut self, mut directive: Directive) -> Result<(), String> {
+        let journey = directive.journey.clone();
+        match directive.verb {
+            Verb::Revert(number) => return self.revert(number),
+            Verb::Promote => return self.promote(&journey),
+            Verb::Pause { .. } | Verb::Stop { .. } => self.restrict(&directive)?,
+            Verb::Resume => self.resume(&directive)?,
+            Verb::Migrate(_) => {
+                self.refuse_canary(&journey)?;
+                directive.verb = Verb::Migrate(self.newest(&journey));
+            }
+            Verb::Launch { .. } => {
+                if let Some(refusal) = self.control(&journey).refusal() {
+                    return Err(format!(
+                        "journey `{journey}` is {refusal} and lets nobody in; resume it first"
+                    ));
+                }
+            }
+            Verb::Publish { .. } => {
+                return Err("a version is published with its files, by `PublishEdit`".to_owned());
+            }
+            Verb::WaitLonger(_)
+            | Verb::WaitUntil(_)
+            | Verb::WaitAtMost(_)
+            | Verb::WaitShorter(_)
+            | Verb::SkipTo(_)
+            | Verb::Prioritize(_) => {}
+        }
+        self.push(directive);
+        Ok(())
+    }
+
+    /// The newest version of a journey comes with this operation: for some customers at first, or for
+    /// all, and then those inside move as it says.
+    pub fn publish(
+        &mut self,
+        journey: &JourneyId,
+        replaces: DefinitionVersion,
+        canary: Option<CanarySettings>,
+    ) {
+        let (version, is_canary) = (self.newest(journey), canary.is_some());
+        let (operation, since) = (self.operation.number, self.operation.said.at);
+        self.control(journey).canary = canary.map(|settings| Canary {
+            operation,
+            baseline: replaces,
+            settings,
+            stage: 0,
+            since,
+        });
+        let verb = Verb::Publish {
+            version,
+            replaces,
+            is_canary,
+        };
+        self.push(Directive::of_all(journey.clone(), verb));
+        let plan = self.catalog.newest_plan(journey);
+        if !is_canary && plan.is_some_and(|plan| plan.migration.is_some()) {
+            self.push(Directive::of_all(journey.clone(), Verb::Migrate(version)));
+        }
+    }
+
+    /// Takes back all that an operation did.
+    ///
+    /// # Errors
+    /// Why it cannot be taken back any more.
+    pub fn revert(&mut self, number: u32) -> Result<(), String> {
+        // A canary can be taken back while it lasts, however long ago it began.
+        for (journey, control) in self.catalog.controls.iter() {
+            if let Some(canary) = control.canary.as_ref().filter(|it| it.operation == number) {
+                self.unpublish(journey, self.newest(journey), canary.baseline)?;
+                self.push(Directive::of_all(journey.clone(), Verb::Revert(number)));
+            }
+        }
+        if !self.republished.is_empty() {
+            return Ok(());
+        }
+        let reverted = self.revertible(number)?;
+        let now = self.operation.said.at;
+        for directive in &reverted.directives {
+            if let Verb::Publish {
+                version, replaces, ..
+            } = directive.verb
+            {
+                self.unpublish(&directive.journey, version, replaces)?;
+            }
+        }
+        let journeys: BTreeSet<_> = reverted.directives.iter().map(|it| &it.journey).collect();
+        for journey in journeys {
+            self.push(Directive::of_all(journey.clone(), Verb::Revert(number)));
+            self.control(journey).lift(|it| *it == reverted.said, now);
+            self.control(journey)
+                .filters
+                .retain(|(of, _)| *of != number);
+        }
+        reverted
+            .lifted
+            .iter()
+            .try_for_each(|it| self.add(it.clone()))
+    }
+
+    /// Has every customer visited for what the new version of a journey asks of them.
+    pub fn visit_all_for(&mut self, journey: &JourneyId) {
+        self.control(journey).n_sweeps += 1;
+    }
+
+    /// The controls that differ from those in force.
+    pub fn changed_controls(&self) -> impl Iterator<Item = (&JourneyId, &JourneyControl)> {
+        self.controls.iter().filter(|(journey, control)| {
+            let before = self.catalog.controls.get(*journey);
+            **control != before.cloned().unwrap_or_default()
+        })
+    }
+
+    /// What customers would go by with it in force.
+    #[must_use]
+    pub fn in_force(&self) -> Catalog {
+        let mut catalog = self.catalog.clone();
+        let operation = Arc::new(self.operation.clone());
+        Arc::make_mut(&mut catalog.operations).insert(operation.number, operation);
+        Arc::make_mut(&mut catalog.controls).extend(self.controls.clone());
+        for own in catalog.by_workspace.values_mut().map(Arc::make_mut) {
+            own.operations = Arc::clone(&catalog.operations);
+            own.controls = Arc::clone(&catalog.controls);
+        }
+        catalog
+    }
+
+    fn push(&mut self, directive: Directive) {
+        let now = self.operation.said.at;
+        let clock = self.control(&directive.journey).clock_at(now);
+        let operation = &mut self.operation;
+        if directive.visits() && !operation.visits() {
+            operation.sweep = self.catalog.n_sweeps() + 1;
+            operation.n_sweeps += 1;
+        }
+        operation
+            .clocks
+            .insert(directive.journey.to_string(), clock);
+        operation.directives.push(directive);
+    }
+
+    fn control(&mut self, journey: &JourneyId) -> &mut JourneyControl {
+        let known = || {
+            self.catalog
+                .controls
+                .get(journey)
+                .cloned()
+                .unwrap_or_default()
+        };
+        self.controls.entry(journey.clone()).or_insert_with(known)
+    }
+
+    fn newest(&self, journey: &JourneyId) -> DefinitionVersion {
+        let plan = self.catalog.newest_plan(journey);
+        plan.map(|plan| plan.version).unwrap_or_default()
+    }
+
+    /// A pause or a stop.
+    fn restrict(&mut self, directive: &Directive) -> Result<(), String> {
+        if !directive.is_of_all() {
+            return self.add_filter(directive);
+        }
+        let said = self.operation.said.clone();
+        let control = self.control(&directive.journey);
+        let changed = if let Verb::Stop { ends_running } = directive.verb {
+            control.stop(ends_running, said)
+        } else {
+            let timers_run = directive.verb == Verb::Pause { timers_run: true };
+            let paused = control.pause(said);
+            paused.map(|paused| JourneyControl {
+                timers_run,
+                ..paused
+            })
+        };
+        if let Some(changed) = changed {
+            *control = changed;
+        }
+        Ok(())
+    }
+
+    fn add_filter(&mut self, directive: &Directive) -> Result<(), String> {
+        // Nobody enters at a step, and nobody stays there to be resumed.
+        if directive.step.is_some() && !matches!(directive.verb, Verb::Pause { .. }) {
+            return Ok(());
+        }
+        let (number, journey) = (self.operation.number, &directive.journey);
+        let filters = &mut self.control(journey).filters;
+        if filters.len() >= FILTERS_PER_JOURNEY_MAX {
+            return Err(format!(
+                "journey `{journey}` is paused or stopped by {FILTERS_PER_JOURNEY_MAX} filters, which is the most; revert one, or resume the journey"
+            ));
+        }
+        filters.push((number, directive.clone()));
+        Ok(())
+    }
+
+    /// Without a filter it lifts everything; with the filter of a pause or stop, that one; with another
+    /// filter it makes an exception.
+    fn resume(&mut self, directive: &Directive) -> Result<(), String> {
+        let (journey, now) = (&directive.journey, self.operation.said.at);
+        let control = self.control(journey);
+        if let Some(refusal) = control.refusal().filter(|_| !directive.is_of_all()) {
+            return Err(format!(
+                "journey `{journey}` is {refusal} as a whole; resume all of it, and pause those who are to wait in the same change-set"
+            ));
+        }
+        let pause = Verb::Pause {
+            timers_run: control.timers_run,
+        };
+        let stop = Verb::Stop {
+            ends_running: false,
+        };
+        let of_all = [(&control.paused, pause), (&control.stopped, stop.clone())];
+        let of_all = of_all.map(|(said, verb)| said.as_ref().map(|_| verb));
+        control.lift(|_| true, now);
+        let is_lifted = |(_, it): &mut (u32, Directive)| {
+            directive.is_of_all() || (it.verb != Verb::Resume && it.has_filter_of(directive))
+        };
+        let lifted: Vec<_> = control.filters.extract_if(.., is_lifted).collect();
+        // Exceptions go with the last thing that they were made from.
+        if control
+            .filters
+            .iter()
+            .all(|(_, it)| it.verb == Verb::Resume)
+        {
+            control.filters.clear();
+        } else if lifted.is_empty() {
+            let standing = control.filters.iter().map(|(_, it)| it);
+            let pauses = standing.filter(|it| matches!(it.verb, Verb::Pause { .. }));
+            let pauses: Vec<Directive> = pauses.cloned().collect();
+            self.operation.lifted.extend(pauses);
+            self.add_filter(directive)?;
+        }
+        for (number, mut lifted) in lifted {
+            if matches!(lifted.verb, Verb::Stop { .. }) {
+                lifted.verb = stop.clone();
+            }
+            self.operation.lifts.push((number, journey.to_string()));
+            self.operation.lifted.push(lifted);
+        }
+        let of_all = of_all.into_iter().flatten();
+        let of_all = of_all.map(|verb| Directive::of_all(journey.clone(), verb));
+        self.operation.lifted.extend(of_all);
+        Ok(())
+    }
+
+    fn promote(&mut self, journey: &JourneyId) -> Result<(), String> {
+        let canary = self.control(journey).canary.take();
+        let canary = canary.ok_or_else(|| format!("journey `{journey}` has no canary"))?;
+        self.publish(journey, canary.baseline, None);
+        Ok(())
+    }
+
+    fn refuse_canary(&mut self, journey: &JourneyId) -> Result<(), String> {
+        let canary = self.control(journey).canary.as_ref();
+        canary.map_or(Ok(()), |canary| Err(canary.refusal(journey)))
+    }
+
+    fn revertible(&self, number: u32) -> Result<&'c Operation, String> {
+        let operation = self.catalog.operations.get(&number);
+        let operation = operation.ok_or_else(|| format!("no operation {number} is remembered"))?;
+        if let Some(first) = operation.reverts() {
+            return Err(format!(
+                "operation {number} is itself a revert; ask again what operation {first} asked"
+            ));
+        }
+        if operation.directives.iter().any(|it| {
+            matches!(
+                it.verb,
+                Verb::Publish {
+                    is_canary: true,
+                    ..
+                }
+            )
+        }) {
+            return Err(format!(
+                "the canary of operation {number} is over; `journeyctl op list` shows by which operation"
+            ));
+        }
+        if let Some(by) = self.catalog.reverted_by(number) {
+            return Err(format!(
+                "operation {number} was reverted already, by operation {by}"
+            ));
+        }
+        let is_late = self.operation.said.at > operation.revertible_until()
+            && operation.directives.iter().any(|it| it.verb.expires());
+        if is_late {
+            return Err(format!(
+                "operation {number} is older than {REVERTIBLE_FOR}: how things were before it is not kept any more"
+            ));
+        }
+        Ok(operation)
+    }
+
+    fn unpublish(
+        &mut self,
+        journey: &JourneyId,
+        version: DefinitionVersion,
+        replaces: DefinitionVersion,
+    ) -> Result<(), String> {
+        let newest = self.newest(journey);
+        let hash = |version| self.catalog.plan(journey, version).map(|plan| &plan.hash);
+        if hash(newest) != hash(version) {
+            return Err(format!(
+                "journey `{journey}` has changed since, to version {newest}; revert that first, or publish what is to hold"
+            ));
+        }
+        self.control(journey).canary = None;
+        self.republished.push((journey.clone(), replaces));
+        Ok(())
+    }
+}

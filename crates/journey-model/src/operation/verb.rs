@@ -1,0 +1,199 @@
+//! What a directive asks.
+
+use std::fmt;
+
+use journey_types::{DefinitionVersion, StepId, TimeSpan, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use crate::expression::Position;
+use crate::stored;
+
+/// What is asked.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+pub enum Verb {
+    /// Enter the journey, as by an enroll call.
+    Launch {
+        /// The first steps of all are spread over so long.
+        #[serde(with = "stored::span")]
+        over: TimeSpan,
+        /// Only whom enroll calls name: lists go to the partitions, never into the metadata.
+        is_by_list: bool,
+    },
+    /// Wait so much longer; less than nothing: shorter.
+    WaitLonger(#[serde(with = "stored::span")] TimeSpan),
+    /// Wait until that instant.
+    WaitUntil(#[serde(with = "stored::instant")] Timestamp),
+    /// Wait no longer than that from now on.
+    WaitAtMost(#[serde(with = "stored::span")] TimeSpan),
+    /// Wait so many percent shorter than is left.
+    WaitShorter(u32),
+    /// Go on at that step.
+    SkipTo(#[serde(with = "stored::step")] StepId),
+    /// Speak with at least that priority.
+    Prioritize(u8),
+    /// Stand still; events are kept.
+    Pause {
+        /// Whether timers run on, to fire at the resume. Else they move by the length of the pause.
+        timers_run: bool,
+    },
+    /// Go on, and take entries again.
+    Resume,
+    /// Take no more entries.
+    Stop {
+        /// Whether those inside end.
+        ends_running: bool,
+    },
+    /// Move to that version, by its rules. Asked for as version 0, it is the newest.
+    Migrate(#[serde(with = "stored::version")] DefinitionVersion),
+    /// Let everybody enter the version that is tried as a canary. It is stored as [`Self::Publish`].
+    Promote,
+    /// Enter a new version from now on.
+    Publish {
+        /// Which.
+        #[serde(with = "stored::version")]
+        version: DefinitionVersion,
+        /// The one before it.
+        #[serde(with = "stored::version")]
+        replaces: DefinitionVersion,
+        /// Whether only some do at first.
+        is_canary: bool,
+    },
+    /// Take back what the operation of that number did, as far as it can be.
+    Revert(u32),
+}
+
+impl Verb {
+    /// `+60d`, `-2d` or an instant, as `reschedule` takes it.
+    ///
+    /// # Errors
+    /// What to write instead.
+    pub fn parse_reschedule(text: &str) -> Result<Self, String> {
+        if let Some(later) = text.strip_prefix('+') {
+            return TimeSpan::parse(later).map(Self::WaitLonger);
+        }
+        if let Some(earlier) = text.strip_prefix('-') {
+            let by = TimeSpan::parse(earlier)?;
+            return Ok(Self::WaitLonger(TimeSpan::from_ms(-by.ms())));
+        }
+        Timestamp::parse(text).map(Self::WaitUntil).ok_or_else(|| {
+            "write `+60d`, `-2d`, or an instant such as `2026-03-01T09:00:00Z`".to_owned()
+        })
+    }
+
+    /// `50%`, as `accelerate` takes it.
+    ///
+    /// # Errors
+    /// What to write instead.
+    pub fn parse_percent(text: &str) -> Result<Self, String> {
+        let number = text.strip_suffix('%');
+        let number = number.and_then(|number| number.trim_end().parse().ok());
+        let number = number.filter(|number| (1..=100).contains(number));
+        let verb = number.map(Self::WaitShorter);
+        verb.ok_or_else(|| "write a percentage, `1%` to `100%`".to_owned())
+    }
+
+    /// Where a condition on whom it is asked of stands.
+    #[must_use]
+    pub const fn position(&self) -> Position {
+        if matches!(self, Self::Launch { .. }) {
+            Position::ScheduleWhere
+        } else {
+            Position::Step
+        }
+    }
+
+    /// Whether it changes how the journey is controlled, which is in force for all at once.
+    #[must_use]
+    pub const fn controls(&self) -> bool {
+        matches!(
+            self,
+            Self::Pause { .. }
+                | Self::Resume
+                | Self::Stop { .. }
+                | Self::Promote
+                | Self::Publish { .. }
+                | Self::Revert(_)
+        )
+    }
+
+    /// Whether a revert needs what is kept for a limited time: a version, or instances as they were.
+    #[must_use]
+    pub const fn expires(&self) -> bool {
+        matches!(
+            self,
+            Self::SkipTo(_)
+                | Self::Migrate(_)
+                | Self::Publish { .. }
+                | Self::Stop { ends_running: true }
+        )
+    }
+
+    /// By how much a wait moves that ends then.
+    #[must_use]
+    pub fn moves(&self, due_at: Timestamp, now: Timestamp) -> TimeSpan {
+        let left_ms = due_at.since(now).ms().max(0);
+        match *self {
+            Self::WaitLonger(by) => by,
+            Self::WaitUntil(at) => at.since(due_at),
+            Self::WaitAtMost(span) => TimeSpan::from_ms((span.ms() - left_ms).min(0)),
+            Self::WaitShorter(percent) => TimeSpan::from_ms(
+                -(left_ms / 100 * i64::from(percent) + left_ms % 100 * i64::from(percent) / 100),
+            ),
+            Self::Launch { .. }
+            | Self::SkipTo(_)
+            | Self::Prioritize(_)
+            | Self::Pause { .. }
+            | Self::Resume
+            | Self::Stop { .. }
+            | Self::Migrate(_)
+            | Self::Promote
+            | Self::Publish { .. }
+            | Self::Revert(_) => TimeSpan::ZERO,
+        }
+    }
+}
+
+impl fmt::Display for Verb {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Launch { over, is_by_list } => {
+                out.write_str(if *is_by_list {
+                    "launch to a list"
+                } else {
+                    "launch"
+                })?;
+                if *over > TimeSpan::ZERO {
+                    write!(out, " over {over}")?;
+                }
+                Ok(())
+            }
+            Self::WaitLonger(by) if by.ms() < 0 => {
+                write!(out, "wait {} shorter", TimeSpan::from_ms(-by.ms()))
+            }
+            Self::WaitLonger(by) => write!(out, "wait {by} longer"),
+            Self::WaitUntil(at) => write!(out, "wait until {at}"),
+            Self::WaitAtMost(span) => write!(out, "wait {span} at most"),
+            Self::WaitShorter(percent) => write!(out, "wait {percent}% shorter"),
+            Self::SkipTo(step) => write!(out, "skip to {step}"),
+            Self::Prioritize(priority) => write!(out, "raise the priority to {priority}"),
+            Self::Pause { timers_run: false } => out.write_str("pause"),
+            Self::Pause { timers_run: true } => out.write_str("pause with timers running"),
+            Self::Resume => out.write_str("resume"),
+            Self::Stop {
+                ends_running: false,
+            } => out.write_str("stop entries"),
+            Self::Stop { ends_running: true } => out.write_str("stop and end those inside"),
+            Self::Migrate(version) if version.get() == 0 => out.write_str("migrate"),
+            Self::Migrate(version) => write!(out, "migrate to version {version}"),
+            Self::Promote => out.write_str("promote the canary"),
+            Self::Publish {
+                version, is_canary, ..
+            } => {
+                let to = if *is_canary { " as a canary" } else { "" };
+                write!(out, "publish version {version}{to}")
+            }
+            Self::Revert(number) => write!(out, "revert operation {number}"),
+        }
+    }
+}

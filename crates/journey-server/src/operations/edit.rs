@@ -1,0 +1,245 @@
+//! A live edit: new versions of journeys that people are inside of, planned first and published as an
+//! operation (JOURNEYS section 8).
+
+use std::sync::Arc;
+
+use data_encoding::HEXLOWER;
+use journey_consensus::MetadataState;
+use journey_model::{
+    CanarySettings, Catalog, CheckReport, ConditionOwner, DocumentKind, Expression, OperationDraft,
+    Plan, PublishedDocument, check_within, differences,
+};
+use journey_proto::v1 as wire;
+use journey_proto::v1::operation_service_client::OperationServiceClient;
+use journey_types::limits::DELAY_MAX;
+use journey_types::{JourneyId, TimeSpan};
+use sha2::{Digest as _, Sha256};
+use tonic::Status;
+
+use super::preview;
+use super::start::{Asker, documents_of, make_room};
+use crate::access::{Grant, Workspaces};
+use crate::check_findings::refuse_errors;
+use crate::error::ServerError;
+use crate::journeys::{publish, refuse_canaries, sources_of};
+use crate::limits::CANARY_BAKE_DEFAULT;
+use crate::node::Node;
+use crate::router::Hop;
+use crate::{approval, catalogs};
+
+/// Sound files on top of what is live.
+struct Edit {
+    metadata: Arc<MetadataState>,
+    live: Arc<Catalog>,
+    report: CheckReport,
+    /// The documents that are new or change, with the versions that they get.
+    changed: Vec<PublishedDocument>,
+    /// What is live with these.
+    edited: Catalog,
+}
+
+impl Edit {
+    async fn of(
+        node: &Node,
+        workspaces: &Workspaces,
+        files: &[wire::SourceFile],
+    ) -> Result<Self, ServerError> {
+        let (metadata, live) = catalogs::current(node).await?;
+        let report = check_within(&sources_of(files.to_vec())?, &live, node.surroundings());
+        workspaces.admit_documents(&report)?;
+        refuse_errors(&report)?;
+        refuse_canaries(&live, &report)?;
+        let changed = report.documents.iter().filter_map(|document| {
+            let newest = metadata.versions(document.kind.word(), &document.id).last();
+            let version = newest.map_or(1, |it| it.version + 1);
+            newest
+                .is_none_or(|it| it.hash != document.hash)
+                .then(|| document.clone().published(version))
+        });
+        let changed: Vec<PublishedDocument> = changed.collect();
+        let edited = catalogs::compile_with(Arc::clone(&metadata), changed.clone()).await?;
+        Ok(Self {
+            metadata,
+            live,
+            report,
+            changed,
+            edited,
+        })
+    }
+
+    /// Names what changes and on top of what: another publish of one of these in between makes another id.
+    fn id(&self) -> String {
+        let names = self
+            .changed
+            .iter()
+            .map(|it| format!("{} {} {} {}\n", it.kind, it.id, it.version, it.hash));
+        let mut names: Vec<String> = names.collect();
+        names.sort();
+        HEXLOWER.encode(&Sha256::digest(names.concat())[..6])
+    }
+
+    /// The live and the new version, where a document changes a journey.
+    fn versions(&self, document: &PublishedDocument) -> Option<(&Plan, &Plan)> {
+        let journey = JourneyId::new(&document.id)
+            .ok()
+            .filter(|_| document.kind == DocumentKind::Journey)?;
+        Some((
+            self.live.newest_plan(&journey)?,
+            self.edited.newest_plan(&journey)?,
+        ))
+    }
+
+    fn draft(
+        &self,
+        node: &Node,
+        asker: Asker<'_>,
+        canary: Option<CanarySettings>,
+    ) -> Result<OperationDraft<'_>, ServerError> {
+        let mut draft = asker.draft(node, &self.edited)?;
+        for (live, _) in self.changed.iter().filter_map(|it| self.versions(it)) {
+            draft.publish(&live.journey, live.version, canary);
+        }
+        for owner in &self.report.new_conditions {
+            if let ConditionOwner::Journey(journey) = owner {
+                draft.visit_all_for(journey);
+            }
+        }
+        Ok(draft)
+    }
+
+    fn described(&self, document: &PublishedDocument) -> wire::EditedDocument {
+        let versions = self.versions(document);
+        let rules = versions.and_then(|(_, new)| new.migration.as_ref());
+        let earlier = self.live.journeys.get(document.id.as_str());
+        let mapped = rules.into_iter().flat_map(|rules| rules.map.keys());
+        let unknown = mapped.filter(|step| {
+            let mut plans = earlier.into_iter().flat_map(|it| it.versions.values());
+            plans.all(|plan| plan.step_idx(step).is_none())
+        });
+        wire::EditedDocument {
+            kind: document.kind.to_string(),
+            id: document.id.clone(),
+            version: document.version,
+            differences: versions
+                .map(|(live, new)| differences(live, new))
+                .unwrap_or_default(),
+            migrates: rules.is_some(),
+            warnings: unknown
+                .map(|step| format!("`migrate` maps a step `{step}`, which no live version has"))
+                .collect(),
+        }
+    }
+
+    /// Refuses a canary that would reach everybody at once, or could not be compared.
+    fn admit_canary(&self) -> Result<(), String> {
+        let mut changes = self.changed.iter().filter(|it| it.version > 1).peekable();
+        changes.peek().ok_or(
+            "a canary is a new version beside a live one, and these files change no live journey",
+        )?;
+        for document in changes {
+            let (kind, id) = (document.kind, &document.id);
+            let (live, new) = self.versions(document).ok_or_else(|| format!(
+                "{kind} `{id}` would change for everybody at once; give the new one an id of its own, or publish it apart from the canary"
+            ))?;
+            let [ways, new_ways] = [live, new].map(|plan| {
+                let triggers: Vec<_> = plan.entry.iter().map(|rule| &rule.trigger).collect();
+                (triggers, plan.qualification().map(Expression::source))
+            });
+            if ways != new_ways {
+                return Err(format!(
+                    "journey `{id}` would be entered in other ways than its live version, so the two cannot be compared; publish the change of `entry` apart from the canary"
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// What changes, and what becomes of one page of customers.
+pub(super) async fn plan(
+    node: &Node,
+    hop: &Hop,
+    request: &wire::PlanEditRequest,
+) -> Result<wire::PlanEditResponse, Status> {
+    let edit = Edit::of(node, &hop.workspaces, &request.files).await?;
+    let draft = edit.draft(node, Asker::default(), None)?;
+    let with_token = |page_token| wire::PlanEditRequest {
+        page_token,
+        files: request.files.clone(),
+    };
+    let call = |channel, request| async move {
+        let answer = OperationServiceClient::new(channel)
+            .plan_edit(request)
+            .await?;
+        Ok(answer.map(|it| it.effect.unwrap_or_default()))
+    };
+    let effect = preview::page((node, hop), &draft, &request.page_token, with_token, call).await?;
+    Ok(wire::PlanEditResponse {
+        plan_id: edit.id(),
+        documents: edit.changed.iter().map(|it| edit.described(it)).collect(),
+        effect: Some(effect),
+    })
+}
+
+/// Publishes the files and their operation in one entry.
+pub(super) async fn publish_edit(
+    node: &Node,
+    (caller, workspaces): (&Arc<Grant>, &Workspaces),
+    request: &wire::PublishEditRequest,
+) -> Result<wire::PublishEditResponse, ServerError> {
+    let canary = canary_of(request)?;
+    make_room(node).await?;
+    let _one_at_a_time = node.publishing.lock().await;
+    let edit = Edit::of(node, workspaces, &request.files).await?;
+    approval::require(node, caller, &edit.report)?;
+    if !request.plan_id.is_empty() && request.plan_id != edit.id() {
+        let reason = if edit.changed.is_empty() {
+            "these files are live already; `journeyctl op list` shows whether a plan published them"
+        } else {
+            "that is not the plan of these files: they, or what is live, have changed since; run `journeyctl journey plan` again"
+        };
+        return Err(ServerError::Precondition {
+            reason: reason.to_owned(),
+        });
+    }
+    if canary.is_some() {
+        edit.admit_canary()
+            .map_err(|reason| ServerError::Precondition { reason })?;
+    }
+    let asker = Asker {
+        by: &request.by,
+        reason: &request.reason,
+        id: "",
+    };
+    let draft = edit.draft(node, asker, canary)?;
+    let is_operation = !draft.operation.directives.is_empty();
+    let beside = is_operation
+        .then(|| documents_of(&draft, &edit.metadata))
+        .transpose()?;
+    let operation = if is_operation {
+        draft.operation.number
+    } else {
+        0
+    };
+    let published = Some(publish(node, &edit.live, edit.report, beside).await?);
+    Ok(wire::PublishEditResponse {
+        published,
+        operation,
+    })
+}
+
+fn canary_of(request: &wire::PublishEditRequest) -> Result<Option<CanarySettings>, ServerError> {
+    if request.canary.is_empty() {
+        return Ok(None);
+    }
+    let size = request
+        .canary
+        .parse()
+        .map_err(|advice: String| ServerError::invalid("canary", advice))?;
+    let bake = match i64::try_from(request.bake_ms) {
+        Ok(0) => CANARY_BAKE_DEFAULT,
+        Ok(ms) if ms <= DELAY_MAX.ms() => TimeSpan::from_ms(ms),
+        _ => return Err(ServerError::invalid("bake_ms", "is more than 10 years")),
+    };
+    Ok(Some(CanarySettings { size, bake }))
+}

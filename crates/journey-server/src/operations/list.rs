@@ -1,0 +1,118 @@
+//! Operations with how far they have come, and what they have done.
+
+use std::collections::BTreeSet;
+
+use journey_model::{Catalog, DocumentKind, Operation};
+use journey_partition::PartitionHandle;
+use journey_proto::v1 as wire;
+use journey_proto::v1::operation_service_client::OperationServiceClient;
+use journey_wire::{add_effect, directive_to_wire, timestamp_to_wire};
+use tonic::Status;
+
+use super::preview::add_counts;
+use crate::access::Workspaces;
+use crate::error::ServerError;
+use crate::node::Node;
+use crate::router::Hop;
+
+/// The one of that number, or for 0 all of them, in the partitions that are meant.
+pub(super) async fn list(
+    node: &Node,
+    hop: &Hop,
+    number: u32,
+) -> Result<Vec<wire::Operation>, Status> {
+    let spread = node.spread(hop).await?;
+    let catalog = node.catalog();
+    let asked = catalog
+        .operations
+        .keys()
+        .rev()
+        .filter(|it| number == 0 || number == **it);
+    let asked = asked.filter_map(|it| theirs(&catalog, &hop.workspaces, *it).ok());
+    let mut listed: Vec<wire::Operation> = asked
+        .map(|operation| wire::Operation {
+            reverted_by: catalog.reverted_by(operation.number).unwrap_or(0),
+            effect: (number != 0).then(|| effect_in(&spread.here, operation)),
+            ..to_wire(operation, &spread.here)
+        })
+        .collect();
+    let call = |channel, request| async move {
+        OperationServiceClient::new(channel)
+            .list_operations(request)
+            .await
+    };
+    let request = wire::ListOperationsRequest { number };
+    let elsewhere: Vec<wire::ListOperationsResponse> = spread.ask(node, &request, call).await?;
+    for (mut answer, partitions) in elsewhere.into_iter().zip(spread.there.values()) {
+        for operation in &mut listed {
+            let mut others = answer.operations.iter_mut();
+            let Some(other) = others.find(|it| it.number == operation.number) else {
+                // That node has not heard of it yet.
+                operation.partitions_behind += u32::try_from(partitions.len()).unwrap_or(0);
+                continue;
+            };
+            operation.partitions_behind += other.partitions_behind;
+            operation.customers_left += other.customers_left;
+            if let Some((sum, more)) = operation.effect.as_mut().zip(other.effect.take()) {
+                add_effect(sum, more);
+            }
+        }
+    }
+    Ok(listed)
+}
+
+/// An operation all of whose journeys the caller may know of.
+pub(super) fn theirs<'c>(
+    catalog: &'c Catalog,
+    workspaces: &Workspaces,
+    number: u32,
+) -> Result<&'c Operation, ServerError> {
+    let operation = catalog.operations.get(&number).filter(|operation| {
+        let mut journeys = operation.directives.iter().map(|it| it.journey.as_str());
+        journeys.all(|id| workspaces.have(&catalog.owners, DocumentKind::Journey, id))
+    });
+    operation
+        .map(|it| &**it)
+        .ok_or_else(|| no_operation(number))
+}
+
+pub(super) fn no_operation(number: u32) -> ServerError {
+    ServerError::NotFound {
+        kind: "operation",
+        name: number.to_string(),
+        hint: "`journeyctl op list` shows those that are remembered",
+    }
+}
+
+fn to_wire(operation: &Operation, partitions: &[PartitionHandle]) -> wire::Operation {
+    let is_behind = |it: &&PartitionHandle| operation.visits() && it.n_sweeps() < operation.sweep;
+    let behind: Vec<_> = partitions.iter().filter(is_behind).collect();
+    let cancelled = operation.cancelled.as_ref();
+    let directives = operation.directives.iter().cloned();
+    wire::Operation {
+        number: operation.number,
+        directives: directives.map(|it| directive_to_wire(it.into())).collect(),
+        at: Some(timestamp_to_wire(operation.said.at)),
+        by: operation.said.by.clone(),
+        reason: operation.reason.clone(),
+        partitions_behind: u32::try_from(behind.len()).unwrap_or(u32::MAX),
+        cancelled_at: cancelled.map(|it| timestamp_to_wire(it.at)),
+        cancelled_by: cancelled.map_or_else(String::new, |it| it.by.clone()),
+        ..Default::default()
+    }
+}
+
+fn effect_in(partitions: &[PartitionHandle], operation: &Operation) -> wire::OperationEffect {
+    let mut effect = wire::OperationEffect::default();
+    let journeys: BTreeSet<_> = operation.directives.iter().map(|it| &it.journey).collect();
+    for journey in journeys {
+        for partition in partitions {
+            add_counts(
+                &mut effect,
+                journey,
+                &partition.operation_counts(journey, operation.number),
+            );
+        }
+    }
+    effect
+}

@@ -1,0 +1,216 @@
+//! Writes an operation into the metadata, with all that it changes in one entry, and waits until it is
+//! in force.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use journey_consensus::{MetadataState, NewDocument};
+use journey_model::limits::OPERATIONS_KEPT_MAX;
+use journey_model::{Catalog, DocumentKind, Instruction, Operation, OperationDraft, Verb};
+use journey_proto::v1 as wire;
+use journey_proto::v1::start_operation_response::State;
+use journey_types::StoredFormat;
+use tokio::time::Instant;
+use tonic::Status;
+
+use super::directives::add_directives;
+use super::list::{list, theirs};
+use crate::access::Workspaces;
+use crate::error::ServerError;
+use crate::limits::{
+    OPERATION_ID_SIZE_BYTES_MAX, OPERATION_REASON_SIZE_BYTES_MAX, SURVEY_ANSWER_MAX,
+};
+use crate::node::Node;
+use crate::router::Hop;
+use crate::{catalogs, control};
+
+/// Who asks, why, and under which id.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Asker<'a> {
+    pub(crate) by: &'a str,
+    pub(crate) reason: &'a str,
+    pub(crate) id: &'a str,
+}
+
+impl Asker<'_> {
+    /// The next operation, which asks nothing yet.
+    pub(crate) fn draft<'c>(
+        self,
+        node: &Node,
+        catalog: &'c Catalog,
+    ) -> Result<OperationDraft<'c>, ServerError> {
+        for (field, text, max) in [
+            ("id", self.id, OPERATION_ID_SIZE_BYTES_MAX),
+            ("reason", self.reason, OPERATION_REASON_SIZE_BYTES_MAX),
+        ] {
+            if text.len() > max {
+                let text = format!("has {} bytes, at most {max} are allowed", text.len());
+                return Err(ServerError::invalid(field, text));
+            }
+        }
+        let mut draft = OperationDraft::new(catalog, Instruction::new(node.now(), self.by));
+        self.id.clone_into(&mut draft.operation.id);
+        self.reason.clone_into(&mut draft.operation.reason);
+        Ok(draft)
+    }
+}
+
+/// Begins an operation, unless one of its id is there.
+pub(super) async fn start(
+    node: &Node,
+    workspaces: &Workspaces,
+    request: &wire::StartOperationRequest,
+) -> Result<wire::StartOperationResponse, Status> {
+    let wire::StartOperationRequest {
+        directives,
+        by,
+        id,
+        reason,
+    } = request;
+    make_room(node).await?;
+    let number = AtomicU32::new(0);
+    let written = control::write(node, |metadata, catalog| {
+        let mut known = catalog
+            .operations
+            .values()
+            .filter(|it| !id.is_empty() && it.id == *id);
+        if let Some(same) = known.find(|it| theirs(catalog, workspaces, it.number).is_ok()) {
+            number.store(same.number, Ordering::Relaxed);
+            return Ok(Vec::new());
+        }
+        let mut draft = Asker { by, reason, id }.draft(node, catalog)?;
+        add_directives(&mut draft, (catalog, workspaces), directives)?;
+        number.store(draft.operation.number, Ordering::Relaxed);
+        documents_of(&draft, metadata)
+    });
+    let (revision, _) = written.await?;
+    let number = number.into_inner();
+    let (_, catalog) = catalogs::current(node).await?;
+    let missing = catalogs::not_adopting(node, &Hop::default(), revision).await;
+    let adopted_at = Instant::now();
+    let directives = catalog
+        .operations
+        .get(&number)
+        .map_or(&[][..], |it| &it.directives);
+    let holding = directives.iter().filter(|it| {
+        matches!(
+            it.verb,
+            Verb::Pause { .. } | Verb::Stop { .. } | Verb::Revert(_)
+        )
+    });
+    let holding: BTreeSet<_> = holding.map(|it| &it.journey).collect();
+    let mut unanswered = 0;
+    if missing.is_empty() {
+        for journey in holding {
+            unanswered += control::after_hand_overs(node, journey, adopted_at)
+                .await?
+                .unanswered;
+        }
+    }
+    Ok(wire::StartOperationResponse {
+        number,
+        state: if missing.is_empty() {
+            State::InForce
+        } else {
+            State::Partial
+        }
+        .into(),
+        partitions_missing: missing.iter().map(|partition| partition.get()).collect(),
+        unanswered,
+    })
+}
+
+/// Ends an operation for those who have not followed it.
+pub(super) async fn cancel(
+    node: &Node,
+    workspaces: &Workspaces,
+    number: u32,
+    by: &str,
+) -> Result<(), ServerError> {
+    let written = control::write(node, |_, catalog| {
+        let operation = theirs(catalog, workspaces, number)?;
+        if operation.directives.iter().any(|it| it.verb.controls()) {
+            let advice = match operation.reverts() {
+                Some(first) => format!("ask again what operation {first} asked"),
+                None => format!("`journeyctl op revert {number}` takes it back"),
+            };
+            let reason = format!(
+                "operation {number} came into force for everybody at once, and cannot end halfway; {advice}"
+            );
+            return Err(ServerError::Precondition { reason });
+        }
+        if operation.cancelled.is_some() {
+            return Ok(Vec::new());
+        }
+        let cancelled = Some(Instruction::new(node.now(), by));
+        Ok(vec![document_of(&Operation {
+            cancelled,
+            ..operation.clone()
+        })])
+    });
+    catalogs::adopt(node, written.await?.0).await.map(drop)
+}
+
+/// Refuses one more where that would let one be forgotten which not everybody has followed. A partition
+/// that cannot be asked keeps nobody from pausing a journey.
+pub(crate) async fn make_room(node: &Node) -> Result<(), ServerError> {
+    let catalog = node.catalog();
+    let is_full = catalog.operations.len() >= OPERATIONS_KEPT_MAX as usize;
+    let Some(oldest) = catalog.operations.keys().next().filter(|_| is_full) else {
+        return Ok(());
+    };
+    let listed =
+        tokio::time::timeout(SURVEY_ANSWER_MAX, list(node, &Hop::default(), *oldest)).await;
+    let mut listed = listed.into_iter().flatten().flatten();
+    if listed.all(|it| it.partitions_behind == 0 || it.cancelled_at.is_some()) {
+        return Ok(());
+    }
+    let reason = format!(
+        "operation {oldest} is under way still, and {OPERATIONS_KEPT_MAX} are remembered: wait for it with `journeyctl op wait {oldest}`"
+    );
+    Err(ServerError::Precondition { reason })
+}
+
+/// What is written for a draft. Until the cluster stores operations, a journey is paused and stopped by
+/// its control alone.
+pub(crate) fn documents_of(
+    draft: &OperationDraft<'_>,
+    metadata: &MetadataState,
+) -> Result<Vec<NewDocument>, ServerError> {
+    let controls = draft.changed_controls();
+    let mut documents: Vec<_> = controls
+        .map(|(journey, it)| control::document_of(journey, it))
+        .collect();
+    if metadata.stored_format() >= StoredFormat::OPERATIONS {
+        documents.push(document_of(&draft.operation));
+    }
+    for (journey, version) in &draft.republished {
+        let mut versions = metadata
+            .versions(DocumentKind::Journey.word(), journey.as_str())
+            .iter();
+        let earlier = versions
+            .find(|it| it.version == version.get())
+            .ok_or_else(|| {
+                let reason = format!(
+                    "version {version} of journey `{journey}` is retired; publish its file again"
+                );
+                ServerError::Precondition { reason }
+            })?;
+        documents.push(NewDocument {
+            kind: earlier.kind.clone(),
+            id: earlier.id.clone(),
+            hash: earlier.hash.clone(),
+            source_name: earlier.source_name.clone(),
+            source: earlier.source.clone(),
+        });
+    }
+    Ok(documents)
+}
+
+fn document_of(operation: &Operation) -> NewDocument {
+    control::said(
+        DocumentKind::Operations,
+        operation.document_id(),
+        operation.to_document(),
+    )
+}

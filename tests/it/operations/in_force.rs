@@ -1,0 +1,122 @@
+//! Once a pause is in force nothing that it covers is handed over, whatever becomes of the leaders.
+
+use std::collections::BTreeSet;
+
+use journey_client::wire::directive::Verb;
+use journey_client::wire::start_operation_response::State;
+use journey_client::{Client, ClusterClient, WorkerMessage, wire};
+use tests::{ClusterPlan, ClusterProcess, Cut, Fault, Way, wait_until};
+
+use crate::cluster_world::{accept_in_time, client_of};
+use crate::world::{event, programs, publish};
+
+const N_CUSTOMERS: usize = 12;
+const JOURNEYS: &str = "
+journey: offers
+entry: [ { event: asked } ]
+steps: { tell: { message: { content: hi, channels: [push] } } }
+---
+journey: service
+entry: [ { event: asked } ]
+policy: { priority: 1 }
+steps: { tell: { message: { content: hi, channels: [push] } } }
+---
+content: hi
+variants: [ { channel: push, body: Hey } ]
+";
+
+async fn in_force(client: &Client, verb: Verb, condition: &str) -> anyhow::Result<()> {
+    let directive = wire::Directive {
+        journey: "offers".to_owned(),
+        r#where: condition.to_owned(),
+        verb: Some(verb),
+        ..Default::default()
+    };
+    let request = wire::StartOperationRequest {
+        directives: vec![directive],
+        id: format!("for {condition}"),
+        ..Default::default()
+    };
+    wait_until("the operation to be in force", async || {
+        let started = client.start_operation(request.clone()).await.ok()?;
+        (started.state() == State::InForce).then_some(())
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn nothing_paused_is_handed_over_by_a_leader_that_was_cut_off_frozen_or_killed()
+-> anyhow::Result<()> {
+    let plan = ClusterPlan {
+        with_faults: true,
+        ..ClusterPlan::of(3, 3)
+    };
+    let mut cluster = ClusterProcess::start_as(&programs(), plan).await?;
+    publish(&client_of(&cluster, 0).await?, JOURNEYS).await?;
+    let faults = [
+        Fault::CutOff(Way::Both, Cut::Silent),
+        Fault::Freeze,
+        Fault::Kill,
+    ];
+    for (round, fault) in faults.into_iter().enumerate() {
+        let leader = cluster.busiest()?;
+        let client = client_of(&cluster, (leader + 1) % 3).await?;
+        for n in 0..N_CUSTOMERS {
+            accept_in_time(&client, event(&format!("c{round}-{n}"), "1", "asked")).await?;
+        }
+        let open = fault.begin(&mut cluster, leader).await?;
+        let condition = format!("customer.id.startsWith('c{round}')");
+        in_force(&client, Verb::Pause(Default::default()), &condition).await?;
+        // The worker goes to the node that has not heard of the pause. Each offer lies before a message of
+        // the other journey, which would have to wait for it.
+        let address = cluster.addresses().swap_remove(leader);
+        let taken = tokio::spawn(take(address, "service", format!("c{round}"), N_CUSTOMERS));
+        open.end(&mut cluster, None)?;
+        assert_eq!(
+            taken.await??,
+            BTreeSet::from(["service".to_owned()]),
+            "{fault}"
+        );
+        cluster.wait_whole().await?;
+    }
+    in_force(&client_of(&cluster, 0).await?, Verb::Resume(true), "").await?;
+    let address = cluster.addresses().swap_remove(0);
+    take(address, "offers", String::new(), faults.len() * N_CUSTOMERS)
+        .await
+        .map(drop)
+}
+
+/// Works until so many customers whose ids begin so have had the message of that journey; answers every
+/// journey of which it got one.
+async fn take(
+    address: String,
+    journey: &str,
+    prefix: String,
+    n_customers: usize,
+) -> anyhow::Result<BTreeSet<String>> {
+    let mut session = ClusterClient::new([address])?.work(wire::Subscribe::default());
+    let (mut journeys, mut served, mut n_unanswered) = (BTreeSet::new(), BTreeSet::new(), 0_usize);
+    while served.len() < n_customers || n_unanswered > 0 {
+        match session.next().await? {
+            WorkerMessage::Effect(effect) => {
+                let outcome = wire::Outcome {
+                    effect_id: effect.effect_id.clone(),
+                    attempt: effect.attempt,
+                    result: wire::outcome::Result::Sent.into(),
+                    ..Default::default()
+                };
+                session.settle(vec![outcome]).await;
+                n_unanswered += 1;
+                if effect.journey == journey && effect.customer_id.starts_with(&prefix) {
+                    served.insert(effect.customer_id.clone());
+                }
+                journeys.insert(effect.journey.clone());
+            }
+            WorkerMessage::Results(results) => {
+                n_unanswered = n_unanswered.saturating_sub(results.len())
+            }
+        }
+    }
+    session.close().await;
+    Ok(journeys)
+}
