@@ -4,6 +4,7 @@
 //! key by its path: `JOURNEY__RAFT__HEARTBEAT_INTERVAL=100ms`. Durations are written `150ms`, sizes
 //! `64MiB`.
 
+mod archive;
 mod backup;
 mod cluster;
 mod connectors;
@@ -19,6 +20,7 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
+pub(crate) use archive::ArchiveConfig;
 pub(crate) use backup::BackupConfig;
 pub(crate) use cluster::ClusterConfig;
 pub(crate) use connectors::{
@@ -76,6 +78,8 @@ pub struct Config {
     pub disk: DiskConfig,
     /// What callers may send.
     pub limits: LimitsConfig,
+    /// The event archive.
+    pub archive: ArchiveConfig,
     /// Backups.
     pub backup: BackupConfig,
     /// Logs.
@@ -236,6 +240,7 @@ impl Default for Config {
             storage: StorageConfig::default(),
             disk: DiskConfig::default(),
             limits: LimitsConfig::default(),
+            archive: ArchiveConfig::default(),
             backup: BackupConfig::default(),
             log: LogConfig::default(),
             traces: TracesConfig::default(),

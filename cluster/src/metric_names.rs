@@ -178,6 +178,12 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     ),
 ];
 
+/// What the event archive takes.
+pub(crate) const ARCHIVE_SIZE: MetricName = MetricName::gauge(
+    "journey_archive_size_bytes",
+    "Bytes of the event archive on this node.",
+);
+
 /// When the last backup that this node took began.
 pub(crate) const BACKUP_LAST_SUCCESS: MetricName = MetricName::gauge(
     "journey_backup_last_success_timestamp_seconds",

@@ -8,6 +8,7 @@
 //! ```
 
 mod api;
+mod archiving;
 mod backups;
 mod checkpointing;
 mod cluster_clock;
@@ -172,6 +173,7 @@ impl RunningNode {
         tasks.spawn(follow_documents(Arc::clone(&node)));
         tasks.spawn(follow_usage(Arc::clone(&node)));
         tasks.spawn(guard_canaries(Arc::clone(&node)));
+        archiving::spawn(&node, &context);
         backups::schedule::spawn(&tasks, &backups);
         membership_controller::spawn(config, &context);
         clocks.follow(&tasks);
@@ -316,6 +318,7 @@ fn partition_options(
 ) -> LocalPartitionOptions {
     LocalPartitionOptions {
         consensus: Arc::clone(&context.consensus),
+        archives: Arc::clone(&context.archives),
         engine: context.folder.state(),
         cluster_key: context.identity.key,
         n_partitions: context.identity.n_partitions,
@@ -357,6 +360,7 @@ fn compose(
             ..IngestLimits::default()
         },
         survey_source: Arc::clone(&context.local_member) as Arc<_>,
+        archives: Arc::clone(&context.archives),
         backup_source: Arc::new(SharedBackups(Arc::clone(&backups))),
         console: console::start(
             observer,

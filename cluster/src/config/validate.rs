@@ -84,6 +84,7 @@ impl Config {
                 .push("cluster.peer-listen is taken by another listener of this node".to_owned());
         }
         problems.extend(cluster::problems(self));
+        problems.extend(self.archive.problems());
         problems.extend(backup::problems(self));
         raft_problems(&self.raft, &mut problems);
         let storage = &self.storage;

@@ -5,6 +5,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 
+use journey_archive::Archives;
 use journey_consensus::{
     ClusterIdentity, Consensus, ConsensusOptions, LogStorage, MetadataHandle, NodeIdentity,
 };
@@ -17,6 +18,7 @@ use tokio::sync::watch;
 
 use crate::clock::monotonic_now;
 use crate::config::Config;
+use crate::node::archiving;
 use crate::node::cluster_clock::ClusterClock;
 use crate::node::directory::NodeDirectory;
 use crate::node::error::NodeError;
@@ -31,6 +33,7 @@ const CONSENSUS_THREADS: usize = 2;
 /// What the parts of a node share.
 pub(crate) struct NodeContext {
     pub(crate) folder: DataFolder,
+    pub(crate) archives: Arc<Archives>,
     pub(crate) consensus: Arc<Consensus>,
     pub(crate) metadata: MetadataHandle,
     pub(crate) identity: ClusterIdentity,
@@ -125,6 +128,7 @@ impl NodeContext {
         }
         let catalog = Arc::new(compile_catalog(&metadata.current())?);
         Ok(Self {
+            archives: archiving::archives(config, &folder, identity.n_partitions)?,
             folder,
             consensus,
             metadata,

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_archive::ArchiveError;
 use journey_consensus::{ConsensusError, MetadataError};
 use journey_partition::PartitionError;
 use journey_server::{ServeError, ServerError};
@@ -23,6 +24,9 @@ pub enum NodeError {
     /// The data folder.
     #[error(transparent)]
     Storage(#[from] StorageError),
+    /// The event archive.
+    #[error(transparent)]
+    Archive(#[from] ArchiveError),
     /// Who this node is does not read from its data folder, or was not written there.
     #[error(
         "the identity of this node in {} cannot be had: {fault}; restore KEYS, log/ and state/ together from a backup, or start with an empty folder, as another node", folder.display()

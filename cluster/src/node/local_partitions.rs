@@ -11,6 +11,7 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
+use journey_archive::Archives;
 use journey_consensus::{Consensus, GroupHandle, GroupId, GroupOptions, GroupStart, ReplicaId};
 use journey_model::Catalog;
 use journey_partition::{
@@ -106,6 +107,7 @@ impl fmt::Debug for LocalPartitions {
 /// What all partitions of a node are opened with.
 pub(crate) struct LocalPartitionOptions {
     pub(crate) consensus: Arc<Consensus>,
+    pub(crate) archives: Arc<Archives>,
     pub(crate) engine: Arc<dyn Engine>,
     pub(crate) cluster_key: ClusterKey,
     /// Of the whole cluster.
@@ -151,6 +153,11 @@ impl LocalPartitions {
     /// The same set as the API sees it.
     pub(crate) const fn hosted(&self) -> &HostedPartitions {
         &self.hosted
+    }
+
+    /// The archives of their events.
+    pub(crate) const fn archives(&self) -> &Arc<Archives> {
+        &self.opening.options.archives
     }
 
     /// Changes each time the set or the leader of a partition does.
@@ -223,7 +230,7 @@ impl LocalPartitions {
         Ok(())
     }
 
-    /// Stops this node's replica of a partition, if one runs, and deletes its rows and its log: for
+    /// Stops this node's replica of a partition, if one runs, and deletes archive, rows and log: for
     /// a replica that its group and the table have let go of. Safe to repeat; a crash half way
     /// leaves a log that says whose it was.
     pub(crate) async fn erase(&self, partition: PartitionId) -> Result<(), NodeError> {
@@ -235,8 +242,11 @@ impl LocalPartitions {
         consensus.stop_group(GroupId::of_partition(partition)).await;
         // Rows before the log: state without its log would not be told from a log that was lost.
         let engine = Arc::clone(&self.opening.options.engine);
-        let removed =
-            tokio::task::spawn_blocking(move || remove_partition(engine.as_ref(), partition));
+        let archives = Arc::clone(self.archives());
+        let removed = tokio::task::spawn_blocking(move || {
+            archives.remove(partition)?;
+            Ok::<_, NodeError>(remove_partition(engine.as_ref(), partition)?)
+        });
         removed
             .await
             .map_err(|error| NodeError::Task(error.to_string()))??;
@@ -326,7 +336,7 @@ impl Opening {
     fn open_replica(&self, partition: PartitionId) -> Result<SharedReplica, NodeError> {
         let engine = Arc::clone(&self.options.engine);
         let tree = partition_tree(engine.as_ref(), partition)?;
-        let replica = Replica::open(ReplicaOptions {
+        let mut replica = Replica::open(ReplicaOptions {
             partition,
             cluster_key: self.options.cluster_key,
             engine,
@@ -334,6 +344,9 @@ impl Opening {
             row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
             customers_size_bytes_max: self.memory.replica_size_bytes,
         })?;
+        if let Some(archive) = self.options.archives.open(partition, replica.position())? {
+            replica.archive_to(archive);
+        }
         Ok(Arc::new(Mutex::new(replica)))
     }
 }

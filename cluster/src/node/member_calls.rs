@@ -25,6 +25,8 @@ const MARK_WAIT_MAX: Duration = Duration::from_secs(10);
 const DRAIN_LEADERS_WAIT_MAX: Duration = Duration::from_secs(12);
 /// A report is read from memory.
 const REPORT_WAIT_MAX: Duration = Duration::from_secs(2);
+/// A page ends with a whole entry of up to 2 MiB, whose events each name their customer here.
+const ARCHIVE_PAGE_SIZE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 const _: () = assert!(
     DRAINED_WAIT_MAX.as_millis() < DRAIN_LEADERS_WAIT_MAX.as_millis(),
@@ -120,6 +122,20 @@ pub(crate) async fn back_up_partition(
         Ok(parts)
     };
     within_mark_wait(marked).await
+}
+
+/// Asks the node at that address for what its archive has of a partition.
+pub(crate) async fn fetch_archive(
+    dialer: &Dialer,
+    address: &str,
+    request: wire::FetchArchiveRequest,
+) -> Result<Streaming<wire::ArchivePage>, Status> {
+    let asked = async {
+        let client = connect(dialer, address).await?;
+        let mut client = client.max_decoding_message_size(ARCHIVE_PAGE_SIZE_BYTES_MAX);
+        Ok(client.fetch_archive(request).await?.into_inner())
+    };
+    within_mark_wait(asked).await
 }
 
 async fn within_mark_wait<T>(

@@ -21,6 +21,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
 use crate::clock::monotonic_now;
+use crate::node::archiving::sending;
 use crate::node::backups::marked_partition;
 use crate::node::cluster_clock::ClusterClock;
 use crate::node::directory::NodeDirectory;
@@ -184,6 +185,23 @@ impl Members for MemberApi {
         let opened = marked_partition::open(&partitions, partition, wanted);
         let parts = opened.await.map_err(Status::unavailable)?;
         Ok(marked_partition::to_wire(parts))
+    }
+
+    type FetchArchiveStream = sending::Pages;
+
+    async fn fetch_archive(
+        &self,
+        request: Request<wire::FetchArchiveRequest>,
+    ) -> Result<Response<Self::FetchArchiveStream>, Status> {
+        let request = request.into_inner();
+        let partitions = self.partitions_for(request.cluster)?;
+        let archive = partitions
+            .archives()
+            .get(PartitionId::new(request.partition));
+        if archive.is_none() && partitions.archives().are_kept() {
+            return Err(Status::not_found("its replica is not open"));
+        }
+        Ok(Response::new(sending::pages(archive, &request)))
     }
 
     type HashAtMarkStream = ReceiverStream<Result<wire::StateHash, Status>>;

@@ -45,6 +45,8 @@ pub(crate) fn text(observed: &ObserverState) -> String {
         cluster::export(&mut text, &watched, observed);
         connectors(&mut text, &(watched.connectors)());
         backups(&mut text, &watched);
+        let archive_bytes = watched.node.archives().size_bytes();
+        gauge(&mut text, &names::ARCHIVE_SIZE, archive_bytes);
         text.into_text()
     } else {
         text.into_text()

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 use journey_consensus::{
     ConsensusError, GroupStart, MetadataError, MetadataHandle, MetadataState, PlacedReplica,
-    ReplicaId,
+    PlacementChange, ReplicaId,
 };
 use journey_transport::Dialer;
 use journey_types::{NodeId, PartitionId};
@@ -24,6 +24,7 @@ use tokio_util::task::TaskTracker;
 
 use self::step::{Step, View};
 use crate::clock::monotonic_now;
+use crate::node::archiving;
 use crate::node::context::NodeContext;
 use crate::node::error::NodeError;
 use crate::node::leadership_transfer::{may_lead, transfer};
@@ -198,6 +199,11 @@ impl Reconciler {
                 }
             }
             Step::Table(change) => {
+                if matches!(change, PlacementChange::Retired(_))
+                    && !archiving::is_secured(self.partitions.archives(), partition).await
+                {
+                    return Ok(());
+                }
                 let Some(row) = metadata.placement(partition) else {
                     return Ok(());
                 };

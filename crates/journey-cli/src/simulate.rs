@@ -1,5 +1,6 @@
 //! `journeyctl simulate`: recorded events through journeys in virtual time.
 
+mod from_cluster;
 mod printed;
 
 use std::process::ExitCode;
@@ -7,32 +8,31 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use journey_event_files::{BadLine, ensure_readable};
 use journey_rehearsal::{
-    Notice, Recording, RehearsalError, SimulationOptions, compile, never, simulate,
+    Compiled, Notice, RecordedEvents, Recording, RehearsalError, SimulationOptions, compile, never,
+    play,
 };
 use journey_types::Timestamp;
 
 use crate::arguments::SimulateArguments;
 use crate::event_files::{bad_line_text, files_at, line_format, tell_remarks};
+use crate::nodes::Nodes;
 use crate::output::{Output, remark};
 use crate::sources;
 
 /// Faults printed; the rest is counted.
 const FAULTS_PRINTED_MAX: u64 = 20;
+/// Of a core that something else wants, a replay of the archive gets about a tenth.
+const BACKGROUND_NICENESS: i32 = 10;
 
-pub(crate) fn run(
+pub(crate) async fn run(
     arguments: &SimulateArguments,
+    nodes: &Nodes,
     workspace: &str,
     output: &Output,
 ) -> anyhow::Result<ExitCode> {
     let until = arguments.until.as_deref().map(read_instant).transpose()?;
     let format = line_format(arguments.map.as_deref(), workspace)?;
-    let compiled = compile(&sources::for_model(&sources::read(&arguments.journeys)?))?;
-    let files = files_at(&arguments.events);
-    ensure_readable(&files)?;
-    let recording = Recording {
-        files: &files,
-        format: &format,
-    };
+    let (draft, baseline) = draft_and_baseline(arguments, nodes).await?;
     let options = SimulationOptions {
         until,
         answers: arguments.answers.iter().cloned().collect(),
@@ -40,15 +40,24 @@ pub(crate) fn run(
         is_over: never(),
     };
     let mut n_faults = 0;
-    let report = simulate(
-        &compiled,
-        &recording,
-        &options,
-        &mut |notice| match notice {
-            Notice::BadLine(bad) => tell_fault(&bad, &mut n_faults),
-            Notice::File(one) => tell_remarks(&[one]),
-        },
-    );
+    let mut notice = |notice| match notice {
+        Notice::BadLine(bad) => tell_fault(&bad, &mut n_faults),
+        Notice::File(one) => tell_remarks(&[one]),
+    };
+    let events = if let Some(since) = arguments.archive {
+        // It may run beside a node. Where the system refuses, it is only less polite.
+        rustix::process::nice(BACKGROUND_NICENESS).ok();
+        from_cluster::archived(nodes, workspace, since).await?
+    } else {
+        let files = files_at(&arguments.events);
+        ensure_readable(&files)?;
+        let recording = Recording {
+            files: &files,
+            format: &format,
+        };
+        RecordedEvents::read(&recording, &options, &mut notice)?
+    };
+    let report = play(&draft, baseline.as_ref(), events, &options, &mut notice);
     let report = match report {
         Err(error @ RehearsalError::NothingAsked { .. }) => Err(error).context("--answer"),
         report => Ok(report?),
@@ -59,12 +68,35 @@ pub(crate) fn run(
             "journeyctl: {n} events occurred after --until and were left out (counted as rejected)"
         ));
     }
-    printed::print(&report, arguments.messages, *output)?;
+    printed::print(&report, arguments, *output)?;
     Ok(if report.lines.has_faults() {
         ExitCode::FAILURE
     } else {
         ExitCode::SUCCESS
     })
+}
+
+/// What is simulated, and what that is compared with.
+async fn draft_and_baseline(
+    arguments: &SimulateArguments,
+    nodes: &Nodes,
+) -> anyhow::Result<(Compiled, Option<Compiled>)> {
+    let read = |paths| sources::read(paths).map(|files| sources::for_model(&files));
+    let draft = read(&arguments.journeys)?;
+    match &arguments.compare {
+        None => Ok((compile(&draft)?, None)),
+        Some(path) if path.as_os_str() == "live" => {
+            let live = from_cluster::live(nodes).await.context("--compare live")?;
+            Ok((live.with(&draft)?, Some(live)))
+        }
+        Some(path) => {
+            let other = read(std::slice::from_ref(path)).context("--compare")?;
+            Ok((
+                compile(&draft)?,
+                Some(compile(&other).context("--compare")?),
+            ))
+        }
+    }
 }
 
 fn tell_fault(bad: &BadLine, n_faults: &mut u64) {

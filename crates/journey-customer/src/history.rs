@@ -2,10 +2,12 @@
 
 mod aggregate;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_types::{AggregateId, CustomerEvent, Fingerprint, JourneyId, TimeSpan};
+use journey_types::{
+    AggregateId, CustomerEvent, Fingerprint, JourneyId, Sequence, TimeSpan, Timestamp,
+};
 
 pub use self::aggregate::Aggregate;
 pub(crate) use self::aggregate::{WindowEvents, amount_nanos, sum};
@@ -65,6 +67,23 @@ pub enum HistoryFact {
         /// Which.
         aggregates: Vec<AggregateId>,
     },
+    /// New aggregates count an event that was accepted before they were published.
+    EarlierEventCounted {
+        /// When it occurred.
+        occurred_at: Timestamp,
+        /// Which.
+        feeds: Vec<Feed>,
+    },
+}
+
+/// Events of one customer out of the archive, for aggregates that are new.
+#[derive(Debug, Clone, PartialEq)]
+pub struct EarlierEvents {
+    /// Which are filled.
+    pub aggregates: Arc<BTreeSet<AggregateId>>,
+    /// Each with the fact that accepted it. The newest comes first, also from one command to the
+    /// next: an event that is passed over is never counted.
+    pub events: Vec<(Sequence, CustomerEvent)>,
 }
 
 /// A history aggregate fed by an event.
@@ -76,6 +95,8 @@ pub struct Feed {
     pub window_max: Option<TimeSpan>,
     /// The property's number in units of 10⁻⁹, where the aggregate sums; absent or no number: 0.
     pub amount_nanos: i128,
+    /// The fact that accepted the event, where that is the earliest which the aggregate holds.
+    pub since: Option<Sequence>,
 }
 
 impl Measure for Feed {
@@ -103,6 +124,9 @@ impl HistoryFact {
                     None => traces,
                 }
             }
+            Self::EarlierEventCounted { feeds, .. } => Traces::new()
+                .carrying(feeds)
+                .changing(Change::Aggregates(feeds)),
             Self::EnrollmentAccepted { .. } | Self::AggregatesForgotten { .. } => Traces::new(),
         }
     }
@@ -120,11 +144,11 @@ impl HistoryFact {
                 if let Some(fingerprint) = fingerprint {
                     state.dedupe.remember(*fingerprint, stamp);
                 }
-                for feed in feeds {
-                    let aggregate = state.history.entry(feed.aggregate).or_default();
-                    aggregate.feed(event.occurred_at, feed, stamp);
-                }
+                feed_all(state, event.occurred_at, feeds);
                 entry::forget_goals(state, stamp);
+            }
+            Self::EarlierEventCounted { occurred_at, feeds } => {
+                feed_all(state, *occurred_at, feeds)
             }
             Self::EnrollmentAccepted { fingerprint, .. } => {
                 state.dedupe.remember(*fingerprint, stamp);
@@ -135,5 +159,12 @@ impl HistoryFact {
                 }
             }
         }
+    }
+}
+
+fn feed_all(state: &mut CustomerState, occurred_at: Timestamp, feeds: &[Feed]) {
+    for feed in feeds {
+        let aggregate = state.history.entry(feed.aggregate).or_default();
+        aggregate.feed(occurred_at, feed, state.stamp);
     }
 }

@@ -6,7 +6,7 @@ use journey_model::{Catalog, CatalogError, CheckReport, PublishedDocument, Sourc
 use journey_types::CatalogRevision;
 
 /// Documents that can run.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Compiled {
     /// What runs.
     pub catalog: Arc<Catalog>,
@@ -30,16 +30,33 @@ pub enum CompileError {
 /// # Errors
 /// All their mistakes.
 pub fn compile(files: &[Source]) -> Result<Compiled, CompileError> {
-    let report = check(files, &Catalog::default());
-    if !report.is_publishable() {
-        return Err(CompileError::Mistakes(Box::new(report)));
+    Compiled::default().with(files)
+}
+
+impl Compiled {
+    /// Documents that were checked before.
+    ///
+    /// # Errors
+    /// When another release checked them, and this one cannot read them.
+    pub fn of(documents: Vec<PublishedDocument>) -> Result<Self, CatalogError> {
+        let catalog = Arc::new(Catalog::build(CatalogRevision::new(1), &documents)?);
+        Ok(Self { catalog, documents })
     }
-    let documents = report.documents.into_iter();
-    let documents: Vec<PublishedDocument> =
-        documents.map(|document| document.published(1)).collect();
-    let catalog = Catalog::build(CatalogRevision::new(1), &documents)?;
-    Ok(Compiled {
-        catalog: Arc::new(catalog),
-        documents,
-    })
+
+    /// What would run if these files were published on top.
+    ///
+    /// # Errors
+    /// All their mistakes.
+    pub fn with(&self, files: &[Source]) -> Result<Self, CompileError> {
+        let report = check(files, &self.catalog);
+        if !report.is_publishable() {
+            return Err(CompileError::Mistakes(Box::new(report)));
+        }
+        let mut documents = self.documents.clone();
+        for new in report.documents {
+            documents.retain(|old| (old.kind, &old.id) != (new.kind, &new.id));
+            documents.push(new.published(1));
+        }
+        Ok(Self::of(documents)?)
+    }
 }

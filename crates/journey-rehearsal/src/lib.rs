@@ -7,7 +7,7 @@
 //! ```text
 //!                            ┌─► run_tests ─► Verdict of each embedded test
 //!   sources ──► compile ─────┼─► previews  ─► Preview of each message
-//!   recorded events ─────────┴─► simulate  ─► SimulationReport
+//!   recorded events ─────────┴─► simulate  ─► SimulationReport, with a Comparison
 //! ```
 //!
 //! Start at [`compile`].
@@ -34,8 +34,9 @@ pub use journey_partition::IsOver;
 pub use preview::{Preview, PreviewReader, previews};
 pub use sent_message::SentMessage;
 pub use simulation::{
-    CompletedDurations, Durations, JourneyReport, LineCounts, Notice, Recording, SentTo,
-    SimulationOptions, SimulationReport, StepReport, simulate,
+    Comparison, CompletedDurations, CountDifference, Difference, Durations, Happening,
+    JourneyReport, LineCounts, Notice, RecordedEvents, Recording, SentTo, SimulationOptions,
+    SimulationReport, StepReport, play, simulate,
 };
 
 /// For who waits until it is done, however long that takes.

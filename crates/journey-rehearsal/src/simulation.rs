@@ -3,7 +3,9 @@
 //! Events go in by (`occurred_at`, line); time follows `occurred_at`; after the last event it runs
 //! on until no timer is left, the end that is asked for, or 400 days.
 
+mod comparison;
 mod observed;
+mod recorded_events;
 mod replay;
 mod report;
 
@@ -11,30 +13,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
-use journey_event_files::{BadLine, InputFile, LineFormat, Remark, read_events};
-use journey_model::{Catalog, StepKind};
-use journey_partition::{AnsweredEffects, IsOver, PartitionError, SoloOptions, SoloPartition};
-use journey_types::{ClusterKey, StepId, TimeSpan, Timestamp, Value};
+use journey_event_files::{BadLine, InputFile, LineFormat, Remark};
+use journey_model::StepKind;
+use journey_partition::{IsOver, PartitionError};
+use journey_types::{StepId, Timestamp, Value};
 
 use crate::compile::Compiled;
 use crate::error::RehearsalError;
-use crate::sorted_events::{EventSorter, PlacedEvent, SORT_SIZE_BYTES_MAX, SortedEvents};
 
-use observed::Observer;
+use comparison::Differences;
 use replay::Replay;
-use report::Finish;
 
+pub use comparison::{Comparison, CountDifference, Difference, Happening};
 pub use observed::SentTo;
+pub use recorded_events::RecordedEvents;
 pub use report::{
     CompletedDurations, Durations, JourneyReport, LineCounts, SimulationReport, StepReport,
 };
-
-/// How long time runs on after the last event: JOURNEYS section 11.
-const RUN_ON_MAX: TimeSpan = TimeSpan::from_days(400);
-/// Customers the partition's core keeps in memory.
-const HOSTED_CUSTOMERS_MAX: usize = 10_000;
-/// Bytes of customers that wait to be written into the memory engine.
-const DIRTY_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// What happened, as it was recorded.
 #[derive(Debug)]
@@ -88,65 +83,94 @@ pub fn simulate(
     options: &SimulationOptions,
     notice: &mut dyn FnMut(Notice),
 ) -> Result<SimulationReport, RehearsalError> {
-    let mut lines = LineCounts::default();
-    let events = read(recording, options, &mut lines, notice)?;
-    let mut events = events.peekable();
-    let start = match events.peek() {
-        Some(Ok(placed)) => placed.event.occurred_at,
-        // A run that cannot be read back is told by the replay.
-        Some(Err(_)) | None => Timestamp::EPOCH,
-    };
-    let observer = Observer::default();
-    let mut partition = partition(&compiled.catalog, start, options)?;
-    partition.observe(observer.of_facts());
-    let n_events = lines.read - lines.rejected;
-    let mut replay = Replay::new(&mut partition, &compiled.catalog, recording.files, lines);
-    let played = replay.run(events, options.until, notice);
-    let (n_played, lines, event_names) = replay.finish();
-    let stopped = |error| stopped(error, n_played, n_events);
-    let last = played.map_err(stopped)?;
-    let end = options.until.unwrap_or_else(|| last.plus(RUN_ON_MAX));
-    // A timer due at the very end still fires, in a turn stamped one millisecond later.
-    let last_change = partition.run_out(end.plus(TimeSpan::from_ms(1)));
-    let last_change = last_change.map_err(|error| stopped(error.into()))?;
-    let n_timers_left = partition.timers_left()?;
-    let virtual_end = if n_timers_left > 0 {
-        end
-    } else {
-        last_change.min(end)
-    };
-    let finish = Finish {
-        virtual_end,
-        n_timers_left,
-        event_names,
-    };
-    let counts = partition.replica().lock().counts().clone();
-    Ok(report::report(
-        &counts,
-        &compiled.catalog,
-        lines,
-        observer.take(),
-        finish,
-    ))
+    let events = RecordedEvents::read(recording, options, notice)?;
+    play(compiled, None, events, options, notice)
 }
 
-fn partition(
-    catalog: &Arc<Catalog>,
-    start: Timestamp,
+/// The same of events that were read. A baseline is played them too, and the report says how the
+/// two differ.
+///
+/// # Errors
+/// As [`simulate`].
+pub fn play(
+    compiled: &Compiled,
+    baseline: Option<&Compiled>,
+    recorded: RecordedEvents,
     options: &SimulationOptions,
-) -> Result<SoloPartition, RehearsalError> {
-    let mut partition = SoloPartition::in_memory(SoloOptions {
-        decide: journey_customer::decide,
-        cluster_key: ClusterKey::new([0; 16]),
-        start,
-        catalog: Arc::clone(catalog),
-        hosted_customers_max: HOSTED_CUSTOMERS_MAX,
-        dirty_size_bytes_max: DIRTY_SIZE_BYTES_MAX,
-        answers: AnsweredEffects::Everything,
-    })?;
-    partition.answer_steps(answers(options, catalog)?);
-    partition.interrupt_when(Arc::clone(&options.is_over));
-    Ok(partition)
+    notice: &mut dyn FnMut(Notice),
+) -> Result<SimulationReport, RehearsalError> {
+    check_answers(options, baseline.into_iter().chain([compiled]))?;
+    let RecordedEvents {
+        sorter,
+        lines,
+        names,
+    } = recorded;
+    let mut events = sorter
+        .finish()
+        .map_err(RehearsalError::LayingAside)?
+        .peekable();
+    let start = match events.peek() {
+        Some(Ok(placed)) => placed.event.occurred_at,
+        // A run that cannot be read back is told below.
+        Some(Err(_)) | None => Timestamp::EPOCH,
+    };
+    let begin = |compiled: &Compiled| Replay::begin(&compiled.catalog, start, options, lines);
+    let (mut draft, mut baseline) = (begin(compiled)?, baseline.map(begin).transpose()?);
+    let mut differences = Differences::default();
+    let (mut n_played, mut now) = (0, None);
+    let run = || {
+        for placed in events {
+            let placed = placed.map_err(RehearsalError::LayingAside)?;
+            if let Some(baseline) = &mut baseline {
+                // Within one instant it makes no difference which event led to something.
+                let at = placed.event.occurred_at;
+                if now.replace(at) != Some(at) {
+                    differences.note(baseline.happenings(), draft.happenings());
+                }
+                // What only the baseline refuses shows in the counts.
+                baseline.play(placed.event.clone(), placed.mode)?;
+            }
+            if let Some(reason) = draft.play(placed.event, placed.mode)? {
+                notice(Notice::BadLine(BadLine {
+                    file: Arc::clone(&names[placed.file_idx]),
+                    line: placed.line,
+                    reason,
+                    needs_map: false,
+                }));
+            }
+            n_played += 1;
+        }
+        let (mut report, of_draft) = draft.finish()?;
+        if let Some(baseline) = baseline {
+            let (baseline, of_baseline) = baseline.finish()?;
+            differences.note(of_baseline, of_draft);
+            report.comparison = Some(differences.finish(&baseline, &report));
+        }
+        Ok(report)
+    };
+    run().map_err(|error| stopped(error, n_played, lines.read - lines.rejected))
+}
+
+/// Refuses an answer for a step that asks nothing.
+fn check_answers<'c>(
+    options: &SimulationOptions,
+    played: impl Iterator<Item = &'c Compiled>,
+) -> Result<(), RehearsalError> {
+    let plans = played.flat_map(|Compiled { catalog, .. }| {
+        let journeys = catalog.journeys.keys();
+        journeys.filter_map(|journey| catalog.newest_plan(journey))
+    });
+    let steps = plans.flat_map(|plan| &plan.steps);
+    let asking = steps.filter(|step| matches!(step.kind, StepKind::Call(_) | StepKind::Task(_)));
+    let asking: BTreeSet<String> = asking.map(|step| step.id.to_string()).collect();
+    let mut steps = options.answers.keys();
+    match steps.find(|step| !asking.contains(step.as_str())) {
+        Some(step) => Err(RehearsalError::NothingAsked {
+            step: step.clone(),
+            asking,
+        }),
+        None => Ok(()),
+    }
 }
 
 /// Says how far a simulation came that nobody waited for.
@@ -159,84 +183,6 @@ fn stopped(error: RehearsalError, n_played: u64, n_events: u64) -> RehearsalErro
         };
     }
     error
-}
-
-/// Reads every file and sorts by (`occurred_at`, line), files in the order they were named.
-fn read(
-    recording: &Recording<'_>,
-    options: &SimulationOptions,
-    lines: &mut LineCounts,
-    notice: &mut dyn FnMut(Notice),
-) -> Result<SortedEvents, RehearsalError> {
-    let mut sorter = EventSorter::new(SORT_SIZE_BYTES_MAX);
-    for (file_idx, file) in recording.files.iter().enumerate() {
-        let file = file.read_until(Arc::clone(&options.is_over));
-        let remarks = read_events(&file, recording.format, |line, event| {
-            if (options.is_over)() {
-                return Err(stopped_reading(lines));
-            }
-            lines.read += 1;
-            if let Some(events_max) = options.events_max.filter(|max| lines.read > *max) {
-                return Err(RehearsalError::TooManyEvents {
-                    events_max,
-                    file: Arc::clone(file.name()),
-                    line,
-                });
-            }
-            match event {
-                Ok(event) => {
-                    let placed = PlacedEvent {
-                        file_idx,
-                        line,
-                        event,
-                    };
-                    sorter.push(placed).map_err(RehearsalError::LayingAside)?;
-                }
-                Err(bad) => {
-                    lines.rejected += 1;
-                    notice(Notice::BadLine(bad));
-                }
-            }
-            Ok(())
-        });
-        let remarks = remarks.map_err(|error| {
-            if matches!(error, RehearsalError::File(_)) && (options.is_over)() {
-                stopped_reading(lines)
-            } else {
-                error
-            }
-        })?;
-        for remark in remarks {
-            notice(Notice::File(remark));
-        }
-    }
-    sorter.finish().map_err(RehearsalError::LayingAside)
-}
-
-const fn stopped_reading(lines: &LineCounts) -> RehearsalError {
-    RehearsalError::StoppedReading {
-        n_events: lines.read,
-    }
-}
-
-/// What calls and tasks are answered, by step.
-fn answers(
-    options: &SimulationOptions,
-    catalog: &Catalog,
-) -> Result<BTreeMap<StepId, Value>, RehearsalError> {
-    let plans = catalog.journeys.keys();
-    let plans = plans.filter_map(|journey| catalog.newest_plan(journey));
-    let steps = plans.flat_map(|plan| &plan.steps);
-    let asking = steps.filter(|step| matches!(step.kind, StepKind::Call(_) | StepKind::Task(_)));
-    let asking: BTreeSet<String> = asking.map(|step| step.id.to_string()).collect();
-    let mut steps = options.answers.keys();
-    match steps.find(|step| !asking.contains(step.as_str())) {
-        Some(step) => Err(RehearsalError::NothingAsked {
-            step: step.clone(),
-            asking,
-        }),
-        None => Ok(options.answers.clone()),
-    }
 }
 
 #[cfg(test)]

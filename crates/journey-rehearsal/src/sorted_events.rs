@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::io;
 
+use journey_customer::IngestMode;
 use journey_types::{CustomerEvent, Timestamp};
 
 use run::{Run, RunWriter};
@@ -28,6 +29,8 @@ pub(crate) struct PlacedEvent {
     pub(crate) line: u64,
     /// What was read there.
     pub(crate) event: CustomerEvent,
+    /// How it is taken in.
+    pub(crate) mode: IngestMode,
 }
 
 /// What the order is made of: of one instant, as they were read, those of one line too.

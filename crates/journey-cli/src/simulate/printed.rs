@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use journey_rehearsal::{JourneyReport, SentTo, SimulationReport};
+use journey_rehearsal::{Comparison, Happening, JourneyReport, SentTo, SimulationReport};
 use journey_types::TimeSpan;
 use serde::Serialize;
 
-use crate::message_text::sent_text;
+use crate::arguments::SimulateArguments;
+use crate::message_text::{fields_text, sent_text};
 use crate::obstacles::findings_text;
 use crate::output::{self, Output};
 
@@ -23,9 +24,10 @@ struct Document<'r> {
 
 pub(super) fn print(
     report: &SimulationReport,
-    shows_messages: bool,
+    arguments: &SimulateArguments,
     output: Output,
 ) -> anyhow::Result<()> {
+    let shows_messages = arguments.messages;
     if output.is_json() {
         return output.json(&Document {
             report,
@@ -42,6 +44,9 @@ pub(super) fn print(
     }
     if shows_messages {
         print_messages(report, output)?;
+    }
+    if let (Some(comparison), Some(baseline)) = (&report.comparison, &arguments.compare) {
+        print_comparison(comparison, &baseline.display().to_string(), output)?;
     }
     Ok(())
 }
@@ -134,6 +139,48 @@ fn print_messages(report: &SimulationReport, output: Output) -> anyhow::Result<(
         0 => Ok(()),
         n_more => output.text(&format!("\n{n_more} more messages are counted, not shown")),
     }
+}
+
+fn print_comparison(comparison: &Comparison, baseline: &str, output: Output) -> anyhow::Result<()> {
+    if comparison.equal {
+        return output.text(&format!("\ncompared with {baseline}: no difference"));
+    }
+    let customers = output::counted(comparison.customers, "customer");
+    output.text(&format!(
+        "\ncompared with {baseline}: entries, messages or endings differ for {customers}\n\n"
+    ))?;
+    let rows = comparison.counts.iter().map(|count| {
+        vec![
+            count.journey.clone(),
+            count.what.clone(),
+            count.baseline.to_string(),
+            count.draft.to_string(),
+            format!("{:+}", i128::from(count.draft) - i128::from(count.baseline)),
+        ]
+    });
+    match rows.len() {
+        0 => output.text("all counts are equal")?,
+        _ => output.table(
+            &["journey", "what", "before", "draft", "change"],
+            rows.collect(),
+        )?,
+    }
+    if !comparison.examples.is_empty() {
+        output.text(&format!(
+            "\nthe first differences (- only with {baseline}, + only with the draft)"
+        ))?;
+    }
+    comparison.examples.iter().try_for_each(|example| {
+        let sign = if example.in_draft { '+' } else { '-' };
+        let Happening {
+            at,
+            customer_id,
+            what,
+            ..
+        } = &example.happening;
+        let fields = fields_text(&example.happening.rendered);
+        output.text(&format!("{sign} {at} {customer_id} {what}\n{fields}"))
+    })
 }
 
 fn duration(seconds: f64) -> String {

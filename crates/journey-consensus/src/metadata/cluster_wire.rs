@@ -471,6 +471,7 @@ const fn kind_number(kind: SettingKind) -> u32 {
         SettingKind::FeatureGate => 2,
         SettingKind::Token => 3,
         SettingKind::Approval => 4,
+        SettingKind::Fill => 5,
     }
 }
 
@@ -480,6 +481,7 @@ fn kind_of(number: u32) -> Result<SettingKind, String> {
         2 => SettingKind::FeatureGate,
         3 => SettingKind::Token,
         4 => SettingKind::Approval,
+        5 => SettingKind::Fill,
         _ => {
             return Err(format!(
                 "setting kind {number} is not known to this release"

@@ -17,11 +17,19 @@ pub enum SettingKind {
     Token,
     /// What somebody has approved, by its digest.
     Approval,
+    /// Aggregates that are being filled from the archive, by their publish and their ids.
+    Fill,
 }
 
 impl SettingKind {
     /// Every kind.
-    pub const ALL: [Self; 4] = [Self::Quota, Self::FeatureGate, Self::Token, Self::Approval];
+    pub const ALL: [Self; 5] = [
+        Self::Quota,
+        Self::FeatureGate,
+        Self::Token,
+        Self::Approval,
+        Self::Fill,
+    ];
 
     /// The word for it.
     #[must_use]
@@ -31,6 +39,7 @@ impl SettingKind {
             Self::FeatureGate => "gate",
             Self::Token => "token",
             Self::Approval => "approval",
+            Self::Fill => "fill",
         }
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::{VecDeque, vec_deque};
 
-use journey_types::{CustomerEvent, Decimal, TimeSpan, Timestamp, Value};
+use journey_types::{CustomerEvent, Decimal, Sequence, TimeSpan, Timestamp, Value};
 
 use super::Feed;
 use crate::frozen::WINDOW_EVENTS_MAX;
@@ -26,6 +26,8 @@ pub struct Aggregate {
     /// Single events for windows, by `occurred_at`, at most [`crate::frozen::WINDOW_EVENTS_MAX`]
     /// (the newest).
     pub recent: VecDeque<(Timestamp, i128)>,
+    /// The fact from which on it holds every event; `None` where an earlier stored format began it.
+    pub since: Option<Sequence>,
 }
 
 impl Measure for Aggregate {
@@ -39,6 +41,7 @@ impl Aggregate {
     /// [`WINDOW_EVENTS_MAX`] lie in a window.
     pub(crate) fn feed(&mut self, occurred_at: Timestamp, feed: &Feed, stamp: Timestamp) {
         self.n_events += 1;
+        self.since = feed.since.or(self.since);
         self.first = Some(self.first.map_or(occurred_at, |at| at.min(occurred_at)));
         self.last = Some(self.last.map_or(occurred_at, |at| at.max(occurred_at)));
         self.sum_nanos = self.sum_nanos.saturating_add(feed.amount_nanos);

@@ -93,6 +93,9 @@ impl Replica {
         let verdict = verdict.map_err(|error| self.halt(error))?;
         self.applied = lsn;
         self.consensus = Some(consensus.clone());
+        let valid = entry.filter(|_| verdict == ApplyVerdict::Applied);
+        let archived = self.archive_applied(valid.map(|(entry, _)| entry));
+        archived.map_err(|error| self.halt(error))?;
         self.open_marked();
         self.n_superseded += u64::from(verdict == ApplyVerdict::Superseded);
         Ok(verdict)

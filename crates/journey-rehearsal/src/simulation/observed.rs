@@ -8,6 +8,7 @@ use journey_partition::FactObserver;
 use journey_types::{CustomerKey, JourneyId};
 use serde::Serialize;
 
+use super::comparison::Happening;
 use crate::sent_message::SentMessage;
 
 /// Messages kept with their text: enough to see how they read; nobody reads on.
@@ -31,6 +32,8 @@ pub(super) struct Observed {
     /// The first messages.
     pub(super) messages: Vec<SentTo>,
     pub(super) n_messages: u64,
+    /// What was not compared yet; `None` where nothing is.
+    happenings: Option<Vec<Happening>>,
 }
 
 /// Shares what it notes with the partition that it looks at.
@@ -41,6 +44,14 @@ impl Observer {
     pub(super) fn of_facts(&self) -> FactObserver {
         let observed = Arc::clone(&self.0);
         Box::new(move |customer, fact| lock(&observed).note(customer, fact))
+    }
+
+    /// What has happened since the last call; before the first, nothing is kept.
+    pub(super) fn happenings(&self) -> Vec<Happening> {
+        lock(&self.0)
+            .happenings
+            .replace(Vec::new())
+            .unwrap_or_default()
     }
 
     /// What was noted so far.
@@ -55,6 +66,9 @@ fn lock(observed: &Mutex<Observed>) -> MutexGuard<'_, Observed> {
 
 impl Observed {
     fn note(&mut self, customer: &CustomerKey, fact: &Fact) {
+        if let Some(happenings) = &mut self.happenings {
+            happenings.extend(Happening::of(customer, fact));
+        }
         if let Some(message) = SentMessage::of(fact) {
             self.n_messages += 1;
             if self.messages.len() < MESSAGES_KEPT_MAX {

@@ -1,90 +1,124 @@
-//! Sorted events on their way into the partition.
+//! One set of documents in a partition of its own, and events on their way into it.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::sync::Arc;
 
 use journey_customer::{IngestMode, Reply};
-use journey_event_files::{BadLine, InputFile};
 use journey_model::Catalog;
-use journey_partition::{Answer, SoloPartition};
-use journey_types::{CustomerEvent, EventName, Timestamp};
+use journey_partition::{Answer, AnsweredEffects, SoloOptions, SoloPartition};
+use journey_types::{ClusterKey, CustomerEvent, EventName, TimeSpan, Timestamp};
 
-use super::{LineCounts, Notice};
+use super::comparison::Happening;
+use super::observed::Observer;
+use super::report::{Finish, report};
+use super::{LineCounts, SimulationOptions, SimulationReport};
 use crate::error::RehearsalError;
-use crate::sorted_events::PlacedEvent;
 
+/// How long time runs on after the last event: JOURNEYS section 11.
+const RUN_ON_MAX: TimeSpan = TimeSpan::from_days(400);
+/// Customers the partition's core keeps in memory.
+const HOSTED_CUSTOMERS_MAX: usize = 10_000;
+/// Bytes of customers that wait to be written into the memory engine.
+const DIRTY_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// Names of events that are counted one by one: more than anybody compares with those of journeys.
 const EVENT_NAMES_MAX: usize = 50;
 
 /// How often events of a name were accepted, of the first names that came.
 pub(super) type EventNames = BTreeMap<EventName, u64>;
 
-pub(super) struct Replay<'a> {
-    partition: &'a mut SoloPartition,
-    catalog: &'a Catalog,
-    files: &'a [InputFile],
+pub(super) struct Replay {
+    partition: SoloPartition,
+    catalog: Arc<Catalog>,
+    observer: Observer,
+    until: Option<Timestamp>,
     lines: LineCounts,
     event_names: EventNames,
-    n_played: u64,
 }
 
-impl<'a> Replay<'a> {
-    /// Goes on with the counts of what was read.
-    pub(super) const fn new(
-        partition: &'a mut SoloPartition,
-        catalog: &'a Catalog,
-        files: &'a [InputFile],
+impl Replay {
+    /// Begins with nobody inside, and with the counts of what was read.
+    pub(super) fn begin(
+        catalog: &Arc<Catalog>,
+        start: Timestamp,
+        options: &SimulationOptions,
         lines: LineCounts,
-    ) -> Self {
-        Self {
+    ) -> Result<Self, RehearsalError> {
+        let mut partition = SoloPartition::in_memory(SoloOptions {
+            decide: journey_customer::decide,
+            cluster_key: ClusterKey::new([0; 16]),
+            start,
+            catalog: Arc::clone(catalog),
+            hosted_customers_max: HOSTED_CUSTOMERS_MAX,
+            dirty_size_bytes_max: DIRTY_SIZE_BYTES_MAX,
+            answers: AnsweredEffects::Everything,
+        })?;
+        partition.answer_steps(options.answers.clone());
+        partition.interrupt_when(Arc::clone(&options.is_over));
+        let observer = Observer::default();
+        partition.observe(observer.of_facts());
+        Ok(Self {
             partition,
-            catalog,
-            files,
+            catalog: Arc::clone(catalog),
+            observer,
+            until: options.until,
             lines,
             event_names: BTreeMap::new(),
-            n_played: 0,
-        }
+        })
     }
 
-    /// How many events were played, and what became of them.
-    pub(super) fn finish(self) -> (u64, LineCounts, EventNames) {
-        (self.n_played, self.lines, self.event_names)
-    }
-
-    /// Gives the events in at their own time, up to and with `until`; returns the instant of the
-    /// last.
-    pub(super) fn run(
+    /// Gives an event in at its own time, unless that is behind the end; says why it is refused.
+    pub(super) fn play(
         &mut self,
-        events: impl Iterator<Item = io::Result<PlacedEvent>>,
-        until: Option<Timestamp>,
-        notice: &mut dyn FnMut(Notice),
-    ) -> Result<Timestamp, RehearsalError> {
-        let mut last = self.partition.now();
-        for placed in events {
-            let placed = placed.map_err(RehearsalError::LayingAside)?;
-            let at = placed.event.occurred_at;
-            if until.is_some_and(|until| at > until) {
-                self.lines.rejected += 1;
-                self.lines.after_until += 1;
-            } else if let Err(reason) = self.take(placed.event)? {
-                self.lines.rejected += 1;
-                notice(Notice::BadLine(BadLine {
-                    file: Arc::clone(self.files[placed.file_idx].name()),
-                    line: placed.line,
-                    reason,
-                    needs_map: false,
-                }));
-            } else {
-                last = at;
-            }
-            self.n_played += 1;
+        event: CustomerEvent,
+        mode: IngestMode,
+    ) -> Result<Option<String>, RehearsalError> {
+        if self.until.is_some_and(|until| event.occurred_at > until) {
+            self.lines.rejected += 1;
+            self.lines.after_until += 1;
+            return Ok(None);
         }
-        Ok(last)
+        // Also for one that is refused: two replays stay in step.
+        self.partition.advance_to(event.occurred_at)?;
+        let refused = self.take(event, mode)?.err();
+        self.lines.rejected += u64::from(refused.is_some());
+        Ok(refused)
+    }
+
+    /// What has happened since the last call; before the first, nothing is kept.
+    pub(super) fn happenings(&self) -> Vec<Happening> {
+        self.observer.happenings()
+    }
+
+    /// Lets time run out, and gives the report with the last happenings.
+    pub(super) fn finish(mut self) -> Result<(SimulationReport, Vec<Happening>), RehearsalError> {
+        let end = self.until.unwrap_or(self.partition.now().plus(RUN_ON_MAX));
+        // A timer due at the very end still fires, in a turn stamped one millisecond later.
+        let last_change = self.partition.run_out(end.plus(TimeSpan::from_ms(1)))?;
+        let n_timers_left = self.partition.timers_left()?;
+        let happenings = self.happenings();
+        let finish = Finish {
+            virtual_end: if n_timers_left > 0 {
+                end
+            } else {
+                last_change.min(end)
+            },
+            n_timers_left,
+            event_names: self.event_names,
+        };
+        let counts = self.partition.replica().lock().counts().clone();
+        let observed = self.observer.take();
+        Ok((
+            report(&counts, &self.catalog, self.lines, observed, finish),
+            happenings,
+        ))
     }
 
     /// Takes one event in, checked as a node checks it, or tells why it is refused.
-    fn take(&mut self, mut event: CustomerEvent) -> Result<Result<(), String>, RehearsalError> {
+    fn take(
+        &mut self,
+        mut event: CustomerEvent,
+        mode: IngestMode,
+    ) -> Result<Result<(), String>, RehearsalError> {
         let at = event.occurred_at;
         if let Err(fault) = event.validate(at) {
             return Ok(Err(fault.to_string()));
@@ -95,8 +129,7 @@ impl<'a> Replay<'a> {
         }
         let is_unmerged = event.other_identifier().is_some();
         let name = event.name.clone();
-        self.partition.advance_to(at)?;
-        match self.partition.ingest(event, IngestMode::Live)? {
+        match self.partition.ingest(event, mode)? {
             Answer::Done {
                 reply: Reply::Duplicate,
                 ..

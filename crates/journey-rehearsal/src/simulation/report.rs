@@ -8,6 +8,7 @@ use journey_model::{Catalog, Plan};
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 use serde::Serialize;
 
+use super::comparison::Comparison;
 use super::observed::{Observed, SentTo};
 use super::replay::EventNames;
 use crate::findings::Findings;
@@ -29,6 +30,9 @@ pub struct SimulationReport {
     /// is written otherwise is seen at once.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub event_names: Option<BTreeMap<String, u64>>,
+    /// How it differs from a baseline, where there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub comparison: Option<Comparison>,
     /// The first messages that were sent. For whoever asks: no part of the report's JSON.
     #[serde(skip)]
     pub sent: Vec<SentTo>,
@@ -178,6 +182,7 @@ pub(super) fn report(
         virtual_end: finish.virtual_end,
         timers_left: finish.n_timers_left,
         event_names: is_missed.then(|| by_name(&finish.event_names)),
+        comparison: None,
         sent_not_shown: observed.n_messages - observed.messages.len() as u64,
         sent: observed.messages,
     }

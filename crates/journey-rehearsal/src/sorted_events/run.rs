@@ -4,11 +4,12 @@ use std::fs::File;
 use std::io::{self, BufReader, BufWriter, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
 
 use journey_codec::{decode_event, encode_event};
+use journey_customer::IngestMode;
 
 use super::PlacedEvent;
 
-/// File, line and length before each event.
-const HEAD_SIZE_BYTES: usize = 24;
+/// File, line, mode and length before each event.
+const HEAD_SIZE_BYTES: usize = 32;
 
 /// A run that is written.
 #[derive(Debug)]
@@ -25,7 +26,13 @@ impl RunWriter {
     pub(super) fn write(&mut self, placed: &PlacedEvent) -> io::Result<()> {
         let bytes = encode_event(&placed.event);
         let mut head = Vec::with_capacity(HEAD_SIZE_BYTES);
-        for number in [placed.file_idx as u64, placed.line, bytes.len() as u64] {
+        let is_history = u64::from(placed.mode == IngestMode::History);
+        for number in [
+            placed.file_idx as u64,
+            placed.line,
+            is_history,
+            bytes.len() as u64,
+        ] {
             head.extend(number.to_le_bytes());
         }
         self.file.write_all(&head)?;
@@ -65,7 +72,7 @@ pub(super) struct RunReader {
 impl RunReader {
     /// The next event; `None` at the end.
     pub(super) fn next(&mut self) -> io::Result<Option<PlacedEvent>> {
-        let mut numbers = [0_u64; 3];
+        let mut numbers = [0_u64; 4];
         for (number_idx, number) in numbers.iter_mut().enumerate() {
             let mut bytes = [0; 8];
             match self.file.read_exact(&mut bytes) {
@@ -76,12 +83,16 @@ impl RunReader {
                 Err(error) => return Err(error),
             }
         }
-        let [file_idx, line, size_bytes] = numbers;
+        let [file_idx, line, is_history, size_bytes] = numbers;
         self.bytes.resize(small(size_bytes)?, 0);
         self.file.read_exact(&mut self.bytes)?;
         Ok(Some(PlacedEvent {
             file_idx: small(file_idx)?,
             line,
+            mode: match is_history {
+                0 => IngestMode::Live,
+                _ => IngestMode::History,
+            },
             event: decode_event(&self.bytes).map_err(io::Error::other)?,
         }))
     }

@@ -1,5 +1,6 @@
 //! The order is the same however little memory there is.
 
+use journey_customer::IngestMode;
 use journey_model::{JsonEventReader, LineDefaults};
 use journey_types::WorkspaceId;
 use rand::rngs::SmallRng;
@@ -18,6 +19,7 @@ fn events(n: usize) -> Vec<PlacedEvent> {
         PlacedEvent {
             file_idx: line % 3,
             line: line as u64,
+            mode: [IngestMode::Live, IngestMode::History][line % 2],
             event: reader.read(&text).unwrap().remove(0).unwrap(),
         }
     };

@@ -18,6 +18,7 @@ fn feed(amount_nanos: i128) -> Feed {
         aggregate: AggregateId::new(1),
         window_max: Some(TimeSpan::from_secs(100)),
         amount_nanos,
+        since: None,
     }
 }
 

@@ -1,0 +1,69 @@
+//! `[archive]`: for how long accepted events are kept, and how many.
+
+use journey_archive::Retention;
+use journey_types::TimeSpan;
+use serde::Deserialize;
+
+use crate::config::{Millis, Watermark};
+
+const DAY_MS: u64 = 86_400_000;
+/// Whoever writes more has mistaken the unit.
+const RETENTION_MAX: Millis = Millis::new(3_650 * DAY_MS);
+/// Less would not hold a block of each partition.
+const SIZE_BYTES_MIN: u64 = 1 << 20;
+
+/// `[archive]`
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(
+    rename_all = "kebab-case",
+    deny_unknown_fields,
+    default,
+    expecting = "a table of its keys"
+)]
+pub struct ArchiveConfig {
+    /// How long events are kept after they were received, up to 3650d, default 30d. `0d` keeps
+    /// none, and deletes those that were kept.
+    pub retention: Millis,
+    /// What the archives of all partitions may take, each an equal part: a size from 1MiB, or a
+    /// share of the disk (of `disk.budget`, where that is less). Default `20%`.
+    pub size_max: Watermark,
+}
+
+impl Default for ArchiveConfig {
+    fn default() -> Self {
+        Self {
+            retention: Millis::new(30 * DAY_MS),
+            size_max: Watermark::Percent(20),
+        }
+    }
+}
+
+impl ArchiveConfig {
+    /// What each of so many partitions keeps on a disk of that size; `None`: nothing.
+    pub(crate) fn of_partition(&self, n_partitions: u32, disk_bytes: u64) -> Option<Retention> {
+        let size_bytes = match self.size_max {
+            Watermark::Percent(percent) => disk_bytes / 100 * u64::from(percent),
+            Watermark::Bytes(size_bytes) => size_bytes,
+        };
+        (self.retention.get() > 0).then(|| Retention {
+            age_max: TimeSpan::from_ms(self.retention.get().cast_signed()),
+            size_bytes_max: size_bytes / u64::from(n_partitions),
+        })
+    }
+
+    pub(super) fn problems(&self) -> Vec<String> {
+        let mut problems = Vec::new();
+        if self.retention > RETENTION_MAX {
+            problems.push(format!("archive.retention is above {RETENTION_MAX}"));
+        }
+        if matches!(
+            self.size_max,
+            Watermark::Percent(0) | Watermark::Bytes(..SIZE_BYTES_MIN)
+        ) {
+            let problem =
+                "archive.size-max is below 1MiB; archive.retention = \"0d\" turns the archive off";
+            problems.push(problem.to_owned());
+        }
+        problems
+    }
+}

@@ -1,0 +1,78 @@
+//! What goes on around the event archives of a node: the old expires, gaps are fetched, new
+//! aggregates are filled.
+
+mod fetching;
+pub(crate) mod sending;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_archive::{ArchiveError, Archives};
+use journey_server::{Node, fill_aggregates};
+use journey_storage::{DataFolder, StorageError};
+use journey_types::{PartitionId, with_sources};
+
+use self::fetching::Fetcher;
+use crate::config::Config;
+use crate::node::context::NodeContext;
+use crate::node::disk::{FolderProbe, SpaceProbe as _};
+use crate::node::error::NodeError;
+
+/// An archive exceeds its size by at most what comes in so long.
+const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The archives of a data folder, as the configuration bounds them.
+pub(crate) fn archives(
+    config: &Config,
+    folder: &DataFolder,
+    n_partitions: u32,
+) -> Result<Arc<Archives>, NodeError> {
+    let space = FolderProbe::new(folder.path(), &config.disk).measure();
+    let space = space.map_err(|source| StorageError::Io {
+        attempt: "measuring",
+        path: folder.path().to_owned(),
+        source,
+    })?;
+    let retention = config.archive.of_partition(n_partitions, space.total_bytes);
+    Ok(Arc::new(Archives::new(
+        folder.path(),
+        &folder.keys(),
+        retention,
+    )))
+}
+
+/// Runs until the node stops.
+pub(crate) fn spawn(node: &Arc<Node>, context: &NodeContext) {
+    let tasks = node.tasks();
+    tasks.spawn(expire(Arc::clone(node)));
+    tasks.spawn(Fetcher::new(node, context).run());
+    tasks.spawn(fill_aggregates(Arc::clone(node)));
+}
+
+/// Whether this replica durably has what the others had to give of a partition's archive: until
+/// then none of them may be erased.
+pub(crate) async fn is_secured(archives: &Archives, partition: PartitionId) -> bool {
+    let Some(archive) = archives.get(partition) else {
+        return true;
+    };
+    !archive.is_fetching() && blocking(move || archive.sync()).await.is_ok()
+}
+
+async fn expire(node: Arc<Node>) {
+    while !node.tasks().is_closed() {
+        let node = Arc::clone(&node);
+        if let Err(reason) = blocking(move || node.archives().expire(node.now())).await {
+            tracing::warn!(reason, "old events were not removed from the archive");
+        }
+        tokio::time::sleep(EXPIRY_INTERVAL).await;
+    }
+}
+
+/// Works on files off the runtime.
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, ArchiveError> + Send + 'static,
+) -> Result<T, String> {
+    let done = tokio::task::spawn_blocking(work).await;
+    let done = done.map_err(|error| error.to_string())?;
+    done.map_err(|error| with_sources(&error))
+}

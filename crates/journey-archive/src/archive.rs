@@ -1,0 +1,217 @@
+//! The archive of one replica: how it is opened, written and made durable.
+//!
+//! It knows up to which entry it reaches, so what is applied again after a crash is not taken twice;
+//! and it is synced before the replica's floor moves, so what a crash tears off is applied again.
+
+mod gaps;
+mod reading;
+mod retention;
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use journey_codec::Batch;
+use journey_partition::{ArchiveSink, JournalPosition};
+use journey_storage::{SealingKey, create_folder, sync_folder};
+use journey_types::{Lsn, with_sources};
+use parking_lot::Mutex;
+
+pub use self::gaps::Gap;
+pub use self::reading::Reading;
+pub use self::retention::Retention;
+use crate::error::{ArchiveError, failed};
+use crate::limits::BLOCK_SIZE_BYTES;
+use crate::page::Page;
+use crate::segment::{Phase, Segment, shred};
+
+/// The events that one replica has applied or fetched.
+#[derive(Debug)]
+pub struct Archive {
+    folder: PathBuf,
+    key: Arc<SealingKey>,
+    retention: Retention,
+    contents: Mutex<Contents>,
+    /// Held while files are synced, renamed or removed: the applier never waits for that.
+    syncing: Mutex<()>,
+}
+
+/// # Invariants
+/// No segment is empty, no two overlap, and none reaches beyond where `unwritten` begins.
+#[derive(Debug)]
+struct Contents {
+    /// By the index behind which each begins.
+    segments: BTreeMap<Lsn, Segment>,
+    unwritten: Page,
+    /// Nothing up to here is worth fetching.
+    expired_through: JournalPosition,
+    /// Other replicas were asked for the gaps up to here.
+    asked_through: Lsn,
+    /// Its replica is gone: whoever still holds it writes nothing.
+    is_removed: bool,
+}
+
+impl Archive {
+    /// Opens that of a replica which goes on behind `floor`.
+    pub(crate) fn open(
+        folder: PathBuf,
+        key: Arc<SealingKey>,
+        retention: Retention,
+        floor: JournalPosition,
+    ) -> Result<Self, ArchiveError> {
+        let mut segments = BTreeMap::new();
+        for mut segment in segments_in(&folder)? {
+            if segment.phase != Phase::Closed {
+                segment.recover(&key)?;
+            }
+            // What begins behind the floor is applied again, and may follow one that is torn.
+            if segment.from.lsn >= floor.lsn.min(segment.to.lsn) {
+                shred(&segment.path)?;
+            } else {
+                segments.insert(segment.from.lsn, segment);
+            }
+        }
+        let end = segments.values().next_back().map(|last| last.to);
+        let end = end.filter(|end| end.lsn > floor.lsn).unwrap_or(floor);
+        Ok(Self {
+            folder,
+            key,
+            retention,
+            contents: Mutex::new(Contents {
+                segments,
+                unwritten: Page::empty_at(end),
+                expired_through: JournalPosition::START,
+                asked_through: Lsn::default(),
+                is_removed: false,
+            }),
+            syncing: Mutex::new(()),
+        })
+    }
+
+    /// The last entry that it has taken.
+    #[must_use]
+    pub fn end(&self) -> Lsn {
+        self.contents.lock().unwritten.to.lsn
+    }
+
+    /// Makes everything durable that it has taken.
+    ///
+    /// # Errors
+    /// A failing disk.
+    pub fn sync(&self) -> Result<(), ArchiveError> {
+        let _only = self.syncing.lock();
+        let mut contents = self.contents.lock();
+        self.write_unwritten(&mut contents)?;
+        let is_due =
+            |it: &&Segment| it.synced_size_bytes < it.size_bytes || it.phase == Phase::Full;
+        let due: Vec<Segment> = contents.segments.values().filter(is_due).cloned().collect();
+        drop(contents);
+        for seen in due {
+            let synced = File::open(&seen.path).and_then(|file| file.sync_data());
+            synced.map_err(failed("syncing", &seen.path))?;
+            if seen.synced_size_bytes == 0 {
+                sync_folder(&self.folder)?;
+            }
+            if let Some(segment) = self.contents.lock().segments.get_mut(&seen.from.lsn) {
+                segment.synced_size_bytes = seen.size_bytes;
+                if seen.phase == Phase::Full {
+                    segment.close()?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets go of its files, which are about to be removed.
+    pub(crate) fn abandon(&self) {
+        let _only = self.syncing.lock();
+        let mut contents = self.contents.lock();
+        contents.is_removed = true;
+        contents.segments.clear();
+    }
+
+    fn write_unwritten(&self, contents: &mut Contents) -> Result<(), ArchiveError> {
+        let next = Page::empty_at(contents.unwritten.to);
+        let page = std::mem::replace(&mut contents.unwritten, next);
+        self.write(contents, &page)
+            .inspect_err(|_| contents.unwritten = page)
+    }
+
+    /// Appends a page to the segment that ends where it begins, or begins one with it.
+    fn write(&self, contents: &mut Contents, page: &Page) -> Result<(), ArchiveError> {
+        if page.from.lsn >= page.to.lsn || contents.is_removed {
+            return Ok(());
+        }
+        let before = contents.segments.range(..page.from.lsn).next_back();
+        let mut segment = match before {
+            Some((_, it))
+                if it.to.lsn == page.from.lsn && matches!(it.phase, Phase::Growing(_)) =>
+            {
+                it.clone()
+            }
+            Some(_) | None => {
+                create_folder(&self.folder)?;
+                Segment::create(&self.folder, page, &self.key)?
+            }
+        };
+        segment.append(page, &self.key)?;
+        self.retention.end_if_full(&mut segment, page.to.stamp);
+        contents.segments.insert(segment.from.lsn, segment);
+        Ok(())
+    }
+}
+
+impl ArchiveSink for Archive {
+    fn take(&self, position: JournalPosition, batch: Option<&Batch>) -> Result<(), String> {
+        let mut contents = self.contents.lock();
+        let end = contents.unwritten.to.lsn;
+        if position.lsn <= end {
+            return Ok(());
+        }
+        assert!(
+            position.lsn == end.next(),
+            "entry {} after {end}",
+            position.lsn
+        );
+        contents.unwritten.push(position, batch);
+        if contents.unwritten.records.len() < BLOCK_SIZE_BYTES {
+            return Ok(());
+        }
+        self.write_unwritten(&mut contents).map_err(words)
+    }
+
+    fn skip_to(&self, position: JournalPosition) -> Result<(), String> {
+        let mut contents = self.contents.lock();
+        if position.lsn > contents.unwritten.to.lsn {
+            self.write_unwritten(&mut contents).map_err(words)?;
+            contents.unwritten = Page::empty_at(position);
+        }
+        Ok(())
+    }
+
+    fn make_durable(&self) -> Result<(), String> {
+        self.sync().map_err(words)
+    }
+}
+
+/// The segments of a folder, by their names alone.
+pub(crate) fn segments_in(folder: &Path) -> Result<Vec<Segment>, ArchiveError> {
+    let mut segments = Vec::new();
+    if folder.exists() {
+        let failed = failed("listing", folder);
+        for entry in fs::read_dir(folder).map_err(&failed)? {
+            let entry = entry.map_err(&failed)?;
+            let size_bytes = entry.metadata().map_err(&failed)?.len();
+            segments.extend(Segment::named(entry.path(), size_bytes));
+        }
+    }
+    Ok(segments)
+}
+
+fn words(error: ArchiveError) -> String {
+    with_sources(&error)
+}
+
+#[cfg(test)]
+mod tests;

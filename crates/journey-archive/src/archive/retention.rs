@@ -1,0 +1,66 @@
+//! How long and how much an archive keeps.
+
+use journey_types::{TimeSpan, Timestamp};
+
+use super::Archive;
+use crate::error::ArchiveError;
+use crate::limits::{SEGMENT_AGE_MAX, SEGMENT_SIZE_BYTES_MAX, SEGMENTS_MIN};
+use crate::segment::{Phase, Segment, shred};
+
+/// What the archive of one replica keeps; the oldest goes first.
+#[derive(Debug, Clone, Copy)]
+pub struct Retention {
+    /// For how long after it was received.
+    pub age_max: TimeSpan,
+    /// What its files may take.
+    pub size_bytes_max: u64,
+}
+
+impl Retention {
+    /// Lets a segment grow no more that is large or old enough.
+    pub(super) fn end_if_full(self, segment: &mut Segment, now: Timestamp) {
+        let age_max = TimeSpan::from_ms(self.age_max.ms() / i64::from(SEGMENTS_MIN));
+        let size_bytes_max = self.size_bytes_max / u64::from(SEGMENTS_MIN);
+        if let Phase::Growing(since) = segment.phase
+            && (now.since(since) >= age_max.min(SEGMENT_AGE_MAX)
+                || segment.size_bytes >= size_bytes_max.min(SEGMENT_SIZE_BYTES_MAX))
+        {
+            segment.phase = Phase::Full;
+        }
+    }
+}
+
+impl Archive {
+    /// The earliest stamp that is still kept.
+    #[must_use]
+    pub const fn kept_since(&self, now: Timestamp) -> Timestamp {
+        now.minus(self.retention.age_max)
+    }
+
+    /// Removes the segments that are too old or too many, and gives what the others take.
+    ///
+    /// # Errors
+    /// A failing disk.
+    pub fn expire(&self, now: Timestamp) -> Result<u64, ArchiveError> {
+        let _only = self.syncing.lock();
+        let mut contents = self.contents.lock();
+        let mut size_bytes = 0;
+        for segment in contents.segments.values_mut() {
+            self.retention.end_if_full(segment, now);
+            size_bytes += segment.size_bytes;
+        }
+        let mut expired = Vec::new();
+        while let Some(oldest) = contents.segments.first_entry()
+            && (size_bytes > self.retention.size_bytes_max
+                || oldest.get().to.stamp < self.kept_since(now))
+        {
+            let oldest = oldest.remove();
+            size_bytes -= oldest.size_bytes;
+            contents.expired_through = oldest.to;
+            expired.push(oldest.path);
+        }
+        drop(contents);
+        expired.iter().try_for_each(|path| shred(path))?;
+        Ok(size_bytes)
+    }
+}

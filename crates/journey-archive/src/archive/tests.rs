@@ -1,0 +1,229 @@
+use std::ops::RangeInclusive;
+
+use journey_codec::{Record, Turn};
+use journey_customer::{Fact, HistoryFact, IngestMode};
+use journey_types::{
+    BatchNumber, CustomerEvent, CustomerId, CustomerKey, EventId, EventName, Sequence, SessionId,
+    SourceName, TimeSpan, Timestamp, Value, WorkspaceId,
+};
+use tempfile::{TempDir, tempdir};
+
+use super::*;
+
+/// Entries are a minute apart, so a segment has at most about 360.
+const MONTH: Retention = Retention {
+    age_max: TimeSpan::from_days(30),
+    size_bytes_max: 1 << 30,
+};
+
+fn position(index: u64) -> JournalPosition {
+    JournalPosition {
+        lsn: Lsn::new(index),
+        stamp: Timestamp::from_unix_ms(index.cast_signed() * 60_000),
+    }
+}
+
+fn open_with(folder: &TempDir, floor: u64, retention: Retention) -> Archive {
+    let key = Arc::new(SealingKey::new([7; 32]));
+    Archive::open(folder.path().to_owned(), key, retention, position(floor)).unwrap()
+}
+
+fn open(folder: &TempDir, floor: u64) -> Archive {
+    open_with(folder, floor, MONTH)
+}
+
+/// Applies entries with one event each, whose sequence is the index.
+fn apply(archive: &Archive, indexes: RangeInclusive<u64>) {
+    for index in indexes {
+        let customer = CustomerKey {
+            workspace: WorkspaceId::default_workspace(),
+            customer: CustomerId::new("ann@example.org").unwrap(),
+        };
+        let event = CustomerEvent {
+            customer: customer.clone(),
+            source: SourceName::new("shop").unwrap(),
+            id: EventId::new(index.to_string()).unwrap(),
+            name: EventName::new("purchase").unwrap(),
+            occurred_at: position(index).stamp,
+            channel: None,
+            device: None,
+            properties: [("note".to_owned(), Value::text("tent ".repeat(200)))].into(),
+        };
+        let accepted = HistoryFact::EventAccepted {
+            fingerprint: None,
+            event: Arc::new(event),
+            raised_by: None,
+            mode: IngestMode::Live,
+            feeds: Vec::new(),
+        };
+        let events = vec![Fact {
+            sequence: Sequence::new(index),
+            stamp: position(index).stamp,
+            body: accepted.into(),
+        }];
+        let batch = Batch {
+            session: SessionId::new(1),
+            number: BatchNumber::new(index),
+            records: vec![Record::Turn(Turn { customer, events })],
+        };
+        archive.take(position(index), Some(&batch)).unwrap();
+    }
+}
+
+fn pages(archive: &Archive, mut after: Lsn, through: Lsn) -> impl Iterator<Item = Page> {
+    std::iter::from_fn(move || {
+        let page = archive
+            .read(after, through, Timestamp::EPOCH)
+            .unwrap()
+            .page?;
+        after = page.to.lsn;
+        Some(page)
+    })
+}
+
+fn indexes(pages: impl IntoIterator<Item = Page>) -> Vec<u64> {
+    let events = pages.into_iter().flat_map(|page| page.events().unwrap());
+    events.map(|event| event.sequence.get()).collect()
+}
+
+fn all(archive: &Archive) -> Vec<u64> {
+    indexes(pages(archive, Lsn::default(), archive.end()))
+}
+
+fn files(folder: &TempDir) -> Vec<PathBuf> {
+    let segments = segments_in(folder.path()).unwrap();
+    let mut files: Vec<_> = segments.into_iter().map(|it| it.path).collect();
+    files.sort();
+    files
+}
+
+#[test]
+fn any_stretch_is_read_in_both_directions() {
+    let folder = tempdir().unwrap();
+    let archive = open(&folder, 0);
+    apply(&archive, 1..=1_000);
+    assert!(files(&folder).len() > 1);
+    for (after, through) in [(0, 1_000), (17, 18), (333, 777), (5, 5), (9, 2)] {
+        let read = indexes(pages(&archive, Lsn::new(after), Lsn::new(through)));
+        assert_eq!(read, Vec::from_iter(after + 1..=through));
+    }
+    let back = |through| archive.read_back(through).unwrap();
+    let pages = std::iter::successors(back(Lsn::new(901)), |page| back(page.from.lsn));
+    assert_eq!(
+        indexes(Vec::from_iter(pages).into_iter().rev()),
+        Vec::from_iter(1..=901)
+    );
+    let late = archive.read(Lsn::default(), archive.end(), position(700).stamp);
+    assert!(indexes(late.unwrap().page).contains(&700));
+}
+
+#[test]
+fn whatever_a_crash_leaves_of_the_tail_replay_makes_it_whole() {
+    let folder = tempdir().unwrap();
+    let archive = open(&folder, 0);
+    apply(&archive, 1..=3);
+    archive.sync().unwrap();
+    let file = files(&folder).remove(0);
+    let synced = fs::read(&file).unwrap().len();
+    for index in 4..=5 {
+        apply(&archive, index..=index);
+        all(&archive);
+    }
+    let written = fs::read(&file).unwrap();
+    for size_bytes in synced..=written.len() {
+        for n_zeros in [0, written.len() - size_bytes] {
+            fs::write(&file, [&written[..size_bytes], &vec![0; n_zeros]].concat()).unwrap();
+            let archive = open(&folder, 2);
+            apply(&archive, 3..=6);
+            assert_eq!(all(&archive), [1, 2, 3, 4, 5, 6]);
+            assert_eq!(archive.complete_since(), None);
+        }
+    }
+}
+
+#[test]
+fn torn_segment_before_a_whole_one_leaves_no_gap() {
+    let folder = tempdir().unwrap();
+    apply(&open(&folder, 0), 1..=1_000);
+    fs::write(&files(&folder)[0], b"journ").unwrap();
+    let archive = open(&folder, 0);
+    apply(&archive, 1..=1_000);
+    assert_eq!(all(&archive), Vec::from_iter(1..=1_000));
+}
+
+#[test]
+fn gap_of_a_snapshot_is_filled_once_also_over_a_restart() {
+    let (theirs, ours) = (tempdir().unwrap(), tempdir().unwrap());
+    let (peer, archive) = (open(&theirs, 0), open(&ours, 0));
+    apply(&peer, 1..=900);
+    apply(&archive, 1..=25);
+    archive.skip_to(position(800)).unwrap();
+    apply(&archive, 801..=900);
+    assert!(archive.is_fetching());
+    assert!(archive.complete_since() > Some(position(800).stamp));
+    assert_eq!(archive.read_back(Lsn::new(800)).unwrap(), None);
+    let of_peer = || pages(&peer, Lsn::default(), peer.end());
+    of_peer()
+        .take(2)
+        .for_each(|page| archive.insert(page).unwrap());
+    archive.sync().unwrap();
+
+    let archive = open(&ours, 900);
+    assert!(archive.is_fetching());
+    of_peer().for_each(|page| archive.insert(page).unwrap());
+    assert_eq!(all(&archive), Vec::from_iter(1..=900));
+    assert_eq!(
+        (archive.is_fetching(), archive.complete_since()),
+        (false, None)
+    );
+}
+
+#[test]
+fn oldest_expire_by_age_and_by_bytes_and_are_not_wanted_back() {
+    let small = Retention {
+        size_bytes_max: 8_000,
+        ..MONTH
+    };
+    let late = position(600).stamp.plus(MONTH.age_max);
+    for (retention, now) in [(MONTH, late), (small, position(1_000).stamp)] {
+        let folder = tempdir().unwrap();
+        let archive = open_with(&folder, 0, retention);
+        apply(&archive, 1..=1_000);
+        assert!(archive.expire(now).unwrap() <= retention.size_bytes_max);
+        let left = all(&archive);
+        assert!(left[0] > 1 && (now != late || left[0] <= 600));
+        assert_eq!(left, Vec::from_iter(left[0]..=1_000));
+        let since = archive.complete_since().unwrap();
+        assert!(position(left[0] - 1).stamp < since && since <= position(left[0]).stamp);
+        assert_eq!(archive.wanted(), []);
+        assert_eq!(archive.expire(Timestamp::MAX).unwrap(), 0);
+        assert!(files(&folder).is_empty());
+    }
+}
+
+#[test]
+fn damage_to_a_closed_segment_is_named_and_so_is_another_key() {
+    let folder = tempdir().unwrap();
+    let archive = open(&folder, 0);
+    apply(&archive, 1..=2);
+    archive.sync().unwrap();
+    archive.expire(position(1_000).stamp).unwrap();
+    archive.sync().unwrap();
+    let file = files(&folder).remove(0);
+    let is_refused = |archive: Archive| {
+        let read = archive.read(Lsn::default(), archive.end(), Timestamp::EPOCH);
+        matches!(read, Err(ArchiveError::Damaged { path }) if path == file)
+    };
+    assert!(!is_refused(open(&folder, 2)));
+    let key = Arc::new(SealingKey::new([8; 32]));
+    assert!(is_refused(Archive { key, ..archive }));
+    let whole = fs::read(&file).unwrap();
+    for at in 0..whole.len() {
+        let mut flipped = whole.clone();
+        flipped[at] ^= 1;
+        for damaged in [&flipped, &whole[..at]] {
+            fs::write(&file, damaged).unwrap();
+            assert!(is_refused(open(&folder, 2)), "byte {at}");
+        }
+    }
+}

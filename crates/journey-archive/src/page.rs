@@ -1,0 +1,148 @@
+//! The events of a stretch of a journal, as they are gathered, stored, read and sent to peers.
+
+use bytes::Bytes;
+use journey_codec::{Batch, Record, decode_event, encode_event};
+use journey_customer::{FactBody, HistoryFact, IngestMode};
+use journey_partition::JournalPosition;
+use journey_types::{CustomerEvent, Lsn, Sequence, Timestamp};
+use prost::Message;
+
+use crate::error::ArchiveError;
+
+/// Every event behind one position of a journal, up to and with another.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Page {
+    /// Where the page before it ends.
+    pub from: JournalPosition,
+    /// Where it ends.
+    pub to: JournalPosition,
+    /// The events, encoded.
+    pub records: Vec<u8>,
+}
+
+/// An event with how it was taken in.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ArchivedEvent {
+    /// The stamp of its turn.
+    pub received_at: Timestamp,
+    /// Its place among the facts of its customer.
+    pub sequence: Sequence,
+    /// Live, or loaded from the past.
+    pub mode: IngestMode,
+    /// Whether a journey or a segment raised it, and no producer sent it.
+    pub is_raised: bool,
+    /// The event.
+    pub event: CustomerEvent,
+}
+
+/// The durable form of an [`ArchivedEvent`].
+#[derive(Message)]
+struct StoredEvent {
+    #[prost(uint64, tag = "1")]
+    lsn: u64,
+    #[prost(int64, tag = "2")]
+    received_at_ms: i64,
+    #[prost(uint64, tag = "3")]
+    sequence: u64,
+    #[prost(bool, tag = "4")]
+    is_history: bool,
+    #[prost(bool, tag = "5")]
+    is_raised: bool,
+    #[prost(bytes = "bytes", tag = "6")]
+    event: Bytes,
+}
+
+impl Page {
+    /// Its events, in the order of the journal.
+    ///
+    /// # Errors
+    /// When a later release wrote one.
+    pub fn events(&self) -> Result<Vec<ArchivedEvent>, ArchiveError> {
+        let mut events = Vec::new();
+        let mut rest = self.records.as_slice();
+        while !rest.is_empty() {
+            let stored = StoredEvent::decode_length_delimited(&mut rest).map_err(undecodable)?;
+            events.push(ArchivedEvent {
+                received_at: Timestamp::from_unix_ms(stored.received_at_ms),
+                sequence: Sequence::new(stored.sequence),
+                mode: match stored.is_history {
+                    true => IngestMode::History,
+                    false => IngestMode::Live,
+                },
+                is_raised: stored.is_raised,
+                event: decode_event(&stored.event).map_err(undecodable)?,
+            });
+        }
+        Ok(events)
+    }
+
+    pub(crate) const fn empty_at(position: JournalPosition) -> Self {
+        Self {
+            from: position,
+            to: position,
+            records: Vec::new(),
+        }
+    }
+
+    /// Goes on to the next entry, with the events that it accepted.
+    pub(crate) fn push(&mut self, to: JournalPosition, batch: Option<&Batch>) {
+        self.to = to;
+        for record in batch.iter().flat_map(|batch| &batch.records) {
+            let Record::Turn(turn) = record else {
+                continue;
+            };
+            for fact in &turn.events {
+                if let FactBody::History(HistoryFact::EventAccepted {
+                    fingerprint,
+                    event,
+                    mode,
+                    ..
+                }) = &fact.body
+                {
+                    self.write(&StoredEvent {
+                        lsn: to.lsn.get(),
+                        received_at_ms: fact.stamp.unix_ms(),
+                        sequence: fact.sequence.get(),
+                        is_history: *mode == IngestMode::History,
+                        is_raised: fingerprint.is_none(),
+                        event: encode_event(event),
+                    });
+                }
+            }
+        }
+    }
+
+    /// Leaves the entries behind `after`, up to and with `through`: every replica cuts its blocks
+    /// at other entries. The stamps stay, as bounds.
+    pub(crate) fn cut(mut self, after: Lsn, through: Lsn) -> Result<Self, ArchiveError> {
+        if after <= self.from.lsn && self.to.lsn <= through {
+            return Ok(self);
+        }
+        self.from.lsn = self.from.lsn.max(after);
+        self.to.lsn = self.to.lsn.min(through);
+        let mut rest = Bytes::from(std::mem::take(&mut self.records));
+        while !rest.is_empty() {
+            let stored = StoredEvent::decode_length_delimited(&mut rest).map_err(undecodable)?;
+            if after.get() < stored.lsn && stored.lsn <= through.get() {
+                self.write(&stored);
+            }
+        }
+        Ok(self)
+    }
+
+    fn write(&mut self, stored: &StoredEvent) {
+        let written = stored.encode_length_delimited(&mut self.records);
+        written.expect("a vector grows");
+    }
+}
+
+impl std::fmt::Debug for Page {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(formatter, "Page({}, {}]", self.from.lsn, self.to.lsn)
+    }
+}
+
+fn undecodable(error: impl std::error::Error) -> ArchiveError {
+    let reason = error.to_string();
+    ArchiveError::Undecodable { reason }
+}

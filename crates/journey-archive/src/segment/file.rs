@@ -1,0 +1,225 @@
+//! The bytes of a segment.
+//!
+//! ```text
+//!   file    format line, the segment's secret sealed under the node's key, blocks
+//!   block   sealed size (4), plain size (4), last index (8), its stamp (8), events: deflated, then sealed
+//! ```
+//!
+//! Events of many customers share a block, or there would be nothing to compress. So the key is the
+//! segment's, drawn at random and kept nowhere else: once the start of its file is overwritten, none
+//! of it can be read from freed blocks of the disk. To erase somebody is to write the segments that
+//! hold her anew and to [`shred`] the old ones.
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Read as _};
+use std::os::unix::fs::FileExt as _;
+use std::path::Path;
+
+use bytes::{Buf as _, BufMut as _};
+use flate2::Compression;
+use flate2::bufread::{DeflateDecoder, DeflateEncoder};
+use journey_partition::JournalPosition;
+use journey_storage::{SEAL_SIZE_BYTES, SealingKey, sync_folder};
+use journey_types::{Lsn, Timestamp};
+
+use super::Segment;
+use crate::error::{ArchiveError, failed};
+use crate::page::Page;
+
+const FORMAT: &[u8] = b"journeyd archive 1\n";
+const HEADER_SIZE_BYTES: usize = FORMAT.len() + SEAL_SIZE_BYTES + 32;
+const BLOCK_HEAD_SIZE_BYTES: usize = 24;
+
+/// A segment as it was when it was opened, whatever is appended, renamed or removed meanwhile.
+#[derive(Debug)]
+pub(crate) struct SegmentFile {
+    segment: Segment,
+    file: File,
+    key: SealingKey,
+}
+
+/// Where a block lies, and what its head says.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Block {
+    offset: u64,
+    sealed_size_bytes: u32,
+    pub(crate) plain_size_bytes: u32,
+    pub(crate) from: JournalPosition,
+    pub(crate) to: JournalPosition,
+}
+
+impl Block {
+    pub(super) fn end(&self) -> u64 {
+        self.offset + BLOCK_HEAD_SIZE_BYTES as u64 + u64::from(self.sealed_size_bytes)
+    }
+
+    fn head(&self) -> Vec<u8> {
+        let mut head = Vec::with_capacity(BLOCK_HEAD_SIZE_BYTES);
+        head.put_u32(self.sealed_size_bytes);
+        head.put_u32(self.plain_size_bytes);
+        head.put_u64(self.to.lsn.get());
+        head.put_i64(self.to.stamp.unix_ms());
+        head
+    }
+
+    /// What its seal vouches for beside the events: its head, and the block before it.
+    fn place(&self) -> Vec<u8> {
+        let mut place = self.head();
+        place.put_u64(self.from.lsn.get());
+        place
+    }
+}
+
+impl SegmentFile {
+    /// Writes a file without blocks, and gives its size.
+    pub(super) fn create(path: &Path, node_key: &SealingKey) -> Result<u64, ArchiveError> {
+        let secret: [u8; 32] = rand::random();
+        let header = [FORMAT, &node_key.seal(FORMAT, &secret)].concat();
+        fs::write(path, header).map_err(failed("creating", path))?;
+        Ok(HEADER_SIZE_BYTES as u64)
+    }
+
+    pub(crate) fn open(segment: &Segment, node_key: &SealingKey) -> Result<Self, ArchiveError> {
+        let file = open(&segment.path)?;
+        let header = read_at(&file, segment, 0, HEADER_SIZE_BYTES)?;
+        let sealed = header.strip_prefix(FORMAT);
+        let secret = sealed.and_then(|sealed| node_key.open(FORMAT, sealed.to_vec()));
+        let secret = secret.and_then(|secret| secret.try_into().ok());
+        Ok(Self {
+            key: SealingKey::new(secret.ok_or_else(|| damaged(segment))?),
+            segment: segment.clone(),
+            file,
+        })
+    }
+
+    /// Writes a page as the next block, and gives the size of the file.
+    pub(super) fn append(self, page: &Page) -> Result<u64, ArchiveError> {
+        let failed = failed("writing", &self.segment.path);
+        let mut deflated = Vec::with_capacity(page.records.len());
+        let mut encoder = DeflateEncoder::new(page.records.as_slice(), Compression::fast());
+        encoder.read_to_end(&mut deflated).map_err(&failed)?;
+        let size = |size_bytes| u32::try_from(size_bytes).expect("entries are far below 4 GiB");
+        let block = Block {
+            offset: self.segment.size_bytes,
+            sealed_size_bytes: size(deflated.len() + SEAL_SIZE_BYTES),
+            plain_size_bytes: size(page.records.len()),
+            from: page.from,
+            to: page.to,
+        };
+        let bytes = [block.head(), self.key.seal(&block.place(), &deflated)].concat();
+        self.file
+            .write_all_at(&bytes, block.offset)
+            .map_err(failed)?;
+        Ok(block.end())
+    }
+
+    /// All its blocks.
+    pub(crate) fn blocks(&self) -> Result<Vec<Block>, ArchiveError> {
+        let blocks = self.heads()?;
+        match blocks.last() {
+            Some(last) if last.to == self.segment.to => Ok(blocks),
+            Some(_) | None => Err(damaged(&self.segment)),
+        }
+    }
+
+    /// The events of blocks that follow one another, at least one.
+    pub(crate) fn read(&self, blocks: &[Block]) -> Result<Page, ArchiveError> {
+        let first = blocks.first().ok_or_else(|| damaged(&self.segment))?;
+        let mut page = Page::empty_at(first.from);
+        for block in blocks {
+            let deflated = self.unseal(block)?;
+            let read = DeflateDecoder::new(deflated.as_slice()).read_to_end(&mut page.records);
+            read.map_err(|_| damaged(&self.segment))?;
+            page.to = block.to;
+        }
+        Ok(page)
+    }
+
+    /// Ends the file before the first block that is not whole, and gives those that are left.
+    pub(super) fn cut_torn_tail(self) -> Result<Vec<Block>, ArchiveError> {
+        let mut whole = Vec::new();
+        for block in self.heads()? {
+            match self.unseal(&block) {
+                Ok(_) => whole.push(block),
+                Err(ArchiveError::Damaged { .. }) => break,
+                Err(error) => return Err(error),
+            }
+        }
+        let end = whole.last().map_or(HEADER_SIZE_BYTES as u64, Block::end);
+        let cut = self.file.set_len(end);
+        cut.map_err(failed("cutting", &self.segment.path))?;
+        Ok(whole)
+    }
+
+    /// The blocks as far as their heads make sense.
+    fn heads(&self) -> Result<Vec<Block>, ArchiveError> {
+        let mut blocks = Vec::new();
+        let (mut offset, mut from) = (HEADER_SIZE_BYTES as u64, self.segment.from);
+        while offset + BLOCK_HEAD_SIZE_BYTES as u64 <= self.segment.size_bytes {
+            let head = read_at(&self.file, &self.segment, offset, BLOCK_HEAD_SIZE_BYTES)?;
+            let mut head = head.as_slice();
+            let block = Block {
+                offset,
+                sealed_size_bytes: head.get_u32(),
+                plain_size_bytes: head.get_u32(),
+                from,
+                to: JournalPosition {
+                    lsn: Lsn::new(head.get_u64()),
+                    stamp: Timestamp::from_unix_ms(head.get_i64()),
+                },
+            };
+            if block.end() > self.segment.size_bytes || block.to.lsn <= from.lsn {
+                break;
+            }
+            (offset, from) = (block.end(), block.to);
+            blocks.push(block);
+        }
+        Ok(blocks)
+    }
+
+    fn unseal(&self, block: &Block) -> Result<Vec<u8>, ArchiveError> {
+        let offset = block.offset + BLOCK_HEAD_SIZE_BYTES as u64;
+        let size_bytes = block.sealed_size_bytes as usize;
+        let sealed = read_at(&self.file, &self.segment, offset, size_bytes)?;
+        let opened = self.key.open(&block.place(), sealed);
+        opened.ok_or_else(|| damaged(&self.segment))
+    }
+}
+
+/// Removes a segment's file and overwrites its secret. In that order, so that a crash leaves no
+/// segment that does not open.
+pub(crate) fn shred(path: &Path) -> Result<(), ArchiveError> {
+    if !path.exists() {
+        return Ok(());
+    }
+    let file = open(path)?;
+    fs::remove_file(path).map_err(failed("removing", path))?;
+    path.parent().map(sync_folder).transpose()?;
+    file.write_all_at(&[0; HEADER_SIZE_BYTES], 0)
+        .and_then(|()| file.sync_data())
+        .map_err(failed("overwriting", path))
+}
+
+fn open(path: &Path) -> Result<File, ArchiveError> {
+    let opened = OpenOptions::new().read(true).write(true).open(path);
+    opened.map_err(failed("opening", path))
+}
+
+fn read_at(
+    file: &File,
+    segment: &Segment,
+    offset: u64,
+    size_bytes: usize,
+) -> Result<Vec<u8>, ArchiveError> {
+    let mut bytes = vec![0; size_bytes];
+    match file.read_exact_at(&mut bytes, offset) {
+        Ok(()) => Ok(bytes),
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(damaged(segment)),
+        Err(error) => Err(failed("reading", &segment.path)(error)),
+    }
+}
+
+fn damaged(segment: &Segment) -> ArchiveError {
+    let path = segment.path.clone();
+    ArchiveError::Damaged { path }
+}

@@ -1,0 +1,147 @@
+//! `journeyctl event`: export, status.
+
+mod archive_reader;
+mod json_lines;
+mod parquet_file;
+
+use std::fs::File;
+use std::io::{self, IsTerminal as _, Write};
+use std::path::Path;
+use std::process::ExitCode;
+
+use anyhow::Context as _;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use journey_client::wire_to_timestamp;
+use serde_json::json;
+use tempfile::NamedTempFile;
+
+pub(crate) use self::archive_reader::{ArchiveReader, Selection};
+use self::archive_reader::{completeness, describe};
+use crate::arguments::{EventCommand, ExportArguments, ExportFormat};
+use crate::nodes::Nodes;
+use crate::output::{Output, counted, remark};
+
+pub(crate) async fn run(
+    command: EventCommand,
+    nodes: &Nodes,
+    workspace: &str,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    match command {
+        EventCommand::Export(arguments) => export(arguments, nodes, workspace, output).await?,
+        EventCommand::Status => status(nodes, workspace, output).await?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn status(nodes: &Nodes, workspace: &str, output: Output) -> anyhow::Result<()> {
+    let archive = describe(&nodes.connect().await?, workspace).await?;
+    if output.is_json() {
+        return output.json(&archive);
+    }
+    output.text(&completeness(
+        archive.complete_since.as_ref().map(wire_to_timestamp),
+    ))?;
+    let mut filling = archive.filling.iter();
+    filling.try_for_each(|label| output.text(&format!("{label} is being filled from it")))
+}
+
+async fn export(
+    arguments: ExportArguments,
+    nodes: &Nodes,
+    workspace: &str,
+    output: Output,
+) -> anyhow::Result<()> {
+    let to = arguments.to.as_deref().filter(|to| *to != Path::new("-"));
+    let format = arguments.format.unwrap_or(match to {
+        Some(to) if ends_in(to, "parquet") => ExportFormat::Parquet,
+        Some(_) | None => ExportFormat::Jsonl,
+    });
+    anyhow::ensure!(
+        to.is_some() || format == ExportFormat::Jsonl || !io::stdout().is_terminal(),
+        "Parquet is not for a terminal; name a file with --to"
+    );
+    let selection = Selection {
+        since: arguments.since,
+        until: arguments.until,
+        names: arguments.names,
+        customer: arguments.customer,
+    };
+    let mut reader = ArchiveReader::open(nodes, workspace, selection).await?;
+    match to {
+        Some(to) => write_file(&mut reader, format, to)
+            .await
+            .with_context(|| format!("exporting to {}", to.display()))?,
+        None => write(&mut reader, format, &mut io::stdout()).await?,
+    }
+    let events = counted(reader.n_events(), "event");
+    let summary = format!(
+        "exported {events} of workspace {workspace}; {}",
+        reader.completeness()
+    );
+    if to.is_none() {
+        remark(summary);
+        Ok(())
+    } else if output.is_json() {
+        let complete_since = reader.complete_since().map(|since| since.to_string());
+        output.json(&json!({ "events": reader.n_events(), "completeSince": complete_since }))
+    } else {
+        output.text(&summary)
+    }
+}
+
+async fn write_file(
+    reader: &mut ArchiveReader,
+    format: ExportFormat,
+    to: &Path,
+) -> anyhow::Result<()> {
+    // A pipe, a device or a link is written to, not replaced.
+    let is_special = to.symlink_metadata().is_ok_and(|it| !it.is_file());
+    let (mut file, unfinished) = if is_special {
+        (File::create(to)?, None)
+    } else {
+        let made = NamedTempFile::new_in(to.parent().unwrap_or(to));
+        // The name that was drawn for it says nothing to anybody.
+        let (file, path) = made
+            .map_err(|error| io::Error::from(error.kind()))
+            .context("its folder takes no file")?
+            .into_parts();
+        (file, Some(path))
+    };
+    let written = async {
+        if !ends_in(to, "gz") {
+            return write(reader, format, &mut file).await;
+        }
+        let mut packed = GzEncoder::new(&mut file, Compression::default());
+        write(reader, format, &mut packed).await?;
+        Ok(packed.try_finish()?)
+    };
+    tokio::select! {
+        biased;
+        // So that no hidden file with half of the events stays behind.
+        Ok(()) = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
+        written = written => written?,
+    }
+    if let Some(unfinished) = unfinished {
+        file.sync_all()?;
+        unfinished.persist(to)?;
+    }
+    Ok(())
+}
+
+async fn write(
+    reader: &mut ArchiveReader,
+    format: ExportFormat,
+    out: &mut (dyn Write + Send),
+) -> anyhow::Result<()> {
+    match format {
+        ExportFormat::Jsonl => json_lines::write(reader, out).await,
+        ExportFormat::Parquet => parquet_file::write(reader, out).await,
+    }
+}
+
+fn ends_in(path: &Path, extension: &str) -> bool {
+    path.extension()
+        .is_some_and(|it| it.eq_ignore_ascii_case(extension))
+}

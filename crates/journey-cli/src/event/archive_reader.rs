@@ -1,0 +1,187 @@
+//! The archives of all partitions as one stream by the time of arrival, up to where each ended when
+//! the reading began. One page of each is held.
+
+use std::cmp::Reverse;
+use std::collections::{BinaryHeap, VecDeque};
+use std::time::Duration;
+
+use journey_client::{Client, ClientError, timestamp_to_wire, wire, wire_to_timestamp};
+use journey_types::Timestamp;
+use tokio::time::{Instant, sleep};
+
+use crate::arguments::PastInstant;
+use crate::nodes::Nodes;
+
+/// How long one page is asked for: a failover, or the restart of a node.
+const PAGE_WAIT_MAX: Duration = Duration::from_secs(60);
+/// Pause before it is asked for again.
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
+
+/// Which events of a workspace are read.
+#[derive(Default)]
+pub(crate) struct Selection {
+    pub(crate) since: Option<PastInstant>,
+    pub(crate) until: Option<PastInstant>,
+    pub(crate) names: Vec<String>,
+    pub(crate) customer: Option<String>,
+}
+
+/// An event of the archive.
+pub(crate) struct Received {
+    pub(crate) event: wire::CustomerEvent,
+    pub(crate) occurred_at: Timestamp,
+    pub(crate) received_at: Timestamp,
+    pub(crate) is_history: bool,
+}
+
+pub(crate) struct ArchiveReader {
+    nodes: Nodes,
+    client: Client,
+    cursors: Vec<Cursor>,
+    /// The cursors that have an event, by its arrival.
+    order: BinaryHeap<Reverse<(Timestamp, usize)>>,
+    complete_since: Option<Timestamp>,
+    n_events: u64,
+}
+
+/// How far one partition is read.
+struct Cursor {
+    events: VecDeque<Received>,
+    next_page: Option<wire::ReadArchiveRequest>,
+}
+
+impl ArchiveReader {
+    pub(crate) async fn open(
+        nodes: &Nodes,
+        workspace: &str,
+        selection: Selection,
+    ) -> anyhow::Result<Self> {
+        let client = nodes.connect().await?;
+        let archive = describe(&client, workspace).await?;
+        let now = wire_to_timestamp(&archive.now.unwrap_or_default());
+        let [since, until] = [selection.since, selection.until].map(|it| Some(it?.seen_from(now)));
+        if let Some((since, until)) = since.zip(until) {
+            anyhow::ensure!(
+                since < until,
+                "--since ({since}) is not before --until ({until})"
+            );
+        }
+        let cursors = archive.partitions.iter().map(|partition| Cursor {
+            events: VecDeque::new(),
+            next_page: Some(wire::ReadArchiveRequest {
+                workspace: workspace.to_owned(),
+                partition: partition.partition,
+                after_index: 0,
+                last_index: partition.last_index,
+                since: since.map(timestamp_to_wire),
+                until: until.map(timestamp_to_wire),
+                names: selection.names.clone(),
+                customer_id: selection.customer.clone().unwrap_or_default(),
+            }),
+        });
+        let mut reader = Self {
+            nodes: nodes.clone(),
+            client,
+            cursors: cursors.collect(),
+            order: BinaryHeap::new(),
+            complete_since: None,
+            n_events: 0,
+        };
+        for cursor_idx in 0..reader.cursors.len() {
+            reader.line_up(cursor_idx).await?;
+        }
+        Ok(reader)
+    }
+
+    pub(crate) async fn next(&mut self) -> Result<Option<Received>, ClientError> {
+        let Some(Reverse((_, cursor_idx))) = self.order.pop() else {
+            return Ok(None);
+        };
+        let event = self.cursors[cursor_idx].events.pop_front();
+        self.n_events += 1;
+        self.line_up(cursor_idx).await?;
+        Ok(event)
+    }
+
+    pub(crate) const fn n_events(&self) -> u64 {
+        self.n_events
+    }
+
+    /// From when on nothing was missing; what expired while it was read counts.
+    pub(crate) const fn complete_since(&self) -> Option<Timestamp> {
+        self.complete_since
+    }
+
+    /// The same in words.
+    pub(crate) fn completeness(&self) -> String {
+        completeness(self.complete_since)
+    }
+
+    /// Reads on until the cursor has an event, or its partition has no more.
+    async fn line_up(&mut self, cursor_idx: usize) -> Result<(), ClientError> {
+        loop {
+            let cursor = &mut self.cursors[cursor_idx];
+            if let Some(first) = cursor.events.front() {
+                self.order.push(Reverse((first.received_at, cursor_idx)));
+                return Ok(());
+            }
+            let Some(mut request) = cursor.next_page.take() else {
+                return Ok(());
+            };
+            let page = self.page(&request).await?;
+            let complete_since = page.complete_since.as_ref().map(wire_to_timestamp);
+            self.complete_since = self.complete_since.max(complete_since);
+            request.after_index = page.next_index;
+            self.cursors[cursor_idx] = Cursor {
+                events: page.events.into_iter().map(Received::from).collect(),
+                next_page: (!page.is_last).then_some(request),
+            };
+        }
+    }
+
+    async fn page(
+        &mut self,
+        request: &wire::ReadArchiveRequest,
+    ) -> Result<wire::ReadArchiveResponse, ClientError> {
+        let deadline = Instant::now() + PAGE_WAIT_MAX;
+        loop {
+            match self.client.read_archive(request.clone()).await {
+                Err(error) if error.is_retryable() && Instant::now() < deadline => {}
+                answered => return answered,
+            }
+            sleep(RETRY_PAUSE).await;
+            if let Ok(client) = self.nodes.connect().await {
+                self.client = client;
+            }
+        }
+    }
+}
+
+impl From<wire::ArchivedEvent> for Received {
+    fn from(archived: wire::ArchivedEvent) -> Self {
+        let event = archived.event.unwrap_or_default();
+        Self {
+            occurred_at: wire_to_timestamp(&event.occurred_at.unwrap_or_default()),
+            received_at: wire_to_timestamp(&archived.received_at.unwrap_or_default()),
+            is_history: archived.history,
+            event,
+        }
+    }
+}
+
+pub(super) async fn describe(
+    client: &Client,
+    workspace: &str,
+) -> Result<wire::DescribeArchiveResponse, ClientError> {
+    let workspace = workspace.to_owned();
+    client
+        .describe_archive(wire::DescribeArchiveRequest { workspace })
+        .await
+}
+
+pub(super) fn completeness(since: Option<Timestamp>) -> String {
+    match since {
+        Some(since) => format!("the archive is complete for events received since {since}"),
+        None => "the archive is complete since the cluster was founded".to_owned(),
+    }
+}

@@ -1,0 +1,64 @@
+//! Where a replica and its archive keep in step: at each entry, at a snapshot, before a floor.
+
+use std::sync::Arc;
+
+use journey_codec::JournalEntry;
+
+use super::{Replica, SharedReplica};
+use crate::archive_sink::{ArchiveSink, JournalPosition};
+use crate::error::PartitionError;
+
+impl Replica {
+    /// How far it has applied its journal.
+    #[must_use]
+    pub const fn position(&self) -> JournalPosition {
+        JournalPosition {
+            lsn: self.applied,
+            stamp: self.control.stamp,
+        }
+    }
+
+    /// Gives every entry from now on to an archive that was opened at [`Self::position`].
+    pub fn archive_to(&mut self, archive: Arc<dyn ArchiveSink>) {
+        self.archive = Some(archive);
+    }
+
+    /// Archives the entry that was applied last; `None` where it was void or only moved the index.
+    pub(super) fn archive_applied(
+        &self,
+        entry: Option<&JournalEntry>,
+    ) -> Result<(), PartitionError> {
+        let batch = match entry {
+            Some(JournalEntry::Batch(batch)) => Some(batch),
+            Some(JournalEntry::SessionOpened(_)) | None => None,
+        };
+        let taken = self
+            .archive
+            .iter()
+            .try_for_each(|it| it.take(self.position(), batch));
+        taken.map_err(|reason| self.not_archived(reason))
+    }
+
+    /// Takes over the archive of the replica that this one, made from a snapshot, replaces.
+    pub(super) fn inherit_archive(&mut self, replaced: &Self) -> Result<(), PartitionError> {
+        self.archive.clone_from(&replaced.archive);
+        let skipped = self
+            .archive
+            .iter()
+            .try_for_each(|it| it.skip_to(self.position()));
+        skipped.map_err(|reason| self.not_archived(reason))
+    }
+
+    const fn not_archived(&self, reason: String) -> PartitionError {
+        let partition = self.partition;
+        PartitionError::NotArchived { partition, reason }
+    }
+}
+
+/// Makes the archive durable, without the replica's lock. Entries up to a floor are never applied
+/// again, so this comes before the floor is written.
+pub(super) fn sync_archive(replica: &SharedReplica) -> Result<(), PartitionError> {
+    let archive = replica.lock().archive.clone();
+    let synced = archive.iter().try_for_each(|it| it.make_durable());
+    synced.map_err(|reason| replica.lock().not_archived(reason))
+}

@@ -1,0 +1,186 @@
+//! What a draft does otherwise than a baseline. Both are played the same events in step, so what
+//! they do alike is forgotten at once.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use journey_customer::{Fact, FactBody, InstanceFact};
+use journey_model::Rendered;
+use journey_types::{CustomerKey, Timestamp};
+use serde::Serialize;
+
+use super::{JourneyReport, SimulationReport};
+use crate::sent_message::{SentMessage, as_text};
+
+/// Differences that are kept to be looked at; the others are counted.
+const EXAMPLES_MAX: usize = 10;
+
+/// How a draft differs from its baseline.
+#[derive(Debug, Clone, Serialize)]
+pub struct Comparison {
+    /// Whether nothing differs.
+    pub equal: bool,
+    /// Customers with another entry, message or ending, or with one at another time.
+    pub customers: u64,
+    /// The counts that differ.
+    pub counts: Vec<CountDifference>,
+    /// The earliest things that only one of the two does.
+    pub examples: Vec<Difference>,
+}
+
+/// A count that differs.
+#[derive(Debug, Clone, Serialize)]
+pub struct CountDifference {
+    /// Of which journey; empty for counts of events.
+    pub journey: String,
+    /// Such as `entered`, `messages reminder`.
+    pub what: String,
+    /// With the baseline.
+    pub baseline: u64,
+    /// With the draft.
+    pub draft: u64,
+}
+
+/// Something that only one of the two does.
+#[derive(Debug, Clone, Serialize)]
+pub struct Difference {
+    /// Whether that is the draft.
+    pub in_draft: bool,
+    /// What.
+    #[serde(flatten)]
+    pub happening: Happening,
+}
+
+/// An entry, a message or an ending.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct Happening {
+    /// When.
+    #[serde(serialize_with = "as_text")]
+    pub at: Timestamp,
+    /// Where.
+    pub workspace: String,
+    /// To whom.
+    pub customer_id: String,
+    /// In words.
+    pub what: String,
+    /// The fields of a message.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub rendered: Rendered,
+}
+
+impl Happening {
+    pub(super) fn of(customer: &CustomerKey, fact: &Fact) -> Option<Self> {
+        let mut rendered = Rendered::new();
+        let what = if let FactBody::Instance(InstanceFact::Entered(entered)) = &fact.body {
+            format!("enters {}", entered.journey)
+        } else if let FactBody::Instance(InstanceFact::Ended {
+            instance, ending, ..
+        }) = &fact.body
+        {
+            format!("leaves {} ({})", instance.journey, ending.outcome())
+        } else {
+            let sent = SentMessage::of(fact)?;
+            rendered = sent.rendered;
+            format!(
+                "gets {} on {} from {}",
+                sent.content, sent.channel, sent.journey
+            )
+        };
+        Some(Self {
+            at: fact.stamp,
+            workspace: customer.workspace.to_string(),
+            customer_id: customer.customer.to_string(),
+            what,
+            rendered,
+        })
+    }
+}
+
+/// The differences so far.
+#[derive(Debug, Default)]
+pub(super) struct Differences {
+    customers: BTreeSet<(String, String)>,
+    examples: Vec<Difference>,
+}
+
+impl Differences {
+    /// Takes what each of the two has done in the same stretch of time.
+    pub(super) fn note(&mut self, baseline: Vec<Happening>, draft: Vec<Happening>) {
+        let mut surplus: BTreeMap<Happening, i64> = BTreeMap::new();
+        for (happenings, sign) in [(baseline, -1), (draft, 1)] {
+            for happening in happenings {
+                *surplus.entry(happening).or_default() += sign;
+            }
+        }
+        for (happening, n) in surplus.into_iter().filter(|(_, n)| *n != 0) {
+            let customer = (happening.workspace.clone(), happening.customer_id.clone());
+            self.customers.insert(customer);
+            if self.examples.len() < EXAMPLES_MAX {
+                let in_draft = n > 0;
+                self.examples.push(Difference {
+                    in_draft,
+                    happening,
+                });
+            }
+        }
+    }
+
+    pub(super) fn finish(
+        self,
+        baseline: &SimulationReport,
+        draft: &SimulationReport,
+    ) -> Comparison {
+        let mut both: BTreeMap<(&str, String), [u64; 2]> = BTreeMap::new();
+        for (side, report) in [baseline, draft].into_iter().enumerate() {
+            both.entry(("", "events accepted".to_owned())).or_default()[side] =
+                report.lines.accepted;
+            for (journey, report) in &report.journeys {
+                for (what, n) in counts_of(report) {
+                    both.entry((journey, what)).or_default()[side] = n;
+                }
+            }
+        }
+        both.retain(|_, [baseline, draft]| baseline != draft);
+        let counts = both
+            .into_iter()
+            .map(|((journey, what), [baseline, draft])| CountDifference {
+                journey: journey.to_owned(),
+                what,
+                baseline,
+                draft,
+            });
+        Comparison {
+            equal: self.customers.is_empty() && counts.len() == 0,
+            customers: self.customers.len() as u64,
+            counts: counts.collect(),
+            examples: self.examples,
+        }
+    }
+}
+
+fn counts_of(report: &JourneyReport) -> Vec<(String, u64)> {
+    let totals = [
+        ("entered", report.entered),
+        ("active", report.active),
+        ("parked", report.parked),
+        ("completed", report.completed),
+        ("held out", report.held_out),
+    ];
+    let mut counts = totals.map(|(what, n)| (what.to_owned(), n)).to_vec();
+    let steps = report.steps.iter();
+    counts.extend(steps.map(|(id, step)| (format!("step {id}"), step.entered)));
+    for (family, by_name) in [
+        ("exited", &report.exited),
+        ("arms", &report.arms),
+        ("goals", &report.goals),
+        ("messages", &report.messages),
+        ("refused", &report.refused),
+        ("emitted", &report.emitted),
+    ] {
+        counts.extend(
+            by_name
+                .iter()
+                .map(|(name, n)| (format!("{family} {name}"), *n)),
+        );
+    }
+    counts
+}

@@ -1,0 +1,116 @@
+//! The events of a simulation, gathered from files or one by one.
+
+use std::sync::Arc;
+
+use journey_customer::IngestMode;
+use journey_event_files::read_events;
+use journey_types::CustomerEvent;
+
+use super::{LineCounts, Notice, Recording, SimulationOptions};
+use crate::error::RehearsalError;
+use crate::sorted_events::{EventSorter, PlacedEvent, SORT_SIZE_BYTES_MAX};
+
+/// Events that wait to be played, however many.
+#[derive(Debug)]
+pub struct RecordedEvents {
+    pub(super) sorter: EventSorter,
+    pub(super) lines: LineCounts,
+    /// What people call the places that they come from.
+    pub(super) names: Vec<Arc<str>>,
+}
+
+impl RecordedEvents {
+    /// None yet, of a place that is no file.
+    #[must_use]
+    pub fn named(name: &str) -> Self {
+        Self {
+            sorter: EventSorter::new(SORT_SIZE_BYTES_MAX),
+            lines: LineCounts::default(),
+            names: vec![name.into()],
+        }
+    }
+
+    /// Takes the next event of that place.
+    ///
+    /// # Errors
+    /// When what does not fit into memory cannot be laid aside.
+    pub fn push(&mut self, event: CustomerEvent, mode: IngestMode) -> Result<(), RehearsalError> {
+        self.lines.read += 1;
+        let placed = PlacedEvent {
+            file_idx: 0,
+            line: self.lines.read,
+            event,
+            mode,
+        };
+        self.sorter
+            .push(placed)
+            .map_err(RehearsalError::LayingAside)
+    }
+
+    /// Reads every file.
+    ///
+    /// # Errors
+    /// When a file cannot be read or holds too much, or it is over before the end.
+    pub fn read(
+        recording: &Recording<'_>,
+        options: &SimulationOptions,
+        notice: &mut dyn FnMut(Notice),
+    ) -> Result<Self, RehearsalError> {
+        let mut sorter = EventSorter::new(SORT_SIZE_BYTES_MAX);
+        let mut lines = LineCounts::default();
+        for (file_idx, file) in recording.files.iter().enumerate() {
+            let file = file.read_until(Arc::clone(&options.is_over));
+            let remarks = read_events(&file, recording.format, |line, event| {
+                if (options.is_over)() {
+                    return Err(stopped_reading(&lines));
+                }
+                lines.read += 1;
+                if let Some(events_max) = options.events_max.filter(|max| lines.read > *max) {
+                    return Err(RehearsalError::TooManyEvents {
+                        events_max,
+                        file: Arc::clone(file.name()),
+                        line,
+                    });
+                }
+                match event {
+                    Ok(event) => {
+                        let placed = PlacedEvent {
+                            file_idx,
+                            line,
+                            event,
+                            mode: IngestMode::Live,
+                        };
+                        sorter.push(placed).map_err(RehearsalError::LayingAside)?;
+                    }
+                    Err(bad) => {
+                        lines.rejected += 1;
+                        notice(Notice::BadLine(bad));
+                    }
+                }
+                Ok(())
+            });
+            let remarks = remarks.map_err(|error| {
+                if matches!(error, RehearsalError::File(_)) && (options.is_over)() {
+                    stopped_reading(&lines)
+                } else {
+                    error
+                }
+            })?;
+            for remark in remarks {
+                notice(Notice::File(remark));
+            }
+        }
+        let names = recording.files.iter().map(|file| Arc::clone(file.name()));
+        Ok(Self {
+            sorter,
+            lines,
+            names: names.collect(),
+        })
+    }
+}
+
+const fn stopped_reading(lines: &LineCounts) -> RehearsalError {
+    RehearsalError::StoppedReading {
+        n_events: lines.read,
+    }
+}

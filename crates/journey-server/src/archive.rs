@@ -1,0 +1,159 @@
+//! The service of the event archive. Each partition's leader answers from its own.
+
+mod fill_requests;
+mod filling;
+mod paced_reader;
+mod page;
+
+use std::sync::Arc;
+
+use futures::future::try_join_all;
+use journey_archive::Archive;
+use journey_partition::PartitionHandle;
+use journey_proto::v1 as wire;
+use journey_proto::v1::archive_service_client::ArchiveServiceClient;
+use journey_proto::v1::archive_service_server::ArchiveService;
+use journey_transport::CallChannel;
+use journey_types::{Lsn, PartitionId, WorkspaceId};
+use tonic::{Request, Response, Status};
+
+pub(crate) use self::fill_requests::{fill_notes, request_fills};
+pub use self::filling::fill_aggregates;
+pub(crate) use self::paced_reader::PacedReader;
+use crate::convert::{timestamp_to_wire, workspace_id};
+use crate::error::ServerError;
+use crate::limits::HOP_ANSWER_SIZE_BYTES_MAX;
+use crate::node::Node;
+use crate::router::{Hop, Target, hop_request};
+
+/// The gRPC service.
+#[derive(Debug, Clone)]
+pub(crate) struct ArchiveApi(pub(crate) Arc<Node>);
+
+#[tonic::async_trait]
+impl ArchiveService for ArchiveApi {
+    async fn describe_archive(
+        &self,
+        request: Request<wire::DescribeArchiveRequest>,
+    ) -> Result<Response<wire::DescribeArchiveResponse>, Status> {
+        let hop = Hop::of(request.metadata())?;
+        let attempt = || describe(&self.0, &hop, request.get_ref());
+        self.0.read(&hop, attempt).await.map(Response::new)
+    }
+
+    async fn read_archive(
+        &self,
+        request: Request<wire::ReadArchiveRequest>,
+    ) -> Result<Response<wire::ReadArchiveResponse>, Status> {
+        let hop = Hop::of(request.metadata())?;
+        let attempt = || read(&self.0, &hop, request.get_ref());
+        self.0.read(&hop, attempt).await.map(Response::new)
+    }
+}
+
+async fn describe(
+    node: &Node,
+    hop: &Hop,
+    request: &wire::DescribeArchiveRequest,
+) -> Result<wire::DescribeArchiveResponse, Status> {
+    let workspace = admitted(hop, &request.workspace)?;
+    let spread = node.spread(hop).await?;
+    let here = spread.here.iter().map(|handle| async {
+        let archive = archive_of(node, handle, None).await?;
+        Ok::<_, ServerError>(wire::PartitionArchive {
+            partition: handle.partition().get(),
+            last_index: archive.end().get(),
+            complete_since: archive.complete_since().map(timestamp_to_wire),
+        })
+    });
+    let mut partitions = try_join_all(here).await?;
+    let call = |channel, request| async { service(channel).describe_archive(request).await };
+    for there in spread.ask(node, request, call).await? {
+        partitions.extend(there.partitions);
+    }
+    partitions.sort_by_key(|it| it.partition);
+    let since = partitions.iter().filter_map(|it| it.complete_since);
+    Ok(wire::DescribeArchiveResponse {
+        complete_since: since.max_by_key(|it| (it.seconds, it.nanos)),
+        partitions,
+        now: Some(timestamp_to_wire(node.now())),
+        filling: fill_requests::labels(node, &workspace),
+    })
+}
+
+async fn read(
+    node: &Node,
+    hop: &Hop,
+    request: &wire::ReadArchiveRequest,
+) -> Result<wire::ReadArchiveResponse, Status> {
+    let query = page::Query::of(admitted(hop, &request.workspace)?, request)?;
+    let partition = PartitionId::new(request.partition);
+    if request.partition >= node.n_partitions() {
+        let text = format!(
+            "is {partition}, and the cluster has 0 to {}",
+            node.n_partitions() - 1
+        );
+        return Err(ServerError::invalid("partition", text).into());
+    }
+    match node.reader_of(hop, partition).await? {
+        Target::Here(handle) => {
+            let archive = archive_of(node, &handle, query.through).await?;
+            Ok(node
+                .archive_reader
+                .read(move || query.page_of(&archive))
+                .await?)
+        }
+        Target::There(leader) => {
+            let call = |channel| async {
+                service(channel)
+                    .read_archive(hop_request(request.clone(), &[]))
+                    .await
+            };
+            node.hop(partition, leader, call).await
+        }
+        Target::Nowhere => Err(node.not_leader(partition).into()),
+    }
+}
+
+/// The archive of a partition that is led here, once it reaches that entry or all that was
+/// acknowledged.
+async fn archive_of(
+    node: &Node,
+    handle: &PartitionHandle,
+    through: Option<Lsn>,
+) -> Result<Arc<Archive>, ServerError> {
+    let partition = handle.partition();
+    if !node.archives().are_kept() {
+        let reason = format!(
+            "the event archive is off: archive.retention is 0 on the node that leads partition {partition}"
+        );
+        return Err(ServerError::Precondition { reason });
+    }
+    let archive = node.archives().get(partition);
+    let archive = archive.ok_or_else(|| node.not_leader(partition))?;
+    if through.is_none_or(|through| archive.end() < through) {
+        let proven = handle.prove_leadership().await;
+        proven.map_err(|refusal| ServerError::Unavailable {
+            reason: refusal.to_string(),
+        })?;
+    }
+    if archive.is_fetching() && !node.routes().is_alone() {
+        let reason = format!(
+            "the leader of partition {partition} is fetching its event archive from other replicas"
+        );
+        return Err(ServerError::Unavailable { reason });
+    }
+    Ok(archive)
+}
+
+fn admitted(hop: &Hop, workspace: &str) -> Result<WorkspaceId, ServerError> {
+    let workspace = workspace_id(workspace);
+    let workspace =
+        workspace.map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
+    hop.workspaces.admit(&workspace)?;
+    Ok(workspace)
+}
+
+fn service(channel: CallChannel) -> ArchiveServiceClient<CallChannel> {
+    ArchiveServiceClient::new(channel).max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX)
+}

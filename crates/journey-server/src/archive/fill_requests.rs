@@ -1,0 +1,167 @@
+//! Which aggregates are still to be filled, and where: records of the metadata, so that whoever
+//! leads a partition after a crash or a failover takes the work up.
+//!
+//! ```text
+//!   name    <revision> <aggregate> <aggregate> …      written before that revision is published
+//!   value   <partition> <partition> …                 those that are done; the last removes the record
+//! ```
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use journey_consensus::limits::SETTING_NAME_SIZE_BYTES_MAX;
+use journey_consensus::{MetadataError, MetadataState, SettingKind};
+use journey_proto::v1 as wire;
+use journey_types::{AggregateId, PartitionId, StoredFormat, WorkspaceId};
+use journey_wire::timestamp_from_wire;
+use tokio::time::timeout;
+
+use crate::error::ServerError;
+use crate::node::{Node, within};
+use crate::router::Hop;
+
+/// As many numbers of 20 digits as fit into a name beside the revision.
+const AGGREGATES_PER_REQUEST_MAX: usize = SETTING_NAME_SIZE_BYTES_MAX / 21 - 1;
+/// A publish waits so long for its aggregates; a large archive is read behind it.
+const PUBLISH_WAIT_MAX: Duration = Duration::from_secs(3);
+
+/// Aggregates that came with one publish.
+#[derive(Debug, Clone)]
+pub(super) struct FillRequest {
+    pub(super) name: String,
+    pub(super) revision: u64,
+    pub(super) aggregates: BTreeSet<AggregateId>,
+    done: BTreeSet<u64>,
+}
+
+impl FillRequest {
+    /// Those whose revision was published.
+    pub(super) fn all(metadata: &MetadataState) -> impl Iterator<Item = Self> {
+        let records = metadata
+            .settings()
+            .filter(|(kind, ..)| *kind == SettingKind::Fill);
+        records.filter_map(|(_, name, record)| {
+            let mut named = numbers(name);
+            Some(Self {
+                name: name.to_owned(),
+                revision: named.next().filter(|it| *it <= metadata.revision())?,
+                aggregates: named.map(AggregateId::new).collect(),
+                done: numbers(&record.value).collect(),
+            })
+        })
+    }
+
+    pub(super) fn is_done_in(&self, partition: PartitionId) -> bool {
+        self.done.contains(&partition.get().into())
+    }
+
+    pub(super) async fn note_done(
+        &self,
+        node: &Node,
+        partition: PartitionId,
+    ) -> Result<(), MetadataError> {
+        // Ends: each conflict is another partition that is done.
+        loop {
+            let metadata = node.metadata().latest().await?;
+            let Some(record) = metadata.setting(SettingKind::Fill, &self.name) else {
+                return Ok(());
+            };
+            let mut done: BTreeSet<u64> = numbers(&record.value).collect();
+            done.insert(partition.get().into());
+            let value = (done.len() < node.n_partitions() as usize).then(|| text(done));
+            let set =
+                (node.metadata()).set_setting(SettingKind::Fill, &self.name, record.version, value);
+            match set.await {
+                Err(MetadataError::Conflict { .. }) => {}
+                set => return set.map(drop),
+            }
+        }
+    }
+}
+
+/// Asks for the new aggregates of a revision that is about to be published. Where another publish
+/// gets that revision, nothing is found to be filled.
+pub(crate) async fn request_fills(
+    node: &Node,
+    revision: u64,
+    aggregates: &[AggregateId],
+) -> Result<(), ServerError> {
+    if !fills(node) {
+        return Ok(());
+    }
+    let metadata = node.metadata();
+    for aggregates in aggregates.chunks(AGGREGATES_PER_REQUEST_MAX) {
+        let ids = aggregates.iter().map(|id| id.get());
+        let name = text(std::iter::once(revision).chain(ids));
+        if metadata
+            .current()
+            .setting(SettingKind::Fill, &name)
+            .is_none()
+        {
+            let set = metadata.set_setting(SettingKind::Fill, &name, 0, Some(String::new()));
+            let set = within(node.answer_max(), set).await;
+            set.unwrap_or(Err(MetadataError::OutcomeUnknown))?;
+        }
+    }
+    Ok(())
+}
+
+/// What a publish says of its new aggregates, after it has waited a little for them.
+pub(crate) async fn fill_notes(node: &Node, revision: u64, labels: &[String]) -> Vec<String> {
+    if labels.is_empty() {
+        return Vec::new();
+    }
+    let outcome = match fills(node) {
+        true => outcome(node, revision).await,
+        false => "starts counting now; earlier events are not in it".to_owned(),
+    };
+    labels
+        .iter()
+        .map(|label| format!("{label} {outcome}"))
+        .collect()
+}
+
+async fn outcome(node: &Node, revision: u64) -> String {
+    let mut metadata = node.metadata().watch();
+    let filled = metadata.wait_for(|it| FillRequest::all(it).all(|it| it.revision != revision));
+    let is_filled = matches!(timeout(PUBLISH_WAIT_MAX, filled).await, Ok(Ok(_)));
+    let (hop, request) = (Hop::default(), wire::DescribeArchiveRequest::default());
+    let described = timeout(PUBLISH_WAIT_MAX, super::describe(node, &hop, &request)).await;
+    let Ok(Ok(archive)) = described else {
+        return "is filled from the event archive as far back as that reaches: see `journeyctl event status`".to_owned();
+    };
+    let events = match archive.complete_since.as_ref().map(timestamp_from_wire) {
+        Some(since) => format!("events received since {since}"),
+        None => "all events".to_owned(),
+    };
+    match is_filled {
+        true => format!("was filled from the event archive and is exact for {events}"),
+        false => format!(
+            "is being filled from the event archive and will be exact for {events}; `journeyctl event status` names it until then"
+        ),
+    }
+}
+
+/// The aggregates of a workspace that are being filled, for people.
+pub(super) fn labels(node: &Node, workspace: &WorkspaceId) -> Vec<String> {
+    let (metadata, catalog) = (node.metadata().current(), node.catalog());
+    let ids: BTreeSet<_> = FillRequest::all(&metadata)
+        .flat_map(|it| it.aggregates)
+        .collect();
+    let specs = catalog.within(workspace).aggregates.values().flatten();
+    let filling = specs.filter(|spec| ids.contains(&spec.id));
+    filling.map(|spec| spec.label.clone()).collect()
+}
+
+fn fills(node: &Node) -> bool {
+    node.archives().are_kept() && node.must_store(StoredFormat::FILLED_AGGREGATES).is_ok()
+}
+
+fn numbers(text: &str) -> impl Iterator<Item = u64> {
+    text.split(' ').filter_map(|number| number.parse().ok())
+}
+
+fn text(numbers: impl IntoIterator<Item = u64>) -> String {
+    let numbers: Vec<String> = numbers.into_iter().map(|it| it.to_string()).collect();
+    numbers.join(" ")
+}
