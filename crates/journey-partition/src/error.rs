@@ -120,6 +120,14 @@ pub enum PartitionError {
         /// Why.
         reason: String,
     },
+    /// The archive of its events cannot be written.
+    #[error("partition {partition} cannot write its event archive: {reason}")]
+    NotArchived {
+        /// Which partition.
+        partition: PartitionId,
+        /// Why.
+        reason: String,
+    },
     /// The partition's actor did not start.
     #[error("partition {partition} did not start: {reason}")]
     NotStarted {

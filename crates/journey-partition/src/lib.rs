@@ -26,6 +26,7 @@ pub mod core;
 pub mod actor;
 
 mod applier;
+mod archive_sink;
 mod replica;
 
 mod solo;
@@ -35,6 +36,7 @@ pub use crate::actor::{
     PartitionOptions, SubmitError,
 };
 pub use crate::applier::{Applier, Committed, EntryForm};
+pub use crate::archive_sink::{ArchiveSink, JournalPosition};
 pub use crate::clock::Clock;
 pub use crate::core::{
     Answer, ClockHeld, ConfirmationId, CoreOptions, Decide, DepthHistogram, Destinations,

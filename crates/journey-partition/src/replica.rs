@@ -18,6 +18,7 @@
 //! reflect, for the owner of the log to check when it opens.
 
 mod apply;
+mod archiving;
 mod cache;
 mod checkpoint;
 mod counts;
@@ -66,6 +67,7 @@ pub use self::timers::TimerPage;
 use self::unused_versions::UnusedVersions;
 use self::usage::UsageLook;
 pub use self::usage::{Usage, Usages};
+use crate::archive_sink::ArchiveSink;
 use crate::error::PartitionError;
 use crate::limits::RETIRED_PER_ADOPTION_MAX;
 use crate::reader::Loaded;
@@ -121,6 +123,7 @@ pub struct Replica {
     streams: Streams,
     unused_versions: UnusedVersions,
     usage: UsageLook,
+    archive: Option<Arc<dyn ArchiveSink>>,
     /// Held by the one checkpointer that writes.
     writer: Arc<Mutex<()>>,
     n_superseded: u64,
@@ -175,6 +178,7 @@ impl Replica {
             streams: Streams::default(),
             unused_versions: UnusedVersions::default(),
             usage: UsageLook::default(),
+            archive: None,
             writer: Arc::default(),
             n_superseded: 0,
             n_adopted: 0,

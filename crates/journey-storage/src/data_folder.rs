@@ -8,6 +8,7 @@
 //!   <data>/UNSEALED there while rows of earlier formats wait to be sealed and moved
 //!   <data>/log/     Raft log and votes of all groups: flushed before anything is acknowledged
 //!   <data>/state/   one tree per partition: written behind, flushed with the floor
+//!   <data>/archive/ accepted events, kept by `journey-archive`
 //! ```
 //!
 //! A restart needs keys and both databases as they are; never restore one without the others.

@@ -23,7 +23,10 @@ pub(crate) fn io_error(
 }
 
 /// Creates the folder and those above it, and makes their names survive a power cut.
-pub(crate) fn create_folder(path: &Path) -> Result<(), StorageError> {
+///
+/// # Errors
+/// What the file system says.
+pub fn create_folder(path: &Path) -> Result<(), StorageError> {
     if path.is_dir() {
         return Ok(());
     }
@@ -46,7 +49,10 @@ pub(crate) fn parent_of(path: &Path) -> &Path {
 }
 
 /// Makes the names in a folder survive a power cut.
-pub(crate) fn sync_folder(path: &Path) -> Result<(), StorageError> {
+///
+/// # Errors
+/// What the file system says.
+pub fn sync_folder(path: &Path) -> Result<(), StorageError> {
     let folder = File::open(path).map_err(io_error("opening", path))?;
     folder.sync_all().map_err(io_error("syncing", path))
 }

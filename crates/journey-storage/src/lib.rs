@@ -56,11 +56,12 @@ pub use backup_keys::{BACKUP_ADDRESS_SIZE_BYTES, BackupAddress, BackupKeys};
 pub use data_folder::{DataFolder, DataFolderOptions, FORMAT_VERSION};
 pub use engine::{Engine, Put, Row, Tree};
 pub use error::StorageError;
+pub use files::{create_folder, sync_folder};
 pub use keys::{KeyReader, KeyWriter, MalformedKey};
 pub use memory::{CrashPoint, Fault, MemoryEngine};
 pub use scan::Scan;
 pub use sealed::{SealedEngine, SealingPass};
-pub use sealing_key::{SEALED, SealingKey};
+pub use sealing_key::{SEAL_SIZE_BYTES, SEALED, SealingKey};
 pub use sealing_keys::SealingKeys;
 pub use sled::{
     SledEngine, SledOptions, is_engine_thread, panic_is_contained, panic_stops_flushes,

@@ -18,7 +18,9 @@ pub const SEAL_SIZE_BYTES: usize = HEADER_SIZE_BYTES + 16;
 pub struct SealingKey(LessSafeKey);
 
 impl SealingKey {
-    pub(crate) fn new(secret: Secret) -> Self {
+    /// The key of a secret.
+    #[must_use]
+    pub fn new(secret: Secret) -> Self {
         let key = UnboundKey::new(&AES_256_GCM, &secret);
         Self(LessSafeKey::new(key.expect("a secret has 32 bytes")))
     }

@@ -153,6 +153,7 @@ impl PartitionCore {
         let is_of_operator = match command {
             Command::ReplayDeadLetter { .. }
             | Command::ReplayQuarantined { .. }
+            | Command::FillAggregates(_)
             | Command::RetryParked(_)
             | Command::Discard { .. }
             | Command::Quarantine { .. }

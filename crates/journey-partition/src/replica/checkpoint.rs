@@ -16,6 +16,7 @@ use journey_codec::Control;
 use journey_customer::JourneyCounts;
 use journey_types::Lsn;
 
+use super::archiving::sync_archive;
 use super::cache::{Sweep, Taken};
 use super::counts::CountsKey;
 use super::place::Place;
@@ -92,9 +93,9 @@ impl Checkpointer {
                 torn_through,
             } => write_customers(&rows, &taken, rows_through, torn_through)
                 .and_then(|written| replica.lock().settle(&taken, &written, rows_through)),
-            Work::Floor(pass) => {
-                write_floor(&rows, &pass).map(|()| replica.lock().move_floor(*pass))
-            }
+            Work::Floor(pass) => sync_archive(replica)
+                .and_then(|()| write_floor(&rows, &pass))
+                .map(|()| replica.lock().move_floor(*pass)),
         };
         done.map_err(|error| replica.lock().halt(error))
     }

@@ -165,6 +165,7 @@ impl SnapshotReceiver {
             next.timers_read = current.timers_read.clone();
             // Streams of the old state end; their numbers are not given again.
             next.streams.n_opened = current.streams.n_opened;
+            next.inherit_archive(&current)?;
             *current = next;
         }
         // Those of the old generation.

@@ -130,6 +130,7 @@ pub(super) fn accepted(state: &CustomerState, stamp: Timestamp, draw: &mut Draw)
         aggregate: AggregateId::new(draw.below(4)),
         window_max: (draw.below(2) > 0).then(|| TimeSpan::from_days(30)),
         amount_nanos: i128::from(draw.next()),
+        since: None,
     });
     let feeds = feeds.collect();
     FactBody::History(HistoryFact::EventAccepted {
