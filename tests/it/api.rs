@@ -58,6 +58,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             .collect();
         let public = [
             "v1.AccessService",
+            "v1.ArchiveService",
             "v1.AuditService",
             "v1.BackupService",
             "v1.ClusterService",

@@ -13,6 +13,22 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "security/changeover::a_running_cluster_is_closed_node_by_node",
     ),
     (
+        "journeyctl event export",
+        "archive::an_export_has_each_event_once_and_reads_back_equal",
+    ),
+    (
+        "journeyctl event status",
+        "archive::a_new_aggregate_counts_each_event_once_over_a_kill",
+    ),
+    (
+        "ArchiveService/ReadArchive",
+        "archive::an_export_has_each_event_once_and_reads_back_equal",
+    ),
+    (
+        "ArchiveService/DescribeArchive",
+        "archive::a_new_aggregate_counts_each_event_once_over_a_kill",
+    ),
+    (
         "journeyctl audit list",
         "security/audit::every_change_has_its_caller_in_a_chain_that_holds",
     ),

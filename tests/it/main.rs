@@ -10,6 +10,7 @@
 )]
 
 mod api;
+mod archive;
 mod at_rest;
 mod authoring;
 mod backup;

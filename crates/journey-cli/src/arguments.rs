@@ -7,6 +7,7 @@ mod context;
 mod customer;
 mod debug;
 mod document;
+mod event;
 mod given;
 mod journey;
 mod mail;
@@ -30,6 +31,7 @@ pub(crate) use self::context::ContextCommand;
 pub(crate) use self::customer::{ConsentArguments, CustomerCommand, TimelineArguments};
 pub(crate) use self::debug::{DebugCommand, LogLevelCommand, TopArguments};
 pub(crate) use self::document::DocumentCommand;
+pub(crate) use self::event::{EventCommand, ExportArguments, ExportFormat, PastInstant};
 pub(crate) use self::given::{Given, Said};
 pub(crate) use self::journey::{
     ControlArguments, EnrollArguments, JourneyCommand, JsonObject, PreviewArguments,
@@ -135,6 +137,9 @@ pub enum Command {
     Journey(JourneyCommand),
     /// Send events from files to a node.
     Ingest(IngestArguments),
+    /// Export events from the archive, and see how far back it reaches.
+    #[command(subcommand)]
+    Event(EventCommand),
     /// Look at customers.
     #[command(subcommand)]
     Customer(CustomerCommand),

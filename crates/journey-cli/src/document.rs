@@ -42,7 +42,7 @@ pub(crate) async fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-async fn documents(client: &Client, kind: &str) -> anyhow::Result<Vec<wire::Document>> {
+pub(crate) async fn documents(client: &Client, kind: &str) -> anyhow::Result<Vec<wire::Document>> {
     let mut documents = Vec::new();
     let mut page_token = String::new();
     loop {

@@ -24,6 +24,7 @@ mod deadletter;
 mod debug;
 mod diagnoses;
 mod document;
+mod event;
 mod event_files;
 mod ingest;
 mod journey;

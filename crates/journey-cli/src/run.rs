@@ -10,7 +10,7 @@ use crate::arguments::{Arguments, Command, Given};
 use crate::output::{Output, remark};
 use crate::target::Target;
 use crate::{
-    audit, backup, cluster, config, console, context, customer, deadletter, debug, document,
+    audit, backup, cluster, config, console, context, customer, deadletter, debug, document, event,
     ingest, journey, log_level, mail, node, operation, partition, quarantine, segment, simulate,
     token, top, upgrade, worker, workspace,
 };
@@ -65,6 +65,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
     match arguments.command {
         Command::Journey(command) => journey::run(command, nodes, workspace, &output).await,
         Command::Ingest(command) => ingest::run(command, nodes, workspace, &output).await,
+        Command::Event(command) => event::run(command, nodes, workspace, output).await,
         Command::Customer(command) => customer::run(command, nodes, workspace, &output).await,
         Command::Segment(command) => segment::run(command, nodes, workspace, &output).await,
         Command::Context(command) => context::run(command, nodes, &output).await,
@@ -84,7 +85,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Top(arguments) => top::run(arguments, nodes, &output).await,
         Command::Debug(command) => debug::run(command, nodes, &output).await,
         Command::LogLevel(command) => log_level::run(command, nodes, &output).await,
-        Command::Simulate(command) => simulate::run(&command, workspace, &output),
+        Command::Simulate(command) => simulate::run(&command, nodes, workspace, &output).await,
         Command::Audit(command) => audit::run(command, nodes, &output).await,
         Command::Token(command) => token::run(command, nodes, &output).await,
         Command::Config(command) => config::run(&command, &arguments.target, given, output),

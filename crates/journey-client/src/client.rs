@@ -2,6 +2,7 @@
 
 use journey_proto::v1 as wire;
 use journey_proto::v1::access_service_client::AccessServiceClient;
+use journey_proto::v1::archive_service_client::ArchiveServiceClient;
 use journey_proto::v1::audit_service_client::AuditServiceClient;
 use journey_proto::v1::backup_service_client::BackupServiceClient;
 use journey_proto::v1::cluster_service_client::ClusterServiceClient;
@@ -133,6 +134,11 @@ impl Client {
         Ok(answer.status() == ServingStatus::Serving)
     }
 
+    fn archive_service(&self) -> ArchiveServiceClient<CallChannel> {
+        ArchiveServiceClient::new(self.channel.clone())
+            .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
+    }
+
     fn audit_service(&self) -> AuditServiceClient<CallChannel> {
         AuditServiceClient::new(self.channel.clone())
             .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
@@ -197,6 +203,14 @@ impl Client {
             .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
     }
 
+    unary!(
+        /// Says how far the event archive reaches.
+        describe_archive, archive_service, DescribeArchiveRequest => DescribeArchiveResponse
+    );
+    unary!(
+        /// Reads archived events of a partition, one page.
+        read_archive, archive_service, ReadArchiveRequest => ReadArchiveResponse
+    );
     unary!(
         /// Reads the latest changes, one page.
         list_audit, audit_service, ListAuditRequest => ListAuditResponse

@@ -167,11 +167,14 @@ pub(crate) fn instance_ref() -> BoxedStrategy<InstanceRef> {
 }
 
 fn feed() -> impl Strategy<Value = Feed> {
-    (aggregate_id(), of(span()), nanos()).prop_map(|(aggregate, window_max, amount_nanos)| Feed {
-        aggregate,
-        window_max,
-        amount_nanos,
-    })
+    (aggregate_id(), of(span()), nanos(), of(any::<u64>())).prop_map(
+        |(aggregate, window_max, amount_nanos, since)| Feed {
+            since: since.map(Sequence::new),
+            aggregate,
+            window_max,
+            amount_nanos,
+        },
+    )
 }
 
 fn timer_kind() -> impl Strategy<Value = TimerKind> {
@@ -421,6 +424,9 @@ fn entry_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
         }),
         (id::<JourneyId>(), of(text()))
             .prop_map(|(journey, key)| FactBody::Entry(EntryFact::Dequeued { journey, key })),
+        (timestamp(), vec(feed(), 0..3)).prop_map(|(occurred_at, feeds)| {
+            FactBody::History(HistoryFact::EarlierEventCounted { occurred_at, feeds })
+        }),
         vec(aggregate_id(), 0..3).prop_map(|aggregates| {
             FactBody::History(HistoryFact::AggregatesForgotten { aggregates })
         }),

@@ -199,6 +199,10 @@ kinds! {
             40 => AggregatesForgotten as "AggregatesForgotten" {
                 1 => aggregates,
             },
+            70 => EarlierEventCounted as "EarlierEventCounted" {
+                1 => occurred_at,
+                2 => feeds,
+            },
         }
     }
 }
@@ -501,6 +505,7 @@ message! {
         1 => aggregate,
         2 => window_max,
         3 => amount_nanos,
+        13 => since,
     }
 }
 

@@ -241,6 +241,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(added::dated_traits())
         .chain([
             added::forgotten(),
+            added::earlier_event_counted(),
             added::reviewed(),
             added::interest_told(),
         ])

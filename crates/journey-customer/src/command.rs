@@ -9,6 +9,7 @@ use journey_types::{
 
 use crate::effect::OutboxRow;
 use crate::entry::Enrollment;
+use crate::history::EarlierEvents;
 use crate::incident::SetAside;
 use crate::instance::Instance;
 use crate::measure::Measure;
@@ -25,6 +26,8 @@ pub enum Command {
     },
     /// A service asks that the customer enters a journey.
     Enroll(Arc<Enrollment>),
+    /// Lets new aggregates count events out of the archive.
+    FillAggregates(Arc<EarlierEvents>),
     /// Timers may be due at the turn's stamp; stale ones are found out in `decide`.
     FireTimers,
     /// Goes on with a turn that reached its budget, at the same stamp.
@@ -133,6 +136,7 @@ impl Command {
         match self {
             Self::Ingest { .. } => "ingest",
             Self::Enroll(_) => "enroll",
+            Self::FillAggregates(_) => "fill",
             Self::FireTimers => "timer",
             Self::ContinueTurn => "continue",
             Self::Claim { .. } => "claim",
@@ -153,6 +157,7 @@ impl Command {
         match self {
             Self::Ingest { event, mode } => Some((event, *mode)),
             Self::Enroll(_)
+            | Self::FillAggregates(_)
             | Self::FireTimers
             | Self::ContinueTurn
             | Self::Claim { .. }
@@ -174,6 +179,7 @@ impl Command {
         match self {
             Self::Enroll(enrollment) => Some(enrollment),
             Self::Ingest { .. }
+            | Self::FillAggregates(_)
             | Self::FireTimers
             | Self::ContinueTurn
             | Self::Claim { .. }

@@ -5,6 +5,7 @@ mod claim;
 mod dead_letters;
 mod discard;
 mod enroll;
+mod fill;
 mod fire;
 mod ids;
 mod ingest;
@@ -124,9 +125,10 @@ pub fn decide(
         return Ok(decision);
     }
     match command {
-        Command::Ingest { .. } | Command::Enroll(_) | Command::ReplayQuarantined { .. } => {
-            Err(Rejection::StateTooLarge { size_bytes })
-        }
+        Command::Ingest { .. }
+        | Command::Enroll(_)
+        | Command::FillAggregates(_)
+        | Command::ReplayQuarantined { .. } => Err(Rejection::StateTooLarge { size_bytes }),
         // Time and outcomes cannot be refused: what they would move is parked instead, which
         // shrinks the customer.
         Command::FireTimers
@@ -173,6 +175,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
     match command {
         Command::Ingest { event, mode } => ingest::decide(turn, event, *mode),
         Command::Enroll(enrollment) => enroll::decide(turn, enrollment),
+        Command::FillAggregates(earlier) => Ok(fill::decide(turn, earlier)),
         Command::FireTimers => Ok(fire::decide(turn)),
         Command::ContinueTurn => {
             turn.go_on_after_pause();

@@ -271,7 +271,8 @@ impl Ending {
 
     /// What it is called where journeys ask for it: `completed`, the id of a goal,
     /// `exited:<reason>`.
-    pub(crate) fn outcome(&self) -> String {
+    #[must_use]
+    pub fn outcome(&self) -> String {
         match self {
             Self::Completed => "completed".to_owned(),
             Self::Goal(goal) => goal.clone(),

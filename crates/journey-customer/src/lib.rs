@@ -90,7 +90,7 @@ pub use entry::{
 };
 pub use experiment::{ArmRef, ArmResults, CanaryPlaces, ExperimentFact, Participation};
 pub use fact::{Fact, FactBody, InstanceRef};
-pub use history::{Aggregate, Feed, History, HistoryFact};
+pub use history::{Aggregate, EarlierEvents, Feed, History, HistoryFact};
 pub use incident::{
     Closing, DeadLetter, IncidentFact, Incidents, Parking, QuarantinedCommand, SetAside,
 };

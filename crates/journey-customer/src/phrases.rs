@@ -157,6 +157,7 @@ phrases! {
     Left "" = "#{instance} is taken from {step} of {journey} v{version}",
     ExitUndone "" = "#{instance} has not ended after all",
     Placed "operation" = "#{instance} is now at {step} of {journey} v{version}",
+    EarlierEventCounted "" = "an earlier event counted",
 }
 
 impl Phrase {

@@ -95,6 +95,7 @@ fn history(fact: &HistoryFact, out: &mut Phrases) {
         HistoryFact::EnrollmentAccepted { journey, .. } => {
             out.say(Phrase::Enrolled, &[journey.as_str().into()]);
         }
+        HistoryFact::EarlierEventCounted { .. } => out.say(Phrase::EarlierEventCounted, &[]),
         HistoryFact::AggregatesForgotten { aggregates } => {
             let n_forgotten = PhraseValue::Number(aggregates.len() as u64);
             out.say(Phrase::AggregatesForgotten, &[n_forgotten]);

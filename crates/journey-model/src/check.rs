@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::str::FromStr;
 
-use journey_types::{ConnectorId, ContentId, JourneyId, WorkspaceId};
+use journey_types::{AggregateId, ConnectorId, ContentId, JourneyId, WorkspaceId};
 
 use crate::catalog::{Catalog, ConditionOwner, PublishedDocument, aggregates_of};
 use crate::context::CONTEXT_ID;
@@ -37,9 +37,10 @@ pub struct CheckReport {
     pub named: Vec<(DocumentKind, String, Option<WorkspaceId>)>,
     /// Those who ask something that nobody was asked yet: every customer has to be.
     pub new_conditions: Vec<ConditionOwner>,
-    /// What must be counted that nothing published counts yet, for people: `count(purchase)`. Such
-    /// a count starts when the documents are published; earlier events are not in it.
+    /// What must be counted that nothing published counts yet, for people: `count(purchase)`.
     pub new_aggregates: Vec<String>,
+    /// The ids of those.
+    pub new_aggregate_ids: Vec<AggregateId>,
 }
 
 /// A document that can be published.
@@ -435,6 +436,7 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
         }
         report.diagnostics.extend(file.problems.into_diagnostics());
     }
+    report.new_aggregate_ids = new_aggregates.keys().copied().collect();
     report.new_aggregates = new_aggregates.into_values().collect();
     report.new_aggregates.sort();
     report

@@ -14,6 +14,7 @@ mod absent_traits;
 mod access;
 mod api_metrics;
 mod approval;
+mod archive;
 mod audit;
 mod backup_source;
 mod backups;
@@ -70,6 +71,7 @@ pub use access::{
     calls, role_of,
 };
 pub use api_metrics::ApiMetrics;
+pub use archive::fill_aggregates;
 pub use audit::AuditApi;
 pub use backup_source::BackupSource;
 pub use backups::BackupApi;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use journey_archive::Archives;
 use journey_consensus::MetadataHandle;
 use journey_customer::Command;
 use journey_model::{Catalog, Surroundings};
@@ -25,6 +26,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::access::{Access, AccessRules};
 use crate::api_metrics::ApiMetrics;
+use crate::archive::PacedReader;
 use crate::backup_source::BackupSource;
 use crate::console_links::ConsoleLinks;
 use crate::diagnostics::Diagnostics;
@@ -68,6 +70,8 @@ pub struct NodeParts {
     pub survey_source: Arc<dyn SurveySource>,
     /// What callers are asked for.
     pub access: AccessRules,
+    /// The events that its replicas keep.
+    pub archives: Arc<Archives>,
     /// Who takes backups.
     pub backup_source: Arc<dyn BackupSource>,
     /// What opens the console; `None` where the node has none.
@@ -93,6 +97,7 @@ pub struct Node {
     channels: HopChannels,
     access: Access,
     stopping: CancellationToken,
+    pub(crate) archive_reader: PacedReader,
     /// One publish at a time on this node; others are refused by the compare-and-set on the
     /// revision.
     pub(crate) publishing: tokio::sync::Mutex<()>,
@@ -120,6 +125,7 @@ impl Node {
             access,
             parts,
             stopping: CancellationToken::new(),
+            archive_reader: PacedReader::default(),
             publishing: tokio::sync::Mutex::new(()),
         }
     }
@@ -154,6 +160,12 @@ impl Node {
     /// Whether streams are to end.
     pub(crate) const fn stopping(&self) -> &CancellationToken {
         &self.stopping
+    }
+
+    /// The events that its replicas keep.
+    #[must_use]
+    pub fn archives(&self) -> &Archives {
+        &self.parts.archives
     }
 
     /// Who takes backups.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use journey_proto::v1::access_service_server::AccessServiceServer;
+use journey_proto::v1::archive_service_server::ArchiveServiceServer;
 use journey_proto::v1::audit_service_server::AuditServiceServer;
 use journey_proto::v1::backup_service_server::BackupServiceServer;
 use journey_proto::v1::cluster_service_server::ClusterServiceServer;
@@ -27,6 +28,7 @@ use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 
 use crate::access::{AccessApi, Authorize};
+use crate::archive::ArchiveApi;
 use crate::audit::AuditApi;
 use crate::backups::BackupApi;
 use crate::cluster::ClusterApi;
@@ -147,6 +149,7 @@ async fn serve_api(
     let customers = CustomerServiceServer::new(CustomerApi::new(Arc::clone(&node)));
     let cluster = ClusterServiceServer::new(ClusterApi::new(Arc::clone(&node)));
     let access = AccessServiceServer::new(AccessApi::new(Arc::clone(&node)));
+    let archive = ArchiveServiceServer::new(ArchiveApi(Arc::clone(&node)));
     let audit = AuditServiceServer::new(AuditApi::new(Arc::clone(&node)));
     let authorize = Authorize::new(Arc::clone(&node));
     let backups = BackupServiceServer::new(BackupApi::new(Arc::clone(&node)));
@@ -180,6 +183,7 @@ async fn serve_api(
         .add_service(quarantine)
         .add_service(cluster)
         .add_service(access)
+        .add_service(archive)
         .add_service(audit)
         .add_service(backups)
         .add_service(diagnostics)
@@ -217,6 +221,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         ClusterServiceServer::<ClusterApi>::NAME,
         AccessServiceServer::<AccessApi>::NAME,
         AuditServiceServer::<AuditApi>::NAME,
+        ArchiveServiceServer::<ArchiveApi>::NAME,
         BackupServiceServer::<BackupApi>::NAME,
         DiagnosticsServiceServer::<DiagnosticsApi>::NAME,
         WorkspaceServiceServer::<WorkspaceApi>::NAME,

@@ -23,6 +23,8 @@ impl StoredFormat {
     pub const BACKUP_MARKS: Self = Self(3);
     /// From here on customers follow what operators ask of many.
     pub const OPERATIONS: Self = Self(3);
+    /// From here on aggregates know since when they count, and new ones are filled from the archive.
+    pub const FILLED_AGGREGATES: Self = Self(3);
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(3);
 

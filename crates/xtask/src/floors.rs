@@ -22,6 +22,7 @@ const FLOORS: &[(&str, u8)] = &[
     ("journey-consensus", 5),
     ("journey-rehearsal", 5),
     ("journey-backup", 5),
+    ("journey-archive", 5),
     ("journey-server", 6),
     ("journey-client", 6),
     ("journey-console", 7),

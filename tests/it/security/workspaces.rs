@@ -89,11 +89,17 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         };
     }
     of_customer! {
+        "ArchiveService/ReadArchive" read_archive ReadArchiveRequest
         "CustomerService/GetCustomer" get_customer GetCustomerRequest
         "CustomerService/ListInstances" list_instances ListInstancesRequest
         "CustomerService/GetTimeline" get_timeline GetTimelineRequest
         "CustomerService/ExplainCustomer" explain_customer ExplainCustomerRequest
     }
+    let request = wire::DescribeArchiveRequest {
+        workspace: workspace.clone(),
+    };
+    let answer = shop.describe_archive(request).await;
+    refused.expect("ArchiveService/DescribeArchive", answer);
     let request = wire::ReleaseCustomerRequest {
         workspace: workspace.clone(),
         customer_id: customer_id.clone(),

@@ -7,11 +7,11 @@ use clap::{Args, Subcommand};
 use journey_model::Verb;
 use journey_types::{StepId, Value, read_json};
 
-use super::number;
 use super::operation::{
     AccelerationArguments, CareArguments, FilterArguments, InsideArguments, LaunchArguments,
     PublishArguments,
 };
+use super::{PastInstant, number};
 
 /// `journeyctl journey …`
 #[derive(Debug, Subcommand)]
@@ -270,8 +270,16 @@ pub struct SimulateArguments {
     /// Files of events, `-` for standard input: JSON (native, CloudEvents or Segment, also mixed),
     /// or delimited text with --map; each may be packed with gzip. A line that cannot be read is
     /// reported and counted, and the rest goes on; the exit code is then 1.
-    #[arg(long, required = true, num_args = 1..)]
+    #[arg(long, required_unless_present = "archive", num_args = 1..)]
     pub events: Vec<PathBuf>,
+    /// Take the events from the cluster's archive: those that the workspace received in so long a
+    /// time (30d), or since a day or an instant.
+    #[arg(long, value_name = "SINCE", conflicts_with_all = ["events", "map"])]
+    pub archive: Option<PastInstant>,
+    /// Say what differs from other journeys over the same events: from a YAML file or folder, or
+    /// from those that are published (`live`), on top of which --journeys then run.
+    #[arg(long, value_name = "live|PATH")]
+    pub compare: Option<PathBuf>,
     /// A YAML file with a `map` document that says how to read lines that are not JSON.
     #[arg(long)]
     pub map: Option<PathBuf>,

@@ -8,8 +8,8 @@ use journey_customer::{
     MessageBody, OutboxRow, PausedTurn, Profile, TimelineEntry, WatchedGoal, WorkBody,
 };
 use journey_types::{
-    BackupMark, Channel, ContentId, CustomerKey, EventName, Fingerprint, JourneyId, StepId,
-    StoredFormat, TimeSpan, Timestamp,
+    BackupMark, Channel, ContentId, CustomerKey, EventName, Fingerprint, JourneyId, Sequence,
+    StepId, StoredFormat, TimeSpan, Timestamp,
 };
 use proptest::collection::{btree_map, vec, vec_deque};
 use proptest::option::of;
@@ -34,14 +34,18 @@ fn aggregate() -> BoxedStrategy<Aggregate> {
         of(timestamp()),
         nanos(),
         vec_deque((timestamp(), nanos()), 0..4),
+        of(any::<u64>()),
     )
-        .prop_map(|(n_events, first, last, sum_nanos, recent)| Aggregate {
-            n_events,
-            first,
-            last,
-            sum_nanos,
-            recent,
-        })
+        .prop_map(
+            |(n_events, first, last, sum_nanos, recent, since)| Aggregate {
+                since: since.map(Sequence::new),
+                n_events,
+                first,
+                last,
+                sum_nanos,
+                recent,
+            },
+        )
         .boxed()
 }
 

@@ -22,25 +22,27 @@ impl Message for Aggregate {
             last,
             sum_nanos,
             recent,
+            since,
         } = self;
         n_events.write(1, out);
         first.write(2, out);
         last.write(3, out);
         sum_nanos.write(4, out);
-        if recent.is_empty() {
-            return;
+        if !recent.is_empty() {
+            stamps::write(recent.iter().map(|(stamp, _)| *stamp), 5, out);
         }
-        stamps::write(recent.iter().map(|(stamp, _)| *stamp), 5, out);
         if recent.iter().any(|(_, nanos)| *nanos != 0) {
             for (_, nanos) in recent {
                 nanos.put(6, out);
             }
         }
+        since.write(16, out);
     }
 
     fn read_fields(mut fields: Fields<'_>) -> Result<Self, CodecError> {
         let message = Self::NAME;
         let (mut n_events, mut first, mut last, mut sum_nanos) = (None, None, None, None);
+        let mut since = None;
         let mut recent_stamps = Vec::new();
         let mut recent_nanos: Option<Vec<i128>> = None;
         while let Some((number, wire)) = fields.next(message)? {
@@ -51,6 +53,7 @@ impl Message for Aggregate {
                 4 => Field::read(&mut sum_nanos, wire),
                 5 => stamps::read(wire).map(|stamps| recent_stamps = stamps),
                 6 => Field::read(&mut recent_nanos, wire),
+                16 => Field::read(&mut since, wire),
                 field => return Err(CodecError::UnknownField { message, field }),
             }
             .map_err(|fault| fault.at(message, number))?;
@@ -63,6 +66,7 @@ impl Message for Aggregate {
             last: present(last, message, 3)?,
             sum_nanos: present(sum_nanos, message, 4)?,
             recent,
+            since: present(since, message, 16)?,
         })
     }
 }

@@ -6,12 +6,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    Deletion, EffectFact, EndedJourney, EntrySource, FactBody, HistoryFact, Instance, InstanceFact,
-    Interest, PausedTurn, Profile, ProfileFact, Standing, StandingFact, TurnFact, Usage, WaitState,
+    Deletion, EffectFact, EndedJourney, EntrySource, FactBody, Feed, HistoryFact, Instance,
+    InstanceFact, Interest, PausedTurn, Profile, ProfileFact, Standing, StandingFact, TurnFact,
+    Usage, WaitState,
 };
 use journey_types::{
     AggregateId, BackupMark, CatalogRevision, ConditionId, DefinitionVersion, EffectKey,
-    InstanceNumber, JourneyId, StoredFormat, TimeSpan, Timestamp, Value,
+    InstanceNumber, JourneyId, Sequence, StoredFormat, TimeSpan, Timestamp, Value,
 };
 
 use super::facts::{entered, granted};
@@ -83,6 +84,18 @@ pub(super) fn interest_told() -> FactBody {
 pub(super) fn forgotten() -> FactBody {
     let aggregates = vec![AggregateId::new(7), AggregateId::new(1 << 63)];
     FactBody::History(HistoryFact::AggregatesForgotten { aggregates })
+}
+
+pub(super) fn earlier_event_counted() -> FactBody {
+    FactBody::History(HistoryFact::EarlierEventCounted {
+        occurred_at: at(1_700_000_000_400),
+        feeds: vec![Feed {
+            aggregate: AggregateId::new(7),
+            window_max: None,
+            amount_nanos: 0,
+            since: Some(Sequence::new(2)),
+        }],
+    })
 }
 
 fn looks() -> BTreeMap<ConditionId, Timestamp> {
@@ -280,6 +293,7 @@ pub(super) fn added() -> Vec<(&'static str, Bytes)> {
         ("profile_with_times", profile.into_bytes().into()),
         ("versions_retired", encode_entry(&adoption())),
         ("aggregates_forgotten", fact(forgotten())),
+        ("earlier_event_counted", fact(earlier_event_counted())),
     ];
     added.extend(asked_of_everybody());
     added

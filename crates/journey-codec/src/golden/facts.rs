@@ -165,6 +165,7 @@ fn accepted() -> FactBody {
             aggregate: AggregateId::new(0x0102_0304_0506_0708),
             window_max: Some(TimeSpan::from_days(30)),
             amount_nanos: -29_990_000_000,
+            since: None,
         }],
     })
 }

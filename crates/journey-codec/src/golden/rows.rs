@@ -166,6 +166,7 @@ pub(super) fn customer() -> CustomerState {
         last: Some(at(2)),
         sum_nanos: 59_980_000_000,
         recent: VecDeque::from([(at(1), 29_990_000_000), (at(2), 29_990_000_000)]),
+        since: None,
     };
     state
         .history

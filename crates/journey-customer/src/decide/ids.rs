@@ -51,6 +51,7 @@ fn fingerprint_of(
         | Command::Claim { .. }
         | Command::Settle { .. }
         | Command::ReplayDeadLetter { .. }
+        | Command::FillAggregates(_)
         | Command::RetryParked(_)
         | Command::FollowControls
         | Command::Discard { .. }

@@ -56,7 +56,7 @@ impl Turn<'_> {
         self.budget.spend_step();
         self.follow(incoming.depth);
         self.forget_aggregates();
-        let feeds = self.feeds(incoming);
+        let feeds = self.feeds(&incoming.event);
         let size_before = self.budget.size_bytes();
         self.record(HistoryFact::EventAccepted {
             fingerprint: incoming.fingerprint,

@@ -1,9 +1,9 @@
 //! What an event and an `update` do to profile and history.
 
 use journey_model::{AggregateSpec, Expression};
-use journey_types::{ANONYMOUS_ID, CustomerEvent, IDENTIFY, Timestamp, Value};
+use journey_types::{ANONYMOUS_ID, CustomerEvent, IDENTIFY, StoredFormat, Timestamp, Value};
 
-use super::{EvaluationSubject, Incoming, Turn};
+use super::{EvaluationSubject, Turn};
 use crate::history;
 use crate::history::{Feed, HistoryFact};
 use crate::limits::IDENTIFIERS_MAX;
@@ -25,8 +25,7 @@ impl Turn<'_> {
     }
 
     /// The aggregates an event feeds by the adopted catalog, each with its amount.
-    pub(super) fn feeds(&self, incoming: &Incoming) -> Vec<Feed> {
-        let event = incoming.event.as_ref();
+    pub(crate) fn feeds(&self, event: &CustomerEvent) -> Vec<Feed> {
         let Some(specs) = self.context.catalog.aggregates.get(&event.name) else {
             return Vec::new();
         };
@@ -45,10 +44,13 @@ impl Turn<'_> {
         };
         let feed = |spec: &AggregateSpec| {
             let property = spec.property.as_deref();
+            let begins = self.context.stored_format >= StoredFormat::FILLED_AGGREGATES
+                && !self.state.history.contains_key(&spec.id);
             Feed {
                 aggregate: spec.id,
                 window_max: spec.window_max,
                 amount_nanos: property.map_or(0, |name| history::amount_nanos(event, name)),
+                since: begins.then(|| self.state.last_sequence.next()),
             }
         };
         specs.iter().filter(is_fed).map(feed).collect()

@@ -38,11 +38,7 @@ impl<'a> Turn<'a> {
     pub(crate) fn meet_conditions(&mut self) {
         let is_new = self.state.last_sequence == Sequence::default();
         if is_new || self.context.may_be_behind {
-            // What time has changed meanwhile moves the customer when its look comes.
-            self.note_conditions(|turn, id| {
-                let look_at = turn.state.standing.looks.get(&id);
-                look_at.is_none_or(|at| *at > turn.stamp)
-            });
+            self.note_conditions_not_due();
         }
         if self.context.may_be_behind && self.may_wait_for_context() {
             self.changes.note_context();
@@ -56,6 +52,15 @@ impl<'a> Turn<'a> {
             ended,
             settled,
             ..Review::default()
+        });
+    }
+
+    /// Takes note of conditions and moves nobody, but for those whose look is due: what time has
+    /// changed meanwhile moves the customer when that comes.
+    pub(crate) fn note_conditions_not_due(&mut self) {
+        self.note_conditions(|turn, id| {
+            let look_at = turn.state.standing.looks.get(&id);
+            look_at.is_none_or(|at| *at > turn.stamp)
         });
     }
 

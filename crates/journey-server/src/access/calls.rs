@@ -55,6 +55,8 @@ const CALLS: &[Call] = &[
     call("AccessService/GetCaller", ANY, Workspaces),
     call("AccessService/ListTokens", ADMIN, Everything),
     call("AccessService/RevokeToken", ADMIN, Everything),
+    call("ArchiveService/DescribeArchive", PEOPLE, Workspaces),
+    call("ArchiveService/ReadArchive", CARE, Workspaces),
     call("AuditService/ListAudit", OPERATOR, Everything),
     call("BackupService/CreateBackup", OPERATOR, Everything),
     call("BackupService/ListBackups", OPERATOR, Everything),
