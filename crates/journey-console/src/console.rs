@@ -15,7 +15,8 @@ use crate::limits::STREAMS_MAX;
 use crate::notices::Notices;
 use crate::pages::{self, Pages};
 use crate::{
-    assets, cluster, customers, guard, journeys, policies, segments, set_aside, sign_in, write,
+    assets, atlas, cluster, customers, guard, journeys, policies, segments, set_aside, sign_in,
+    write,
 };
 
 /// What a console needs to know.
@@ -81,6 +82,7 @@ fn make_pages(app: App) -> Router {
         .route("/console", get(home))
         .merge(assets::routes())
         .merge(journeys::routes())
+        .merge(atlas::routes())
         .merge(customers::routes())
         .merge(segments::routes())
         .merge(policies::routes())

@@ -14,6 +14,7 @@ mod access;
 mod address;
 mod app;
 mod assets;
+mod atlas;
 mod cluster;
 mod console;
 mod customers;

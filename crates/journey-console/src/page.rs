@@ -11,6 +11,7 @@ pub(crate) enum Section {
     /// Nowhere.
     None,
     Journeys,
+    Atlas,
     Customers,
     Segments,
     Policies,
@@ -19,8 +20,9 @@ pub(crate) enum Section {
 }
 
 /// Sections in the order in which they are shown.
-const SECTIONS: [(Section, &str, &str); 6] = [
+const SECTIONS: [(Section, &str, &str); 7] = [
     (Section::Journeys, "Journeys", "/console/journeys"),
+    (Section::Atlas, "Atlas", "/console/atlas"),
     (Section::Customers, "Customers", "/console/customers"),
     (Section::Segments, "Segments", "/console/segments"),
     (Section::Policies, "Policies", "/console/policies"),

@@ -1,0 +1,110 @@
+//! The atlas: all journeys side by side, ranked for what to pause or restart, what to accelerate and
+//! what to launch.
+//!
+//! ```text
+//!   catalog, counts of all partitions, a sample of customers ─► Estate ─► a line for each journey
+//!                                                                     └─► rankings
+//! ```
+
+mod estate;
+mod limits;
+mod rankings;
+mod relations;
+
+use std::sync::Arc;
+
+use journey_model::Plan;
+use journey_proto::v1 as wire;
+use journey_proto::v1::atlas_service_server::AtlasService;
+use tonic::{Request, Response, Status};
+
+use self::estate::Estate;
+use self::relations::Relations;
+use crate::node::Node;
+use crate::paging::{Page, page_size, token_parts, token_text};
+use crate::router::Hop;
+
+/// The gRPC service.
+#[derive(Debug, Clone)]
+pub struct AtlasApi {
+    node: Arc<Node>,
+}
+
+impl AtlasApi {
+    /// The service of a node.
+    #[must_use]
+    pub const fn new(node: Arc<Node>) -> Self {
+        Self { node }
+    }
+}
+
+#[tonic::async_trait]
+impl AtlasService for AtlasApi {
+    async fn get_atlas(
+        &self,
+        request: Request<wire::GetAtlasRequest>,
+    ) -> Result<Response<wire::Atlas>, Status> {
+        let hop = Hop::of(request.metadata())?;
+        let page = || page(&self.node, &hop, request.get_ref());
+        self.node.read(&hop, page).await.map(Response::new)
+    }
+}
+
+async fn page(
+    node: &Node,
+    hop: &Hop,
+    request: &wire::GetAtlasRequest,
+) -> Result<wire::Atlas, Status> {
+    let mut atlas = wire::Atlas::default();
+    if hop.is_hop {
+        atlas.counts = estate::counts(node, hop).await?;
+        return Ok(atlas);
+    }
+    let mut page = Page::new(page_size(request.page_size)?);
+    let (_, after) = token_parts(&request.page_token)?.unwrap_or_default();
+    let estate = Estate::of(node, hop).await?;
+    let relations = Relations::of(&estate);
+    let journeys = estate.journeys();
+    let mut later = journeys.filter(|(plan, _)| plan.journey.as_str() > after.as_str());
+    let is_whole = later.all(|journey| page.push(line(&estate, &relations, journey)));
+    if let Some(last) = page.last().filter(|_| !is_whole) {
+        atlas.next_page_token = token_text(0, &last.id);
+    }
+    atlas.journeys = page.into_items();
+    if after.is_empty() {
+        atlas.pause_or_restart = rankings::pause_or_restart(&estate);
+        atlas.accelerate = rankings::accelerate(&estate);
+        atlas.launch = rankings::launch(&estate);
+    }
+    Ok(atlas)
+}
+
+fn line(
+    estate: &Estate,
+    relations: &Relations<'_>,
+    (plan, counts): (&Plan, &wire::JourneyCounts),
+) -> wire::AtlasJourney {
+    let goal = plan.goals.first().map(|goal| goal.id.clone());
+    let goal = goal.unwrap_or_default();
+    let steps = counts.steps.iter().filter(|(_, step)| step.now > 0);
+    let fullest = steps.max_by_key(|(_, step)| step.now);
+    let state = estate.halt(plan).map_or("running", |(word, _)| word);
+    wire::AtlasJourney {
+        id: plan.journey.to_string(),
+        title: plan.title.clone().unwrap_or_default(),
+        owner: plan.owner.clone().unwrap_or_default(),
+        state: state.to_owned(),
+        entered: counts.entered,
+        people: counts.people,
+        parked: counts.parked,
+        goal_reached: counts.goals.get(&goal).copied().unwrap_or(0),
+        goal,
+        fullest_step: fullest.map(|(id, _)| id.clone()).unwrap_or_default(),
+        at_fullest_step: fullest.map_or(0, |(_, step)| step.now),
+        overlaps: relations.overlaps(plan),
+        dependencies: relations.dependencies(plan),
+    }
+}
+
+#[cfg(test)]
+mod tests;

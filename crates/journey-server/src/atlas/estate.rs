@@ -1,0 +1,128 @@
+//! What the atlas is made of, as far as the caller may know of it.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use futures::future::try_join_all;
+use journey_customer::CustomerState;
+use journey_model::{Catalog, Instruction, Plan};
+use journey_proto::v1 as wire;
+use journey_proto::v1::arm_comparison::Verdict;
+use journey_proto::v1::atlas_service_client::AtlasServiceClient;
+use journey_types::JourneyId;
+use tonic::Status;
+
+use super::limits::HOLDOUTS_MAX;
+use crate::absent_traits::sample;
+use crate::counts::{counts_to_wire, merge_counts, sum_here};
+use crate::limits::HOP_ANSWER_SIZE_BYTES_MAX;
+use crate::node::Node;
+use crate::router::Hop;
+use crate::{results, segments};
+
+/// Codes of obstacles: a step did not do what it is for.
+pub(super) const FAILURES: [&str; 2] = ["step_failed", "message_lost"];
+/// The code of what parked somebody.
+pub(super) const PARKED: &str = "parked";
+
+/// All journeys and segments with their figures.
+#[derive(Debug, Default)]
+pub(super) struct Estate {
+    pub(super) catalog: Arc<Catalog>,
+    /// By journey.
+    pub(super) counts: BTreeMap<String, wire::JourneyCounts>,
+    pub(super) segments: Vec<wire::Segment>,
+    /// As good as drawn.
+    pub(super) sample: Vec<Arc<CustomerState>>,
+    /// Journeys whose people do worse than those held out, each with that in words.
+    pub(super) harmful: BTreeMap<JourneyId, String>,
+}
+
+impl Estate {
+    pub(super) async fn of(node: &Node, hop: &Hop) -> Result<Self, Status> {
+        let mut estate = Self {
+            catalog: node.catalog_for(&hop.workspaces),
+            counts: counts(node, hop).await?,
+            sample: sample(node, &hop.workspaces).await,
+            ..Self::default()
+        };
+        estate.harmful = estate.worse_than_holdout(node, hop).await?;
+        let mut request = wire::ListSegmentsRequest::default();
+        loop {
+            let page = segments::list(node, hop, &request).await?;
+            estate.segments.extend(page.segments);
+            if page.next_page_token.is_empty() {
+                return Ok(estate);
+            }
+            request.page_token = page.next_page_token;
+        }
+    }
+
+    /// The newest version of each with the counts of all, by id.
+    pub(super) fn journeys(&self) -> impl Iterator<Item = (&Plan, &wire::JourneyCounts)> {
+        self.catalog.journeys.keys().filter_map(|id| {
+            let plan = self.catalog.newest_plan(id)?;
+            Some((&**plan, self.counts.get(id.as_str())?))
+        })
+    }
+
+    /// `paused` or `stopped`, and who said so; `None` while the journey runs.
+    pub(super) fn halt(&self, plan: &Plan) -> Option<(&'static str, &Instruction)> {
+        let control = self.catalog.controls.get(&plan.journey)?;
+        let paused = control.paused.as_ref().map(|said| ("paused", said));
+        paused.or_else(|| control.stopped.as_ref().map(|said| ("stopped", said)))
+    }
+
+    async fn worse_than_holdout(
+        &self,
+        node: &Node,
+        hop: &Hop,
+    ) -> Result<BTreeMap<JourneyId, String>, Status> {
+        let journeys = self.journeys();
+        let mut tried: Vec<_> = journeys.filter(|(it, _)| it.policy.holdout > 0).collect();
+        tried.sort_by_key(|(_, counts)| Reverse(counts.people));
+        tried.truncate(HOLDOUTS_MAX);
+        let mut asked = Vec::new();
+        for (plan, _) in &tried {
+            asked.push(results::answer(node, hop, &plan.journey));
+        }
+        let answers = try_join_all(asked).await?;
+        let harmful = tried.iter().zip(answers).filter_map(|((plan, _), answer)| {
+            let mut experiments = answer.experiments.into_iter();
+            let holdout = experiments.find(|it| it.step.is_empty() && !it.is_over)?;
+            let mut comparisons = holdout.comparisons.into_iter();
+            let worse = comparisons.find(|it| it.verdict() == Verdict::Worse)?;
+            Some((plan.journey.clone(), worse.text))
+        });
+        Ok(harmful.collect())
+    }
+}
+
+/// The counts of every journey, added up over the partitions that are meant.
+pub(super) async fn counts(
+    node: &Node,
+    hop: &Hop,
+) -> Result<BTreeMap<String, wire::JourneyCounts>, Status> {
+    let spread = node.spread(hop).await?;
+    let mut sums = BTreeMap::new();
+    for id in node.catalog_for(&hop.workspaces).journeys.keys() {
+        let mut sum = counts_to_wire(&sum_here(&spread.here, id, 0), node.now());
+        // The others would be most of what nodes send one another.
+        let is_ranked = |code: &str| code == PARKED || FAILURES.contains(&code);
+        sum.obstacles.retain(|obstacle| is_ranked(&obstacle.code));
+        sums.insert(id.to_string(), sum);
+        tokio::task::consume_budget().await;
+    }
+    let call = |channel, request| async move {
+        let service = AtlasServiceClient::new(channel);
+        let mut service = service.max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX);
+        service.get_atlas(request).await
+    };
+    let request = wire::GetAtlasRequest::default();
+    let elsewhere: Vec<wire::Atlas> = spread.ask(node, &request, call).await?;
+    for (id, counts) in elsewhere.into_iter().flat_map(|atlas| atlas.counts) {
+        merge_counts(sums.entry(id).or_default(), counts);
+    }
+    Ok(sums)
+}
