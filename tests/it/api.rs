@@ -59,6 +59,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
         let public = [
             "v1.AccessService",
             "v1.ArchiveService",
+            "v1.AtlasService",
             "v1.AuditService",
             "v1.BackupService",
             "v1.ClusterService",

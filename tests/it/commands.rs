@@ -209,6 +209,18 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "customers::show_timeline_and_export",
     ),
     (
+        "journeyctl atlas",
+        "atlas::every_line_says_why_and_its_command_can_be_typed",
+    ),
+    (
+        "AtlasService/GetAtlas",
+        "atlas::every_line_says_why_and_its_command_can_be_typed",
+    ),
+    (
+        "loadtest launch",
+        "load::a_launch_proves_its_sums_though_the_node_is_killed",
+    ),
+    (
         "journeyctl segment list",
         "segments::a_segment_is_counted_listed_and_heard",
     ),

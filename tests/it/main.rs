@@ -12,6 +12,7 @@
 mod api;
 mod archive;
 mod at_rest;
+mod atlas;
 mod authoring;
 mod backup;
 mod backup_bucket;

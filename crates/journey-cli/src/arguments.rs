@@ -143,6 +143,8 @@ pub enum Command {
     /// Look at customers.
     #[command(subcommand)]
     Customer(CustomerCommand),
+    /// Show all journeys side by side, and what to pause or restart, to accelerate, to launch.
+    Atlas,
     /// Look at segments and at who is in them.
     #[command(subcommand)]
     Segment(SegmentCommand),

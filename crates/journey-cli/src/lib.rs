@@ -11,6 +11,7 @@
 
 mod arguments;
 mod asking;
+mod atlas;
 mod audit;
 mod backup;
 mod bulk;

@@ -3,6 +3,7 @@
 use journey_proto::v1 as wire;
 use journey_proto::v1::access_service_client::AccessServiceClient;
 use journey_proto::v1::archive_service_client::ArchiveServiceClient;
+use journey_proto::v1::atlas_service_client::AtlasServiceClient;
 use journey_proto::v1::audit_service_client::AuditServiceClient;
 use journey_proto::v1::backup_service_client::BackupServiceClient;
 use journey_proto::v1::cluster_service_client::ClusterServiceClient;
@@ -139,6 +140,10 @@ impl Client {
             .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
     }
 
+    fn atlas_service(&self) -> AtlasServiceClient<CallChannel> {
+        AtlasServiceClient::new(self.channel.clone())
+    }
+
     fn audit_service(&self) -> AuditServiceClient<CallChannel> {
         AuditServiceClient::new(self.channel.clone())
             .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
@@ -262,6 +267,10 @@ impl Client {
     unary!(
         /// Lists facts of the world.
         list_context, journey_service, ListContextRequest => ListContextResponse
+    );
+    unary!(
+        /// Reads the atlas, one page.
+        get_atlas, atlas_service, GetAtlasRequest => Atlas
     );
     unary!(
         /// Lists segments, one page.

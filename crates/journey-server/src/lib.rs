@@ -15,6 +15,7 @@ mod access;
 mod api_metrics;
 mod approval;
 mod archive;
+mod atlas;
 mod audit;
 mod backup_source;
 mod backups;
@@ -72,6 +73,7 @@ pub use access::{
 };
 pub use api_metrics::ApiMetrics;
 pub use archive::fill_aggregates;
+pub use atlas::AtlasApi;
 pub use audit::AuditApi;
 pub use backup_source::BackupSource;
 pub use backups::BackupApi;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use journey_proto::v1::access_service_server::AccessServiceServer;
 use journey_proto::v1::archive_service_server::ArchiveServiceServer;
+use journey_proto::v1::atlas_service_server::AtlasServiceServer;
 use journey_proto::v1::audit_service_server::AuditServiceServer;
 use journey_proto::v1::backup_service_server::BackupServiceServer;
 use journey_proto::v1::cluster_service_server::ClusterServiceServer;
@@ -29,6 +30,7 @@ use tonic_health::server::HealthReporter;
 
 use crate::access::{AccessApi, Authorize};
 use crate::archive::ArchiveApi;
+use crate::atlas::AtlasApi;
 use crate::audit::AuditApi;
 use crate::backups::BackupApi;
 use crate::cluster::ClusterApi;
@@ -150,6 +152,7 @@ async fn serve_api(
     let cluster = ClusterServiceServer::new(ClusterApi::new(Arc::clone(&node)));
     let access = AccessServiceServer::new(AccessApi::new(Arc::clone(&node)));
     let archive = ArchiveServiceServer::new(ArchiveApi(Arc::clone(&node)));
+    let atlas = AtlasServiceServer::new(AtlasApi::new(Arc::clone(&node)));
     let audit = AuditServiceServer::new(AuditApi::new(Arc::clone(&node)));
     let authorize = Authorize::new(Arc::clone(&node));
     let backups = BackupServiceServer::new(BackupApi::new(Arc::clone(&node)));
@@ -184,6 +187,7 @@ async fn serve_api(
         .add_service(cluster)
         .add_service(access)
         .add_service(archive)
+        .add_service(atlas)
         .add_service(audit)
         .add_service(backups)
         .add_service(diagnostics)
@@ -220,6 +224,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         QuarantineServiceServer::<QuarantineApi>::NAME,
         ClusterServiceServer::<ClusterApi>::NAME,
         AccessServiceServer::<AccessApi>::NAME,
+        AtlasServiceServer::<AtlasApi>::NAME,
         AuditServiceServer::<AuditApi>::NAME,
         ArchiveServiceServer::<ArchiveApi>::NAME,
         BackupServiceServer::<BackupApi>::NAME,

@@ -146,6 +146,9 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
         .await?;
     let ids = listed.segments.into_iter().map(|it| it.id).collect();
     tried.names("JourneyService/ListSegments", ids, &["shop/people"]);
+    let atlas = shop.get_atlas(wire::GetAtlasRequest::default()).await?;
+    let ids = atlas.journeys.into_iter().map(|it| it.id).collect();
+    tried.names("AtlasService/GetAtlas", ids, &["shop/hello"]);
     let listed = shop
         .list_documents(wire::ListDocumentsRequest::default())
         .await?;

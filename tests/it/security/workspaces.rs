@@ -217,6 +217,7 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         .filter(|name| !refused.0.contains(name))
         .filter(|name| !OF_NO_WORKSPACE.contains(name) && !one_by_one.contains(name))
         // What concerns documents is tried in `tenants`.
+        .filter(|name| !name.starts_with("AtlasService/"))
         .filter(|name| !name.starts_with("JourneyService/"))
         .filter(|name| !name.starts_with("OperationService/"))
         .collect();

@@ -57,6 +57,7 @@ const CALLS: &[Call] = &[
     call("AccessService/RevokeToken", ADMIN, Everything),
     call("ArchiveService/DescribeArchive", PEOPLE, Workspaces),
     call("ArchiveService/ReadArchive", CARE, Workspaces),
+    call("AtlasService/GetAtlas", PEOPLE, Workspaces),
     call("AuditService/ListAudit", OPERATOR, Everything),
     call("BackupService/CreateBackup", OPERATOR, Everything),
     call("BackupService/ListBackups", OPERATOR, Everything),
