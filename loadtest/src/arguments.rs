@@ -31,6 +31,9 @@ pub(crate) enum Command {
     Floor(FloorArguments),
     /// Run many scenarios one after the other and write a report of each and one table.
     Suite(SuiteArguments),
+    /// Launch a journey to all customers of a node, move their waits beside traffic, move
+    /// appointments and bring them back.
+    Launch(LaunchArguments),
     /// Hold two runs against one another.
     Compare {
         /// What `run -o json` printed.
@@ -150,6 +153,29 @@ pub(crate) struct FloorArguments {
     /// How to print the result.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Text)]
     pub(crate) output: OutputFormat,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct LaunchArguments {
+    /// Customers.
+    #[arg(long, default_value_t = 1_400_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+    pub(crate) customers: u64,
+    /// How many of them have an appointment; 0 leaves that part out.
+    #[arg(long, default_value_t = 100_000)]
+    pub(crate) appointments: u64,
+    /// Traffic while all waits are moved; 0 leaves that part out.
+    #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(0..=100_000))]
+    pub(crate) events_per_second: u32,
+    /// Seconds of measuring that traffic alone, after as many of warm-up.
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=600))]
+    pub(crate) seconds: u64,
+    /// End the node with SIGKILL when half of them have entered, and start it again.
+    #[arg(long)]
+    pub(crate) kill: bool,
+    /// Keep the data folder here once it is filled; later runs with as many customers and
+    /// appointments begin with a copy of it.
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) keep_filled: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]

@@ -20,6 +20,7 @@ mod drive;
 mod figures;
 mod floor;
 mod latency;
+mod launch;
 mod ledger;
 mod limits;
 mod measure;

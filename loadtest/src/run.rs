@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use clap::Parser as _;
 
 use crate::arguments::{Arguments, Command, FloorArguments, OutputFormat, RunArguments};
-use crate::{compare, floor, measure, report, scenario, suite};
+use crate::{compare, floor, launch, measure, report, scenario, suite};
 
 /// Seconds of measuring where only the floor is asked for.
 const FLOOR_SECONDS: u32 = 10;
@@ -66,6 +66,7 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
         }
         Command::Run(arguments) => runtime()?.block_on(run_scenario(program_prefix, &arguments)),
         Command::Floor(arguments) => runtime()?.block_on(run_floor(program_prefix, &arguments)),
+        Command::Launch(arguments) => runtime()?.block_on(launch::run(program_prefix, &arguments)),
         Command::Suite(arguments) => {
             let (table, is_proven) =
                 runtime()?.block_on(suite::suite(program_prefix, &arguments))?;
@@ -140,6 +141,6 @@ fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
     runtime.context("starting the harness")
 }
 
-fn say(text: &str) -> anyhow::Result<()> {
+pub(crate) fn say(text: &str) -> anyhow::Result<()> {
     writeln!(std::io::stdout(), "{text}").context("printing the result")
 }

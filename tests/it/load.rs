@@ -314,3 +314,12 @@ async fn effects_of_a_cluster_that_runs_already_are_counted_over_all_its_nodes()
     );
     Ok(())
 }
+
+#[test]
+fn a_launch_proves_its_sums_though_the_node_is_killed() -> anyhow::Result<()> {
+    let words =
+        "launch --customers 600 --appointments 50 --events-per-second 50 --seconds 1 --kill";
+    let output = run(&words.split(' ').collect::<Vec<_>>())?;
+    assert!(output.stdout.ends_with(b"all sums hold\n"), "{output:?}");
+    Ok(())
+}

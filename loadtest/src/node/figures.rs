@@ -18,15 +18,24 @@ pub(crate) struct ProcessFigures {
 impl ProcessFigures {
     /// Of a process; `None` where the system does not tell.
     pub(crate) fn of(id: u32) -> Option<Self> {
-        let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
-        let line = status.lines().find(|line| line.starts_with("VmRSS:"))?;
-        let kib: u64 = line.split_whitespace().nth(1)?.parse().ok()?;
         Some(Self {
             cpu_seconds: cpu_seconds(&id.to_string())?,
-            resident_bytes: kib * 1_024,
+            resident_bytes: memory_bytes(id, "VmRSS:")?,
             written_bytes: written_bytes(id).unwrap_or(0),
         })
     }
+
+    /// The most that a process ever had resident.
+    pub(crate) fn peak_bytes(id: u32) -> Option<u64> {
+        memory_bytes(id, "VmHWM:")
+    }
+}
+
+fn memory_bytes(id: u32, name: &str) -> Option<u64> {
+    let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
+    let line = status.lines().find(|line| line.starts_with(name))?;
+    let kib: u64 = line.split_whitespace().nth(1)?.parse().ok()?;
+    Some(kib * 1_024)
 }
 
 fn written_bytes(id: u32) -> Option<u64> {

@@ -1,0 +1,135 @@
+//! Made-up customers, by number: who they are, what they do meanwhile, until when they wait.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use anyhow::{Context as _, ensure};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use hdrhistogram::Histogram;
+use journey_client::wire::event_result::Status;
+use journey_client::{Client, wire, wire_to_timestamp};
+use journey_types::Timestamp;
+use tokio::task::JoinSet;
+use tokio::time::interval;
+
+use crate::arguments::LaunchArguments;
+use crate::latency::Latency;
+
+/// Customers of a call that fills the node: with two events each, the largest batch.
+const FILLED_PER_CALL: usize = 500;
+/// Such calls under way: they keep a node busy, and it refuses none.
+const FILLS_AT_ONCE: usize = 8;
+/// Reads under way: they keep a node busy.
+const READS_AT_ONCE: usize = 64;
+/// Events of a call beside an operation: it waits for the slowest of several partitions.
+const EVENTS_PER_CALL: u32 = 10;
+
+/// Publishes the journeys and tells of every customer; the first ones book an appointment.
+pub(super) async fn fill(client: &Client, arguments: &LaunchArguments) -> anyhow::Result<()> {
+    let mut request = wire::PublishJourneysRequest::default();
+    request.files.push(wire::SourceFile {
+        name: "journeys.yaml".to_owned(),
+        text: include_str!("journeys.yaml").to_owned(),
+    });
+    client.publish_journeys(request).await?;
+    let events_of = |number: u64| {
+        let traits = serde_json::json!({
+            "first_name": format!("Name{number}"),
+            "email": format!("customer{number}@example.com"),
+            "region": if number.is_multiple_of(2) { "north" } else { "south" },
+        });
+        let identify = wire::CustomerEvent {
+            properties_json: traits.to_string(),
+            ..event(number, "known", "identify")
+        };
+        let books = number < arguments.appointments;
+        let booked = books.then(|| event(number, "booked", "appointment_booked"));
+        std::iter::once(identify).chain(booked)
+    };
+    stream::iter(0..arguments.customers)
+        .chunks(FILLED_PER_CALL)
+        .map(|numbers| send(client, numbers.into_iter().flat_map(events_of).collect()))
+        .buffer_unordered(FILLS_AT_ONCE)
+        .try_collect()
+        .await
+}
+
+/// Sends events of customers drawn by chance for as long as the work takes, on a fixed schedule.
+/// Latency counts from when a call was to be sent.
+pub(super) async fn ingest_beside<T>(
+    client: &Client,
+    arguments: &LaunchArguments,
+    phase: &str,
+    work: impl Future<Output = T>,
+) -> anyhow::Result<(Latency, T)> {
+    let pause = Duration::from_secs(1) * EVENTS_PER_CALL / arguments.events_per_second;
+    let (mut ticks, mut calls, mut work) = (interval(pause), JoinSet::new(), pin!(work));
+    let done = loop {
+        // The end first: ticks that are late would keep it waiting.
+        let due = tokio::select! {
+            biased;
+            done = &mut work => break done,
+            due = ticks.tick() => due,
+        };
+        let events = (0..EVENTS_PER_CALL).map(|n| {
+            let id = format!("{phase}-{}-{n}", calls.len());
+            event(
+                rand::random_range(0..arguments.customers),
+                &id,
+                "meter_read",
+            )
+        });
+        let (client, events) = (client.clone(), events.collect());
+        calls.spawn(async move { send(&client, events).await.map(|()| due.elapsed()) });
+    };
+    let mut took_us = Histogram::<u64>::new(3)?;
+    for took in calls.join_all().await {
+        took_us.record(u64::try_from(took?.as_micros())?)?;
+    }
+    Ok((Latency::of(&took_us), done))
+}
+
+/// When the waits of the first customers in a journey end.
+pub(super) async fn waits(
+    client: &Client,
+    journey: &str,
+    n_customers: u64,
+) -> anyhow::Result<Vec<Timestamp>> {
+    let wait_of = |number| async move {
+        let request = wire::ListInstancesRequest {
+            customer_id: customer_id(number),
+            ..Default::default()
+        };
+        let instances = client.list_instances(request).await?.instances;
+        let inside = instances.iter().find(|it| it.journey == journey);
+        let ends_at = inside.and_then(|it| it.next_timer_at.as_ref().map(wire_to_timestamp));
+        ends_at.with_context(|| format!("customer {number} does not wait in {journey}"))
+    };
+    let waits = stream::iter(0..n_customers).map(wait_of);
+    waits.buffered(READS_AT_ONCE).try_collect().await
+}
+
+async fn send(client: &Client, events: Vec<wire::CustomerEvent>) -> anyhow::Result<()> {
+    let request = wire::IngestRequest {
+        events,
+        ..Default::default()
+    };
+    for result in client.ingest(request).await?.results {
+        let is_accepted = result.status() == Status::Accepted;
+        ensure!(is_accepted, "an event was not accepted: {}", result.message);
+    }
+    Ok(())
+}
+
+fn event(customer: u64, id: &str, name: &str) -> wire::CustomerEvent {
+    wire::CustomerEvent {
+        customer_id: customer_id(customer),
+        id: id.to_owned(),
+        name: name.to_owned(),
+        ..Default::default()
+    }
+}
+
+fn customer_id(number: u64) -> String {
+    format!("customer-{number}")
+}

@@ -1,0 +1,154 @@
+//! A node that is full of customers, and what operators ask of it.
+
+use std::ffi::OsString;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use journey_client::wire::operation_plan::Verb;
+use journey_client::{Client, wire};
+use tempfile::TempDir;
+use tokio::time::sleep;
+
+use super::customers::fill;
+use crate::arguments::LaunchArguments;
+use crate::node::{Launch, NodeUnderTest, ProcessFigures, ServerKind};
+use crate::scenario::Ending;
+
+/// Between two looks at how far an operation has come: times are told in tenths of a second.
+pub(super) const LOOK_PAUSE: Duration = Duration::from_millis(100);
+
+pub(super) struct Estate {
+    pub(super) client: Client,
+    node: NodeUnderTest,
+    /// Goes after the node that writes to it.
+    _folder: TempDir,
+}
+
+impl Estate {
+    /// A node on a copy of a filled folder.
+    pub(super) async fn filled(
+        prefix: &[OsString],
+        arguments: &LaunchArguments,
+    ) -> anyhow::Result<Self> {
+        let folder = tempfile::tempdir().context("making a temporary data folder")?;
+        let data_dir = folder.path().join("data");
+        let launch = Launch {
+            program_prefix: prefix.to_vec(),
+            what: ServerKind::Node,
+            config: toml::Table::new(),
+            data_dir: Some(data_dir.clone()),
+            more: Vec::new(),
+        };
+        let kept = arguments.keep_filled.as_deref();
+        if let Some(kept) = kept.filter(|kept| kept.join("state").exists()) {
+            copy_folder(kept, &data_dir).with_context(|| format!("copying {}", kept.display()))?;
+        } else {
+            let mut node = NodeUnderTest::start(launch.clone())?;
+            fill(&Client::connect(node.address()).await?, arguments).await?;
+            node.end(Ending::Stop)?;
+            if let Some(kept) = kept {
+                let copied = copy_folder(&data_dir, kept);
+                copied.with_context(|| format!("writing {}", kept.display()))?;
+            }
+        }
+        let node = NodeUnderTest::start(launch)?;
+        Ok(Self {
+            client: Client::connect(node.address()).await?,
+            node,
+            _folder: folder,
+        })
+    }
+
+    pub(super) async fn restart(&mut self, how: Ending) -> anyhow::Result<()> {
+        self.node.end(how)?;
+        self.node.start_again()?;
+        self.client = Client::connect(self.node.address()).await?;
+        Ok(())
+    }
+
+    /// The most memory that the node has had since its start, in words.
+    pub(super) fn resident(&self) -> String {
+        match self.node.id().and_then(ProcessFigures::peak_bytes) {
+            Some(bytes) => format!("at most {} MiB resident", bytes >> 20),
+            None => "memory unknown".to_owned(),
+        }
+    }
+
+    /// Entries and moved waits of all pages.
+    pub(super) async fn preview(
+        &self,
+        plan: &wire::OperationPlan,
+    ) -> anyhow::Result<wire::OperationEffect> {
+        let mut sum = wire::OperationEffect::default();
+        let mut request = wire::PreviewOperationRequest {
+            plan: Some(plan.clone()),
+            ..Default::default()
+        };
+        loop {
+            let page = self.client.preview_operation(request.clone()).await?;
+            sum.entered += page.entered;
+            sum.moved += page.moved;
+            if page.next_page_token.is_empty() {
+                return Ok(sum);
+            }
+            request.page_token = page.next_page_token;
+        }
+    }
+
+    /// Answers its number once it is in force.
+    pub(super) async fn start(&self, plan: &wire::OperationPlan) -> anyhow::Result<u32> {
+        let request = wire::StartOperationRequest {
+            plan: Some(plan.clone()),
+            ..Default::default()
+        };
+        Ok(self.client.start_operation(request).await?.number)
+    }
+
+    pub(super) async fn is_done(&self, number: u32) -> anyhow::Result<bool> {
+        let request = wire::ListOperationsRequest::default();
+        let listed = self.client.list_operations(request).await?.operations;
+        let found = listed.iter().find(|it| it.number == number);
+        Ok(found.context("the operation is lost")?.partitions_behind == 0)
+    }
+
+    pub(super) async fn wait(&self, number: u32) -> anyhow::Result<()> {
+        while !self.is_done(number).await? {
+            sleep(LOOK_PAUSE).await;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn counts(&self, journey: &str) -> anyhow::Result<wire::JourneyCounts> {
+        let request = wire::GetJourneyCountsRequest {
+            id: journey.to_owned(),
+            ..Default::default()
+        };
+        let answer = self.client.get_journey_counts(request).await?;
+        Ok(answer.counts.unwrap_or_default())
+    }
+}
+
+pub(super) fn plan(journey: &str, verb: Verb) -> wire::OperationPlan {
+    wire::OperationPlan {
+        journey: journey.to_owned(),
+        verb: Some(verb),
+        ..Default::default()
+    }
+}
+
+fn copy_folder(from: &Path, to: &Path) -> std::io::Result<()> {
+    std::fs::create_dir_all(to)?;
+    for entry in std::fs::read_dir(from)? {
+        let entry = entry?;
+        let copy = to.join(entry.file_name());
+        if entry.file_type()?.is_dir() {
+            copy_folder(&entry.path(), &copy)?;
+        } else {
+            std::fs::copy(entry.path(), &copy)?;
+            // Else the disk would write it while something is measured.
+            std::fs::File::open(copy)?.sync_all()?;
+        }
+    }
+    Ok(())
+}
