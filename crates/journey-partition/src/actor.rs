@@ -20,7 +20,7 @@ mod timed_reader;
 
 pub use admission::{AdmissionStatus, Intake, SubmitError};
 pub use awaited_mark::AwaitedMark;
-pub use handle::{Closed, PartitionHandle};
+pub use handle::{Closed, PartitionHandle, SweepProgress};
 pub use instance_figures::InstanceFigures;
 pub use supervisor::PartitionOptions;
 

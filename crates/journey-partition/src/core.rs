@@ -38,6 +38,7 @@ mod settling;
 mod stopped_queues;
 mod supervision;
 mod sweep;
+mod sweep_pace;
 mod timers;
 mod turn;
 mod workers;

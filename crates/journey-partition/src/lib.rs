@@ -33,7 +33,7 @@ mod solo;
 
 pub use crate::actor::{
     AdmissionStatus, AwaitedMark, Closed, InstanceFigures, Intake, PartitionHandle,
-    PartitionOptions, SubmitError,
+    PartitionOptions, SubmitError, SweepProgress,
 };
 pub use crate::applier::{Applier, Committed, EntryForm};
 pub use crate::archive_sink::{ArchiveSink, JournalPosition};
@@ -52,8 +52,8 @@ pub use journey_customer::{DeliverySettings, RetryBudget};
 pub use reader::{CommittedControl, CommittedReader, Loaded};
 pub use replica::{
     ApplyVerdict, CheckpointProgress, Checkpointer, MemoryPressure, Remembered, Replica,
-    ReplicaOptions, ReplicaStats, SharedReplica, SnapshotAssembler, SnapshotCheck, SnapshotChunk,
-    SnapshotEnd, SnapshotPlace, SnapshotReceiver, SnapshotRecord, SnapshotRecords, SnapshotSender,
-    SnapshotStart, TimerPage, Usage, Usages, partition_tree, remove_partition,
+    ReplicaOptions, ReplicaStats, ScannedState, SharedReplica, SnapshotAssembler, SnapshotCheck,
+    SnapshotChunk, SnapshotEnd, SnapshotPlace, SnapshotReceiver, SnapshotRecord, SnapshotRecords,
+    SnapshotSender, SnapshotStart, TimerPage, Usage, Usages, partition_tree, remove_partition,
 };
 pub use solo::{AnsweredEffects, FactObserver, IsOver, SoloOptions, SoloPartition};

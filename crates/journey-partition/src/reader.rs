@@ -90,6 +90,12 @@ pub trait CommittedReader: Send {
         Some(0)
     }
 
+    /// These customers are not needed soon. Answers whether memory is nearly full of those who are not
+    /// written.
+    fn put_away(&self, _customers: &[CustomerKey]) -> bool {
+        false
+    }
+
     /// When an event id of a customer was accepted, as one of these places in rows holds it; `None`
     /// when none does. Asked only for places that a state which was read here, or decided on one,
     /// has named.
@@ -127,7 +133,7 @@ pub trait CommittedReader: Send {
     ) -> Result<Vec<IndexPlace>, PartitionError>;
 
     /// Up to `n_max` customers of all workspaces, after the given one, in an order that does not
-    /// change.
+    /// change. They are about to be loaded.
     ///
     /// # Errors
     /// The storage engine's failure.
@@ -185,6 +191,10 @@ impl CommittedReader for SharedReplica {
         self.lock().load(key)
     }
 
+    fn put_away(&self, customers: &[CustomerKey]) -> bool {
+        self.lock().put_away(customers)
+    }
+
     fn room_size_bytes(&self) -> Option<usize> {
         Some(self.try_lock()?.room_size_bytes())
     }
@@ -225,6 +235,6 @@ impl CommittedReader for SharedReplica {
         after: Option<&CustomerKey>,
         n_max: usize,
     ) -> Result<Vec<CustomerKey>, PartitionError> {
-        self.lock().customers_after(after, n_max)
+        self.lock().read_ahead(after, n_max)
     }
 }

@@ -27,6 +27,7 @@ mod place;
 mod reads;
 mod remembered;
 mod rows;
+mod scan;
 mod snapshot;
 mod state_hash;
 mod timers;
@@ -56,6 +57,7 @@ use self::counts::Counts;
 use self::place::Place;
 pub use self::remembered::Remembered;
 use self::rows::{Floor, Rows};
+pub use self::scan::ScannedState;
 pub(crate) use self::snapshot::MarkedSnapshot;
 use self::snapshot::Streams;
 pub use self::snapshot::{

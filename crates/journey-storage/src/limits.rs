@@ -51,6 +51,9 @@ pub const VALUE_CHUNKS_MAX: usize = 1_024;
 /// reader up.
 pub const SCAN_PAGE_ROWS: usize = 256;
 
+/// Rows that are read at a time on the way to the end of a slot: what lies behind it is read in vain.
+pub(crate) const SLOT_PAGE_ROWS: usize = 64;
+
 /// Rows that a leaf page of sled can hold: it splits above 16 when next visited, so one insert and
 /// two merges with emptied neighbours (3 rows each) may come before.
 const LEAF_ROWS_MAX: usize = 16 + 1 + 2 * 3;

@@ -2,6 +2,7 @@
 //! admission.
 
 mod counts;
+mod scan;
 mod standing;
 mod unused_versions;
 mod usage;
@@ -25,6 +26,7 @@ use ractor::{ActorCell, ActorRef};
 use tokio::sync::{mpsc, oneshot};
 use tracing::Span;
 
+pub use self::scan::SweepProgress;
 use super::admission::{AdmissionStatus, Intake, PartitionAdmission, SubmitError};
 use super::awaited_mark::{AwaitedMark, wait_control};
 use super::limits::OLDEST_LOOKS_MAX;
@@ -50,6 +52,8 @@ pub(super) struct Shared {
     pub(super) admission: PartitionAdmission,
     n_handled: AtomicU64,
     n_failures: AtomicU64,
+    /// Customers that the running sweep has visited.
+    pub(super) n_swept: AtomicU64,
     /// How long customers took to be read from rows.
     pub(super) activation_us: Histogram,
     stopped: Mutex<Option<String>>,
@@ -67,6 +71,7 @@ impl Shared {
             admission: PartitionAdmission::new(options.requests_max),
             n_handled: AtomicU64::new(0),
             n_failures: AtomicU64::new(0),
+            n_swept: AtomicU64::new(0),
             activation_us: Histogram::new(DURATION_BOUNDS_US),
             options,
             catalog: ArcSwapOption::empty(),
@@ -519,19 +524,6 @@ impl PartitionHandle {
             .replica
             .lock()
             .customers(workspace, after, n_max)
-    }
-
-    /// Customers of all workspaces after one, in an order of the partition's own.
-    ///
-    /// # Errors
-    /// A failing disk.
-    pub fn customers_after(
-        &self,
-        after: Option<&CustomerKey>,
-        n_max: usize,
-    ) -> Result<Vec<CustomerKey>, PartitionError> {
-        let replica = self.shared.options.replica.lock();
-        replica.customers_after(after, n_max)
     }
 
     /// Customers with effects that have no outcome yet, after one, in order.

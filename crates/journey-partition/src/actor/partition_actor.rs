@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use journey_types::Timestamp;
@@ -232,6 +233,8 @@ impl Driver {
             self.step(Input::AcceptClock);
         }
         self.step(input);
+        let n_swept = self.core.n_swept();
+        self.shared.n_swept.store(n_swept, Ordering::Relaxed);
         if self.core.is_at_rest()
             && let Some(rest) = self.rest.take()
             && rest.send(()).is_err()

@@ -59,6 +59,10 @@ impl CommittedReader for TimedReader {
         Ok(loaded)
     }
 
+    fn put_away(&self, customers: &[CustomerKey]) -> bool {
+        self.0.options.replica.put_away(customers)
+    }
+
     fn room_size_bytes(&self) -> Option<usize> {
         self.0.options.replica.room_size_bytes()
     }

@@ -60,7 +60,15 @@ pub const OFFERS_LOADED_AT_ONCE: usize = 64;
 pub const CUSTOMERS_SWEPT_AT_ONCE: usize = 64;
 /// Customers whose keys a sweep reads in one call: those of a slot lie in no order and are all read for
 /// the first of them, some hundred where there are millions.
-pub const CUSTOMERS_LISTED_AT_ONCE: usize = 512;
+pub const CUSTOMERS_LISTED_AT_ONCE: usize = 256;
+/// For how long after an event a sweep leaves room for the next: some tens a second on a node keep it
+/// so, a single one costs it little.
+pub const SWEEP_YIELDS_FOR: Duration = Duration::from_secs(1);
+/// Partitions that have a page of a sweep under way while events come in, on average: on two cores
+/// four double the time of a usual answer for a fifth more speed, and one halves the speed.
+pub const PARTITIONS_SWEEPING_AT_ONCE: u32 = 2;
+/// The longest rest between two pages: however busy the node is, a sweep comes to its end.
+pub const SWEEP_REST_MAX: Duration = Duration::from_millis(250);
 /// How long the worth of goals counts that was found: it moves slowly, and looking at it takes all
 /// counts of the partition.
 pub const GOALS_WEIGHED_FOR: TimeSpan = TimeSpan::from_secs(60);

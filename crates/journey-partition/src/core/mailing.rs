@@ -23,6 +23,9 @@ impl PartitionCore {
             .open(ticket, &commands, order.clone(), &mut self.outputs);
         let refusal = self.refusal_of_role();
         for (position, (customer, command)) in commands.into_iter().enumerate() {
+            if matches!(command, Command::Ingest { .. }) {
+                self.sweep_gently();
+            }
             let origin = Origin::Caller { ticket, position };
             // Looked at anew for each command: one that fails here holds back those behind it.
             let out_of_order = is_broken().then_some(Refusal::RetryInOrder);

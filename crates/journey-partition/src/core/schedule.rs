@@ -433,8 +433,8 @@ impl PartitionCore {
                 }
             });
         }
-        let wave = self.sweep.next_at().filter(|_| self.may_decide());
-        [session, look, work, timer, offer, wave]
+        let sweep = self.sweeps_at(now).filter(|_| self.may_decide());
+        [session, look, work, timer, offer, sweep]
             .into_iter()
             .flatten()
             .min()

@@ -15,11 +15,12 @@ use std::sync::Arc;
 
 use journey_customer::{Command, Wave, is_behind};
 use journey_model::{Catalog, DocumentKind};
-use journey_types::{CustomerKey, JourneyId, Timestamp};
+use journey_types::{CustomerKey, JourneyId, TimeSpan, Timestamp};
 
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Mail, Origin};
 use crate::core::limits::{CUSTOMERS_LISTED_AT_ONCE, CUSTOMERS_SWEPT_AT_ONCE};
+use crate::core::sweep_pace::SweepPace;
 use crate::error::PartitionError;
 
 /// Where the sweep is.
@@ -53,6 +54,11 @@ struct Pass {
     is_through: bool,
     /// Turns that wait in mailboxes.
     n_waiting: usize,
+    /// Customers who were looked at.
+    n_visited: u64,
+    /// Those who are in memory for their visit alone, the oldest first.
+    guests: VecDeque<CustomerKey>,
+    pace: SweepPace,
 }
 
 /// What the journal may say once everybody had their turn.
@@ -123,12 +129,6 @@ impl Sweep {
         self.pass.as_ref().map_or(&[], |pass| &pass.waves)
     }
 
-    /// When the next pass begins by itself.
-    pub(crate) fn next_at(&self) -> Option<Timestamp> {
-        let next = self.next_waves.values().min().copied();
-        next.filter(|_| self.pass.is_none())
-    }
-
     /// A turn that it asked for was taken from its mailbox.
     pub(crate) const fn visited(&mut self) {
         if let Some(pass) = &mut self.pass {
@@ -158,6 +158,32 @@ impl Sweep {
 }
 
 impl PartitionCore {
+    /// Customers that the running pass has visited; 0 while none runs.
+    #[must_use]
+    pub fn n_swept(&self) -> u64 {
+        self.sweep.pass.as_ref().map_or(0, |pass| pass.n_visited)
+    }
+
+    /// Lets the running pass leave room for events, unless time is virtual: there no pace may move what
+    /// happens.
+    pub(crate) const fn sweep_gently(&mut self) {
+        if let Some(pass) = &mut self.sweep.pass
+            && self.options.memory.cold_loads_per_second_max.is_some()
+        {
+            pass.pace.note_event(self.monotonic);
+        }
+    }
+
+    /// When a pass goes on after its rest, or the next one begins by itself.
+    pub(crate) fn sweeps_at(&self, now: Timestamp) -> Option<Timestamp> {
+        let Some(pass) = &self.sweep.pass else {
+            return self.sweep.next_waves.values().min().copied();
+        };
+        let left = pass.pace.rest_left(self.monotonic)?;
+        let left_ms = i64::try_from(left.as_millis()).ok()?;
+        Some(now.plus(TimeSpan::from_ms(left_ms.max(1))))
+    }
+
     /// Takes up what the journal and the adopted catalog ask for.
     pub(crate) fn look_for_sweeps(&mut self) {
         let n_sweeps = self.reader.control().n_sweeps;
@@ -188,28 +214,41 @@ impl PartitionCore {
         if self.clock.held().is_none() {
             self.sweep.begin(self.clock.peek(now));
         }
-        let Some(pass) = &self.sweep.pass else {
+        if self
+            .sweep
+            .pass
+            .as_ref()
+            .is_none_or(|pass| pass.n_waiting > 0)
+        {
+            return Ok(());
+        }
+        let in_flight = self.in_flight.iter().flat_map(|batch| &batch.turns);
+        let n_in_flight = in_flight
+            .filter(|turn| turn.mail.origin == Origin::Sweep)
+            .count();
+        self.see_guests_off(n_in_flight, now);
+        let Some(pass) = self.sweep.pass.as_mut().filter(|pass| !pass.is_through) else {
             return Ok(());
         };
-        if pass.is_through || pass.n_waiting > 0 || !self.activations.takes_more() {
+        let may_begin = self.activations.takes_more()
+            && pass
+                .pace
+                .begins_page(self.monotonic, n_in_flight == 0, self.options.n_partitions);
+        if !may_begin {
             return Ok(());
         }
         if pass.listed.is_empty() {
-            let after = pass.after.clone();
+            let after = pass.after.as_ref();
             let listed = self
                 .reader
-                .customers_after(after.as_ref(), CUSTOMERS_LISTED_AT_ONCE)?;
-            if let Some(pass) = &mut self.sweep.pass {
-                pass.is_listed = listed.len() < CUSTOMERS_LISTED_AT_ONCE;
-                pass.after = listed.last().cloned().or(after);
-                pass.listed = listed.into();
-            }
+                .customers_after(after, CUSTOMERS_LISTED_AT_ONCE)?;
+            pass.is_listed = listed.len() < CUSTOMERS_LISTED_AT_ONCE;
+            pass.after = listed.last().cloned().or_else(|| pass.after.take());
+            pass.listed = listed.into();
         }
-        let mut page = Vec::new();
-        if let Some(pass) = &mut self.sweep.pass {
-            let n_next = pass.listed.len().min(CUSTOMERS_SWEPT_AT_ONCE);
-            page.extend(pass.listed.drain(..n_next));
-        }
+        let n_next = pass.listed.len().min(CUSTOMERS_SWEPT_AT_ONCE);
+        let page: Vec<CustomerKey> = pass.listed.drain(..n_next).collect();
+        pass.n_visited += n_next as u64;
         let mut n_waiting = 0;
         for customer in &page {
             n_waiting += usize::from(self.visit(customer)?);
@@ -221,6 +260,27 @@ impl PartitionCore {
         // Also when it is through: the journal is to say so.
         self.has_more = true;
         Ok(())
+    }
+
+    /// Lets all guests but the latest go. Left to grow old they would press out whoever is in use.
+    fn see_guests_off(&mut self, n_staying: usize, now: Timestamp) {
+        let Some(pass) = &mut self.sweep.pass else {
+            return;
+        };
+        let (stamp, mut gone) = (self.clock.peek(now), Vec::new());
+        let n_going = pass.guests.len().saturating_sub(n_staying);
+        for guest in pass.guests.drain(..n_going) {
+            if let Some(idx) = self.customers.find(&guest) {
+                if !self.customers.get(idx).may_passivate(stamp) {
+                    continue;
+                }
+                self.customers.drop_hosted(idx);
+            }
+            gone.push(guest);
+        }
+        if !gone.is_empty() {
+            pass.pace.is_ahead_of_disk = self.reader.put_away(&gone);
+        }
     }
 
     /// Lets a customer have a turn if it is behind, or asked by a schedule; answers whether it is.
@@ -247,6 +307,9 @@ impl PartitionCore {
                 let loaded = self.reader.load(customer)?;
                 if loaded.was_read {
                     self.activations.loaded();
+                }
+                if let Some(pass) = &mut self.sweep.pass {
+                    pass.guests.push_back(customer.clone());
                 }
                 loaded.state
             }

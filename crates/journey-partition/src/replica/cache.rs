@@ -114,15 +114,25 @@ impl ReplicaCache {
         self.table.get_mut(idx).body = Body::Live(state);
         self.table.list(idx, UseList::Live);
         self.measure(idx);
+        self.table.get_mut(idx).changes_until_measured = 0;
     }
 
     /// Keeps a customer just read from its rows, or one that has none and is about to change.
     pub(super) fn keep(
         &mut self,
-        mut place: Place,
+        place: Place,
         state: Arc<CustomerState>,
         written: Option<Written>,
     ) -> CacheIdx {
+        self.insert(place, Body::Live(state), written)
+    }
+
+    /// Keeps the one row of a customer who is about to be used.
+    pub(super) fn keep_packed(&mut self, place: Place, row: Box<[u8]>, written: Written) {
+        self.insert(place, Body::Packed(row), Some(written));
+    }
+
+    fn insert(&mut self, mut place: Place, body: Body, written: Option<Written>) -> CacheIdx {
         debug_assert!(self.find(&place).is_none(), "memory is newer than rows");
         let workspace = &mut place.customer.workspace;
         // One text for all customers that come one after the other, of the same workspace nearly
@@ -131,10 +141,10 @@ impl ReplicaCache {
             Some(last) if last == workspace => workspace.clone_from(last),
             Some(_) | None => self.last_workspace = Some(workspace.clone()),
         }
-        let cached = CachedCustomer::new(place, state, written);
+        let cached = CachedCustomer::new(place, body, written);
         self.size_bytes += cached.memory_size_bytes;
         let idx = self.table.insert(cached);
-        self.table.list(idx, UseList::Live);
+        self.touch(idx);
         idx
     }
 
@@ -238,12 +248,24 @@ impl ReplicaCache {
         (self.size_bytes_max / 4 * 3).saturating_sub(self.size_bytes)
     }
 
-    /// Packs the state unused for longest, or drops it where it needs more than a row and its rows
-    /// have it; false when there is none.
+    /// Packs the state unused for longest; false when there is none.
     fn pack_oldest(&mut self) -> bool {
-        let Some(idx) = self.table.oldest(UseList::Live) else {
-            return false;
-        };
+        let oldest = self.table.oldest(UseList::Live);
+        oldest.inspect(|idx| self.pack(*idx)).is_some()
+    }
+
+    /// Keeps no more of a customer than its rows lack.
+    pub(super) fn put_away(&mut self, idx: CacheIdx) {
+        let cached = self.table.get(idx);
+        if cached.unwritten.is_none() {
+            self.drop_clean(idx);
+        } else if cached.is_live() && self.table.is_listed(idx) {
+            self.pack(idx);
+        }
+    }
+
+    /// Packs a state, or drops it where it needs more than a row and its rows have it.
+    fn pack(&mut self, idx: CacheIdx) {
         let cached = self.table.get_mut(idx);
         let Body::Live(state) = &cached.body else {
             unreachable!("the live list holds states")
@@ -267,12 +289,16 @@ impl ReplicaCache {
             (None, true) => self.table.unlist(idx),
             (None, false) => self.drop_clean(idx),
         }
-        true
     }
 
     fn drop_clean(&mut self, idx: CacheIdx) {
         let dropped = self.table.remove(idx);
         self.size_bytes -= dropped.memory_size_bytes;
+    }
+
+    /// Half way from [`MemoryPressure::High`] to [`MemoryPressure::Full`].
+    pub(super) const fn is_nearly_full(&self) -> bool {
+        self.dirty_size_bytes > self.size_bytes_max / 16 * 13
     }
 
     pub(super) const fn pressure(&self) -> MemoryPressure {

@@ -149,19 +149,8 @@ impl Replica {
         after: Option<&Place>,
         n_max: usize,
     ) -> Result<Vec<Place>, PartitionError> {
-        let start = match after {
-            Some(place) => Bound::Excluded(place.head_key()),
-            None => Bound::Included(Table::Customer.key().finish()),
-        };
-        let (_, end) = prefix_bounds(&Table::Customer.key().finish());
-        let rows = Scan::new(self.rows.tree(), start, end).map(|row| {
-            let (key, _) = row.map_err(self.rows.failed("scanning head rows"))?;
-            self.rows.place_of(&key)
-        });
-        let after = after.map_or(Bound::Unbounded, Bound::Excluded);
-        let dirty = self.cache.dirty_after(after);
-        let dirty = dirty.map(|(place, _)| place.clone());
-        merged(rows, dirty).take(n_max).collect()
+        let heads = self.heads_after(after, n_max)?;
+        Ok(heads.into_iter().map(|(place, _)| place).collect())
     }
 
     /// A customer's state without a use of it: whoever looks at all of them in turn must not press

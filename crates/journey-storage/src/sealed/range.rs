@@ -9,7 +9,7 @@ use crate::earlier_row::{earlier_range, key_without_slot};
 use crate::engine::{Row, Tree as _, is_empty_range};
 use crate::error::StorageError;
 use crate::keys::prefix_bounds;
-use crate::limits::SCAN_PAGE_ROWS;
+use crate::limits::SLOT_PAGE_ROWS;
 use crate::scan::Scan;
 use crate::tables::Table;
 
@@ -133,7 +133,7 @@ impl SealedTree {
         }
         let lead_size_bytes = table.address_at().unwrap_or_default();
         let mut lead = Vec::new();
-        let page_rows = rows_max.saturating_add(1).min(SCAN_PAGE_ROWS);
+        let page_rows = rows_max.saturating_add(1).min(SLOT_PAGE_ROWS);
         for row in Scan::by_pages_of(page_rows, self.tree.as_ref(), (from, to)) {
             let (key, value) = row?;
             // Rows with the same before their addresses come in an order that is chance.

@@ -7,8 +7,8 @@ use journey_model::{Catalog, Instruction, JourneyControl};
 use journey_types::{JourneyId, TimeSpan};
 
 use super::harness::{CoreHarness, catalog};
-use crate::core::Input;
 use crate::core::limits::CUSTOMERS_SWEPT_AT_ONCE;
+use crate::core::{Input, Lifecycle};
 
 /// More than a sweep looks at in one call.
 const N_CUSTOMERS: usize = 2 * CUSTOMERS_SWEPT_AT_ONCE + 5;
@@ -136,4 +136,21 @@ fn everybody_inside_ends_exactly_once_though_leaders_fall_on_the_way() {
         before,
         "a later leader does not begin again"
     );
+}
+
+#[test]
+fn a_sweep_tells_how_far_it_is_and_does_not_keep_whom_it_woke() {
+    let mut harness = CoreHarness::leading();
+    harness.wait_all();
+    harness.fail_over();
+    harness.commit_all();
+    let stopped = JourneyControl::default().stop(true, harness.instruction());
+    harness.control(&stopped.unwrap());
+    harness.commit();
+    assert_eq!(harness.core.n_swept(), 2 * CUSTOMERS_SWEPT_AT_ONCE as u64);
+    harness.commit_all();
+    assert_eq!(harness.n_ended("stopped"), N_CUSTOMERS);
+    assert_eq!(harness.core.n_swept(), 0, "none runs");
+    let first = harness.committed.lock().customers.keys().next().cloned();
+    assert_eq!(harness.core.lifecycle(&first.unwrap()), Lifecycle::Passive);
 }

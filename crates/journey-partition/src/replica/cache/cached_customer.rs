@@ -31,7 +31,7 @@ pub(in crate::replica) struct CachedCustomer {
     /// What it takes in memory, about, as last measured.
     pub(super) memory_size_bytes: usize,
     /// Changes until it is measured again: measuring walks over the whole state.
-    changes_until_measured: u8,
+    pub(super) changes_until_measured: u8,
     pub(super) links: Links,
 }
 
@@ -57,20 +57,17 @@ pub(super) struct Unwritten {
 
 impl CachedCustomer {
     /// A customer as its rows have it.
-    pub(super) fn new(place: Place, state: Arc<CustomerState>, written: Option<Written>) -> Self {
-        let memory_size_bytes = live_size_bytes(&state);
+    pub(super) fn new(place: Place, body: Body, written: Option<Written>) -> Self {
+        let memory_size_bytes = size_bytes_of(&body);
         Self {
             place,
-            body: Body::Live(state),
+            body,
             written,
             unwritten: None,
             memory_size_bytes,
-            // One that nobody has heard of grows with its first change.
-            changes_until_measured: if written.is_some() {
-                CHANGES_BETWEEN_MEASURES
-            } else {
-                0
-            },
+            // The first change is often the only one, and an entry makes a small state several times
+            // as large.
+            changes_until_measured: 0,
             links: Links::default(),
         }
     }
@@ -105,10 +102,7 @@ impl CachedCustomer {
     /// Measures it anew; gives what it took before.
     pub(super) fn measure(&mut self) -> usize {
         self.changes_until_measured = CHANGES_BETWEEN_MEASURES;
-        let size_bytes = match &self.body {
-            Body::Live(state) => live_size_bytes(state),
-            Body::Packed(row) => RESIDENT_OVERHEAD_BYTES + row.len(),
-        };
+        let size_bytes = size_bytes_of(&self.body);
         std::mem::replace(&mut self.memory_size_bytes, size_bytes)
     }
 }
@@ -130,8 +124,11 @@ impl Unwritten {
     }
 }
 
-fn live_size_bytes(state: &CustomerState) -> usize {
-    RESIDENT_OVERHEAD_BYTES + state.memory_size_bytes()
+fn size_bytes_of(body: &Body) -> usize {
+    match body {
+        Body::Live(state) => RESIDENT_OVERHEAD_BYTES + state.memory_size_bytes(),
+        Body::Packed(row) => RESIDENT_OVERHEAD_BYTES + row.len(),
+    }
 }
 
 /// A customer on its way into the rows.

@@ -65,6 +65,16 @@ impl Rows {
         Ok(inline_bytes(&HeadIndex::of(state, mark), &head, &parts))
     }
 
+    /// What the rows of a customer hold, where its head row has all of it and so is its packed form.
+    pub(in crate::replica) fn written_whole(
+        &self,
+        row: &[u8],
+    ) -> Result<Option<Written>, PartitionError> {
+        let head = HeadRow::parse(row.to_vec()).map_err(self.unreadable("head"))?;
+        let (index, form) = (head.index, head.form);
+        Ok((form == Form::Inline).then_some(Written { index, form }))
+    }
+
     /// The state of a customer in memory, in whichever form it lies there.
     pub(in crate::replica) fn unpack(
         &self,

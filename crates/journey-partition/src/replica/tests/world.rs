@@ -613,12 +613,23 @@ impl<E: Engine + Clone> World<E> {
             (replica.n_customers(), n_heads),
             (reference.n_customers(), n_heads)
         );
+        let scanned = paged(3, |after: Option<&Arc<CustomerState>>| {
+            let states = replica.states_after(after.map(|state| &state.key), 3);
+            states.unwrap().map(Result::unwrap).collect()
+        });
+        assert_eq!(scanned.len(), self.heads.len());
+        for state in scanned {
+            assert_eq!(*state, self.heads[&state.key]);
+        }
+        // Some are read ahead, the others as they lie.
+        replica.read_ahead(None, self.heads.len() / 2).unwrap();
         for number in 0..N_CUSTOMERS {
             let key = customer(number);
             let found = replica.customer(&key).unwrap();
             assert_eq!(found.as_deref(), self.heads.get(&key));
         }
         self.check_indexes(&replica);
+        replica.put_away(&[customer(0), customer(1)]);
         self.ids.check(&mut replica, self.stamp);
         assert_eq!(
             replica.state_hash().unwrap(),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use journey_customer::CustomerState;
 use journey_types::{ClusterKey, CustomerId, CustomerKey, WorkspaceId};
 
+use super::super::Body;
 use super::*;
 
 fn cached(name: &str, hash: u64) -> CachedCustomer {
@@ -15,7 +16,7 @@ fn cached(name: &str, hash: u64) -> CachedCustomer {
     let state = Arc::new(CustomerState::new(customer.clone()));
     let mut place = Place::of(&ClusterKey::new([0; 16]), &customer);
     place.hash = hash;
-    CachedCustomer::new(place, state, None)
+    CachedCustomer::new(place, Body::Live(state), None)
 }
 
 #[test]

@@ -1,0 +1,43 @@
+//! When a sweep rests, and for how long.
+
+use std::time::{Duration, Instant};
+
+use journey_types::Timestamp;
+
+use super::SweepPace;
+use crate::core::clock::virtual_instant;
+use crate::core::limits::{PARTITIONS_SWEEPING_AT_ONCE, SWEEP_REST_MAX, SWEEP_YIELDS_FOR};
+
+/// A quarter of them work at a time.
+const N_PARTITIONS: u32 = 4 * PARTITIONS_SWEEPING_AT_ONCE;
+
+fn at(ms: i64) -> Instant {
+    virtual_instant(Timestamp::from_unix_ms(ms))
+}
+
+fn begun_beside_events() -> SweepPace {
+    let mut pace = SweepPace::default();
+    pace.note_event(at(0));
+    assert!(pace.begins_page(at(0), true, N_PARTITIONS));
+    pace
+}
+
+#[test]
+fn it_rests_in_proportion_to_its_page_until_no_more_events_come() {
+    let mut pace = begun_beside_events();
+    assert!(!pace.begins_page(at(5), false, N_PARTITIONS));
+    assert!(!pace.begins_page(at(10), true, N_PARTITIONS));
+    assert_eq!(pace.rest_left(at(10)), Some(Duration::from_millis(30)));
+    assert!(pace.begins_page(at(40), true, N_PARTITIONS));
+    assert!(pace.begins_page(at(0) + SWEEP_YIELDS_FOR, false, N_PARTITIONS));
+}
+
+#[test]
+fn neither_a_slow_page_nor_a_slow_disk_holds_it_for_long() {
+    for (took_ms, is_ahead_of_disk) in [(900, false), (1, true)] {
+        let mut pace = begun_beside_events();
+        pace.is_ahead_of_disk = is_ahead_of_disk;
+        assert!(!pace.begins_page(at(took_ms), true, N_PARTITIONS));
+        assert_eq!(pace.rest_left(at(took_ms)), Some(SWEEP_REST_MAX));
+    }
+}
