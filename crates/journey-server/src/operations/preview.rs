@@ -126,22 +126,20 @@ async fn look(
     let mut after = customer_of_token(after)?;
     loop {
         let found = handle
-            .customers_after(after.as_ref(), CUSTOMERS_LISTED_AT_ONCE)
+            .states_after(after.as_ref(), CUSTOMERS_LISTED_AT_ONCE)
             .map_err(internal)?;
-        for (n_read, customer) in found.iter().enumerate() {
+        let has_more = found.len() == CUSTOMERS_LISTED_AT_ONCE;
+        for (n_read, state) in found.enumerate() {
             if n_read % CUSTOMERS_READ_AT_ONCE == 0 {
                 tokio::task::yield_now().await;
             }
-            if hop.workspaces.admit(&customer.workspace).is_ok()
-                && let Some(state) = handle.customer(customer).map_err(internal)?
-            {
+            let state = state.map_err(internal)?;
+            if hop.workspaces.admit(&state.key.workspace).is_ok() {
                 trial.decide(&state, &Command::FollowControls);
             }
+            after = Some(state.key.clone());
         }
-        let Some(last) = found
-            .last()
-            .filter(|_| found.len() == CUSTOMERS_LISTED_AT_ONCE)
-        else {
+        let Some(last) = after.as_ref().filter(|_| has_more) else {
             return Ok(trial.into_effect());
         };
         if Instant::now() > deadline {
@@ -151,7 +149,6 @@ async fn look(
                 ..trial.into_effect()
             });
         }
-        after = Some(last.clone());
     }
 }
 
