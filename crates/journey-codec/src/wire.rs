@@ -127,9 +127,13 @@ impl<'c> Writer<'c> {
     }
 
     /// A varint without a field's tag, for packed lists.
-    pub(crate) fn bare_varint(&mut self, value: u64) {
-        let (varint, n_bytes) = varint_bytes(value);
-        self.raw(&varint[..n_bytes]);
+    pub(crate) fn bare_varint(&mut self, mut value: u64) {
+        // Byte by byte: most have one, and a copy of unknown length is a call.
+        while value >= 0x80 {
+            self.bytes.push((value & 0x7f) as u8 | 0x80);
+            value >>= 7;
+        }
+        self.bytes.push((value & 0x7f) as u8);
     }
 }
 

@@ -115,7 +115,7 @@ impl Timeline {
         if form == TimelineForm::Phrases {
             timeline.packed = packed.to_vec();
         }
-        let first = timeline.lines().next().map(|line| line.stamp);
+        let first = timeline.first_stamp();
         timeline.marks = TimelineMarks {
             complete_since: first.unwrap_or_default(),
             ..TimelineMarks::default()
@@ -138,6 +138,12 @@ impl Timeline {
     fn lines(&self) -> impl Iterator<Item = Line<'_>> {
         let mut rest = self.packed.as_slice();
         std::iter::from_fn(move || take_line(&mut rest))
+    }
+
+    /// When the oldest line was told.
+    #[must_use]
+    pub fn first_stamp(&self) -> Option<Timestamp> {
+        self.lines().next().map(|line| line.stamp)
     }
 
     /// Lines, oldest first.

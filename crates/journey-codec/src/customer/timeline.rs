@@ -41,7 +41,7 @@ impl OneRow for Timeline {
         marks.n_closed.write(3, out);
         marks.next_segment.write(4, out);
         // Left out while it is when the first line was told.
-        if self.iter().next().map(|line| line.stamp) != Some(marks.complete_since) {
+        if self.first_stamp() != Some(marks.complete_since) {
             marks.complete_since.put(5, out);
         }
     }
