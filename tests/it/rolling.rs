@@ -202,6 +202,10 @@ async fn clients_notice_nothing_when_all_nodes_get_another_release_and_go_back()
     publish(&client.client().await?, HELLO).await?;
 
     let load = Load::begin(client.clone());
+    if from.is_some() {
+        // Leaders still move in a new cluster, which would flatter the comparison.
+        load.go_on("warm-up").await?;
+    }
     load.go_on("before").await?;
     roll(&mut cluster, to.as_ref())?;
     load.go_on("there").await?;

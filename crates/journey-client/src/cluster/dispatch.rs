@@ -321,16 +321,10 @@ impl Dispatch {
             .pause
             .map_or(RETRY_PAUSE_FIRST, |pause| (pause * 2).min(RETRY_PAUSE_MAX));
         line.pause = Some(pause);
-        let is_redirect = first
+        let wait = first
             .failed
             .as_ref()
-            .is_some_and(|failed| !failed.leader_address.is_empty());
-        // A redirect is followed at once, the first time.
-        let wait = if is_redirect && pause == RETRY_PAUSE_FIRST {
-            Duration::ZERO
-        } else {
-            pause.max(advice)
-        };
+            .map_or(pause, |failed| wait_after(failed, pause, advice));
         line.not_before = Some((now + wait).min(first.give_up_at));
         for open in again.into_iter().rev() {
             line.open.push_front(open);
@@ -340,6 +334,20 @@ impl Dispatch {
 
 /// The reason of an answer that names the leader.
 const NOT_LEADER: &str = "NOT_LEADER";
+
+/// How long a line waits whose first event has failed like that.
+fn wait_after(failed: &wire::EventResult, pause: Duration, advice: Duration) -> Duration {
+    // A redirect is followed at once, the first time.
+    if !failed.leader_address.is_empty() && pause == RETRY_PAUSE_FIRST {
+        return Duration::ZERO;
+    }
+    match failed.reason.as_str() {
+        // Their advice is for callers who have only that node, and is as long as an election. A
+        // hand-over takes some milliseconds, and whoever leads then has asked for no pause.
+        NOT_LEADER | "UNAVAILABLE" | "OUTCOME_UNKNOWN" => pause,
+        _ => pause.max(advice),
+    }
+}
 
 /// Sends one request; of a leader that was replaced meanwhile no answer is waited for.
 async fn send(
@@ -397,5 +405,26 @@ fn in_order() -> wire::EventResult {
         message: "an earlier event of its partition failed; send that one again first".to_owned(),
         retry: true,
         ..Default::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn advice_to_wait_holds_for_load_and_not_for_a_leader_that_goes() {
+        let (pause, advice) = (RETRY_PAUSE_FIRST, Duration::from_millis(200));
+        for (reason, wait) in [
+            ("PARTITION_BUSY", advice),
+            ("UNAVAILABLE", pause),
+            (NOT_LEADER, pause),
+        ] {
+            let failed = wire::EventResult {
+                reason: reason.to_owned(),
+                ..in_order()
+            };
+            assert_eq!(wait_after(&failed, pause, advice), wait, "{reason}");
+        }
     }
 }
