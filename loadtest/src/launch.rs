@@ -8,12 +8,12 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use anyhow::ensure;
-use journey_client::wire::operation_plan::Verb;
+use journey_client::wire::directive::Verb;
 use journey_types::{TimeSpan, Timestamp};
 use tokio::time::{Instant, sleep};
 
 use self::customers::{ingest_beside, waits};
-use self::estate::{Estate, LOOK_PAUSE, plan};
+use self::estate::{Estate, LOOK_PAUSE, directive};
 use crate::arguments::LaunchArguments;
 use crate::run::say;
 use crate::scenario::Ending;
@@ -45,14 +45,14 @@ pub(crate) async fn run(prefix: &[OsString], arguments: &LaunchArguments) -> any
 
 async fn launch(estate: &mut Estate, arguments: &LaunchArguments) -> anyhow::Result<()> {
     let n_customers = arguments.customers;
-    let plan = plan(AFFORDABILITY, Verb::Launch(true));
+    let directive = directive(AFFORDABILITY, Verb::Launch(Default::default()));
     let began = Instant::now();
-    let previewed = estate.preview(&plan).await?;
+    let previewed = estate.preview(&directive).await?;
     say(&format!("preview: {}", pace(n_customers, began)))?;
-    holds("entries of the preview", previewed.entered, n_customers)?;
+    holds("entries of the preview", previewed, n_customers)?;
 
     let began = Instant::now();
-    let number = estate.start(&plan).await?;
+    let number = estate.start(&directive).await?;
     if arguments.kill {
         let mut n_entered = 0;
         while n_entered < n_customers / 2 && !estate.is_done(number).await? {
@@ -81,8 +81,8 @@ async fn move_all(estate: &Estate, arguments: &LaunchArguments) -> anyhow::Resul
     say(&format!("acks of ingest alone: {alone}"))?;
     let sweep = async {
         let began = Instant::now();
-        let plan = plan(AFFORDABILITY, Verb::WaitLongerMs(LATER.ms()));
-        let number = estate.start(&plan).await?;
+        let directive = directive(AFFORDABILITY, Verb::WaitLongerMs(LATER.ms()));
+        let number = estate.start(&directive).await?;
         let in_force_ms = began.elapsed().as_millis();
         estate.wait(number).await?;
         let (pace, resident) = (pace(arguments.customers, began), estate.resident());
@@ -96,8 +96,8 @@ async fn move_all(estate: &Estate, arguments: &LaunchArguments) -> anyhow::Resul
     say(&format!(
         "acks of ingest beside it: {beside}; p99 is {times:.1} times as long"
     ))?;
-    let revert = plan(AFFORDABILITY, Verb::Revert(number?));
-    let n_moved = estate.preview(&revert).await?.moved;
+    let revert = directive(AFFORDABILITY, Verb::Revert(number?));
+    let n_moved = estate.preview(&revert).await?;
     holds("moved waits", n_moved, arguments.customers)
 }
 
@@ -108,9 +108,9 @@ async fn move_appointments(estate: &Estate, arguments: &LaunchArguments) -> anyh
         let pairs = before.iter().zip(now);
         pairs.filter(|(was, is)| was.plus(span) == *is).count() as u64
     };
-    let later = plan(APPOINTMENT, Verb::WaitLongerMs(LATER.ms()));
+    let later = directive(APPOINTMENT, Verb::WaitLongerMs(LATER.ms()));
     let previewed = estate.preview(&later).await?;
-    holds("appointments of the preview", previewed.moved, n_booked)?;
+    holds("appointments of the preview", previewed, n_booked)?;
 
     let began = Instant::now();
     let number = estate.start(&later).await?;
@@ -120,7 +120,7 @@ async fn move_appointments(estate: &Estate, arguments: &LaunchArguments) -> anyh
     let moved = waits(&estate.client, APPOINTMENT, n_booked).await?;
     holds("moved appointments", n_later_by(LATER, moved), n_booked)?;
 
-    let revert = plan(APPOINTMENT, Verb::Revert(number));
+    let revert = directive(APPOINTMENT, Verb::Revert(number));
     estate.wait(estate.start(&revert).await?).await?;
     let back = waits(&estate.client, APPOINTMENT, n_booked).await?;
     let n_back = n_later_by(TimeSpan::ZERO, back);

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use journey_client::wire::operation_plan::Verb;
+use journey_client::wire::directive::Verb;
 use journey_client::{Client, wire};
 use tempfile::TempDir;
 use tokio::time::sleep;
@@ -75,20 +75,16 @@ impl Estate {
         }
     }
 
-    /// Entries and moved waits of all pages.
-    pub(super) async fn preview(
-        &self,
-        plan: &wire::OperationPlan,
-    ) -> anyhow::Result<wire::OperationEffect> {
-        let mut sum = wire::OperationEffect::default();
+    /// How many instances it would change.
+    pub(super) async fn preview(&self, directive: &wire::Directive) -> anyhow::Result<u64> {
+        let mut sum = 0;
         let mut request = wire::PreviewOperationRequest {
-            plan: Some(plan.clone()),
+            directives: vec![directive.clone()],
             ..Default::default()
         };
         loop {
             let page = self.client.preview_operation(request.clone()).await?;
-            sum.entered += page.entered;
-            sum.moved += page.moved;
+            sum += page.changes.iter().map(|it| it.instances).sum::<u64>();
             if page.next_page_token.is_empty() {
                 return Ok(sum);
             }
@@ -97,9 +93,9 @@ impl Estate {
     }
 
     /// Answers its number once it is in force.
-    pub(super) async fn start(&self, plan: &wire::OperationPlan) -> anyhow::Result<u32> {
+    pub(super) async fn start(&self, directive: &wire::Directive) -> anyhow::Result<u32> {
         let request = wire::StartOperationRequest {
-            plan: Some(plan.clone()),
+            directives: vec![directive.clone()],
             ..Default::default()
         };
         Ok(self.client.start_operation(request).await?.number)
@@ -129,8 +125,8 @@ impl Estate {
     }
 }
 
-pub(super) fn plan(journey: &str, verb: Verb) -> wire::OperationPlan {
-    wire::OperationPlan {
+pub(super) fn directive(journey: &str, verb: Verb) -> wire::Directive {
+    wire::Directive {
         journey: journey.to_owned(),
         verb: Some(verb),
         ..Default::default()

@@ -40,11 +40,11 @@ pub(super) fn outcome(effect: &wire::OperationEffect) -> String {
 }
 
 pub(super) fn progress(operation: &wire::Operation) -> String {
-    format!(
-        "about {} left in {}",
-        counted(operation.customers_left, "customer"),
-        counted(operation.partitions_behind, "partition")
-    )
+    let partitions = counted(operation.partitions_behind, "partition");
+    match operation.customers_left {
+        0 => format!("{partitions} left"),
+        n => format!("about {} left in {partitions}", counted(n, "customer")),
+    }
 }
 
 fn state(operation: &wire::Operation) -> String {

@@ -58,6 +58,10 @@ pub(super) async fn list(
             }
         }
     }
+    if hop.workspaces != Workspaces::All {
+        // The customers of all workspaces are visited, and how many others have is theirs to know.
+        listed.iter_mut().for_each(|it| it.customers_left = 0);
+    }
     Ok(listed)
 }
 
@@ -87,6 +91,7 @@ pub(super) fn no_operation(number: u32) -> ServerError {
 fn to_wire(operation: &Operation, partitions: &[PartitionHandle]) -> wire::Operation {
     let is_behind = |it: &&PartitionHandle| operation.visits() && it.n_sweeps() < operation.sweep;
     let behind: Vec<_> = partitions.iter().filter(is_behind).collect();
+    let sweeps = behind.iter().map(|partition| partition.sweep_progress());
     let cancelled = operation.cancelled.as_ref();
     let directives = operation.directives.iter().cloned();
     wire::Operation {
@@ -96,6 +101,9 @@ fn to_wire(operation: &Operation, partitions: &[PartitionHandle]) -> wire::Opera
         by: operation.said.by.clone(),
         reason: operation.reason.clone(),
         partitions_behind: u32::try_from(behind.len()).unwrap_or(u32::MAX),
+        customers_left: sweeps
+            .map(|it| it.n_customers.saturating_sub(it.n_visited))
+            .sum(),
         cancelled_at: cancelled.map(|it| timestamp_to_wire(it.at)),
         cancelled_by: cancelled.map_or_else(String::new, |it| it.by.clone()),
         ..Default::default()
