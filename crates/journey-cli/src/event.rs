@@ -101,12 +101,13 @@ async fn write_file(
     let (mut file, unfinished) = if is_special {
         (File::create(to)?, None)
     } else {
-        let made = NamedTempFile::new_in(to.parent().unwrap_or(to));
-        // The name that was drawn for it says nothing to anybody.
-        let (file, path) = made
-            .map_err(|error| io::Error::from(error.kind()))
-            .context("its folder takes no file")?
-            .into_parts();
+        let folder = to.parent().unwrap_or(to);
+        anyhow::ensure!(
+            folder.join(".").is_dir(),
+            "there is no folder {}",
+            folder.display()
+        );
+        let (file, path) = NamedTempFile::new_in(folder)?.into_parts();
         (file, Some(path))
     };
     let written = async {

@@ -1,3 +1,5 @@
+//! What an archive holds after crashes, snapshots, expiry and damage.
+
 use std::ops::RangeInclusive;
 
 use journey_codec::{Record, Turn};
