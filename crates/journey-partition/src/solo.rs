@@ -230,7 +230,8 @@ impl SoloPartition {
             commands,
             order: None,
         })?;
-        let answers = self.answers.remove(&ticket);
+        // Nobody reads the answers to what the partition has settled by itself.
+        let answers = std::mem::take(&mut self.answers).remove(&ticket);
         Ok(answers.expect("the journal commits at once, so every submission is answered"))
     }
 
