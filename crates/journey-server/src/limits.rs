@@ -172,8 +172,8 @@ pub const CONNECTIONS_TOLD_INTERVAL: Duration = Duration::from_secs(60);
 /// How long commands wait for a partition that has no leader: some elections. Where it has none for
 /// longer, they are refused at once.
 pub const LEADERLESS_PATIENCE: Duration = Duration::from_secs(3);
-/// Pause between two looks whether it has one.
-pub const LEADERLESS_PAUSE: Duration = Duration::from_millis(5);
+/// Pause between two looks whether it has one: every hand-over adds it to the answers that wait.
+pub const LEADERLESS_PAUSE: Duration = Duration::from_millis(2);
 /// Nodes that one request is sent to, one after the other, until one leads: the one that did,
 /// another one that knows, and the one that it names.
 pub const HOP_ATTEMPTS_MAX: usize = 3;
