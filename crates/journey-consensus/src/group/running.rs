@@ -346,9 +346,9 @@ pub(super) async fn prove_leadership(raft: &RaftGroup) -> LeadershipProof {
         Err(error) => return LeadershipProof::Refused(error.to_string()),
     };
     match linearizer.await_ready(raft).await {
-        Ok(_) => {
-            let applied = raft.metrics().borrow_watched().last_applied.index();
-            let index = applied.unwrap_or(0);
+        Ok(ready) => {
+            // Not from the metrics: they may lag behind what was acknowledged.
+            let index = ready.applied().map_or(0, |applied| applied.index());
             LeadershipProof::Confirmed { index }
         }
         Err(error) => LeadershipProof::Refused(error.to_string()),
