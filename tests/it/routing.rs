@@ -29,7 +29,8 @@ steps: { rest: { delay: 1d } }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn customers_enroll_through_any_node() -> anyhow::Result<()> {
-    const N_CUSTOMERS: usize = 24;
+    // So many that no partition is left out by chance.
+    const N_CUSTOMERS: usize = 80;
     let cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
     publish(&client_of(&cluster, 0).await?, CALLED).await?;
     let request = |from: usize| wire::EnrollRequest {
