@@ -170,9 +170,7 @@ impl RunningNode {
         sealing::spawn(&tasks, &context, failed.clone());
         let beside = (&tasks, &observer, address, security);
         let (node, backups) = compose(config, &context, &partitions, beside)?;
-        tasks.spawn(follow_documents(Arc::clone(&node)));
-        tasks.spawn(follow_usage(Arc::clone(&node)));
-        tasks.spawn(guard_canaries(Arc::clone(&node)));
+        spawn_chores(&tasks, &node);
         archiving::spawn(&node, &context);
         backups::schedule::spawn(&tasks, &backups);
         membership_controller::spawn(config, &context);
@@ -329,6 +327,13 @@ fn partition_options(
         tasks: tasks.clone(),
         failed: failed.clone(),
     }
+}
+
+/// What the API does without being called.
+fn spawn_chores(tasks: &TaskTracker, node: &Arc<Node>) {
+    tasks.spawn(follow_documents(Arc::clone(node)));
+    tasks.spawn(follow_usage(Arc::clone(node)));
+    tasks.spawn(guard_canaries(Arc::clone(node)));
 }
 
 /// The node as its services see it.

@@ -592,31 +592,31 @@ const SHOWN_BY: &[(&str, &str)] = &[
     ),
     (
         "journeyctl journey plan",
-        "operations::edits::an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash",
+        "operations/edits::an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash",
     ),
     (
         "journeyctl journey diff",
-        "operations::edits::an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash",
+        "operations/edits::an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash",
     ),
     (
         "journeyctl journey migrate",
-        "operations::edits::an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash",
+        "operations/edits::an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash",
     ),
     (
         "OperationService/PlanEdit",
-        "operations::edits::an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash",
+        "operations/edits::an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash",
     ),
     (
         "OperationService/PublishEdit",
-        "operations::edits::an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash",
+        "operations/edits::an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash",
     ),
     (
         "journeyctl journey promote",
-        "operations::edits::a_canary_keeps_to_its_number_and_is_widened_or_taken_back_by_itself",
+        "operations/edits::a_canary_keeps_to_its_number_and_is_widened_or_taken_back_by_itself",
     ),
     (
         "journeyctl op apply",
-        "operations::story::the_story_ends_with_its_counts_on_three_nodes",
+        "operations/story::the_story_ends_with_its_counts_on_three_nodes",
     ),
     (
         "journeyctl op list",
