@@ -1,6 +1,6 @@
 //! Which versions of journeys a customer still needs: none of them may be retired.
 //!
-//! Only the newest version gains customers. Whoever does not need an older one never will.
+//! A superseded version gains no customers. Whoever does not need it never will.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! Versions of documents that nobody needs any more: each publish takes them along.
 //!
 //! Of contents, schemas, maps and what operators say of journeys only the newest version counts.
-//! Instances stay on the version of their journey that they entered: an older one goes when every
+//! Instances stay on the version of their journey until migrated: a superseded one goes when every
 //! partition says that nobody in it needs it. That stays true, for nobody enters it any more; so a
 //! publish asks first, and names in its entry what goes with it.
 

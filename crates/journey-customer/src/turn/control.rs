@@ -1,7 +1,8 @@
 //! What operators say of a journey, as its instances follow it: first thing in every turn (JOURNEYS
 //! section 4).
 //!
-//! A pause visits nobody. An instance is held back when something would move it, and follows when
+//! The pause of a whole journey visits nobody.
+//! An instance is held back when something would move it, and follows when
 //! the journey goes on: its timers move by the length of the pause, its step is run if it stood
 //! before it, and the events that were kept for it are taken in, in order.
 

@@ -19,8 +19,8 @@ pub struct OperationDraft<'c> {
     pub operation: Operation,
     /// How its journeys are controlled afterwards.
     pub controls: BTreeMap<JourneyId, JourneyControl>,
-    /// Earlier versions that are to be published again, as the next ones: only the newest version ever
-    /// gains customers, which is what lets older ones be retired.
+    /// Earlier versions that are to be published again, as the next ones: a superseded version never
+    /// gains customers, which is what lets it be retired.
     pub republished: Vec<(JourneyId, DefinitionVersion)>,
 }
 
