@@ -77,7 +77,12 @@ async fn a_full_workspace_takes_no_new_customers_on_any_node() -> anyhow::Result
         said.stdout, "shop may take 1 events/s to each node\n",
         "{said:?}"
     );
-    accept_in_time(&client, of_shop("at last", "1")).await?;
+    // Partitions hear of it when their node next looks at the quotas.
+    wait_until("a new customer to be taken", || async {
+        let result = send(&client, of_shop("at last", "1")).await.ok()?;
+        (result.status() != Status::Rejected).then_some(())
+    })
+    .await?;
     wait_until("somebody to be too fast", || async {
         let result = send(&client, of_shop("c0", "3")).await;
         let refused = result.err()?.to_string();
