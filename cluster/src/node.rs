@@ -47,6 +47,7 @@ mod replica_comparison;
 mod routes;
 mod sealing;
 mod security;
+mod shredding;
 mod start_partitions;
 mod state_hashes;
 mod survey_source;
@@ -62,8 +63,8 @@ use std::time::Duration;
 use journey_consensus::{Consensus, GroupHandle};
 use journey_partition::{Clock as _, PartitionHandle};
 use journey_server::{
-    AccessMode, IngestLimits, Node, NodeParts, Routes, WorkspaceRates, bind, follow_documents,
-    follow_usage, guard_canaries,
+    AccessMode, IngestLimits, Node, NodeParts, Routes, WorkspaceRates, bind, carry_parcels,
+    erase_from_backups, follow_documents, follow_usage, guard_canaries,
 };
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -172,6 +173,7 @@ impl RunningNode {
         let (node, backups) = compose(config, &context, &partitions, beside)?;
         spawn_chores(&tasks, &node);
         archiving::spawn(&node, &context);
+        shredding::spawn(&tasks, &partitions);
         backups::schedule::spawn(&tasks, &backups);
         membership_controller::spawn(config, &context);
         clocks.follow(&tasks);
@@ -333,6 +335,8 @@ fn partition_options(
 fn spawn_chores(tasks: &TaskTracker, node: &Arc<Node>) {
     tasks.spawn(follow_documents(Arc::clone(node)));
     tasks.spawn(follow_usage(Arc::clone(node)));
+    tasks.spawn(carry_parcels(Arc::clone(node)));
+    tasks.spawn(erase_from_backups(Arc::clone(node)));
     tasks.spawn(guard_canaries(Arc::clone(node)));
 }
 

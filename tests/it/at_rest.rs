@@ -22,7 +22,7 @@ const CUSTOMERS: [&str; 4] = [
 /// What else senders typed: an id, a name of an event that no journey knows, a property.
 const SAID: [&str; 3] = ["order-31415", "looked_at_blue_shoes", "Paris in May"];
 
-fn holds(bytes: &[u8], text: &str) -> bool {
+pub(crate) fn holds(bytes: &[u8], text: &str) -> bool {
     let mut parts = bytes.windows(text.len());
     parts.any(|part| part == text.as_bytes())
 }
@@ -55,7 +55,7 @@ pub(crate) fn expect_silent_rows(data: &Path, typed: &[&str]) -> anyhow::Result<
 }
 
 /// The same of every byte of every file.
-fn expect_silent_files(folder: &Path, typed: &[&str]) -> anyhow::Result<()> {
+pub(crate) fn expect_silent_files(folder: &Path, typed: &[&str]) -> anyhow::Result<()> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
         if path.is_dir() {

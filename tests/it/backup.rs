@@ -79,7 +79,7 @@ async fn sign_up(client: Client, acknowledged: Arc<Mutex<Vec<String>>>, stop: Ar
     }
 }
 
-fn with_key(folder: &Path) -> anyhow::Result<(Programs, String)> {
+pub(crate) fn with_key(folder: &Path) -> anyhow::Result<(Programs, String)> {
     let key = folder.join("backup.key").display().to_string();
     let made = Ctl::new(&programs(), "127.0.0.1:1").run(&["backup", "new-key", &key])?;
     assert_eq!(made.code, 0, "{made:?}");
@@ -88,7 +88,7 @@ fn with_key(folder: &Path) -> anyhow::Result<(Programs, String)> {
 }
 
 /// `journeyd restore`.
-fn restore(from: &str, key: &str, data_dir: &Path) -> anyhow::Result<CtlOutput> {
+pub(crate) fn restore(from: &str, key: &str, data_dir: &Path) -> anyhow::Result<CtlOutput> {
     let output = programs()
         .command("journeyd")
         .args(["restore", "--from", from, "--key-file", key, "--data-dir"])

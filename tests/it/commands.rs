@@ -29,6 +29,90 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "archive::a_new_aggregate_counts_each_event_once_over_a_kill",
     ),
     (
+        "journeyctl customer merge",
+        "identities::customers_are_merged_and_split_while_a_worker_has_a_message",
+    ),
+    (
+        "journeyctl customer split",
+        "identities::customers_are_merged_and_split_while_a_worker_has_a_message",
+    ),
+    (
+        "IdentityService/Merge",
+        "identities::customers_are_merged_and_split_while_a_worker_has_a_message",
+    ),
+    (
+        "IdentityService/Split",
+        "identities::customers_are_merged_and_split_while_a_worker_has_a_message",
+    ),
+    (
+        "journeyctl customer erase",
+        "identities/erasure::an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup",
+    ),
+    (
+        "journeyctl customer erasures",
+        "identities/erasure::an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup",
+    ),
+    (
+        "journeyctl customer readmit",
+        "identities/erasure::an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup",
+    ),
+    (
+        "IdentityService/Erase",
+        "identities/erasure::an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup",
+    ),
+    (
+        "IdentityService/GetErasures",
+        "identities/erasure::an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup",
+    ),
+    (
+        "IdentityService/Readmit",
+        "identities/erasure::an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup",
+    ),
+    (
+        "IdentityService/Relay",
+        "identities/erasure::an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup",
+    ),
+    (
+        "journeyctl customer link",
+        "identities/own_view::a_person_sees_switches_pauses_corrects_exports_and_erases",
+    ),
+    (
+        "IdentityService/CreateLink",
+        "identities/own_view::a_person_sees_switches_pauses_corrects_exports_and_erases",
+    ),
+    (
+        "OwnViewService/GetOwnView",
+        "identities/own_view::a_person_sees_switches_pauses_corrects_exports_and_erases",
+    ),
+    (
+        "journeyctl customer import",
+        "identities/own_view::an_export_is_imported_elsewhere_once_and_only_unchanged",
+    ),
+    (
+        "IdentityService/Export",
+        "identities/own_view::an_export_is_imported_elsewhere_once_and_only_unchanged",
+    ),
+    (
+        "IdentityService/Import",
+        "identities/own_view::an_export_is_imported_elsewhere_once_and_only_unchanged",
+    ),
+    (
+        "journeyctl customer candidates",
+        "identities/candidates::slips_and_shared_addresses_make_candidates_and_merge_nobody",
+    ),
+    (
+        "journeyctl schema gaps",
+        "data_gaps::gaps_name_journey_field_and_source_and_the_proposed_schema_refuses_nothing",
+    ),
+    (
+        "journeyctl schema infer",
+        "data_gaps::gaps_name_journey_field_and_source_and_the_proposed_schema_refuses_nothing",
+    ),
+    (
+        "journeyctl schema sources",
+        "data_gaps::gaps_name_journey_field_and_source_and_the_proposed_schema_refuses_nothing",
+    ),
+    (
         "journeyctl audit list",
         "security/audit::every_change_has_its_caller_in_a_chain_that_holds",
     ),

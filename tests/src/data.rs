@@ -15,11 +15,13 @@ pub fn bpic2012() -> Option<PathBuf> {
     real_data("bpic2012/bpic2012.csv.gz")
 }
 
+/// A file of the folder of real data; `None`, and a line that says so, where it is not there.
+#[must_use]
 #[expect(
     clippy::disallowed_methods,
     reason = "tests are configured by the environment"
 )]
-fn real_data(name: &str) -> Option<PathBuf> {
+pub fn real_data(name: &str) -> Option<PathBuf> {
     let shared = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data");
     let folder = std::env::var("JOURNEYD_DATA").map_or(shared, PathBuf::from);
     let path = folder.join(name);

@@ -25,12 +25,25 @@ pub struct HttpAnswer {
 /// # Errors
 /// When nobody answers, or no HTTP.
 pub fn http_get(address: &str, path: &str) -> anyhow::Result<HttpAnswer> {
+    request(address, &format!("GET {path}"), "")
+}
+
+/// Sends a form.
+///
+/// # Errors
+/// When nobody answers, or not in HTTP.
+pub fn http_post(address: &str, path: &str, form: &str) -> anyhow::Result<HttpAnswer> {
+    request(address, &format!("POST {path}"), form)
+}
+
+fn request(address: &str, line: &str, form: &str) -> anyhow::Result<HttpAnswer> {
     let mut stream =
         TcpStream::connect(address).with_context(|| format!("connecting to {address}"))?;
     stream.set_read_timeout(Some(ANSWER_MAX))?;
     write!(
         stream,
-        "GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n"
+        "{line} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n\r\n{form}",
+        form.len()
     )?;
     let mut text = String::new();
     stream.read_to_string(&mut text)?;

@@ -8,6 +8,7 @@
 //! Nothing waits for a backup: partitions go on, and keep what changes until it is read.
 
 mod base;
+mod erasure;
 mod figures;
 pub(crate) mod marked_partition;
 mod marking;
@@ -24,6 +25,7 @@ use futures::future::BoxFuture;
 use journey_backup::{BackupName, BackupWriter, Manifest};
 use journey_consensus::MetadataHandle;
 use journey_partition::Clock as _;
+use journey_partition::ErasedCustomer;
 use journey_proto::v1 as wire;
 use journey_server::{BackupSource, RouteTable, ServerError};
 use journey_transport::Dialer;
@@ -208,6 +210,25 @@ fn partition_ids(n_partitions: u32) -> impl Iterator<Item = PartitionId> {
 pub(crate) struct SharedBackups(pub(crate) Arc<Backups>);
 
 impl BackupSource for SharedBackups {
+    fn is_taking(&self) -> bool {
+        self.0.taking.try_lock().is_err()
+    }
+
+    fn oldest(
+        &self,
+        place: Option<String>,
+    ) -> BoxFuture<'static, Result<Option<Timestamp>, ServerError>> {
+        Arc::clone(&self.0).oldest(place).boxed()
+    }
+
+    fn erase(
+        &self,
+        place: Option<String>,
+        erased: Vec<ErasedCustomer>,
+    ) -> BoxFuture<'static, Result<(), ServerError>> {
+        Arc::clone(&self.0).erase(place, erased).boxed()
+    }
+
     fn create(
         &self,
         request: wire::CreateBackupRequest,

@@ -3,6 +3,7 @@
 //! It knows up to which entry it reaches, so what is applied again after a crash is not taken twice;
 //! and it is synced before the replica's floor moves, so what a crash tears off is applied again.
 
+mod erasure;
 mod gaps;
 mod reading;
 mod retention;
@@ -50,6 +51,8 @@ struct Contents {
     asked_through: Lsn,
     /// Its replica is gone: whoever still holds it writes nothing.
     is_removed: bool,
+    /// Pages taken from other replicas, which may not have erased anybody yet.
+    n_inserted: u64,
 }
 
 impl Archive {
@@ -84,6 +87,7 @@ impl Archive {
                 expired_through: JournalPosition::START,
                 asked_through: Lsn::default(),
                 is_removed: false,
+                n_inserted: 0,
             }),
             syncing: Mutex::new(()),
         })

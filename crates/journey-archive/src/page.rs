@@ -1,10 +1,12 @@
 //! The events of a stretch of a journal, as they are gathered, stored, read and sent to peers.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use journey_codec::{Batch, Record, decode_event, encode_event};
 use journey_customer::{FactBody, HistoryFact, IngestMode};
 use journey_partition::JournalPosition;
-use journey_types::{CustomerEvent, Lsn, Sequence, Timestamp};
+use journey_types::{CustomerEvent, CustomerKey, Lsn, Sequence, Timestamp};
 use prost::Message;
 
 use crate::error::ArchiveError;
@@ -124,6 +126,25 @@ impl Page {
         while !rest.is_empty() {
             let stored = StoredEvent::decode_length_delimited(&mut rest).map_err(undecodable)?;
             if after.get() < stored.lsn && stored.lsn <= through.get() {
+                self.write(&stored);
+            }
+        }
+        Ok(self)
+    }
+
+    /// Leaves out the events of these customers, up to and with a fact of each.
+    pub(crate) fn without(
+        mut self,
+        erased: &BTreeMap<CustomerKey, Sequence>,
+    ) -> Result<Self, ArchiveError> {
+        let mut rest = Bytes::from(std::mem::take(&mut self.records));
+        while !rest.is_empty() {
+            let stored = StoredEvent::decode_length_delimited(&mut rest).map_err(undecodable)?;
+            let customer = decode_event(&stored.event).map_err(undecodable)?.customer;
+            if erased
+                .get(&customer)
+                .is_none_or(|through| through.get() < stored.sequence)
+            {
                 self.write(&stored);
             }
         }

@@ -15,7 +15,7 @@ use journey_partition::JournalPosition;
 use journey_storage::SealingKey;
 use journey_types::{Lsn, Timestamp};
 
-pub(crate) use self::file::{Block, SegmentFile, shred};
+pub(crate) use self::file::{Block, SegmentFile, replace, shred};
 use crate::error::{ArchiveError, failed};
 use crate::page::Page;
 
@@ -48,12 +48,21 @@ impl Segment {
         key: &SealingKey,
     ) -> Result<Self, ArchiveError> {
         let path = folder.join(format!("{}.open", name_of(first.from)));
+        Self::create_at(path, (first.from, first.to.stamp), key)
+    }
+
+    /// A new file for what begins at a position, and grows from a stamp on.
+    pub(crate) fn create_at(
+        path: PathBuf,
+        (from, since): (JournalPosition, Timestamp),
+        key: &SealingKey,
+    ) -> Result<Self, ArchiveError> {
         Ok(Self {
             size_bytes: SegmentFile::create(&path, key)?,
             path,
-            from: first.from,
-            to: first.from,
-            phase: Phase::Growing(first.to.stamp),
+            from,
+            to: from,
+            phase: Phase::Growing(since),
             synced_size_bytes: 0,
         })
     }

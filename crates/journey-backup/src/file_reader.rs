@@ -21,6 +21,10 @@ pub(crate) struct FileReader {
 }
 
 impl FileReader {
+    pub(crate) const fn has_tombstones(&self) -> bool {
+        self.frames.has_tombstones
+    }
+
     pub(crate) fn new(
         backup: &BackupName,
         expected: &BackupFile,

@@ -73,7 +73,8 @@ impl FolderDownload {
 /// power cut.
 pub(crate) async fn publish(path: PathBuf, bytes: Vec<u8>) -> Result<(), BackupError> {
     let publish = move || {
-        let half = path.with_extension("half");
+        // Several nodes may write one file of a shared folder.
+        let half = path.with_extension(format!("{:08x}.half", rand::random::<u32>()));
         fs::write(&half, &bytes).map_err(BackupError::io("writing", &half))?;
         sync(&half)?;
         fs::rename(&half, &path).map_err(BackupError::io("renaming to", &path))?;

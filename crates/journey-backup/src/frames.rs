@@ -111,6 +111,8 @@ pub(crate) struct FrameReader {
     /// Where the next frame begins.
     start: usize,
     has_ended: bool,
+    /// Whether it has given the tombstone of somebody who was erased since it was written.
+    pub(crate) has_tombstones: bool,
 }
 
 impl FrameReader {
@@ -123,6 +125,7 @@ impl FrameReader {
             buffer: Vec::new(),
             start: 0,
             has_ended: false,
+            has_tombstones: false,
         }
     }
 
@@ -156,9 +159,13 @@ impl FrameReader {
                 .split_first_chunk::<BACKUP_ADDRESS_SIZE_BYTES>()
                 .ok_or_else(|| format!("holds a customer that is cut at number {number}"))?;
             let address: &BackupAddress = address;
-            let key = self.keys.customer(address);
-            let key = key.ok_or_else(|| format!("has no key for its record {number}"))?;
-            key.open(&place, sealed.to_vec())
+            match self.keys.customer(address) {
+                Some(key) => key.open(&place, sealed.to_vec()),
+                None => {
+                    self.has_tombstones = true;
+                    self.keys.tombstone(address).map(<[u8]>::to_vec)
+                }
+            }
         } else {
             self.rest.open(&place, body.to_vec())
         };
@@ -225,12 +232,12 @@ mod tests {
     }
 
     #[test]
-    fn customer_without_a_key_does_not_read() {
+    fn customer_without_a_key_reads_as_her_tombstone() {
         let mut keys = BackupKeys::draw();
         let written = file(&Arc::new(keys.clone()));
         let address = keys.address("shop", "bob");
-        keys.forget(&address);
-        let fault = read(&Arc::new(keys), "f", &written).unwrap_err();
-        assert_eq!(fault, "has no key for its record 2");
+        keys.forget(&address, b"erased".to_vec());
+        let values = read(&Arc::new(keys), "f", &written).unwrap();
+        assert_eq!(values, [&b"start"[..], b"ann's", b"erased", b""]);
     }
 }

@@ -16,6 +16,7 @@
 
 pub mod limits;
 
+mod erasure;
 mod error;
 mod key_file;
 mod location;
@@ -36,6 +37,7 @@ mod verify;
 mod writer;
 
 pub use cluster_state::{AuditRecord, ClusterRecords, ClusterState, Document, NamedSetting};
+pub use erasure::erase_from;
 pub use error::BackupError;
 pub use key_file::BackupKey;
 pub use location::Location;

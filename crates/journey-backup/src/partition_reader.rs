@@ -67,6 +67,17 @@ impl PartitionReader {
     /// # Cancel safety
     /// Not safe: a record may be lost.
     pub async fn next_record(&mut self) -> Result<Option<SnapshotRecord>, BackupError> {
+        let mut record = self.next_of_layers().await?;
+        if let Some(SnapshotRecord::End(end)) = &mut record
+            && self.layers.iter().any(|it| it.file.has_tombstones())
+        {
+            // The hash is of a state that nobody may have any more; seals and checksums vouch for the rest.
+            end.hash_version = 0;
+        }
+        Ok(record)
+    }
+
+    async fn next_of_layers(&mut self) -> Result<Option<SnapshotRecord>, BackupError> {
         if let [only] = self.layers.as_mut_slice() {
             return only.next_record().await;
         }

@@ -23,9 +23,9 @@ pub struct BackupReader {
 
 /// One backup with its keys.
 #[derive(Debug)]
-struct OpenBackup {
+pub(crate) struct OpenBackup {
     manifest: Manifest,
-    keys: Arc<BackupKeys>,
+    pub(crate) keys: Arc<BackupKeys>,
 }
 
 impl BackupReader {
@@ -132,7 +132,11 @@ impl BackupReader {
 }
 
 impl OpenBackup {
-    async fn open(store: &Store, manifest: Manifest, key: &BackupKey) -> Result<Self, BackupError> {
+    pub(crate) async fn open(
+        store: &Store,
+        manifest: Manifest,
+        key: &BackupKey,
+    ) -> Result<Self, BackupError> {
         if manifest.key != key.fingerprint() {
             return Err(BackupError::OtherKey {
                 name: manifest.name.to_string(),

@@ -12,6 +12,7 @@ mod given;
 mod journey;
 mod mail;
 mod operation;
+mod schema;
 mod segment;
 mod token;
 mod workspace;
@@ -28,7 +29,9 @@ pub(crate) use self::audit::{AuditCommand, KnownEntry};
 pub(crate) use self::backup::BackupCommand;
 pub(crate) use self::config::ConfigCommand;
 pub(crate) use self::context::ContextCommand;
-pub(crate) use self::customer::{ConsentArguments, CustomerCommand, TimelineArguments};
+pub(crate) use self::customer::{
+    ConsentArguments, CustomerCommand, IdentityCommand, TimelineArguments,
+};
 pub(crate) use self::debug::{DebugCommand, LogLevelCommand, TopArguments};
 pub(crate) use self::document::DocumentCommand;
 pub(crate) use self::event::{EventCommand, ExportArguments, ExportFormat, PastInstant};
@@ -42,6 +45,7 @@ pub(crate) use self::operation::{
     AskerArguments, CareArguments, InsideArguments, LaunchArguments, OperationCommand,
     PublishArguments,
 };
+pub(crate) use self::schema::{SchemaCommand, SeenArguments};
 pub(crate) use self::segment::SegmentCommand;
 pub(crate) use self::token::{RoleName, TokenCommand};
 pub(crate) use self::workspace::WorkspaceCommand;
@@ -140,6 +144,9 @@ pub enum Command {
     /// Export events from the archive, and see how far back it reaches.
     #[command(subcommand)]
     Event(EventCommand),
+    /// See what sources send and what journeys lack, and get a schema proposed.
+    #[command(subcommand)]
+    Schema(SchemaCommand),
     /// Look at customers.
     #[command(subcommand)]
     Customer(CustomerCommand),

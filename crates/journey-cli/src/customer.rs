@@ -1,8 +1,10 @@
 //! `journeyctl customer`: show, list, explain, consent, timeline, export.
 
+mod candidates;
 mod caps;
 mod consent;
 mod explain;
+mod identity;
 mod inside;
 mod timeline;
 
@@ -42,6 +44,7 @@ pub(crate) async fn run(
         | CustomerCommand::Explain { .. }
         | CustomerCommand::Consent(_)
         | CustomerCommand::Timeline(_)
+        | CustomerCommand::Identity(_)
         | CustomerCommand::Export { ids: None, .. } => Vec::new(),
     };
     let client = nodes.connect().await?;
@@ -69,13 +72,22 @@ pub(crate) async fn run(
         CustomerCommand::Timeline(arguments) => {
             timeline::run(&client, workspace, arguments, *output).await?;
         }
+        CustomerCommand::Identity(command) => {
+            return identity::run(command, (nodes, &client), workspace, *output).await;
+        }
+        CustomerCommand::Export { id: Some(id), .. } => {
+            identity::export(&client, workspace, id, *output).await?
+        }
         CustomerCommand::Export { ids: Some(_), .. } => {
             for id in ids {
                 output.json(&customer(&client, workspace, id).await?)?;
             }
         }
-        CustomerCommand::Export { ids: None, segment } => {
-            export_all(&client, workspace, segment.unwrap_or_default(), *output).await?;
+        CustomerCommand::Export { segment, .. } => {
+            each_customer(&client, workspace, segment.unwrap_or_default(), |it| {
+                output.json(&it)
+            })
+            .await?;
         }
     }
     Ok(ExitCode::SUCCESS)
@@ -109,11 +121,11 @@ async fn customer(client: &Client, workspace: &str, id: String) -> anyhow::Resul
         .context("the node answered without a customer")
 }
 
-async fn export_all(
+async fn each_customer(
     client: &Client,
     workspace: &str,
     segment: String,
-    output: Output,
+    mut take: impl FnMut(wire::Customer) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let mut page_token = String::new();
     loop {
@@ -125,9 +137,7 @@ async fn export_all(
             ..Default::default()
         };
         let page = client.list_customers(request).await?;
-        for customer in &page.customers {
-            output.json(customer)?;
-        }
+        page.customers.into_iter().try_for_each(&mut take)?;
         if page.next_page_token.is_empty() {
             return Ok(());
         }
@@ -173,6 +183,9 @@ async fn show(client: &Client, workspace: &str, id: String, output: Output) -> a
         instant(customer.updated_at.as_ref()),
         customer.sequence
     );
+    for identifier in &customer.identifiers {
+        text.push_str(&format!("also        {identifier}\n"));
+    }
     if !customer.lifecycle.is_empty() {
         text.push_str(&format!("lifecycle   {}\n", customer.lifecycle));
     }

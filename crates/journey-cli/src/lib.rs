@@ -41,6 +41,8 @@ mod partition;
 mod quarantine;
 mod run;
 mod segment;
+
+mod schema;
 mod simulate;
 mod sources;
 mod target;

@@ -11,8 +11,8 @@ use crate::output::{Output, remark};
 use crate::target::Target;
 use crate::{
     atlas, audit, backup, cluster, config, console, context, customer, deadletter, debug, document,
-    event, ingest, journey, log_level, mail, node, operation, partition, quarantine, segment,
-    simulate, token, top, upgrade, worker, workspace,
+    event, ingest, journey, log_level, mail, node, operation, partition, quarantine, schema,
+    segment, simulate, token, top, upgrade, worker, workspace,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
@@ -67,6 +67,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Ingest(command) => ingest::run(command, nodes, workspace, &output).await,
         Command::Event(command) => event::run(command, nodes, workspace, output).await,
         Command::Customer(command) => customer::run(command, nodes, workspace, &output).await,
+        Command::Schema(command) => schema::run(command, nodes, workspace, output).await,
         Command::Atlas => atlas::run(nodes, output).await,
         Command::Segment(command) => segment::run(command, nodes, workspace, &output).await,
         Command::Context(command) => context::run(command, nodes, &output).await,

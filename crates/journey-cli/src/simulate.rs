@@ -3,6 +3,8 @@
 mod from_cluster;
 mod printed;
 
+pub(crate) use self::from_cluster::live;
+
 use std::process::ExitCode;
 
 use anyhow::Context as _;
@@ -86,7 +88,7 @@ async fn draft_and_baseline(
     match &arguments.compare {
         None => Ok((compile(&draft)?, None)),
         Some(path) if path.as_os_str() == "live" => {
-            let live = from_cluster::live(nodes).await.context("--compare live")?;
+            let live = live(nodes).await.context("--compare live")?;
             Ok((live.with(&draft)?, Some(live)))
         }
         Some(path) => {

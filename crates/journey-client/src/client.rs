@@ -55,6 +55,8 @@ macro_rules! unary {
     };
 }
 
+mod identity;
+
 impl Client {
     /// Connects to a node at an address such as `http://127.0.0.1:7701` (`http://` may be left
     /// out); of several, divided by commas, to the first that answers.

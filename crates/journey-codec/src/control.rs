@@ -43,6 +43,8 @@ pub struct Control {
     pub waves: BTreeMap<JourneyId, Timestamp>,
     /// The last backup that it has its place in.
     pub backup_mark: BackupMark,
+    /// How often a customer's past was forgotten.
+    pub n_erasures: u64,
 }
 
 impl Control {
@@ -89,6 +91,7 @@ message! {
         14 => stored_format,
         15 => met,
         16 => waves,
+        17 => n_erasures,
     }
 }
 

@@ -218,6 +218,7 @@ pub(crate) fn write_state(state: &CustomerState, out: &mut Writer<'_>) {
         contact: _,
         standing: _,
         steering: _,
+        identity: _,
         paused_turn: _,
         timeline: _,
     } = state;
@@ -259,6 +260,25 @@ pub fn decode_customer<B: AsRef<[u8]>>(
     decode_head(head)?.into_state(row)
 }
 
+/// A customer in one piece, for another node to read.
+#[must_use]
+pub fn encode_state(state: &CustomerState) -> Bytes {
+    let rows = encode_customer(state, Lsn::default(), None);
+    stored::encode(None, |out| {
+        (rows.head, BTreeMap::from_iter(rows.parts)).write_fields(out)
+    })
+}
+
+/// Reads it.
+///
+/// # Errors
+/// Where the bytes are no customer of a known format.
+pub fn decode_state(bytes: &[u8]) -> Result<CustomerState, CodecError> {
+    let (head, parts): (Bytes, BTreeMap<PartId, Bytes>) =
+        Message::read_fields(stored::fields(bytes, "Customer", None)?)?;
+    decode_customer(&head, |part, _| parts.get(&part)).map(|(state, _)| state)
+}
+
 impl Head {
     /// The customer whose head this is, from the rows that `row` gives for (part, mark).
     ///
@@ -294,7 +314,7 @@ impl Head {
     }
 }
 
-/// A head row. A second kind, the tombstone of an erased customer, has its number reserved.
+/// A head row.
 #[derive(Debug, Clone, PartialEq)]
 enum CustomerHead {
     Live(Head),

@@ -3,20 +3,23 @@
 
 mod contact;
 mod experiments;
+mod identity;
 mod obstacles;
+mod profile;
 mod standing;
 mod steering;
 mod words;
 
 use journey_customer::{
     ArmedTimer, ContactFact, Departure, EffectFact, EndedJourney, Ending, Enrollment, EntryFact,
-    EntrySource, ExperimentFact, FactBody, FallbackScope, Feed, HistoryFact, IncidentFact,
-    InstanceEntered, InstanceFact, InstanceRef, MessageGranted, Outcome, ProfileFact,
+    EntrySource, ExperimentFact, FactBody, FallbackScope, Feed, HistoryFact, IdentityFact,
+    IncidentFact, InstanceEntered, InstanceFact, InstanceRef, MessageGranted, Outcome, ProfileFact,
     QuarantinedCommand, RaisedEvent, SetAside, StandingFact, SteeringFact, TimerKind, TurnFact,
     Usage, WaitState, WorkEmitted,
 };
 use journey_types::{BirthIndex, Destination};
 
+pub use self::identity::{decode_parcel, encode_parcel};
 use crate::error::CodecError;
 use crate::wire::field::Field;
 use crate::wire::message::{Kinds, Message, kinds, message, read_one_kind, read_table, shared};
@@ -67,6 +70,7 @@ families! {
     Contact(ContactFact),
     Standing(StandingFact),
     Steering(SteeringFact),
+    Identity(IdentityFact),
 }
 
 fn read_born(wire: Wire<'_>) -> Result<FactBody, CodecError> {
@@ -253,29 +257,6 @@ kinds! {
                 2 => effect,
                 3 => due_at,
                 4 => escalated_to,
-            },
-        }
-    }
-}
-
-kinds! {
-    ProfileFact as "Fact" {
-        structs {
-            10 => TraitChanged as "TraitChanged" {
-                1 => name,
-                2 => value,
-                4 => set_at,
-            },
-            39 => TraitsSetAgain as "TraitsSetAgain" {
-                1 => names,
-                2 => set_at,
-            },
-            52 => InterestTold as "InterestTold" {
-                1 => name,
-                2 => weight,
-            },
-            17 => LifecycleChanged as "LifecycleChanged" {
-                1 => stage,
             },
         }
     }

@@ -10,6 +10,7 @@ mod added;
 mod contact;
 mod experiments;
 mod facts;
+mod identity;
 mod obstacles;
 mod pauses;
 mod rows;
@@ -247,6 +248,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         ])
         .chain(added::operations())
         .chain(steering::facts())
+        .chain(identity::facts())
         .chain(contact::facts().into_iter().map(|(_, body)| body))
         .collect();
     let departures = facts.iter().filter_map(|fact| match fact {

@@ -38,12 +38,13 @@ pub use control::{Control, Held, decode_floor, encode_floor};
 pub use counts::{decode_counts, encode_counts};
 pub use customer::{
     CustomerRows, Head, HeadList, PART_ID_SIZE_BYTES, PartId, PartRow, decode_customer,
-    decode_head, decode_id_segment, decode_timeline_segment, encode_customer, encode_id_segment,
-    encode_timeline_segment,
+    decode_head, decode_id_segment, decode_state, decode_timeline_segment, encode_customer,
+    encode_id_segment, encode_state, encode_timeline_segment,
 };
 pub use customer_event::{decode_event, encode_event};
 pub use entry::{BatchWriter, decode_entry, encode_entry, record_size_bytes};
 pub use error::CodecError;
+pub use fact::{decode_parcel, encode_parcel};
 pub use hash::{HASH_VERSION, HashChain, control_hash, counts_hash, state_hash};
 pub use journal::{BackupMarked, Batch, CatalogAdopted, JournalEntry, Record, SessionOpened, Turn};
 pub use stored::FORMAT_VERSION;

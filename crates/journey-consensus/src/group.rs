@@ -10,6 +10,7 @@ use journey_proto::internal::{
 use tokio::sync::watch;
 use tonic::Streaming;
 
+use self::purge::PurgeGoal;
 use crate::raft_types::Entry;
 use crate::{
     ConsensusError, GroupId, OnLeadershipProof, OnProposeOutcome, Payload, ProposalFaults,
@@ -139,10 +140,7 @@ trait GroupCore: Send + Sync {
     fn lacks(&self) -> Option<Arc<str>>;
     fn durable_index(&self) -> u64;
     fn applied_index(&self) -> u64;
-    fn purge_if_above(
-        &self,
-        log_bytes_max: u64,
-    ) -> BoxFuture<'static, Result<PurgeOutcome, ConsensusError>>;
+    fn purge(&self, goal: PurgeGoal) -> BoxFuture<'static, Result<PurgeOutcome, ConsensusError>>;
     fn checkpoint(&self) -> BoxFuture<'static, Result<(), ConsensusError>>;
     fn read_log(&self, from: u64) -> std::io::Result<Vec<Entry>>;
     fn answer_peer(
@@ -256,7 +254,20 @@ impl GroupHandle {
     /// A checkpoint once begun is finished and the log purged, whether or not the caller still
     /// waits.
     pub async fn purge_if_above(&self, log_bytes_max: u64) -> Result<PurgeOutcome, ConsensusError> {
-        self.core.purge_if_above(log_bytes_max).await
+        self.core.purge(PurgeGoal::Size(log_bytes_max)).await
+    }
+
+    /// Makes the entries up to an applied one unreadable, and answers whether they are: a snapshot that is
+    /// being sent may still need them. A follower that lacks them gets a snapshot.
+    ///
+    /// # Errors
+    /// When the group has stopped, or takes too long.
+    pub async fn purge_through(&self, index: u64) -> Result<bool, ConsensusError> {
+        Ok(match self.core.purge(PurgeGoal::Through(index)).await? {
+            PurgeOutcome::NotNeeded { .. } => true,
+            PurgeOutcome::NothingToPurge { .. } => false,
+            PurgeOutcome::Purged { purged_index, .. } => purged_index >= index,
+        })
     }
 
     /// Asks the state machine for a durable checkpoint of what is applied.

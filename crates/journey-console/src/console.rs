@@ -15,8 +15,8 @@ use crate::limits::STREAMS_MAX;
 use crate::notices::Notices;
 use crate::pages::{self, Pages};
 use crate::{
-    assets, atlas, cluster, customers, guard, journeys, policies, segments, set_aside, sign_in,
-    write,
+    assets, atlas, cluster, customers, guard, journeys, own_view, policies, segments, set_aside,
+    sign_in, write,
 };
 
 /// What a console needs to know.
@@ -65,6 +65,7 @@ impl Console {
             .fallback(pages::show)
             .layer(from_fn_with_state(self.app.clone(), guard::admit))
             .with_state(Arc::clone(&self.pages))
+            .merge(own_view::routes(self.app.client.clone()))
     }
 
     /// The path of an address at which somebody may change things: it can be opened once, soon, and

@@ -33,6 +33,8 @@ mod pages;
 mod policies;
 mod prose;
 mod segments;
+
+mod own_view;
 mod set_aside;
 mod sign_in;
 mod visit;

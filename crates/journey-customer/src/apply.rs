@@ -7,6 +7,7 @@
 mod timeline;
 
 use crate::fact::{Fact, FactBody};
+use crate::identity::attribute;
 use crate::state::CustomerState;
 
 /// Changes the state by one fact.
@@ -46,8 +47,10 @@ pub fn apply(state: &mut CustomerState, fact: &Fact) {
         FactBody::Incident(fact) => fact.apply(state),
         FactBody::Standing(fact) => fact.apply(state),
         FactBody::Steering(fact) => fact.apply(state),
+        FactBody::Identity(fact) => fact.apply(state),
         FactBody::Turn(fact) => fact.apply(state),
     }
+    attribute(state, &fact.body);
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use journey_types::{
 use crate::effect::OutboxRow;
 use crate::entry::Enrollment;
 use crate::history::EarlierEvents;
+use crate::identity::Parcel;
 use crate::incident::SetAside;
 use crate::instance::Instance;
 use crate::measure::Measure;
@@ -95,6 +96,8 @@ pub enum Command {
         /// The text of the panic.
         reason: String,
     },
+    /// A parcel of another customer, or a request about this identifier.
+    Receive(Arc<Parcel>),
     /// An operator lets a parked customer go on.
     Release,
 }
@@ -148,6 +151,7 @@ impl Command {
             Self::Quarantine { .. } => "quarantine",
             Self::Park { .. } => "park",
             Self::Release => "release",
+            Self::Receive(_) => "receive",
         }
     }
 
@@ -169,6 +173,7 @@ impl Command {
             | Self::Discard { .. }
             | Self::Quarantine { .. }
             | Self::Park { .. }
+            | Self::Receive(_)
             | Self::Release => None,
         }
     }
@@ -191,6 +196,7 @@ impl Command {
             | Self::Discard { .. }
             | Self::Quarantine { .. }
             | Self::Park { .. }
+            | Self::Receive(_)
             | Self::Release => None,
         }
     }
@@ -363,6 +369,26 @@ pub enum Rejection {
     /// A command panicked, and there is no room to keep it.
     #[error("the quarantine is full: replay or discard what lies in it")]
     QuarantineFull,
+    /// The customer was erased.
+    #[error(
+        "ERASED: this customer was erased at {at} and nothing is taken in; for somebody who has come back, `journeyctl customer readmit` lets later events in"
+    )]
+    Erased {
+        /// When.
+        at: Timestamp,
+    },
+    /// It has to wait for something that happens between identifiers.
+    #[error("IDENTITY_BUSY: {reason}; send it again")]
+    NotNow {
+        /// For what.
+        reason: &'static str,
+    },
+    /// What is asked of an identifier cannot be done.
+    #[error("{reason}")]
+    IdentityRefused {
+        /// Why.
+        reason: String,
+    },
     /// The effect cannot be claimed at the moment.
     #[error("the effect cannot be claimed: {reason}")]
     NotClaimable {
@@ -379,5 +405,11 @@ impl Measure for Outcome {
             Self::Completed { result } => result.size_bytes(),
             Self::FailedForGood { reason } | Self::FailedForNow { reason, .. } => reason.len(),
         }
+    }
+}
+
+impl Rejection {
+    pub(crate) const fn not_now(reason: &'static str) -> Self {
+        Self::NotNow { reason }
     }
 }

@@ -84,7 +84,21 @@ impl Empty for Contact {
     };
 }
 
+/// The purpose that a customer refuses to pause all her journeys, and grants to let them go on.
+pub const ALL_JOURNEYS: &str = "all_journeys";
+
 impl Contact {
+    /// Whether the customer has paused everything.
+    #[must_use]
+    pub fn has_paused(&self) -> bool {
+        let is_of_all = |scope: &ConsentScope| {
+            scope.purpose.as_deref() == Some(ALL_JOURNEYS) && scope.channel.is_none()
+        };
+        self.consents
+            .iter()
+            .any(|(scope, answer)| !answer.is_granted && is_of_all(scope))
+    }
+
     /// Whether messages of a purpose may go out on a channel. `is_granted` says what holds where
     /// nobody has answered.
     ///
@@ -134,7 +148,7 @@ impl Contact {
 
     /// Remembers an answer. Of too many the oldest consent goes first: who has refused is not asked
     /// to refuse again.
-    fn remember(&mut self, scope: &ConsentScope, answer: ConsentAnswer) {
+    pub(crate) fn remember(&mut self, scope: &ConsentScope, answer: ConsentAnswer) {
         self.consents.insert(scope.clone(), answer);
         if self.consents.len() > CONSENT_ANSWERS_MAX {
             let answers = self.consents.iter();

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 use journey_types::{ContentId, CustomerKey, EventName, StepId, StoredFormat, TimeSpan, Timestamp};
 
-pub use self::count::Count;
+pub use self::count::{Count, TransferCount};
 pub use self::durations::Durations;
 pub use self::lines::{OTHER_OBSTACLES, ObstacleLine, obstacle_order};
 pub use self::obstacles::{ObstacleCount, Obstacles};
@@ -284,7 +284,36 @@ impl JourneyCounts {
                 joins_another,
             } => self.move_in(step, is_parked, joins_another),
             Count::ExitUndone(reason) => self.undo_exit(reason),
+            Count::Transferred(transfer) => self.transfer(transfer),
         }
+    }
+
+    /// Its arrival at the step goes with it, so that the sums over all partitions stay as they are.
+    fn transfer(&mut self, transfer: TransferCount<'_>) {
+        let there = match transfer.step {
+            Some(step) => &mut self.step(step).entered,
+            None => &mut self.held_out,
+        };
+        *there = there.saturating_add_signed(if transfer.has_come { 1 } else { -1 });
+        let (moved, parked, beside) = match transfer.has_come {
+            true => (&mut self.n_moved_in, &mut self.n_parked, &mut self.n_beside),
+            false => (
+                &mut self.n_moved_out,
+                &mut self.n_parked_ended,
+                &mut self.n_beside_ended,
+            ),
+        };
+        *moved += 1;
+        *parked += u64::from(transfer.is_parked);
+        *beside += u64::from(transfer.is_beside);
+    }
+
+    /// Takes an erased customer out of the examples; answers whether she was one.
+    pub fn forget(&mut self, customer: &CustomerKey) -> bool {
+        let places = self.obstacles.values_mut();
+        places.fold(false, |was_one, obstacles| {
+            obstacles.forget(customer) | was_one
+        })
     }
 
     fn enter(&mut self, step: Option<&StepId>, is_beside: bool, entry: &EntrySource) {

@@ -10,6 +10,7 @@ mod fire;
 mod ids;
 mod ingest;
 mod quarantine;
+mod receive;
 mod retry;
 mod settle;
 
@@ -25,6 +26,7 @@ use crate::dedupe::RowsOfIds;
 use crate::delivery::DeliverySettings;
 use crate::experiment::CanaryPlaces;
 use crate::fact::Fact;
+use crate::identity::ParcelBody;
 use crate::state::CustomerState;
 use crate::turn::Turn;
 
@@ -129,6 +131,14 @@ pub fn decide(
         | Command::Enroll(_)
         | Command::FillAggregates(_)
         | Command::ReplayQuarantined { .. } => Err(Rejection::StateTooLarge { size_bytes }),
+        Command::Receive(parcel) => match matches!(
+            parcel.body,
+            ParcelBody::Event { .. } | ParcelBody::Enroll { .. } | ParcelBody::Import { .. }
+        ) {
+            true => Err(Rejection::StateTooLarge { size_bytes }),
+            // Holdings have nowhere else to go.
+            false => Ok(decision),
+        },
         // Time and outcomes cannot be refused: what they would move is parked instead, which
         // shrinks the customer.
         Command::FireTimers
@@ -155,15 +165,19 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
             | Command::Park { .. }
             | Command::Release
     );
-    if follows_first {
+    if follows_first && turn.state().is_person() {
         // Nobody is born by a question.
         let is_heard_of = turn.state().last_sequence > Sequence::default()
-            || matches!(command, Command::Ingest { .. } | Command::Enroll(_));
+            || matches!(
+                command,
+                Command::Ingest { .. } | Command::Enroll(_) | Command::Receive(_)
+            );
         if is_heard_of {
             turn.meet_conditions();
         }
         turn.follow_operations();
         turn.follow_controls();
+        turn.follow_suspensions();
     }
     let reply = carry_out(&mut turn, command)?;
     turn.advance_if_moving();
@@ -173,6 +187,10 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
 /// A command's own part of its turn.
 fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection> {
     match command {
+        Command::FillAggregates(_) | Command::FollowControls if !turn.state().is_person() => {
+            Ok(Reply::Continued)
+        }
+        Command::Receive(parcel) => receive::decide(turn, parcel),
         Command::Ingest { event, mode } => ingest::decide(turn, event, *mode),
         Command::Enroll(enrollment) => enroll::decide(turn, enrollment),
         Command::FillAggregates(earlier) => Ok(fill::decide(turn, earlier)),

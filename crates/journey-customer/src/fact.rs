@@ -14,6 +14,7 @@ use crate::effect::EffectFact;
 use crate::entry::EntryFact;
 use crate::experiment::ExperimentFact;
 use crate::history::HistoryFact;
+use crate::identity::IdentityFact;
 use crate::incident::IncidentFact;
 use crate::instance::InstanceFact;
 use crate::paused_turn::TurnFact;
@@ -61,6 +62,8 @@ pub enum FactBody {
     Standing(StandingFact),
     /// An operation did something to an instance.
     Steering(SteeringFact),
+    /// Something happened between identifiers.
+    Identity(IdentityFact),
     /// A turn did not end at once.
     Turn(TurnFact),
 }
@@ -81,6 +84,7 @@ impl FactBody {
             Self::Incident(fact) => fact.traces(),
             Self::Standing(fact) => fact.traces(),
             Self::Steering(fact) => fact.traces(),
+            Self::Identity(fact) => fact.traces(),
             Self::Turn(fact) => fact.traces(),
         }
     }
@@ -98,7 +102,8 @@ macro_rules! families {
 families! {
     Profile(ProfileFact), History(HistoryFact), Entry(EntryFact), Instance(InstanceFact), Effect(EffectFact),
     Contact(ContactFact), Experiment(ExperimentFact), Incident(IncidentFact), Standing(StandingFact),
-    Steering(SteeringFact), Turn(TurnFact)
+    Steering(SteeringFact),
+    Identity(IdentityFact), Turn(TurnFact)
 }
 
 /// Names an instance together with its journey, so that counts per journey and version can be kept

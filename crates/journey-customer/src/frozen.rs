@@ -30,6 +30,13 @@ pub const PARTICIPATIONS_MAX: usize = 64;
 /// Operations whose counts a version of a journey keeps: all that are remembered.
 pub const OPERATIONS_COUNTED_MAX: usize = 250;
 
+/// Senders whose newest parcel is remembered; who wrote longest ago goes first. Twice as many as a person
+/// has identifiers.
+pub const SENDERS_MAX: usize = 2_000;
+
+/// Effects of which a customer remembers where they went: as many as it may have instances.
+pub const MOVED_EFFECTS_MAX: usize = 1_000;
+
 const _: () = assert!(
     DEDUPE_CHUNK_IDS_MAX.is_multiple_of(DEDUPE_OPEN_IDS_MAX),
     "a chunk is made of full segments"

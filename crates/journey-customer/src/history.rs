@@ -106,6 +106,15 @@ impl Measure for Feed {
 }
 
 impl HistoryFact {
+    /// When the event occurred that it counts, and what it feeds.
+    pub(crate) fn feeds(&self) -> Option<(Timestamp, &[Feed])> {
+        match self {
+            Self::EventAccepted { event, feeds, .. } => Some((event.occurred_at, feeds)),
+            Self::EarlierEventCounted { occurred_at, feeds } => Some((*occurred_at, feeds)),
+            Self::EnrollmentAccepted { .. } | Self::AggregatesForgotten { .. } => None,
+        }
+    }
+
     pub(crate) fn traces(&self) -> Traces<'_> {
         match self {
             Self::EventAccepted {

@@ -269,6 +269,12 @@ impl Ending {
     /// The reason of an instance that was held out as long as its goals counted.
     pub(crate) const HELD_OUT: &str = "held_out";
 
+    /// The reason of an instance that came with a merge and was one too many.
+    pub(crate) const MERGED: &str = "merged";
+
+    /// The reason of the instances of an erased customer.
+    pub(crate) const ERASED: &str = "erased";
+
     /// What it is called where journeys ask for it: `completed`, the id of a goal,
     /// `exited:<reason>`.
     #[must_use]

@@ -9,7 +9,7 @@
 //!
 //! Start at [`decide()`] and [`apply()`]; a turn runs in `turn/`, each kind of step in `step/`, the
 //! rules between journeys in `arbiter/`. Each topic (`profile`, `history`, `entry`, `instance`,
-//! `effect`, `contact`, `experiment`, `incident`, `standing`, `paused_turn`) has its facts, its
+//! `effect`, `contact`, `experiment`, `incident`, `standing`, `identity`, `paused_turn`) has its facts, its
 //! part of the state and what its facts do to it in one place.
 
 mod command;
@@ -35,6 +35,8 @@ mod incident;
 mod standing;
 
 mod steering;
+
+mod identity;
 
 mod paused_turn;
 
@@ -71,12 +73,12 @@ pub use apply::apply;
 pub use arbiter::{CapUse, GoalWorths, cap_uses};
 pub use command::{Command, IngestMode, Outcome, ParkedInstances, Rejection, Reply};
 pub use contact::{
-    ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest, GatheredMessage,
-    Suppression,
+    ALL_JOURNEYS, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest,
+    GatheredMessage, Suppression,
 };
 pub use counts::{
     Count, Durations, JourneyCounts, OTHER_OBSTACLES, ObstacleCount, ObstacleLine, Obstacles,
-    StepCounts, obstacle_order,
+    StepCounts, TransferCount, obstacle_order,
 };
 pub use decide::{DecideContext, Decision, Wave, decide, look_up_id};
 pub use dedupe::{Dedupe, DedupeChunk, IdPlace, IdSegment, Lookup, RowsOfIds};
@@ -91,6 +93,10 @@ pub use entry::{
 pub use experiment::{ArmRef, ArmResults, CanaryPlaces, ExperimentFact, Participation};
 pub use fact::{Fact, FactBody, InstanceRef};
 pub use history::{Aggregate, EarlierEvents, Feed, History, HistoryFact};
+pub use identity::{
+    ALSO_KNOWN_AS, AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Join,
+    Link, Member, Merges, MovedEffect, OWN_SOURCE, Parcel, ParcelBody, Share, Transfer,
+};
 pub use incident::{
     Closing, DeadLetter, IncidentFact, Incidents, Parking, QuarantinedCommand, SetAside,
 };

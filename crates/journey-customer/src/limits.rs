@@ -117,6 +117,36 @@ pub const SAVING_CUSTOMER_SIZE_BYTES_MAX: usize = CUSTOMER_STATE_SIZE_BYTES_MAX 
 /// has to reach everybody.
 pub const REVERT_FOLLOWED_WITHIN: TimeSpan = TimeSpan::from_days(1);
 
+/// Identifiers merged into one person: a new browser every week for twenty years.
+pub const MEMBERS_MAX: usize = 1_000;
+
+/// How long a merge can be undone: JOURNEYS section 14.
+pub const SPLIT_WITHIN: TimeSpan = TimeSpan::from_days(30);
+
+/// How long the share of a member is kept: a split that is asked at the last moment has to arrive.
+pub const SHARE_KEPT_FOR: TimeSpan = TimeSpan::from_days(31);
+
+/// How long events are kept for journeys that are on their way: longer than a partition is without a leader.
+pub const MERGE_AWAITED_FOR: TimeSpan = TimeSpan::from_hours(1);
+
+/// Bytes of those events: hundreds of usual ones, an eighth of what a customer may take.
+pub const MISSED_EVENTS_SIZE_BYTES_MAX: usize = 128 * 1024;
+
+/// Parcels on their way from one customer before it refuses what it would forward: some full mailboxes.
+pub const PARCELS_MAX: usize = 256;
+
+/// Their bytes: a quarter of what a customer may take.
+pub const PARCELS_SIZE_BYTES_MAX: usize = 256 * 1024;
+
+/// After how long parcels are sent again: far longer than they take, so that the timer seldom fires.
+pub const RESEND_PAUSE_FIRST: TimeSpan = TimeSpan::from_secs(1);
+
+/// The same from then on: each time is a fact, and an election takes about as long.
+pub const RESEND_PAUSE_LATER: TimeSpan = TimeSpan::from_secs(3);
+
+/// How long a customer holds versions that it gave away: longer than a publish asks all partitions.
+pub const MOVED_VERSIONS_KEPT_FOR: TimeSpan = TimeSpan::from_hours(1);
+
 const _: () = assert!(
     KEPT_EVENTS_SIZE_BYTES_MAX * 4 <= CUSTOMER_STATE_SIZE_BYTES_MAX,
     "a customer has room for more than what pauses keep"

@@ -1,12 +1,12 @@
 //! Which versions of journeys a customer still needs: none of them may be retired.
 //!
-//! A superseded version gains no customers. Whoever does not need it never will.
+//! A superseded version gains no customers, but by a merge or a split.
 
 use std::sync::Arc;
 
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 
-use crate::limits::REVERT_FOLLOWED_WITHIN;
+use crate::limits::{MOVED_VERSIONS_KEPT_FOR, REVERT_FOLLOWED_WITHIN};
 use crate::state::CustomerState;
 
 impl CustomerState {
@@ -29,6 +29,7 @@ impl CustomerState {
             incidents,
             paused_turn,
             contact,
+            identity,
             steering,
             key: _,
             birth: _,
@@ -63,7 +64,23 @@ impl CustomerState {
                 .chain([it.instance.version])
                 .map(|version| (&it.instance.journey, version))
         });
-        let waiting = raised.chain(gathered).chain(saved);
+        let moving = identity
+            .outgoing
+            .iter()
+            .filter_map(|it| it.body.holdings())
+            .flat_map(|it| it.versions());
+        let moved = identity
+            .moved_versions
+            .iter()
+            .filter(move |(at, _)| at.plus(MOVED_VERSIONS_KEPT_FOR) >= now);
+        let moved = moved
+            .flat_map(|(_, versions)| versions)
+            .map(|(journey, version)| (journey, *version));
+        let waiting = raised
+            .chain(gathered)
+            .chain(saved)
+            .chain(moving)
+            .chain(moved);
         instances.chain(goals).chain(effects).chain(waiting)
     }
 }

@@ -158,6 +158,15 @@ phrases! {
     ExitUndone "" = "#{instance} has not ended after all",
     Placed "operation" = "#{instance} is now at {step} of {journey} v{version}",
     EarlierEventCounted "" = "an earlier event counted",
+    Merged "identity" = "{identifier} is this person from now on",
+    NotMerged "identity" = "not merged: {reason}",
+    Unlinked "identity" = "{identifier} follows somebody else from now on",
+    Split "identity" = "{identifier} is split off",
+    Imported "identity" = "imported from {origin}",
+    InstanceCame "identity" = "#{instance} of {journey} v{version} came from another identifier",
+    InstanceWent "identity" = "#{instance} of {journey} v{version} went to another identifier",
+    ParcelSent "" = "{parcel} goes to {identifier}",
+    TraitsToldBy "" = "traits told by {source}",
 }
 
 impl Phrase {

@@ -3,6 +3,7 @@
 mod contact;
 mod effect;
 mod experiment;
+mod identity;
 mod standing;
 mod steering;
 
@@ -59,6 +60,7 @@ pub(crate) fn tell(body: &FactBody, out: &mut Phrases) {
         FactBody::Experiment(fact) => experiment(fact, out),
         FactBody::Standing(fact) => standing(fact, out),
         FactBody::Steering(fact) => steering(fact, out),
+        FactBody::Identity(fact) => identity::identity(fact, out),
         FactBody::Incident(fact) => incident(fact, out),
         FactBody::Turn(fact) => turn(fact, out),
     }
@@ -72,6 +74,9 @@ fn profile(fact: &ProfileFact, out: &mut Phrases) {
         },
         ProfileFact::TraitsSetAgain { names, .. } => {
             out.say(Phrase::TraitsSetAgain, &[names.join(", ").as_str().into()]);
+        }
+        ProfileFact::TraitsToldBy { source, .. } => {
+            out.say(Phrase::TraitsToldBy, &[source.as_str().into()])
         }
         ProfileFact::InterestTold { name, weight } => match weight {
             Some(weight) => out.say_value(Phrase::InterestSet, name, &Value::number(*weight)),

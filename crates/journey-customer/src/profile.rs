@@ -4,9 +4,10 @@ mod interest;
 
 use std::collections::BTreeMap;
 
-use journey_types::{Timestamp, Value};
+use journey_types::{SourceName, Timestamp, Value};
 
 use crate::frozen::{TRAIT_DELETIONS_KEPT_FOR, TRAIT_DELETIONS_MAX};
+use crate::identity::ALSO_KNOWN_AS;
 use crate::measure::Measure;
 use crate::part::{Empty, MeasureInMemory};
 use crate::state::CustomerState;
@@ -35,6 +36,8 @@ pub struct Profile {
     pub deleted: BTreeMap<String, Deletion>,
     /// What the person cares for.
     pub interests: BTreeMap<String, Interest>,
+    /// Who told each trait, as far as that is noted.
+    pub sources: BTreeMap<String, SourceName>,
 }
 
 /// A trait that is not there any more.
@@ -53,10 +56,20 @@ impl Empty for Profile {
         set_at: BTreeMap::new(),
         deleted: BTreeMap::new(),
         interests: BTreeMap::new(),
+        sources: BTreeMap::new(),
     };
 }
 
 impl Profile {
+    /// Identifiers that may be this person's.
+    pub(crate) fn also_known_as(&self) -> Vec<Value> {
+        if let Some(Value::List(known)) = self.traits.get(ALSO_KNOWN_AS) {
+            known.clone()
+        } else {
+            Vec::new()
+        }
+    }
+
     /// When a trait was last set or removed, as far as that is known now.
     #[must_use]
     pub fn last_set(&self, name: &str, now: Timestamp) -> Option<Timestamp> {
@@ -98,6 +111,7 @@ impl Profile {
             .keys()
             .chain(self.deleted.keys())
             .chain(interests)
+            .chain(self.sources.keys())
     }
 }
 
@@ -110,7 +124,8 @@ impl Measure for Profile {
 
 impl MeasureInMemory for Profile {
     fn memory_size_bytes(&self) -> usize {
-        let n_times = self.set_at.len() + self.deleted.len() + self.interests.len();
+        let n_times =
+            self.set_at.len() + self.deleted.len() + self.interests.len() + self.sources.len();
         self.size_bytes()
             + self.traits.len() * VALUE_MEMORY_SIZE_BYTES
             + n_times * TIME_MEMORY_SIZE_BYTES
@@ -136,6 +151,13 @@ pub enum ProfileFact {
         /// When.
         set_at: Timestamp,
     },
+    /// Traits are as a source told them.
+    TraitsToldBy {
+        /// Which.
+        names: Vec<String>,
+        /// The source.
+        source: SourceName,
+    },
     /// How much the customer cares for something was told.
     InterestTold {
         /// For what.
@@ -158,7 +180,9 @@ impl ProfileFact {
                 .changing(Change::Trait(name))
                 .carrying(name)
                 .and_carrying(value),
-            Self::TraitsSetAgain { names, .. } => Traces::new().carrying(names),
+            Self::TraitsSetAgain { names, .. } | Self::TraitsToldBy { names, .. } => {
+                Traces::new().carrying(names)
+            }
             Self::InterestTold { name, .. } => Traces::new()
                 .told()
                 .changing(Change::Interests)
@@ -180,6 +204,7 @@ impl ProfileFact {
             } => {
                 let profile = &mut *state.profile;
                 write(&mut profile.traits, name, value.as_ref());
+                profile.sources.remove(name);
                 match set_at {
                     Some(set_at) => profile.date(name, *set_at, now),
                     None => {
@@ -192,6 +217,12 @@ impl ProfileFact {
                 names
                     .iter()
                     .for_each(|name| profile.date(name, *set_at, now));
+            }
+            Self::TraitsToldBy { names, source } => {
+                state
+                    .profile
+                    .sources
+                    .extend(names.iter().map(|name| (name.clone(), source.clone())));
             }
             Self::InterestTold { name, weight } => {
                 let interests = &mut state.profile.interests;

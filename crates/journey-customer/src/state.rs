@@ -11,6 +11,7 @@ use crate::dedupe::Dedupe;
 use crate::effect::{Outbox, OutboxRow};
 use crate::entry::Journeys;
 use crate::history::History;
+use crate::identity::Identity;
 use crate::incident::Incidents;
 use crate::instance::Instances;
 use crate::measure::Measure as _;
@@ -61,6 +62,8 @@ pub struct CustomerState {
     pub standing: Part<Standing>,
     /// What operations have done to single instances.
     pub steering: Part<Steering>,
+    /// Which other identifiers are the same person.
+    pub identity: Part<Identity>,
     /// What a turn left over when it reached its budget.
     pub paused_turn: Option<Arc<PausedTurn>>,
     /// The latest things that happened.
@@ -87,13 +90,14 @@ impl CustomerState {
             incidents: Part::default(),
             standing: Part::default(),
             steering: Part::default(),
+            identity: Part::default(),
             paused_turn: None,
             timeline: Timeline::default(),
         }
     }
 
     /// What its size is made of, but for event ids, which lie in rows of their own.
-    fn parts(&self) -> [&dyn PartSize; 9] {
+    fn parts(&self) -> [&dyn PartSize; 10] {
         // Every field by name, so that a new part cannot be forgotten here.
         let Self {
             profile,
@@ -105,6 +109,7 @@ impl CustomerState {
             incidents,
             standing,
             steering,
+            identity,
             key: _,
             birth: _,
             last_sequence: _,
@@ -116,6 +121,7 @@ impl CustomerState {
         } = self;
         [
             profile, history, instances, journeys, outbox, contact, incidents, standing, steering,
+            identity,
         ]
     }
 
@@ -168,7 +174,12 @@ impl CustomerState {
             return None;
         }
         let paused = self.paused_turn.as_ref().map(|paused| paused.stamp);
-        let wakes = [paused, self.next_due_at(), self.incidents.next_expiry_at()];
+        let wakes = [
+            paused,
+            self.next_due_at(),
+            self.incidents.next_expiry_at(),
+            self.identity.resend_at,
+        ];
         wakes.into_iter().flatten().min()
     }
 

@@ -53,6 +53,17 @@ pub struct Savepoint {
     pub exited: Option<(DefinitionVersion, String)>,
 }
 
+impl InstancePause {
+    /// Stands among the operations, which count from 1, for what happens to the customer herself.
+    pub(crate) const SUSPENSION: u32 = 0;
+
+    /// Whether it is for the customer's sake, whatever operators say.
+    #[must_use]
+    pub fn is_suspension(&self) -> bool {
+        self.operations.contains(&Self::SUSPENSION)
+    }
+}
+
 impl Steering {
     /// The priority of an instance whose journey has this one.
     pub(crate) fn priority_of(&self, instance: InstanceNumber, of_journey: u8) -> u32 {

@@ -5,6 +5,7 @@
     reason = "laws look at the few facts that concern them"
 )]
 
+mod identities;
 mod script;
 
 mod cap_uses;

@@ -25,6 +25,7 @@ mod entries;
 mod entry_rules;
 mod evaluation;
 mod experiments;
+mod identity;
 mod intents;
 mod listen;
 mod operations;
@@ -33,10 +34,12 @@ mod profile;
 mod queue;
 mod scratch;
 mod standing;
+mod suspension;
 mod waiting;
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use journey_model::{Operation, Plan, Step, StepIdx, StepKind, Target, ZONE_TRAITS};
@@ -97,6 +100,8 @@ pub(crate) struct Turn<'a> {
     following: Option<&'a Operation>,
     /// The last operation that the customer was counted for.
     touched_by: u32,
+    /// While instances that came from another customer catch up with operations: which they are.
+    arrivals: Option<Range<InstanceNumber>>,
     /// When pauses of single instances were lifted that end in this turn.
     lifted_at: Option<Timestamp>,
     /// The zone that the customer's traits name, if they do, once somebody asked.
@@ -178,6 +183,7 @@ impl<'a> Turn<'a> {
             followed: 0,
             following: None,
             touched_by: 0,
+            arrivals: None,
             lifted_at: None,
             trait_zone: OnceCell::new(),
             consent: OnceCell::new(),
@@ -200,6 +206,7 @@ impl<'a> Turn<'a> {
             self.record_results();
             self.record_followed();
             self.drop_expired_savepoints();
+            self.close_identity();
         }
         self.pause_if_unfinished();
         if cfg!(debug_assertions) {
@@ -221,10 +228,8 @@ impl<'a> Turn<'a> {
     /// Records a fact and applies it at once. The first fact of a customer is that it was born.
     pub(crate) fn record(&mut self, body: impl Into<FactBody>) -> Sequence {
         let body = body.into();
-        let is_born = self.state.last_sequence > Sequence::default();
-        if !is_born && !matches!(body, FactBody::Born { .. }) {
-            let birth = self.context.birth;
-            self.record(FactBody::Born { birth });
+        if !matches!(body, FactBody::Born { .. }) {
+            self.be_born();
         }
         let traces = body.traces();
         self.budget.spend_bytes(traces.size_bytes());
@@ -242,6 +247,13 @@ impl<'a> Turn<'a> {
         }
         self.tally.note(&self.state, &body, self.context.catalog);
         self.state.record(self.stamp, body)
+    }
+
+    fn be_born(&mut self) {
+        if self.state.last_sequence == Sequence::default() {
+            let birth = self.context.birth;
+            self.record(FactBody::Born { birth });
+        }
     }
 
     /// The customer as of the facts so far.

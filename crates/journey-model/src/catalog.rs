@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use journey_types::{
     AggregateId, CatalogRevision, ConnectorId, ContentId, DefinitionVersion, Destination,
-    EventName, JourneyId, MapId, PolicyId, SchemaId, SegmentId, StoredFormat, TimeSpan, Timestamp,
-    WorkspaceId,
+    EventName, IdentityId, JourneyId, MapId, PolicyId, SchemaId, SegmentId, StoredFormat, TimeSpan,
+    Timestamp, WorkspaceId,
 };
 
 use crate::canary::Canary;
@@ -20,6 +20,7 @@ use crate::context::Context;
 use crate::control::JourneyControl;
 use crate::document::DocumentKind;
 use crate::expression::{Expression, nearest};
+use crate::identity::IdentityRules;
 use crate::map_document::MapDocument;
 use crate::operation::{Operations, Verb};
 use crate::owners::Owners;
@@ -71,6 +72,10 @@ pub struct Catalog {
     pub policy_documents: Arc<BTreeMap<PolicyId, PolicyDocument>>,
     /// What all of them say together.
     pub policies: Policies,
+    /// What each identity document says.
+    pub identity_documents: Arc<BTreeMap<IdentityId, IdentityRules>>,
+    /// What they say together.
+    pub identity: IdentityRules,
     /// Facts of the world.
     pub context: Arc<Context>,
     /// What operators have said of journeys; a journey that is not here was always left alone.
@@ -169,6 +174,7 @@ impl Catalog {
             DocumentKind::Journey => self.journeys.contains_key(id),
             DocumentKind::Content => self.contents.contains_key(id),
             DocumentKind::Segment => self.segments.contains_key(id),
+            DocumentKind::Identity => self.identity_documents.contains_key(id),
             DocumentKind::Map => self.maps.contains_key(id),
             DocumentKind::Policy => self.policy_documents.contains_key(id),
             DocumentKind::Schema => self.schema_ids.contains(id),

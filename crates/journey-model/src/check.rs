@@ -135,6 +135,7 @@ pub fn check_within(
         DocumentKind::Map,
         DocumentKind::Policy,
         DocumentKind::Context,
+        DocumentKind::Identity,
     ] {
         for file in &mut files {
             file.read(kind, &known);
@@ -304,7 +305,12 @@ fn learn_from<'f>(parts: impl Iterator<Item = &'f Part>, known: &mut Known) {
             Some(Document::Context(context)) => {
                 known.context = Some(context.facts.keys().cloned().collect());
             }
-            Some(Document::Journey(_) | Document::Map(_) | Document::Segment(_)) => {}
+            Some(
+                Document::Journey(_)
+                | Document::Map(_)
+                | Document::Segment(_)
+                | Document::Identity(_),
+            ) => {}
             None => {
                 // A broken content is one problem, not one more for each message that names it.
                 let id: Option<ContentId> = part.id.as_ref().and_then(|id| id.parse().ok());
@@ -387,6 +393,7 @@ fn aggregates_read_by(document: &Document) -> Vec<&AggregateNeed> {
         | Document::Policy(_)
         | Document::Schema(_)
         | Document::Map(_)
+        | Document::Identity(_)
         | Document::Context(_) => Vec::new(),
     }
 }

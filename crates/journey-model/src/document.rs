@@ -9,7 +9,7 @@ use crate::content::Content;
 use crate::content_document::{self, read_content};
 use crate::context::{self, CONTEXT_ID, ContextDocument, read_context};
 use crate::expression::{nearest, one_of};
-use crate::fields::Later;
+use crate::identity::{self, IdentityDocument, read_identity};
 use crate::journey::{self, read_journey};
 use crate::map_document::{self, MapDocument, read_map};
 use crate::owners;
@@ -44,11 +44,13 @@ pub enum DocumentKind {
     ContextValue,
     /// What operators ask of many customers at once. No author writes it.
     Operations,
+    /// What identifies a person.
+    Identity,
 }
 
 impl DocumentKind {
     /// Every kind that authors write.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::Journey,
         Self::Content,
         Self::Schema,
@@ -56,9 +58,10 @@ impl DocumentKind {
         Self::Policy,
         Self::Segment,
         Self::Context,
+        Self::Identity,
     ];
     /// Every kind that is stored.
-    pub const STORED: [Self; 10] = [
+    pub const STORED: [Self; 11] = [
         Self::Journey,
         Self::Content,
         Self::Schema,
@@ -66,6 +69,7 @@ impl DocumentKind {
         Self::Policy,
         Self::Segment,
         Self::Context,
+        Self::Identity,
         Self::Control,
         Self::ContextValue,
         Self::Operations,
@@ -82,6 +86,7 @@ impl DocumentKind {
             Self::Policy => "policy",
             Self::Segment => "segment",
             Self::Context => "context",
+            Self::Identity => "identity",
             Self::Control => "control",
             Self::ContextValue => "context_value",
             Self::Operations => "operations",
@@ -102,12 +107,6 @@ impl fmt::Display for DocumentKind {
     }
 }
 
-/// Kinds of documents of the language that are not delivered.
-const KINDS_LATER: [Later; 1] = [(
-    "identity",
-    "meanwhile send everything that one person does under one `customer_id`",
-)];
-
 /// A document that has been read without an error.
 #[derive(Debug, Clone)]
 pub(crate) enum Document {
@@ -118,6 +117,7 @@ pub(crate) enum Document {
     Policy(PolicyDocument),
     Segment(Segment),
     Context(ContextDocument),
+    Identity(IdentityDocument),
 }
 
 /// The kind and id of a document by its first words; reports what is neither.
@@ -164,11 +164,6 @@ pub(crate) fn header<'n>(
             Some(kind) => return Some((kind, &entry.value)),
             None => {}
         }
-        if let Some((_, meanwhile)) = KINDS_LATER.iter().find(|(kind, _)| *kind == word) {
-            let message = format!("documents of the kind `{word}` are not available yet");
-            problems.error(entry.key.span.clone(), message, *meanwhile);
-            return None;
-        }
     }
     let words = DocumentKind::ALL.map(DocumentKind::word);
     let first = entries.first();
@@ -200,6 +195,7 @@ pub(crate) fn read_document(
         DocumentKind::Policy => read_policy(reader, root).map(Document::Policy),
         DocumentKind::Segment => read_segment(reader, root).map(Document::Segment),
         DocumentKind::Context => read_context(reader, root).map(Document::Context),
+        DocumentKind::Identity => read_identity(reader, root).map(Document::Identity),
         // They have forms of their own, which are no YAML of an author.
         DocumentKind::Control | DocumentKind::ContextValue | DocumentKind::Operations => None,
     };
@@ -217,6 +213,7 @@ impl Document {
             Self::Policy(policy) => policy.id.as_str(),
             Self::Segment(segment) => segment.id.as_str(),
             Self::Context(_) => CONTEXT_ID,
+            Self::Identity(identity) => identity.id.as_str(),
         }
     }
 
@@ -230,6 +227,7 @@ impl Document {
             Self::Policy(policy) => policy::canonical(policy),
             Self::Segment(segment) => segment::canonical(segment),
             Self::Context(document) => context::canonical(document),
+            Self::Identity(document) => identity::canonical(document),
         };
         if let (Value::Map(fields), Some(workspace)) = (&mut value, workspace) {
             let workspace = Value::text(workspace.as_str());

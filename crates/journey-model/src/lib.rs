@@ -38,6 +38,8 @@ mod policy;
 mod schedule;
 mod schema;
 mod segment;
+
+mod identity;
 mod step;
 
 mod json_schema;
@@ -87,6 +89,7 @@ pub use expression::{
     Position, Site,
 };
 pub use graph::{GraphStep, JourneyGraph, Transition};
+pub use identity::{Agreement, Candidate, IdentityDocument, IdentityRules, Matcher, Normaliser};
 pub use json_schema::json_schema;
 pub use line_problem::LineProblem;
 pub use map_document::{

@@ -53,3 +53,10 @@ const _: () = assert!(
     STEPS_PER_JOURNEY_MAX <= u16::MAX as usize,
     "a step index has 16 bits"
 );
+
+/// Traits that identify a person: each is compared for every pair of customers that may be one.
+pub const IDENTIFYING_TRAITS_MAX: usize = 16;
+
+/// Customers with one value who are all compared with one another: more share a placeholder or a common name,
+/// which says nothing by itself.
+pub const MATCH_BLOCK_MAX: usize = 50;

@@ -51,9 +51,10 @@ pub use journal::{ConfirmationDone, Journal, ProposalDone, ProposeResult};
 pub use journey_customer::{DeliverySettings, RetryBudget};
 pub use reader::{CommittedControl, CommittedReader, Loaded};
 pub use replica::{
-    ApplyVerdict, CheckpointProgress, Checkpointer, MemoryPressure, Remembered, Replica,
-    ReplicaOptions, ReplicaStats, ScannedState, SharedReplica, SnapshotAssembler, SnapshotCheck,
-    SnapshotChunk, SnapshotEnd, SnapshotPlace, SnapshotReceiver, SnapshotRecord, SnapshotRecords,
-    SnapshotSender, SnapshotStart, TimerPage, Usage, Usages, partition_tree, remove_partition,
+    ApplyVerdict, CheckpointProgress, Checkpointer, ErasedCustomer, Erasures, MemoryPressure,
+    Remembered, Replica, ReplicaOptions, ReplicaStats, ScannedState, SharedReplica, Shredding,
+    SnapshotAssembler, SnapshotCheck, SnapshotChunk, SnapshotEnd, SnapshotPlace, SnapshotReceiver,
+    SnapshotRecord, SnapshotRecords, SnapshotSender, SnapshotStart, TimerPage, Usage, Usages,
+    partition_tree, remove_partition,
 };
 pub use solo::{AnsweredEffects, FactObserver, IsOver, SoloOptions, SoloPartition};

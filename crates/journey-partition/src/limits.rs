@@ -92,3 +92,20 @@ const _: () = assert!(
     CHECKPOINT_CUSTOMERS_MAX >= 1 && CHECKPOINT_SIZE_BYTES_MAX >= 1,
     "a step of the checkpointer makes progress"
 );
+
+/// Parcels that go to one customer at once: half of its mailbox.
+pub const PARCELS_AT_ONCE: usize = 32;
+
+/// Rows of event ids that a merge takes along, the newest: 8,192 ids, an eighth of what a customer may
+/// have. Older ones stay known under the identifier that they named.
+pub const ID_SEGMENTS_MOVED_MAX: usize = 512;
+
+/// Customers with parcels that wait for the courier; the others are found by their timers.
+pub const SENDERS_WAITING_MAX: usize = 16_384;
+
+/// How long a parcel waits for the backup that its sender has passed to reach its receiver: all partitions
+/// are asked at once.
+pub const MARK_AWAITED_FOR: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Customers that a search for erased ones takes while it has the replica locked: about a millisecond.
+pub const CUSTOMERS_SEARCHED_AT_ONCE: usize = 256;

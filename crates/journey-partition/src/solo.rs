@@ -13,7 +13,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_codec::{JournalEntry, Record};
 use journey_customer::{
-    Command, CustomerState, DeliverySettings, EffectBody, Fact, IngestMode, Outcome,
+    Command, CustomerState, DeliverySettings, EffectBody, Fact, IngestMode, Outcome, Parcel,
+    ParcelBody,
 };
 use journey_model::Catalog;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
@@ -98,6 +99,8 @@ pub struct SoloPartition {
     served: BTreeSet<WorkspaceId>,
     credit: WorkerCredit,
     n_tickets: u64,
+    /// Customers with parcels.
+    senders: BTreeSet<CustomerKey>,
 }
 
 impl std::fmt::Debug for SoloPartition {
@@ -169,6 +172,7 @@ impl SoloPartition {
             served: BTreeSet::new(),
             credit: WorkerCredit::new(),
             n_tickets: 0,
+            senders: BTreeSet::new(),
         };
         solo.input(Input::CatalogOffered(options.catalog))?;
         solo.input(Input::LeadershipGained)?;
@@ -240,6 +244,45 @@ impl SoloPartition {
     /// # Errors
     /// When the partition stops.
     pub fn input(&mut self, input: Input) -> Result<(), PartitionError> {
+        self.run(input)?;
+        while let Some(sender) = self.senders.pop_first() {
+            self.carry_parcels(&sender)?;
+        }
+        Ok(())
+    }
+
+    /// What a node's courier does. A parcel that is rejected comes again by its timer.
+    fn carry_parcels(&mut self, sender: &CustomerKey) -> Result<(), PartitionError> {
+        let parcels = self.replica.lock().parcels(sender)?;
+        let mut numbers = Vec::new();
+        for parcel in parcels.into_values().flatten() {
+            let number = parcel.number;
+            numbers.extend(self.hand_in(sender, parcel)?.then_some(number));
+        }
+        self.hand_in(
+            sender,
+            Parcel::request(&sender.customer, ParcelBody::Delivered { numbers }),
+        )
+        .map(drop)
+    }
+
+    fn hand_in(&mut self, sender: &CustomerKey, parcel: Parcel) -> Result<bool, PartitionError> {
+        let (ticket, commands) = (
+            self.next_ticket(),
+            vec![(sender.beside(&parcel.to), parcel.into())],
+        );
+        self.run(Input::Submit {
+            ticket,
+            commands,
+            order: None,
+        })?;
+        Ok(matches!(
+            self.answers.remove(&ticket).as_deref(),
+            Some([Answer::Done { .. }])
+        ))
+    }
+
+    fn run(&mut self, input: Input) -> Result<(), PartitionError> {
         self.inbox.push_back(input);
         loop {
             let Some(input) = self.inbox.pop_front() else {
@@ -398,6 +441,7 @@ impl SoloPartition {
             }
             Output::HandOver(hand_over) if self.is_answered(&hand_over) => self.deliver(&hand_over),
             Output::HandOver(hand_over) => self.hand_overs.push(hand_over),
+            Output::Parcels(sender) => drop(self.senders.insert(sender)),
             Output::WakeAt(at) => self.wake_at = Some(at),
             Output::Stopped { reason } => {
                 let partition = self.replica.lock().partition();

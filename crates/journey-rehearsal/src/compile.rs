@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_model::{Catalog, CatalogError, CheckReport, PublishedDocument, Source, check};
-use journey_types::CatalogRevision;
+use journey_types::{CatalogRevision, StoredFormat};
 
 /// Documents that can run.
 #[derive(Debug, Clone, Default)]
@@ -39,7 +39,10 @@ impl Compiled {
     /// # Errors
     /// When another release checked them, and this one cannot read them.
     pub fn of(documents: Vec<PublishedDocument>) -> Result<Self, CatalogError> {
-        let catalog = Arc::new(Catalog::build(CatalogRevision::new(1), &documents)?);
+        let catalog = Arc::new(Catalog {
+            stored_format: StoredFormat::NEWEST,
+            ..Catalog::build(CatalogRevision::new(1), &documents)?
+        });
         Ok(Self { catalog, documents })
     }
 

@@ -44,7 +44,10 @@ pub(crate) async fn sample(node: &Node, workspaces: &Workspaces) -> Vec<Arc<Cust
         let keys = keys.iter();
         let keys = keys.filter(|key| workspaces.admit(&key.workspace).is_ok());
         let read = keys.map(|key| partition.customer(key));
-        customers.extend(read.filter_map(|read| read.ok().flatten()));
+        customers.extend(
+            read.filter_map(|read| read.ok().flatten())
+                .filter(|it| it.is_person()),
+        );
         tokio::task::yield_now().await;
     }
     customers

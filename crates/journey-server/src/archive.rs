@@ -81,7 +81,7 @@ async fn describe(
     })
 }
 
-async fn read(
+pub(crate) async fn read(
     node: &Node,
     hop: &Hop,
     request: &wire::ReadArchiveRequest,

@@ -3,7 +3,9 @@
 use std::fmt;
 
 use futures::future::BoxFuture;
+use journey_partition::ErasedCustomer;
 use journey_proto::v1 as wire;
+use journey_types::Timestamp;
 use tokio::sync::mpsc;
 
 use crate::error::ServerError;
@@ -22,4 +24,20 @@ pub trait BackupSource: fmt::Debug + Send + Sync {
         &self,
         place: Option<String>,
     ) -> BoxFuture<'static, Result<wire::ListBackupsResponse, ServerError>>;
+
+    /// Whether this node is writing one.
+    fn is_taking(&self) -> bool;
+
+    /// As of when the oldest backup of this cluster is, at a place or at that of the configuration.
+    fn oldest(
+        &self,
+        place: Option<String>,
+    ) -> BoxFuture<'static, Result<Option<Timestamp>, ServerError>>;
+
+    /// Erases customers from all backups there.
+    fn erase(
+        &self,
+        place: Option<String>,
+        erased: Vec<ErasedCustomer>,
+    ) -> BoxFuture<'static, Result<(), ServerError>>;
 }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use journey_proto::v1 as wire;
 use journey_types::{
-    ALIAS, ANONYMOUS_ID, CustomerEvent, CustomerId, CustomerKey, DEFAULT_SOURCE, EventId,
-    EventName, EventRefused, IDENTIFY, SourceName, Timestamp, Value, WorkspaceId, json_of_map,
+    ANONYMOUS_ID, CustomerEvent, CustomerId, CustomerKey, DEFAULT_SOURCE, EventId, EventName,
+    EventRefused, JOINING_EVENTS, SourceName, Timestamp, Value, WorkspaceId, json_of_map,
     names_in_nfc,
 };
 pub(crate) use journey_wire::{
@@ -104,10 +104,10 @@ fn event_customer(
         let customer = customer.map_err(fault("customer_id_invalid"))?;
         return Ok((customer, None));
     }
-    if ![IDENTIFY, ALIAS].contains(&event.name.as_str()) {
+    if !JOINING_EVENTS.contains(&event.name.as_str()) {
         return Err(EventFault {
             code: "two_customers",
-            message: "the event has both customer_id and anonymous_id; only `identify` and `alias` say that two ids are one customer, every other event names one".to_owned(),
+            message: "the event has both customer_id and anonymous_id; only `identify`, `alias` and `login` say that two ids are one customer, every other event names one".to_owned(),
         });
     }
     let customer = customer_key(&event.workspace, &event.customer_id);

@@ -193,7 +193,8 @@ impl Wanted {
         catalog: &Catalog,
     ) -> Option<wire::Customer> {
         let mut condition = self.condition.iter();
-        if !condition.all(|condition| state.standing.met.contains(condition)) {
+        if !state.is_person() || !condition.all(|condition| state.standing.met.contains(condition))
+        {
             return None;
         }
         let inside = self.place.as_ref().map(|place| {
@@ -388,6 +389,7 @@ fn customer_to_wire(
         segments: segment_ids(state, catalog),
         caps: Vec::new(),
         inside: Vec::new(),
+        identifiers: state.identifiers().map(ToString::to_string).collect(),
     }
 }
 
@@ -437,12 +439,7 @@ fn instance_to_wire(
         journey: instance.journey.to_string(),
         version: instance.version.get(),
         key: instance.key.clone().unwrap_or_default(),
-        state: match (&instance.parked, instance.held_out) {
-            (Some(_), _) => "parked",
-            (None, true) => "held_out",
-            (None, false) => "active",
-        }
-        .to_owned(),
+        state: instance.state_word().to_owned(),
         step: instance.step.to_string(),
         entered_at: Some(timestamp_to_wire(instance.entered_at)),
         step_entered_at: Some(timestamp_to_wire(instance.step_entered_at)),

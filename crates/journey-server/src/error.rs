@@ -118,6 +118,14 @@ pub struct Violation {
 }
 
 impl ServerError {
+    pub(crate) fn no_customer(key: &journey_types::CustomerKey) -> Self {
+        Self::NotFound {
+            kind: "customer",
+            name: key.customer.to_string(),
+            hint: "a customer is there from its first accepted event on; check the id and the workspace",
+        }
+    }
+
     /// A request with one field that does not fit.
     #[must_use]
     pub fn invalid(field: impl Into<String>, description: impl Into<String>) -> Self {

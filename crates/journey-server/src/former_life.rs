@@ -34,9 +34,15 @@ pub(crate) fn check_effect(node: &Node, id: &EffectId) -> Result<(), String> {
     };
     let state = handle.customer(&id.customer);
     let state = state.map_err(|error| error.to_string())?;
+    if state.as_ref().is_some_and(|it| {
+        it.effect_went_to(&id.customer.customer, id.sequence)
+            .is_some()
+    }) {
+        return Ok(());
+    }
     let row = state
         .as_ref()
-        .and_then(|state| state.outbox.get(&id.sequence.into()))
+        .and_then(|state| state.outbox.get(&id.key()))
         .filter(|row| row.birth == id.birth);
     match row {
         Some(row) if node.origin_at(row.created_at) == id.origin => Ok(()),

@@ -222,3 +222,51 @@ pub const CANARY_PEOPLE_MIN: u64 = 20;
 pub const CUSTOMERS_COUNTED_AT_ONCE: usize = 32;
 /// How often customers are counted anew where no workspace has a quota.
 pub const UNBOUNDED_COUNT_INTERVAL: Duration = Duration::from_secs(3_600);
+
+/// How long a call waits until customers have merged, split or erased: an election, and less than a client waits.
+pub const IDENTITY_WAIT_MAX: Duration = Duration::from_secs(15);
+
+/// How often it looks meanwhile: about as long as a parcel takes.
+pub const IDENTITY_LOOK_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Customers whose parcels a node carries at once: enough to fill the batches of its partitions.
+pub const SENDERS_AT_ONCE: usize = 512;
+
+/// Receivers of one of them that are served at once: their receipts fill a quarter of its mailbox.
+pub const RECEIVERS_AT_ONCE: usize = 16;
+
+/// Bytes of parcels beyond which no further one joins a request: the largest one still fits.
+pub const PARCELS_SIZE_BYTES_AT_ONCE: usize = 1024 * 1024;
+
+/// How soon the courier hears of a partition that came to this node: before the timers of its parcels.
+pub const COURIER_LOOK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// How often backups are looked through for erased people: each look lists a bucket.
+pub const BACKUP_ERASURE_INTERVAL: Duration = Duration::from_secs(10 * 60);
+
+/// Bytes of events in an export: with the largest customer it still fits a request.
+pub const EXPORTED_EVENTS_SIZE_BYTES_MAX: usize = 2 * 1024 * 1024;
+
+/// How long an export reads the archive: less than a client waits.
+pub const EXPORT_READS_FOR: Duration = Duration::from_secs(20);
+
+/// By how much the stamps of two partitions may differ: each stays within 500 ms of the median.
+pub const CLOCKS_APART_MAX: TimeSpan = TimeSpan::from_secs(1);
+
+/// How long a link holds unless something else is said: as long as people leave a mail unread.
+pub const LINK_VALID_FOR_DEFAULT: TimeSpan = TimeSpan::from_days(7);
+
+/// How long it may: a single one cannot be revoked.
+pub const LINK_VALID_FOR_MAX: TimeSpan = TimeSpan::from_days(90);
+
+/// Bytes of a link: what browsers and mail programs take as an address.
+pub const LINK_SIZE_BYTES_MAX: usize = 1_900;
+
+/// Own views that a node answers at once: anybody may ask, without a token.
+pub const OWN_VIEWS_AT_ONCE: usize = 64;
+
+/// Messages in an own view; the export has all that are remembered.
+pub const OWN_MESSAGES_MAX: usize = 50;
+
+/// Bytes of a corrected value: a postal address.
+pub const CORRECTION_SIZE_BYTES_MAX: usize = 512;

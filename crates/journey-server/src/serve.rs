@@ -14,9 +14,11 @@ use journey_proto::v1::cluster_service_server::ClusterServiceServer;
 use journey_proto::v1::customer_service_server::CustomerServiceServer;
 use journey_proto::v1::dead_letter_service_server::DeadLetterServiceServer;
 use journey_proto::v1::diagnostics_service_server::DiagnosticsServiceServer;
+use journey_proto::v1::identity_service_server::IdentityServiceServer;
 use journey_proto::v1::ingest_service_server::IngestServiceServer;
 use journey_proto::v1::journey_service_server::JourneyServiceServer;
 use journey_proto::v1::operation_service_server::OperationServiceServer;
+use journey_proto::v1::own_view_service_server::OwnViewServiceServer;
 use journey_proto::v1::quarantine_service_server::QuarantineServiceServer;
 use journey_proto::v1::worker_service_server::WorkerServiceServer;
 use journey_proto::v1::workspace_service_server::WorkspaceServiceServer;
@@ -37,10 +39,11 @@ use crate::cluster::ClusterApi;
 use crate::connections::{CountCalls, Incoming};
 use crate::customers::CustomerApi;
 use crate::diagnostics::DiagnosticsApi;
+use crate::identity::{IdentityApi, OwnViewApi};
 use crate::ingest::IngestApi;
 use crate::ingest_admission::IngestAdmission;
 use crate::journeys::JourneyApi;
-use crate::limits::{CONNECTION_STREAMS_MAX, REQUEST_SIZE_BYTES_MAX};
+use crate::limits::{CONNECTION_STREAMS_MAX, LINK_SIZE_BYTES_MAX, REQUEST_SIZE_BYTES_MAX};
 use crate::node::Node;
 use crate::observe::Observe;
 use crate::operations::OperationApi;
@@ -144,55 +147,20 @@ async fn serve_api(
                 tonic_reflection::pb::v1alpha::FILE_DESCRIPTOR_SET,
             )
     };
-    let ingest = IngestServiceServer::new(IngestApi::new(Arc::clone(&node)))
-        .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX);
-    let journeys = JourneyServiceServer::new(JourneyApi::new(Arc::clone(&node)))
-        .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX);
-    let customers = CustomerServiceServer::new(CustomerApi::new(Arc::clone(&node)));
-    let cluster = ClusterServiceServer::new(ClusterApi::new(Arc::clone(&node)));
-    let access = AccessServiceServer::new(AccessApi::new(Arc::clone(&node)));
-    let archive = ArchiveServiceServer::new(ArchiveApi(Arc::clone(&node)));
-    let atlas = AtlasServiceServer::new(AtlasApi::new(Arc::clone(&node)));
-    let audit = AuditServiceServer::new(AuditApi::new(Arc::clone(&node)));
-    let authorize = Authorize::new(Arc::clone(&node));
-    let backups = BackupServiceServer::new(BackupApi::new(Arc::clone(&node)));
-    let diagnostics = DiagnosticsServiceServer::new(DiagnosticsApi::new(Arc::clone(&node)));
-    let observe = Observe::new(Arc::clone(&node));
-    let admission = IngestAdmission::new(Arc::clone(&node));
-    let dead_letters = DeadLetterServiceServer::new(DeadLetterApi::new(Arc::clone(&node)));
-    let quarantine = QuarantineServiceServer::new(QuarantineApi::new(Arc::clone(&node)));
-    let operations = OperationServiceServer::new(OperationApi::new(Arc::clone(&node)));
-    let workspaces = WorkspaceServiceServer::new(WorkspaceApi::new(Arc::clone(&node)));
-    let workers = WorkerServiceServer::new(WorkerApi::new(node))
-        .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX);
     let served = Server::builder()
         .layer(CountCalls)
-        .layer(observe)
-        .layer(authorize)
-        .layer(admission)
+        .layer(Observe::new(Arc::clone(&node)))
+        .layer(Authorize::new(Arc::clone(&node)))
+        .layer(IngestAdmission::new(Arc::clone(&node)))
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .max_concurrent_streams(Some(CONNECTION_STREAMS_MAX))
         .initial_stream_window_size(Some(1 << 20))
         .initial_connection_window_size(Some(4 << 20))
+        .add_routes(services(&node))
         .add_service(health)
         .add_service(reflection().build_v1()?)
         // Many tools ask by the older name only.
         .add_service(reflection().build_v1alpha()?)
-        .add_service(ingest)
-        .add_service(journeys)
-        .add_service(customers)
-        .add_service(workers)
-        .add_service(dead_letters)
-        .add_service(quarantine)
-        .add_service(cluster)
-        .add_service(access)
-        .add_service(archive)
-        .add_service(atlas)
-        .add_service(audit)
-        .add_service(backups)
-        .add_service(diagnostics)
-        .add_service(workspaces)
-        .add_service(operations)
         .serve_with_incoming_shutdown(incoming.into_stream(), shutdown)
         .await;
     telling.abort();
@@ -231,8 +199,47 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         DiagnosticsServiceServer::<DiagnosticsApi>::NAME,
         WorkspaceServiceServer::<WorkspaceApi>::NAME,
         OperationServiceServer::<OperationApi>::NAME,
+        IdentityServiceServer::<IdentityApi>::NAME,
+        OwnViewServiceServer::<OwnViewApi>::NAME,
     ];
     for service in services {
         reporter.set_service_status(service, status).await;
     }
+}
+
+fn services(node: &Arc<Node>) -> Routes {
+    let node = || Arc::clone(node);
+    Routes::default()
+        .add_service(
+            IngestServiceServer::new(IngestApi::new(node()))
+                .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),
+        )
+        .add_service(
+            JourneyServiceServer::new(JourneyApi::new(node()))
+                .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),
+        )
+        .add_service(CustomerServiceServer::new(CustomerApi::new(node())))
+        .add_service(
+            WorkerServiceServer::new(WorkerApi::new(node()))
+                .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),
+        )
+        .add_service(DeadLetterServiceServer::new(DeadLetterApi::new(node())))
+        .add_service(QuarantineServiceServer::new(QuarantineApi::new(node())))
+        .add_service(ClusterServiceServer::new(ClusterApi::new(node())))
+        .add_service(AccessServiceServer::new(AccessApi::new(node())))
+        .add_service(ArchiveServiceServer::new(ArchiveApi(node())))
+        .add_service(AtlasServiceServer::new(AtlasApi::new(node())))
+        .add_service(AuditServiceServer::new(AuditApi::new(node())))
+        .add_service(BackupServiceServer::new(BackupApi::new(node())))
+        .add_service(DiagnosticsServiceServer::new(DiagnosticsApi::new(node())))
+        .add_service(WorkspaceServiceServer::new(WorkspaceApi::new(node())))
+        .add_service(OperationServiceServer::new(OperationApi::new(node())))
+        .add_service(
+            IdentityServiceServer::new(IdentityApi(node()))
+                .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),
+        )
+        .add_service(
+            OwnViewServiceServer::new(OwnViewApi::new(node()))
+                .max_decoding_message_size(2 * LINK_SIZE_BYTES_MAX),
+        )
 }

@@ -15,8 +15,8 @@ use journey_customer::{CustomerState, DeadLetter, Reply};
 use journey_partition::{Answer, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_types::{
-    BirthIndex, CustomerId, CustomerKey, Destination, EffectId, EffectOrigin, InvalidId, JourneyId,
-    PartitionId, Sequence, Timestamp, WorkspaceId,
+    BirthIndex, CustomerId, CustomerKey, Destination, EffectId, EffectKey, EffectOrigin, InvalidId,
+    JourneyId, PartitionId, Timestamp, WorkspaceId,
 };
 
 pub use self::dead_letters::DeadLetterApi;
@@ -212,14 +212,15 @@ pub(crate) fn id_text(
     origin: EffectOrigin,
     customer: &CustomerKey,
     birth: BirthIndex,
-    sequence: Sequence,
+    key: impl Into<EffectKey>,
 ) -> String {
+    let key = key.into();
     let id = EffectId {
         origin,
         customer: customer.clone(),
         birth,
-        sequence,
-        ordinal: 0,
+        sequence: key.sequence,
+        ordinal: key.origin.into(),
     };
     id.to_string()
 }

@@ -3,11 +3,12 @@
 //! of a customer has made her unreadable in the whole backup.
 //!
 //! ```text
-//!   keys of a backup   address key (16), secret of the rest (32), keys of customers
+//!   keys of a backup   address key (16), secret of the rest (32), keys of customers, tombstones
 //! ```
 //!
 //! That file is sealed in turn, under a key that never lies beside it: see [`BackupKeys::seal`].
 
+use std::collections::BTreeMap;
 use std::hash::Hasher as _;
 
 use siphasher::sip::SipHasher24;
@@ -26,6 +27,8 @@ pub struct BackupKeys {
     address_key: [u8; 16],
     rest: [u8; 32],
     customers: KeyTree,
+    /// What is read in the place of each customer whose key is gone.
+    tombstones: BTreeMap<BackupAddress, Vec<u8>>,
 }
 
 /// Stands for a customer's address: another one in each backup.
@@ -39,6 +42,7 @@ impl BackupKeys {
             address_key: rand::random(),
             rest: rand::random(),
             customers: KeyTree::new(rand::random()),
+            tombstones: BTreeMap::new(),
         }
     }
 
@@ -47,6 +51,11 @@ impl BackupKeys {
     pub fn seal(&self, secret: &[u8; 32]) -> Vec<u8> {
         let mut bytes = [&self.address_key[..], &self.rest].concat();
         self.customers.write(&mut bytes);
+        for (address, tombstone) in &self.tombstones {
+            bytes.extend(address);
+            bytes.extend((tombstone.len() as u64).to_be_bytes());
+            bytes.extend(tombstone);
+        }
         SealingKey::new(*secret).seal(PLACE, &bytes)
     }
 
@@ -57,10 +66,19 @@ impl BackupKeys {
         let (address_key, rest) = bytes.split_first_chunk()?;
         let (own, mut rest) = rest.split_first_chunk()?;
         let customers = KeyTree::read(&mut rest)?;
+        let mut tombstones = BTreeMap::new();
+        while let Some((address, behind)) = rest.split_first_chunk() {
+            let (length, behind) = behind.split_first_chunk()?;
+            let (tombstone, behind) =
+                behind.split_at_checked(usize::try_from(u64::from_be_bytes(*length)).ok()?)?;
+            tombstones.insert(*address, tombstone.to_vec());
+            rest = behind;
+        }
         rest.is_empty().then_some(Self {
             address_key: *address_key,
             rest: *own,
             customers,
+            tombstones,
         })
     }
 
@@ -81,6 +99,12 @@ impl BackupKeys {
         key.map(SealingKey::new)
     }
 
+    /// What stands for a customer who is forgotten.
+    #[must_use]
+    pub fn tombstone(&self, address: &BackupAddress) -> Option<&[u8]> {
+        self.tombstones.get(address).map(Vec::as_slice)
+    }
+
     /// The key of what is nobody's.
     #[must_use]
     pub fn rest(&self) -> SealingKey {
@@ -89,7 +113,8 @@ impl BackupKeys {
 
     /// Makes sure that what belongs to that address can never be read again, once the file of these
     /// keys is written anew.
-    pub fn forget(&mut self, address: &BackupAddress) {
+    pub fn forget(&mut self, address: &BackupAddress, tombstone: Vec<u8>) {
+        self.tombstones.insert(*address, tombstone);
         let number = u64::from_be_bytes(*address);
         self.customers.forget(&(number..=number));
     }
@@ -113,7 +138,7 @@ mod tests {
         assert_ne!(keys.address("shopa", "nn"), ann);
         let seal = |address| keys.customer(address).unwrap().seal(b"1", b"payload");
         let (of_ann, of_bob) = (seal(&ann), seal(&bob));
-        keys.forget(&ann);
+        keys.forget(&ann, b"erased".to_vec());
 
         let secret = [7; 32];
         let file = keys.seal(&secret);

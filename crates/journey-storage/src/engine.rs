@@ -87,6 +87,19 @@ pub trait Engine: Send + Sync + std::fmt::Debug + 'static {
     /// # Errors
     /// [`StorageError::UnsyncedBlobs`] naming the folder and how many files lie in it.
     fn verify(&self) -> Result<(), StorageError>;
+
+    /// Makes unreadable what a partition's rows held earlier: its counts, and the customers with these head
+    /// rows, or all. Reads the whole partition. Does nothing where rows are not sealed.
+    ///
+    /// # Errors
+    /// When the disk fails; it goes on with the next call.
+    fn renew_keys(
+        &self,
+        _partition: u32,
+        _customers: Option<&[Vec<u8>]>,
+    ) -> Result<(), StorageError> {
+        Ok(())
+    }
 }
 
 /// One ordered map of byte keys to byte values.

@@ -14,12 +14,13 @@
 mod pass;
 mod range;
 mod read_ahead;
+mod renewal;
 
 use std::ops::Bound;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 
 pub use self::pass::SealingPass;
 use self::read_ahead::ReadAheads;
@@ -28,7 +29,7 @@ use crate::earlier_row::{earlier_address, earlier_key};
 use crate::engine::{Engine, Put, Row, Tree, check_sizes};
 use crate::error::StorageError;
 use crate::sealing_key::{SEALED, SealingKey};
-use crate::sealing_keys::{AddressHash, SealingKeys};
+use crate::sealing_keys::{AddressHash, Bucket, SealingKeys};
 use crate::tables::Table;
 
 /// What ends the value of a customer's row: the length of the address before it.
@@ -44,8 +45,10 @@ pub struct SealedEngine {
     /// Whether some rows may lie as an earlier release stored them.
     holds_earlier: Arc<AtomicBool>,
     /// Writers share it; whoever moves stored rows has it alone, so that he cannot write an old
-    /// value over a newer one.
+    /// value over a newer one. Readers share it too, so that no key goes while they need it.
     writing: Arc<RwLock<()>>,
+    /// Held by whoever renews keys.
+    renewing: Arc<Mutex<()>>,
     read_ahead: Arc<ReadAheads>,
 }
 
@@ -53,6 +56,7 @@ pub struct SealedEngine {
 struct SealedTree {
     tree: Arc<dyn Tree>,
     within: SealedEngine,
+    partition: u32,
 }
 
 impl SealedEngine {
@@ -68,6 +72,7 @@ impl SealedEngine {
             value_size_bytes_max,
             holds_earlier: Arc::new(AtomicBool::new(holds_earlier)),
             writing: Arc::default(),
+            renewing: Arc::default(),
             read_ahead: Arc::default(),
         }
     }
@@ -88,6 +93,7 @@ impl SealedEngine {
         Ok(SealedTree {
             tree: self.engine.tree(name)?,
             within: self.clone(),
+            partition: partition_of(name).unwrap_or_default(),
         })
     }
 }
@@ -98,7 +104,19 @@ fn is_of_partition(tree: &str) -> bool {
     number.is_some_and(|number| number.starts_with(|first: char| first.is_ascii_digit()))
 }
 
+fn partition_of(tree: &str) -> Option<u32> {
+    tree.strip_prefix('p')?.split('.').next()?.parse().ok()
+}
+
 impl Engine for SealedEngine {
+    fn renew_keys(
+        &self,
+        partition: u32,
+        customers: Option<&[Vec<u8>]>,
+    ) -> Result<(), StorageError> {
+        self.renew(partition, customers)
+    }
+
     fn tree(&self, name: &str) -> Result<Arc<dyn Tree>, StorageError> {
         if is_of_partition(name) {
             Ok(Arc::new(self.sealed_tree(name)?))
@@ -143,20 +161,19 @@ struct Sealer<'t> {
 }
 
 impl Sealer<'_> {
-    fn seal(
-        &mut self,
-        hash: AddressHash,
-        key: &[u8],
-        value: &[&[u8]],
-    ) -> Result<Vec<u8>, StorageError> {
+    fn seal(&mut self, hash: AddressHash, key: &[u8], value: &[&[u8]]) -> Vec<u8> {
         let last = self.last.take().filter(|(last, _)| *last == hash);
         let sealing_key = match last {
             Some((_, sealing_key)) => sealing_key,
-            None => self.tree.key_of(&hash)?,
+            None => self
+                .tree
+                .within
+                .keys
+                .row(self.tree.bucket_of(&hash, key), &hash),
         };
         let sealed = sealing_key.seal_parts(key, value);
         self.last = Some((hash, sealing_key));
-        Ok(sealed)
+        sealed
     }
 
     /// A customer's row as it is to lie on disk.
@@ -173,7 +190,6 @@ impl Sealer<'_> {
         let length = u16::try_from(row.address.len()).expect("a key holds the address");
         let length = length.to_be_bytes();
         let value = value.map(|value| self.seal(hash, &key, &[value, row.address, &length]));
-        let value = value.transpose()?;
         Ok(Put { key, value })
     }
 
@@ -185,7 +201,7 @@ impl Sealer<'_> {
         let value = match value {
             Some(value) if has_own_key(key) => {
                 let hash = self.tree.within.keys.hash(key);
-                Some(self.seal(hash, key, &[value])?)
+                Some(self.seal(hash, key, &[value]))
             }
             value => value.map(<[u8]>::to_vec),
         };
@@ -202,9 +218,11 @@ impl SealedTree {
         }
     }
 
-    fn key_of(&self, hash: &AddressHash) -> Result<SealingKey, StorageError> {
-        let key = self.within.keys.customer(hash);
-        key.ok_or_else(|| self.damaged("the key of its customer was erased"))
+    fn bucket_of(&self, hash: &AddressHash, key: &[u8]) -> Bucket {
+        match has_own_key(key) {
+            true => Bucket::of_counts(self.partition),
+            false => hash.bucket(self.partition),
+        }
     }
 
     const fn sealer(&self) -> Sealer<'_> {
@@ -249,7 +267,12 @@ impl SealedTree {
         key: &[u8],
         value: Vec<u8>,
     ) -> Result<Vec<u8>, StorageError> {
-        let opened = self.key_of(hash)?.open(key, value);
+        let (keys, bucket) = (&self.within.keys, self.bucket_of(hash, key));
+        let opened = keys
+            .row(bucket, hash)
+            .open(key, value.clone())
+            .or_else(|| keys.retiring(bucket, hash)?.open(key, value.clone()))
+            .or_else(|| keys.customer(hash)?.open(key, value));
         opened.ok_or_else(|| self.damaged("a row does not open under its key"))
     }
 
@@ -344,6 +367,7 @@ impl Tree for SealedTree {
     }
 
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        let _shared = self.within.writing.read();
         if let Some(table) = table_of(key) {
             return self.get_of_customer(table, key);
         }
@@ -352,16 +376,16 @@ impl Tree for SealedTree {
     }
 
     fn put_ordered(&self, puts: &[Put]) -> Result<(), StorageError> {
-        let puts = self.seal_all(puts)?;
         let _shared = self.within.writing.read();
+        let puts = self.seal_all(puts)?;
         let written = self.tree.put_ordered(&puts);
         self.within.read_ahead.written(self.name(), &puts);
         written
     }
 
     fn apply_atomic(&self, puts: &[Put]) -> Result<(), StorageError> {
-        let puts = self.seal_all(puts)?;
         let _shared = self.within.writing.read();
+        let puts = self.seal_all(puts)?;
         let written = self.tree.apply_atomic(&puts);
         self.within.read_ahead.written(self.name(), &puts);
         written
@@ -373,6 +397,7 @@ impl Tree for SealedTree {
         to: Bound<&[u8]>,
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
+        let _shared = self.within.writing.read();
         self.rows_between((from, to), rows_max)
     }
 }

@@ -3,14 +3,15 @@
 //! file of the node.
 //!
 //! ```text
-//!   <data>/KEYS   format line, address key (16), keys of customers, keys of the log, crc32c (4)
+//!   <data>/KEYS   format line, address key (16), keys of customers, keys of the log, retiring secrets, crc32c (4)
 //! ```
 //!
-//! A customer's key belongs to the first half of a keyed hash of its address, which stands for the
-//! address in the keys of rows. Each entry of a group's log has a key of
+//! A customer's key is made from a keyed hash of its address, which stands for the address in the keys of
+//! rows, and from the secret of its bucket. An erasure replaces that secret and seals the bucket's rows
+//! anew, so the file does not grow with the number of erasures. Each entry of a group's log has a key of
 //! its own, which goes when the entry is purged: the log outlives nobody.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::hash::Hasher as _;
 use std::io;
@@ -18,6 +19,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::{Mutex, RwLock};
+use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher24;
 
 use crate::error::StorageError;
@@ -48,10 +50,35 @@ impl AddressHash {
         self.0
     }
 
-    /// The number of the customer's key.
+    /// The customer's bucket.
+    pub(crate) const fn bucket(&self, partition: u32) -> Bucket {
+        Bucket::of(partition, self.0[0] % u8::MAX)
+    }
+
+    /// The number of the key of a customer that was sealed without a bucket.
     fn number(&self) -> u64 {
         let (number, _) = self.0.split_first_chunk().expect("16 bytes hold 8");
         u64::from_be_bytes(*number)
+    }
+}
+
+/// Rows whose keys are made from one secret: the counts of a partition, or one in 255 of its customers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Bucket(u64);
+
+impl Bucket {
+    const fn of(partition: u32, number: u8) -> Self {
+        Self((partition as u64) << 8 | number as u64)
+    }
+
+    pub(crate) const fn of_counts(partition: u32) -> Self {
+        Self::of(partition, u8::MAX)
+    }
+
+    pub(crate) fn all_of(partition: u32) -> BTreeSet<Self> {
+        (0..=u8::MAX)
+            .map(|number| Self::of(partition, number))
+            .collect()
     }
 }
 
@@ -67,11 +94,19 @@ pub struct SealingKeys {
     changing: Mutex<()>,
 }
 
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 struct Keys {
     address_key: [u8; 16],
     customers: KeyTree,
     log: KeyTree,
+    /// Secrets that were replaced, until no row needs them.
+    retiring: BTreeMap<Bucket, Secret>,
+}
+
+impl std::fmt::Debug for Keys {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str("Keys(…)")
+    }
 }
 
 impl SealingKeys {
@@ -134,7 +169,52 @@ impl SealingKeys {
         self.hash(&purpose).0
     }
 
-    /// The key of the customer whose address has that hash; `None` once it is forgotten.
+    /// The key under which the rows of that hash are sealed now.
+    pub(crate) fn row(&self, bucket: Bucket, hash: &AddressHash) -> SealingKey {
+        let secret = self.keys.read().customers.key(bucket.0);
+        row_key(
+            &secret.expect("the secret of a bucket is replaced, never taken away"),
+            hash,
+        )
+    }
+
+    /// The key that they had before, while they are being sealed anew.
+    pub(crate) fn retiring(&self, bucket: Bucket, hash: &AddressHash) -> Option<SealingKey> {
+        self.keys
+            .read()
+            .retiring
+            .get(&bucket)
+            .map(|secret| row_key(secret, hash))
+    }
+
+    /// Those of the buckets whose renewal has begun and not ended.
+    pub(crate) fn renewing(&self, buckets: &BTreeSet<Bucket>) -> BTreeSet<Bucket> {
+        self.keys
+            .read()
+            .retiring
+            .keys()
+            .filter(|it| buckets.contains(it))
+            .copied()
+            .collect()
+    }
+
+    /// Gives buckets new secrets; none of them may be [`Self::renewing`].
+    pub(crate) fn begin_renewal(&self, buckets: &BTreeSet<Bucket>) -> Result<(), StorageError> {
+        self.change(|keys| {
+            for bucket in buckets {
+                keys.retiring
+                    .extend(keys.customers.key(bucket.0).map(|secret| (*bucket, secret)));
+                keys.customers.renew(bucket.0, 0, rand::random());
+            }
+        })
+    }
+
+    /// Destroys their former ones.
+    pub(crate) fn end_renewal(&self, buckets: &BTreeSet<Bucket>) -> Result<(), StorageError> {
+        self.change(|keys| keys.retiring.retain(|bucket, _| !buckets.contains(bucket)))
+    }
+
+    /// The key of rows that were sealed without a bucket.
     pub(crate) fn customer(&self, hash: &AddressHash) -> Option<SealingKey> {
         let key = self.keys.read().customers.key(hash.number());
         key.map(SealingKey::new)
@@ -187,6 +267,15 @@ impl SealingKeys {
     }
 }
 
+fn row_key(secret: &Secret, hash: &AddressHash) -> SealingKey {
+    SealingKey::new(
+        Sha256::new_with_prefix(secret)
+            .chain_update(hash.0)
+            .finalize()
+            .into(),
+    )
+}
+
 fn first_of_log(group: u32) -> u64 {
     assert!(group < 1 << 24, "a cluster has at most 257 groups");
     u64::from(group) * ENTRIES_PER_GROUP
@@ -199,6 +288,7 @@ impl Keys {
             address_key: *address_key,
             customers: KeyTree::new(customers),
             log: KeyTree::new(log),
+            retiring: BTreeMap::new(),
         }
     }
 
@@ -207,6 +297,10 @@ impl Keys {
         bytes.extend(self.address_key);
         self.customers.write(&mut bytes);
         self.log.write(&mut bytes);
+        for (bucket, secret) in &self.retiring {
+            bytes.extend(bucket.0.to_be_bytes());
+            bytes.extend(secret);
+        }
         bytes.extend(crc32c::crc32c(&bytes).to_be_bytes());
         bytes
     }
@@ -217,11 +311,18 @@ impl Keys {
             return None;
         }
         let (address_key, mut rest) = body.strip_prefix(HEADER)?.split_first_chunk()?;
-        let keys = Self {
+        let mut keys = Self {
             address_key: *address_key,
             customers: KeyTree::read(&mut rest)?,
             log: KeyTree::read(&mut rest)?,
+            retiring: BTreeMap::new(),
         };
+        while let Some((bucket, behind)) = rest.split_first_chunk() {
+            let (secret, behind) = behind.split_first_chunk()?;
+            keys.retiring
+                .insert(Bucket(u64::from_be_bytes(*bucket)), *secret);
+            rest = behind;
+        }
         rest.is_empty().then_some(keys)
     }
 }

@@ -68,18 +68,29 @@ pub struct EffectId {
     pub birth: BirthIndex,
     /// The journal event that emitted it.
     pub sequence: Sequence,
-    /// Tells effects of one journal event apart; 0 for the first.
+    /// 0, but for a dead letter that came with a merge: the origin of its [`EffectKey`].
     pub ordinal: u32,
 }
 
 /// Names an effect within the customer who has it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct EffectKey {
-    /// Whose fact emitted it: 0 for one of the customer's own. Customers who become one will have
-    /// numbers here, so that their effects do not meet.
+    /// Whose fact emitted it: 0 for one of the customer's own. Merged identifiers have other
+    /// numbers, so that their effects do not meet.
     pub origin: u16,
     /// That fact.
     pub sequence: Sequence,
+}
+
+impl EffectId {
+    /// Names it within its customer.
+    #[must_use]
+    pub fn key(&self) -> EffectKey {
+        EffectKey {
+            origin: u16::try_from(self.ordinal).unwrap_or(u16::MAX),
+            sequence: self.sequence,
+        }
+    }
 }
 
 impl EffectKey {

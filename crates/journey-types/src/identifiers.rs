@@ -1,8 +1,8 @@
-//! More than one identifier of one customer: each is a customer of its own until merging is
-//! delivered.
+//! The identifiers of a person: each is a customer of its own until it is merged.
 
 use std::borrow::Cow;
 
+use crate::CustomerKey;
 use crate::customer_event::CustomerEvent;
 use crate::error::InvalidId;
 use crate::ids::CustomerId;
@@ -12,6 +12,12 @@ use crate::value::Value;
 pub const IDENTIFY: &str = "identify";
 /// The event that names an earlier identifier of its customer.
 pub const ALIAS: &str = "alias";
+
+/// The event by which somebody proves who they are.
+pub const LOGIN: &str = "login";
+
+/// The events that may say that two identifiers are one person.
+pub const JOINING_EVENTS: [&str; 3] = [IDENTIFY, ALIAS, LOGIN];
 /// The property of [`IDENTIFY`] and [`ALIAS`] that names an anonymous identifier of the same
 /// customer. No trait.
 pub const ANONYMOUS_ID: &str = "anonymous_id";
@@ -21,7 +27,58 @@ pub const PREVIOUS_ID: &str = "previous_id";
 /// What the id of a customer known only by an anonymous id begins with.
 const ANONYMOUS_PREFIX: &str = "anonymous:";
 
+/// What an identifier is, the weakest first. All but a customer id say so by their beginning.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum IdentifierKind {
+    /// A browser or an installation.
+    Anonymous,
+    /// A device.
+    Device,
+    /// A phone number.
+    Phone,
+    /// An e-mail address.
+    Email,
+    /// The company's own id of a person.
+    Customer,
+}
+
+impl IdentifierKind {
+    /// What identifiers of this kind begin with.
+    #[must_use]
+    pub const fn prefix(self) -> &'static str {
+        match self {
+            Self::Anonymous => ANONYMOUS_PREFIX,
+            Self::Device => "device:",
+            Self::Phone => "phone:",
+            Self::Email => "email:",
+            Self::Customer => "",
+        }
+    }
+
+    /// Whether people take turns at it, so that it follows whoever logged in last.
+    #[must_use]
+    pub const fn changes_hands(self) -> bool {
+        matches!(self, Self::Anonymous | Self::Device)
+    }
+}
+
 impl CustomerId {
+    /// What it is.
+    #[must_use]
+    pub fn kind(&self) -> IdentifierKind {
+        use IdentifierKind::{Anonymous, Customer, Device, Email, Phone};
+        let mut kinds = [Anonymous, Device, Phone, Email].into_iter();
+        kinds
+            .find(|kind| self.as_str().starts_with(kind.prefix()))
+            .unwrap_or(Customer)
+    }
+
+    /// Whether the other one stays when both are merged. A total order, so that no merges form a cycle.
+    #[must_use]
+    pub fn is_weaker_than(&self, other: &Self) -> bool {
+        (self.kind(), self.as_str()) < (other.kind(), other.as_str())
+    }
+
     /// The customer that is known only by an anonymous id: `anonymous:` and that id, as it is also
     /// looked up.
     ///
@@ -50,6 +107,17 @@ impl CustomerId {
     #[must_use]
     pub fn is_anonymous(&self) -> bool {
         self.as_str().starts_with(ANONYMOUS_PREFIX)
+    }
+}
+
+impl CustomerKey {
+    /// Another customer of the same workspace.
+    #[must_use]
+    pub fn beside(&self, customer: &CustomerId) -> Self {
+        Self {
+            workspace: self.workspace.clone(),
+            customer: customer.clone(),
+        }
     }
 }
 

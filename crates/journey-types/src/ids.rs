@@ -167,6 +167,10 @@ text_id!(
     PolicyId, |text| check_authored("policy id", text)
 );
 text_id!(
+    /// An identity document: what identifies a person, and who may say so.
+    IdentityId, |text| check_authored("identity id", text)
+);
+text_id!(
     /// A segment: a condition with a name, kept for every customer.
     SegmentId, |text| check_authored("segment id", text)
 );

@@ -39,11 +39,13 @@ pub use draw::draw;
 pub use effect_id::{ClusterLives, EffectId, EffectKey, EffectOrigin};
 pub use error::InvalidId;
 pub use histogram::{COUNT_BOUNDS, DURATION_BOUNDS_US, Histogram, HistogramCounts};
-pub use identifiers::{ALIAS, ANONYMOUS_ID, IDENTIFY, PREVIOUS_ID};
+pub use identifiers::{
+    ALIAS, ANONYMOUS_ID, IDENTIFY, IdentifierKind, JOINING_EVENTS, LOGIN, PREVIOUS_ID,
+};
 pub use ids::{
     CapId, Channel, ConnectorId, ContentId, CustomerId, CustomerKey, EnrollmentId, EventId,
-    EventName, JourneyId, MapId, PolicyId, QueueId, SchemaId, SegmentId, SourceName, StepId,
-    WorkspaceId,
+    EventName, IdentityId, JourneyId, MapId, PolicyId, QueueId, SchemaId, SegmentId, SourceName,
+    StepId, WorkspaceId,
 };
 pub use json::{JsonFault, read_json};
 pub use nfc::{names_in_nfc, nfc};

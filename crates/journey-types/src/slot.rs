@@ -136,6 +136,14 @@ impl Fingerprint {
         Self(hasher.finish128().as_u128().to_be_bytes())
     }
 
+    /// What stands for the sender of parcels.
+    #[must_use]
+    pub fn of_sender(key: &ClusterKey, sender: &str) -> u64 {
+        let mut hasher = SipHasher24::new_with_key(&key.0);
+        hasher.write(sender.as_bytes());
+        hasher.finish128().h1
+    }
+
     /// Wraps stored bytes.
     #[must_use]
     pub const fn from_bytes(bytes: [u8; 16]) -> Self {

@@ -25,6 +25,9 @@ impl StoredFormat {
     pub const OPERATIONS: Self = Self(3);
     /// From here on aggregates know since when they count, and new ones are filled from the archive.
     pub const FILLED_AGGREGATES: Self = Self(3);
+
+    /// From here on customers are merged, split and erased.
+    pub const IDENTITIES: Self = Self(3);
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(3);
 

@@ -42,7 +42,7 @@ pub(super) async fn list(
     })
 }
 
-fn store_of(config: &BackupConfig, place: Option<String>) -> Result<Store, ServerError> {
+pub(super) fn store_of(config: &BackupConfig, place: Option<String>) -> Result<Store, ServerError> {
     let Some(text) = place.or_else(|| config.to.clone()) else {
         return Err(refused(
             "say where with --to, or in `backup.to` of the node's configuration",
@@ -62,7 +62,7 @@ fn store_of(config: &BackupConfig, place: Option<String>) -> Result<Store, Serve
     store.map_err(|error| refused(error.to_string()))
 }
 
-fn refused(reason: impl Into<String>) -> ServerError {
+pub(super) fn refused(reason: impl Into<String>) -> ServerError {
     ServerError::Precondition {
         reason: reason.into(),
     }

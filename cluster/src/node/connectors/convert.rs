@@ -20,13 +20,7 @@ pub(super) fn try_of(row: &OutboxRow) -> Try {
 
 /// The effect's name for ever.
 pub(super) fn effect_id_of(origin: EffectOrigin, hand_over: &HandOver) -> EffectId {
-    EffectId {
-        origin,
-        customer: hand_over.customer.clone(),
-        birth: hand_over.row.birth,
-        sequence: hand_over.row.effect.sequence,
-        ordinal: 0,
-    }
+    hand_over.row.id(origin, &hand_over.customer)
 }
 
 /// What is delivered: nothing in it depends on the attempt.

@@ -56,6 +56,8 @@ impl Archive {
         let mut page = page.cut(gap.from.lsn, gap.to.lsn)?;
         page.from.stamp = page.from.stamp.max(gap.from.stamp);
         page.to.stamp = page.to.stamp.min(gap.to.stamp);
+        contents.n_inserted += 1;
+        self.unmark_erasures()?;
         self.write(&mut contents, &page)
     }
 }

@@ -13,7 +13,7 @@
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _};
 use std::os::unix::fs::FileExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use bytes::{Buf as _, BufMut as _};
 use flate2::Compression;
@@ -194,10 +194,37 @@ pub(crate) fn shred(path: &Path) -> Result<(), ArchiveError> {
     }
     let file = open(path)?;
     fs::remove_file(path).map_err(failed("removing", path))?;
-    path.parent().map(sync_folder).transpose()?;
-    file.write_all_at(&[0; HEADER_SIZE_BYTES], 0)
-        .and_then(|()| file.sync_data())
-        .map_err(failed("overwriting", path))
+    UnlinkedFile {
+        file,
+        path: path.to_owned(),
+    }
+    .overwrite_secret()
+}
+
+/// Puts another file in the place of a segment's.
+pub(crate) fn replace(path: &Path, by: &Path) -> Result<UnlinkedFile, ArchiveError> {
+    let file = open(path)?;
+    fs::rename(by, path).map_err(failed("replacing", path))?;
+    Ok(UnlinkedFile {
+        file,
+        path: path.to_owned(),
+    })
+}
+
+/// A segment's file that has no name any more.
+pub(crate) struct UnlinkedFile {
+    file: File,
+    path: PathBuf,
+}
+
+impl UnlinkedFile {
+    pub(crate) fn overwrite_secret(&self) -> Result<(), ArchiveError> {
+        let Self { file, path } = self;
+        path.parent().map(sync_folder).transpose()?;
+        file.write_all_at(&[0; HEADER_SIZE_BYTES], 0)
+            .and_then(|()| file.sync_data())
+            .map_err(failed("overwriting", path))
+    }
 }
 
 fn open(path: &Path) -> Result<File, ArchiveError> {

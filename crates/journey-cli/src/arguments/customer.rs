@@ -38,8 +38,11 @@ pub enum CustomerCommand {
     Consent(ConsentArguments),
     /// What happened to one customer lately, and why.
     Timeline(TimelineArguments),
-    /// Profiles and history of customers as JSON Lines.
+    /// Write customers as JSON Lines; with an id, all that is known of that person as one signed document.
     Export {
+        /// Any identifier of the person.
+        #[arg(conflicts_with_all = ["ids", "segment"])]
+        id: Option<String>,
         /// A file with one customer id a line, or a table with a column `customer_id`; all
         /// customers of the workspace by default.
         #[arg(long)]
@@ -47,6 +50,76 @@ pub enum CustomerCommand {
         /// Only customers in this segment.
         #[arg(long, conflicts_with = "ids")]
         segment: Option<String>,
+    },
+    /// One person behind many identifiers.
+    #[command(flatten)]
+    Identity(IdentityCommand),
+}
+
+/// What `journeyctl customer` does about identities.
+#[derive(Debug, Subcommand)]
+pub enum IdentityCommand {
+    /// Make two customers one person. Both ids lead to her from then on.
+    Merge {
+        /// One of them.
+        id: String,
+        /// The other.
+        other: String,
+    },
+    /// Undo the merge of an identifier, within 30 days.
+    Split {
+        /// The identifier that is to be a customer of its own again.
+        id: String,
+    },
+    /// List customers who may be one person. Nobody is merged by it.
+    Candidates {
+        /// How many pairs at most, the likeliest first.
+        #[arg(long, default_value_t = 100, value_parser = number::<usize>(1..=1_000_000, 500))]
+        limit: usize,
+    },
+    /// Erase a person under all her identifiers, for good.
+    Erase {
+        /// Any of them.
+        id: String,
+        /// Do not ask.
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Say which files still hold erased people; exits with 1 while any does.
+    Erasures {
+        /// Wait until none does.
+        #[arg(long)]
+        wait: bool,
+        /// Also erase from the backups at this place, as the node reaches it.
+        #[arg(long, value_name = "PLACE")]
+        backups: Option<String>,
+    },
+    /// Take events of an erased identifier again: the person has come back.
+    Readmit {
+        /// The identifier.
+        id: String,
+    },
+    /// Add traits, consents and history from a signed export.
+    Import {
+        /// What `customer export ID` wrote.
+        file: PathBuf,
+        /// The public key of the cluster that made it, as its operators tell it.
+        #[arg(long, value_name = "KEY")]
+        trust: Option<String>,
+        /// Her id here, if it is another one.
+        #[arg(long = "as", value_name = "ID")]
+        id: Option<String>,
+    },
+    /// Make a link by which a person sees and decides what is kept of her.
+    Link {
+        /// Any identifier of hers.
+        id: String,
+        /// How long it holds: 7d unless set, at most 90d.
+        #[arg(long = "for", value_name = "SPAN")]
+        valid_for: Option<String>,
+        /// Traits that she may correct: her locale, names and postal addresses unless set.
+        #[arg(long, value_name = "TRAIT", value_delimiter = ',')]
+        correct: Vec<String>,
     },
 }
 

@@ -15,7 +15,7 @@ use crate::nodes::Nodes;
 use crate::output::{counted, remark};
 
 /// The newest version of every document that the caller may see.
-pub(super) async fn live(nodes: &Nodes) -> anyhow::Result<Compiled> {
+pub(crate) async fn live(nodes: &Nodes) -> anyhow::Result<Compiled> {
     let client = nodes.connect().await?;
     let mut published = Vec::new();
     for wire::Document {

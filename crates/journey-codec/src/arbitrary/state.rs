@@ -246,6 +246,7 @@ fn outbox_row(key: CustomerKey) -> BoxedStrategy<Arc<OutboxRow>> {
                 let (attempt, status, attempts) = standing;
                 let (attempts_before_replay, attempts_returned, returned_in_a_row) = not_counted;
                 Arc::new(OutboxRow {
+                    emitter: None,
                     effect,
                     birth,
                     created_at,
@@ -340,6 +341,7 @@ fn profile() -> BoxedStrategy<Profile> {
         btree_map(text(), interest, 0..3),
     )
         .prop_map(|(traits, lifecycle, set_at, deleted, interests)| Profile {
+            sources: Default::default(),
             traits,
             lifecycle,
             set_at,
@@ -399,6 +401,7 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
                     parked,
                 };
                 CustomerState {
+                    identity: Default::default(),
                     key,
                     birth,
                     last_sequence,
@@ -448,6 +451,7 @@ pub(crate) fn control() -> BoxedStrategy<Control> {
         .prop_map(
             |(session, next_batch, stamp, catalog_revision, catalog_digest, sums, met, waves)| {
                 Control {
+                    n_erasures: 0,
                     session,
                     next_batch,
                     stamp,

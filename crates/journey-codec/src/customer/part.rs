@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    Contact, CustomerState, DedupeChunk, Deletion, Empty, History, Instance, Instances, Interest,
-    Journeys, Outbox, Part, PausedTurn, Profile, Standing, Steering,
+    Contact, CustomerState, DedupeChunk, Deletion, Empty, History, Identity, Instance, Instances,
+    Interest, Journeys, Outbox, Part, PausedTurn, Profile, Standing, Steering,
 };
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 
@@ -126,6 +126,7 @@ parts! {
         13 => Contact "contact" = contact,
         14 => Standing "standing conditions" = standing,
         15 => Steering "steering" = steering,
+        16 => Identity "identity" = identity,
     }
     many {
         7 => Instance(InstanceNumber) "instance" = instances,
@@ -253,6 +254,7 @@ message! {
         4 => set_at,
         5 => deleted,
         6 => interests,
+        7 => sources,
     }
 }
 
@@ -296,7 +298,7 @@ macro_rules! messages {
         }
     )*};
 }
-messages!(Profile, Journeys, Contact, Standing, Steering);
+messages!(Profile, Journeys, Contact, Standing, Steering, Identity);
 
 /// Parts that are maps, which are the one field of their message.
 macro_rules! maps {

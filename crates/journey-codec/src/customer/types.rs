@@ -104,6 +104,7 @@ message! {
         22 => attempts_returned,
         23 => returned_in_a_row,
         24 => withdrawn,
+        25 => emitter,
     }
 }
 

@@ -94,6 +94,7 @@ fn effect(
 ) -> (EffectKey, Arc<OutboxRow>) {
     let effect = EffectKey::own(number);
     let row = OutboxRow {
+        emitter: None,
         effect,
         birth: BirthIndex::new(13),
         created_at: at(60),
@@ -233,6 +234,7 @@ fn quarantine(state: &mut CustomerState) {
 
 pub(super) fn control() -> Control {
     Control {
+        n_erasures: 0,
         session: SessionId::new(11),
         next_batch: BatchNumber::new(3),
         stamp: at(1_700_000_000_500),

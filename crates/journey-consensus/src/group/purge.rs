@@ -14,6 +14,15 @@ use crate::limits::{
 use crate::log_storage::GroupLog;
 use crate::{ConsensusError, GroupId};
 
+/// What a purge is for.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum PurgeGoal {
+    /// The log takes at most so many bytes.
+    Size(u64),
+    /// Entries up to this one are unreadable, whoever may still need them.
+    Through(u64),
+}
+
 /// One attempt to purge.
 pub(super) struct Purge {
     pub(super) group: GroupId,
@@ -23,8 +32,8 @@ pub(super) struct Purge {
 }
 
 impl Purge {
-    pub(super) async fn run(self, log_bytes_max: u64) -> Result<PurgeOutcome, ConsensusError> {
-        let outcome = self.purge(log_bytes_max).await?;
+    pub(super) async fn run(self, goal: PurgeGoal) -> Result<PurgeOutcome, ConsensusError> {
+        let outcome = self.purge(goal).await?;
         // Also what openraft has purged by itself, for a snapshot that it installed.
         let forgotten = self.log.forget_purged().await;
         forgotten.map_err(|error| ConsensusError::LogFailed {
@@ -33,13 +42,13 @@ impl Purge {
         Ok(outcome)
     }
 
-    async fn purge(&self, log_bytes_max: u64) -> Result<PurgeOutcome, ConsensusError> {
+    async fn purge(&self, goal: PurgeGoal) -> Result<PurgeOutcome, ConsensusError> {
         let log_bytes_before = self.log.size_bytes();
         // What an earlier release left unsealed goes as soon as it can.
-        let log_bytes_max = if self.log.holds_unsealed() {
-            0
-        } else {
-            log_bytes_max
+        let log_bytes_max = match goal {
+            PurgeGoal::Size(bytes) if !self.log.holds_unsealed() => bytes,
+            PurgeGoal::Through(index) if self.log.purged().index() >= Some(index) => u64::MAX,
+            PurgeGoal::Size(_) | PurgeGoal::Through(_) => 0,
         };
         if log_bytes_before <= log_bytes_max {
             let log_bytes = log_bytes_before;
@@ -48,7 +57,10 @@ impl Purge {
         let purged_before = self.log.purged().index();
         self.checkpoint().await?;
         let limit = self.progress.purge_limit();
-        let needed = self.needed_by_stragglers(log_bytes_before, log_bytes_max);
+        let needed = match goal {
+            PurgeGoal::Size(_) => self.needed_by_stragglers(log_bytes_before, log_bytes_max),
+            PurgeGoal::Through(index) => index,
+        };
         let floor = self.progress.floor();
         let floor = floor.map(|floor| floor.min(limit).min(needed));
         let Some(floor) = floor.filter(|floor| Some(*floor) > purged_before) else {

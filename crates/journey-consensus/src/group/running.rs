@@ -19,6 +19,7 @@ use tokio::task::JoinHandle;
 use tonic::Streaming;
 
 use super::leadership::LeaderContact;
+use super::purge::PurgeGoal;
 use super::readmission::Admission;
 use super::{Change, GroupCore, GroupMembership, GroupMetrics, Leadership, PurgeOutcome, purge};
 use crate::adapter::Progress;
@@ -177,11 +178,8 @@ impl GroupCore for Running {
         self.progress.applied()
     }
 
-    fn purge_if_above(
-        &self,
-        log_bytes_max: u64,
-    ) -> BoxFuture<'static, Result<PurgeOutcome, ConsensusError>> {
-        let task = self.runtime.spawn(self.purge().run(log_bytes_max));
+    fn purge(&self, goal: PurgeGoal) -> BoxFuture<'static, Result<PurgeOutcome, ConsensusError>> {
+        let task = self.runtime.spawn(self.purge().run(goal));
         self.ended(task)
     }
 

@@ -472,6 +472,7 @@ const fn kind_number(kind: SettingKind) -> u32 {
         SettingKind::Token => 3,
         SettingKind::Approval => 4,
         SettingKind::Fill => 5,
+        SettingKind::Secret => 6,
     }
 }
 
@@ -482,6 +483,7 @@ fn kind_of(number: u32) -> Result<SettingKind, String> {
         3 => SettingKind::Token,
         4 => SettingKind::Approval,
         5 => SettingKind::Fill,
+        6 => SettingKind::Secret,
         _ => {
             return Err(format!(
                 "setting kind {number} is not known to this release"

@@ -19,22 +19,26 @@ pub enum SettingKind {
     Approval,
     /// Aggregates that are being filled from the archive, by their publish and their ids.
     Fill,
+    /// What the cluster signs with.
+    Secret,
 }
 
 impl SettingKind {
     /// Every kind.
-    pub const ALL: [Self; 5] = [
+    pub const ALL: [Self; 6] = [
         Self::Quota,
         Self::FeatureGate,
         Self::Token,
         Self::Approval,
         Self::Fill,
+        Self::Secret,
     ];
 
     /// The word for it.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
+            Self::Secret => "secret",
             Self::Quota => "quota",
             Self::FeatureGate => "gate",
             Self::Token => "token",

@@ -142,7 +142,12 @@ pub(super) fn published(document: Document) -> Option<PublishedDocument> {
 /// called by their names, and one more than needed does no harm.
 fn is_needed(document: &Document, words: &HashSet<&str>) -> bool {
     match DocumentKind::from_word(&document.kind) {
-        Some(DocumentKind::Policy | DocumentKind::Schema | DocumentKind::Context) => true,
+        Some(
+            DocumentKind::Policy
+            | DocumentKind::Schema
+            | DocumentKind::Identity
+            | DocumentKind::Context,
+        ) => true,
         Some(DocumentKind::Journey | DocumentKind::Content | DocumentKind::Segment) => {
             words.contains(document.id.as_str())
         }

@@ -130,4 +130,19 @@ pub enum Count<'f> {
     },
     /// A revert took an instance from those that had exited for this reason.
     ExitUndone(&'f str),
+    /// An instance came from another customer, or went to one.
+    Transferred(TransferCount<'f>),
+}
+
+/// The body of [`Count::Transferred`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct TransferCount<'f> {
+    /// Whether it came.
+    pub has_come: bool,
+    /// Its step; `None` where it is held out.
+    pub step: Option<&'f StepId>,
+    /// Whether it is parked.
+    pub is_parked: bool,
+    /// Whether the customer is inside the journey without it.
+    pub is_beside: bool,
 }

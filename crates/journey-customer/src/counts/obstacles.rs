@@ -39,7 +39,32 @@ pub struct ObstacleCount {
     pub n_on_last_day: u64,
 }
 
+/// Stands for an example that was erased.
+const ERASED: &str = "(erased)";
+
 impl Obstacles {
+    /// Takes out her name, and the reasons that may quote her data; answers whether there was any.
+    pub(super) fn forget(&mut self, customer: &CustomerKey) -> bool {
+        let hers: Vec<_> = self
+            .kept
+            .extract_if(.., |_, met| met.customer == *customer)
+            .collect();
+        let was_one = !hers.is_empty();
+        for (mut obstacle, mut met) in hers {
+            if let Obstacle::NotEvaluated(detail)
+            | Obstacle::StepFailed(detail)
+            | Obstacle::MessageLost(detail)
+            | Obstacle::Parked(detail)
+            | Obstacle::ZoneUnknown(detail) = &mut obstacle
+            {
+                ERASED.clone_into(detail);
+            }
+            met.customer.customer = ERASED.parse().expect("a short text is an id");
+            self.count(&obstacle, met);
+        }
+        was_one
+    }
+
     /// Counts one.
     pub(super) fn count(&mut self, obstacle: &Obstacle, met: ObstacleCount) {
         // It is there all but the first time: look before cloning it.
@@ -161,6 +186,7 @@ pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, Obstacle)> {
         | Count::MovedOut { .. }
         | Count::MovedIn { .. }
         | Count::ExitUndone(_)
+        | Count::Transferred(_)
         | Count::TaskOverdue => None,
     }
 }

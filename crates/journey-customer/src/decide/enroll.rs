@@ -7,6 +7,7 @@ use journey_types::Fingerprint;
 use super::ingest;
 use crate::command::{Rejection, Reply};
 use crate::entry::Enrollment;
+use crate::identity::ParcelBody;
 use crate::turn::Turn;
 
 /// A known id changes nothing. An id is remembered when its call took effect (the customer entered,
@@ -15,6 +16,7 @@ pub(super) fn decide(
     turn: &mut Turn<'_>,
     enrollment: &Arc<Enrollment>,
 ) -> Result<Reply, Rejection> {
+    turn.refuse_erased(turn.stamp)?;
     let Enrollment { journey, id, .. } = enrollment.as_ref();
     let fingerprint = Fingerprint::of_enrollment(turn.context.cluster_key, journey, id);
     let rows = turn.context.rows_of_ids;
@@ -33,6 +35,11 @@ pub(super) fn decide(
         return Err(refuse(reason));
     }
     enrollment.validate().map_err(refuse)?;
+    if let Some(person) = turn.state().merged_into().cloned() {
+        let (member, enrollment) = (turn.state().key.customer.clone(), Arc::clone(enrollment));
+        turn.forward(&person, ParcelBody::Enroll { member, enrollment })?;
+        return Ok(Reply::Enrolled { instance: None });
+    }
     ingest::refuse_hot(turn)?;
     let reply = turn.enroll(plan, enrollment, fingerprint);
     Ok(reply)

@@ -13,7 +13,17 @@ pub(super) fn decide(turn: &mut Turn<'_>, earlier: &EarlierEvents) -> Reply {
     if turn.context.stored_format < StoredFormat::FILLED_AGGREGATES {
         return Reply::Continued;
     }
-    for (sequence, event) in earlier.events.iter().filter(|(it, _)| *it <= last) {
+    let forgotten = turn
+        .state()
+        .identity
+        .erasure
+        .forgotten
+        .map(|(through, _)| through);
+    for (sequence, event) in earlier
+        .events
+        .iter()
+        .filter(|(it, _)| Some(*it) > forgotten && *it <= last)
+    {
         let feeds = turn.feeds(event).into_iter();
         let feeds = feeds.filter(|feed| {
             earlier.aggregates.contains(&feed.aggregate) && lacks(turn, feed, *sequence)

@@ -14,6 +14,7 @@ use crate::turn::{Position, Turn};
 /// been on time. What the budget leaves over stays armed, and is due still.
 pub(super) fn decide(turn: &mut Turn<'_>) -> Reply {
     let mut n_fired = expire(turn);
+    turn.resend_if_due();
     while let Some(due_at) = turn.state().next_due_at() {
         if due_at >= turn.stamp || turn.is_spent() {
             break;

@@ -6,6 +6,7 @@ use journey_types::{ClusterKey, Fingerprint, Timestamp};
 use crate::command::Command;
 use crate::dedupe::Lookup;
 use crate::entry::Enrollment;
+use crate::identity::ParcelBody;
 use crate::state::CustomerState;
 
 /// The id that the command brings and what the state tells of it; `None` when it brings none, or
@@ -40,6 +41,15 @@ fn fingerprint_of(
             Some(Fingerprint::of(cluster_key, &event.source, &event.id))
         }
         Command::Enroll(enrollment) => Some(of_enrollment(enrollment)),
+        Command::Receive(parcel) => {
+            if let ParcelBody::Enroll { enrollment, .. } = &parcel.body {
+                return Some(of_enrollment(enrollment));
+            }
+            let ParcelBody::Event { event, .. } = &parcel.body else {
+                return None;
+            };
+            Some(Fingerprint::of(cluster_key, &event.source, &event.id))
+        }
         Command::ReplayQuarantined { entry, .. } => {
             let kept = state.incidents.quarantined.get(entry)?;
             let event = kept.event.as_deref();

@@ -6,6 +6,7 @@ use journey_types::limits::DEDUPE_IDS_MAX;
 use journey_types::{CustomerEvent, Fingerprint};
 
 use crate::command::{IngestMode, Rejection, Reply};
+use crate::identity::{IdentityFact, ParcelBody};
 use crate::limits::IDENTIFIERS_MAX;
 use crate::turn::{Incoming, Turn};
 
@@ -21,24 +22,42 @@ pub(super) fn decide(
         event.customer,
         turn.state().key
     );
+    take(turn, (event, event), mode)
+}
+
+/// The same for an event as this customer has it, and as it was sent: to one of its identifiers.
+pub(super) fn take(
+    turn: &mut Turn<'_>,
+    (event, sent): (&Arc<CustomerEvent>, &Arc<CustomerEvent>),
+    mode: IngestMode,
+) -> Result<Reply, Rejection> {
+    turn.refuse_erased(event.occurred_at)?;
     let fingerprint = Fingerprint::of(turn.context.cluster_key, &event.source, &event.id);
     let rows = turn.context.rows_of_ids;
     if turn.state().dedupe.contains(&fingerprint, turn.stamp, rows) {
         return Ok(Reply::Duplicate);
     }
-    event
-        .validate(turn.stamp)
-        .map_err(|refused| Rejection::EventRefused {
-            reason: refused.to_string(),
-        })?;
+    // One that was forwarded has been acknowledged.
+    if Arc::ptr_eq(event, sent) {
+        refuse_unfit(turn, event)?;
+    }
     refuse_hot(turn)?;
-    if turn.has_too_many_identifiers(event) {
-        let reason = format!(
-            "too_many_identifiers: this customer has {IDENTIFIERS_MAX} other identifiers, the most that are remembered; is one id shared by many people?"
-        );
-        return Err(Rejection::EventRefused { reason });
+    if let Some(person) = turn.state().merged_into().cloned() {
+        turn.forward(
+            &person,
+            ParcelBody::Event {
+                event: Arc::clone(event),
+                mode,
+            },
+        )?;
+        turn.record(IdentityFact::IdsRemembered {
+            ids: vec![fingerprint],
+        });
+        return Ok(Reply::Accepted);
     }
     turn.date_traits();
+    turn.expire_merges();
+    turn.join_named(sent)?;
     turn.take_in(&Incoming {
         event: Arc::clone(event),
         fingerprint: Some(fingerprint),
@@ -62,4 +81,15 @@ pub(super) fn refuse_hot(turn: &Turn<'_>) -> Result<(), Rejection> {
     } else {
         Err(Rejection::TooManyEventIds { n_ids })
     }
+}
+
+fn refuse_unfit(turn: &Turn<'_>, event: &CustomerEvent) -> Result<(), Rejection> {
+    let reason = match event.validate(turn.stamp) {
+        Err(refused) => refused.to_string(),
+        Ok(()) if turn.has_too_many_identifiers(event) => format!(
+            "too_many_identifiers: this customer has {IDENTIFIERS_MAX} other identifiers, the most that are remembered; is one id shared by many people?"
+        ),
+        Ok(()) => return Ok(()),
+    };
+    Err(Rejection::EventRefused { reason })
 }

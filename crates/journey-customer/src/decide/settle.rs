@@ -4,11 +4,12 @@
 //! counts when it says that the message went out or the work is done; a failure of an earlier
 //! attempt says nothing about the current one and is passed over.
 
-use journey_types::{BirthIndex, EffectKey};
+use journey_types::{BirthIndex, CustomerId, EffectKey, Sequence};
 
 use super::dead_letters;
 use crate::command::{Outcome, Rejection, Reply};
 use crate::effect::{EffectBody, EffectFact, EffectStatus, OutboxRow};
+use crate::identity::ParcelBody;
 use crate::limits::REASON_SIZE_BYTES_MAX;
 use crate::step::{message, work};
 use crate::turn::Turn;
@@ -23,9 +24,39 @@ pub(super) fn decide(
     (effect, attempt): (EffectKey, u32),
     outcome: &Outcome,
 ) -> Result<Reply, Rejection> {
-    if birth != turn.state().birth {
-        return Ok(Reply::Settled);
+    let state = turn.state();
+    let emitter = match effect.origin {
+        0 => Some(&state.key.customer).filter(|_| birth == state.birth),
+        origin => state.identity.merges.emitters.get(&origin),
+    };
+    match emitter.cloned() {
+        Some(emitter) => of_emitter(turn, (&emitter, effect.sequence), attempt, outcome),
+        None => Ok(Reply::Settled),
     }
+}
+
+/// The same by who emitted the effect. The outcome of one that has moved goes after it.
+pub(super) fn of_emitter(
+    turn: &mut Turn<'_>,
+    (emitter, sequence): (&CustomerId, Sequence),
+    attempt: u32,
+    outcome: &Outcome,
+) -> Result<Reply, Rejection> {
+    if let Some(to) = turn.state().effect_went_to(emitter, sequence).cloned() {
+        turn.forward(
+            &to,
+            ParcelBody::Settle {
+                emitter: emitter.clone(),
+                sequence,
+                attempt,
+                outcome: shortened(outcome),
+            },
+        )?;
+        return Ok(Reply::Recorded);
+    }
+    let Some(effect) = turn.state().effect_key(emitter, sequence) else {
+        return Ok(Reply::Settled);
+    };
     let row = turn.state().outbox.get(&effect).cloned();
     let is_news = match &row {
         Some(row) => {

@@ -63,6 +63,7 @@ fn grant(state: &mut CustomerState, granted: &MessageGranted) {
     let row = OutboxRow {
         effect,
         birth: state.birth,
+        emitter: None,
         created_at: state.stamp,
         position: granted.position,
         journey: granted.journey.clone(),
@@ -100,6 +101,7 @@ fn emit(state: &mut CustomerState, emitted: &WorkEmitted) {
     let row = OutboxRow {
         effect,
         birth: state.birth,
+        emitter: None,
         created_at: state.stamp,
         position: emitted.position,
         journey: emitted.journey.clone(),

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_types::{
-    BirthIndex, Channel, ContentId, ContentVersion, DefinitionVersion, Destination, EffectKey,
-    JourneyId, StepId, Timestamp, Value,
+    BirthIndex, Channel, ContentId, ContentVersion, CustomerId, CustomerKey, DefinitionVersion,
+    Destination, EffectId, EffectKey, EffectOrigin, JourneyId, StepId, Timestamp, Value,
 };
 
 use super::{Attempt, MessageRef};
@@ -24,6 +24,8 @@ pub struct OutboxRow {
     pub effect: EffectKey,
     /// The customer's life it was emitted in.
     pub birth: BirthIndex,
+    /// Who emitted it, where that is another identifier.
+    pub emitter: Option<CustomerId>,
     /// When.
     pub created_at: Timestamp,
     /// By which instance, where it stood.
@@ -61,6 +63,18 @@ pub struct OutboxRow {
 }
 
 impl OutboxRow {
+    /// Its name for workers, which no merge changes.
+    #[must_use]
+    pub fn id(&self, origin: EffectOrigin, holder: &CustomerKey) -> EffectId {
+        EffectId {
+            origin,
+            customer: holder.beside(self.emitter.as_ref().unwrap_or(&holder.customer)),
+            birth: self.birth,
+            sequence: self.effect.sequence,
+            ordinal: 0,
+        }
+    }
+
     /// `message`, `call` or `task`.
     #[must_use]
     pub const fn kind(&self) -> &'static str {

@@ -140,6 +140,7 @@ fn outcome_of<'f>(
         | FactBody::Incident(_)
         | FactBody::Standing(_)
         | FactBody::Steering(_)
+        | FactBody::Identity(_)
         | FactBody::Turn(_) => None,
     }
 }

@@ -91,6 +91,16 @@ pub struct HeldBack {
 }
 
 impl Instance {
+    /// `active`, `parked` or `held_out`.
+    #[must_use]
+    pub const fn state_word(&self) -> &'static str {
+        match (&self.parked, self.held_out) {
+            (Some(_), _) => "parked",
+            (None, true) => "held_out",
+            (None, false) => "active",
+        }
+    }
+
     /// Names it in facts.
     pub(crate) fn to_ref(&self) -> InstanceRef {
         InstanceRef {

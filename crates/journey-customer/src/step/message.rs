@@ -108,9 +108,12 @@ pub(crate) fn match_receipt<'a>(
     let effect_id = event.properties.get("effect_id").and_then(Value::as_text);
     let effect_id: Option<EffectId> = effect_id.and_then(|text| text.parse().ok());
     let is_awaited = effect_id.is_some_and(|id| {
-        id.customer == turn.state().key
-            && id.birth == turn.state().birth
-            && Some(id.sequence.into()) == position.instance.wait.awaited_effect
+        let state = turn.state();
+        let key = state.effect_key(&id.customer.customer, id.sequence);
+        let key = key.filter(|key| key.origin > 0 || id.birth == state.birth);
+        id.customer.workspace == state.key.workspace
+            && key.is_some()
+            && key == position.instance.wait.awaited_effect
     });
     if is_awaited {
         turn.go(position, Departure::Done, position.step.next);

@@ -67,7 +67,7 @@ enum Trouble {
 
 /// One customer in virtual time.
 pub(super) struct World {
-    catalog: Arc<Catalog>,
+    pub(super) catalog: Arc<Catalog>,
     documents: Vec<PublishedDocument>,
     pub(super) state: CustomerState,
     pub(super) facts: Vec<Fact>,
@@ -627,7 +627,7 @@ impl World {
 }
 
 /// `42`, `1.5`, `true`, `null`, everything else is text.
-fn read_value(text: &str) -> Value {
+pub(super) fn read_value(text: &str) -> Value {
     match text {
         "null" => Value::Null,
         "true" => Value::Bool(true),

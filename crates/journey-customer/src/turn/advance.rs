@@ -18,6 +18,7 @@ impl Turn<'_> {
         loop {
             self.take_in_raised();
             self.admit_queued();
+            self.follow_suspensions();
             self.run_ready();
             self.review_conditions();
             self.arbitrate();
@@ -77,6 +78,7 @@ impl Turn<'_> {
                 self.changes = Changes::default();
             }
             IngestMode::Live => {
+                self.keep_for_awaited(&incoming.event);
                 self.listen(&incoming.event);
                 self.enter_by(&incoming.event);
             }
@@ -128,6 +130,7 @@ impl Turn<'_> {
             self.park(&position.instance, "customer_too_large".to_owned());
             return;
         }
+        self.suspend_if_due(number, &position.instance.journey);
         if self.is_paused(&position.instance) {
             self.hold_back(&position.instance, true);
             self.refresh_wait(number);

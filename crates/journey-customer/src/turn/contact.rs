@@ -106,12 +106,15 @@ impl Turn<'_> {
             known.is_granted != is_granted && known.answered_at <= answer.answered_at
         });
         // Refused once more after it was granted elsewhere: what covers both has to be the newest.
-        let is_repeated_refusal =
-            !is_granted && known.is_some_and(|known| known.answered_at < answer.answered_at);
-        if is_news || is_repeated_refusal {
+        // So has an explicit answer that a merge may hold against another one.
+        let may_be_merged =
+            !self.context.catalog.identity.is_empty() || self.state.identity.merges.own.is_some();
+        let is_repeated = (!is_granted || (may_be_merged && event.name.as_str() == CONSENT))
+            && known.is_some_and(|known| known.answered_at < answer.answered_at);
+        if is_news || is_repeated {
             self.record(ContactFact::ConsentAnswered { scope, answer });
         }
-        is_news || is_repeated_refusal
+        is_news || is_repeated
     }
 
     /// An address that does not take messages, or whose owner does not want them, where a policy
@@ -152,7 +155,7 @@ impl Turn<'_> {
 
     /// Lets no message go out that the customer does not want any more, nor one to an address that
     /// is no use.
-    fn withdraw_unwanted(&mut self) {
+    pub(super) fn withdraw_unwanted(&mut self) {
         let messages = self.state.outbox.values();
         let messages = messages.filter(|row| row.message().is_some() && row.withdrawn.is_none());
         for row in messages.cloned().collect::<Vec<Arc<OutboxRow>>>() {

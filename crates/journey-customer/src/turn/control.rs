@@ -32,6 +32,9 @@ const CANCELLED: &str = "cancelled";
 /// them wakes it. Everybody has been visited up to that sweep.
 #[must_use]
 pub fn is_behind(state: &CustomerState, catalog: &Catalog, n_sweeps: u64) -> bool {
+    if !state.is_person() {
+        return false;
+    }
     if may_follow(state, catalog, n_sweeps) {
         return true;
     }

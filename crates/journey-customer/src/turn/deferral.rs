@@ -59,6 +59,11 @@ impl<'a> Turn<'a> {
             let mut patterns = groups.iter().flat_map(|group| &group.journeys);
             patterns.any(|pattern| pattern.matches(journey))
         };
+        self.reconsider_deferred(may_speak);
+    }
+
+    /// Has the messages of some journeys that wait ruled on anew.
+    pub(super) fn reconsider_deferred(&mut self, may_speak: impl Fn(&JourneyId) -> bool) {
         let instances = self.state.instances.values();
         let waiting = instances.filter(|it| it.is_deferred() && may_speak(&it.journey));
         let waiting: Vec<InstanceNumber> = waiting.map(|it| it.number).collect();

@@ -53,7 +53,13 @@ impl<'a> Turn<'a> {
             return;
         };
         let outcome = ending.outcome();
-        if ended.held_out || *ending == Ending::Exited(Ending::RESTARTED.to_owned()) {
+        // An exit rule of an author may give `merged` as its reason too.
+        let is_authored = |reason: &str| {
+            self.plan_of(ended)
+                .is_some_and(|plan| plan.exits.iter().any(|it| it.reason == reason))
+        };
+        let is_no_end = matches!(ending, Ending::Exited(reason) if [Ending::RESTARTED, Ending::MERGED, Ending::ERASED].contains(&reason.as_str()) && !is_authored(reason));
+        if ended.held_out || is_no_end {
             return;
         }
         let journey = ended.journey.clone();

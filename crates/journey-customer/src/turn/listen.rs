@@ -34,7 +34,7 @@ impl<'a> Turn<'a> {
     }
 
     /// Exits and goals are both looked at, then waits; one event moves an instance at most once.
-    fn match_event(&mut self, number: InstanceNumber, event: &Arc<CustomerEvent>) {
+    pub(super) fn match_event(&mut self, number: InstanceNumber, event: &Arc<CustomerEvent>) {
         let Some(position) = self.position(number) else {
             return;
         };

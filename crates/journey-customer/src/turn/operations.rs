@@ -12,8 +12,10 @@ mod preview;
 mod revert;
 mod waits;
 
+use std::ops::Range;
+
 use journey_model::{Catalog, Directive, Operation, Verb};
-use journey_types::{Sequence, StepId, Timestamp};
+use journey_types::{InstanceNumber, Sequence, StepId, Timestamp};
 
 pub use self::preview::preview_operation;
 use super::control::STOPPED;
@@ -65,6 +67,9 @@ impl<'a> Turn<'a> {
     /// Follows what was asked while the customer was parked: those who visited everybody passed it
     /// over.
     pub(crate) fn follow_operations_since(&mut self, parked_at: Timestamp) {
+        if !self.state.is_person() {
+            return;
+        }
         let later = self
             .context
             .catalog
@@ -75,6 +80,15 @@ impl<'a> Turn<'a> {
                 .map(|(_, it)| &**it)
                 .filter(|it| it.said.at >= parked_at),
         );
+    }
+
+    /// Lets instances that came from another customer follow what was asked while they were on their way.
+    pub(super) fn follow_operations_for(&mut self, arrivals: Range<InstanceNumber>, followed: u32) {
+        self.arrivals = Some(arrivals);
+        let later = self.context.catalog.operations.range(followed + 1..);
+        self.follow_those(later.map(|(_, it)| &**it));
+        self.arrivals = None;
+        self.follow_controls();
     }
 
     fn follow_those(&mut self, operations: impl Iterator<Item = &'a Operation>) {
@@ -114,6 +128,7 @@ impl<'a> Turn<'a> {
 
     fn follow_directive(&mut self, operation: &'a Operation, directive: &'a Directive) {
         match &directive.verb {
+            Verb::Launch { .. } if self.arrivals.is_some() => {}
             Verb::Launch { .. } => self.launch(operation, directive),
             Verb::Pause { timers_run } => self.pause_meant(operation, directive, *timers_run),
             Verb::Resume => self.resume_meant(operation, directive),
@@ -149,6 +164,11 @@ impl<'a> Turn<'a> {
     fn meant(&self, directive: &Directive) -> Vec<Position<'a>> {
         let inside = self.state.instances.values();
         let inside = inside.filter(|it| it.journey == directive.journey && !it.held_out);
+        let inside = inside.filter(|it| {
+            self.arrivals
+                .as_ref()
+                .is_none_or(|come| come.contains(&it.number))
+        });
         let positions = inside.filter_map(|instance| self.position(instance.number));
         let is_meant = |at: &Position<'a>| {
             directive

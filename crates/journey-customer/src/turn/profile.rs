@@ -6,11 +6,9 @@ use journey_types::{ANONYMOUS_ID, CustomerEvent, IDENTIFY, StoredFormat, Timesta
 use super::{EvaluationSubject, Turn};
 use crate::history;
 use crate::history::{Feed, HistoryFact};
+use crate::identity::{ALSO_KNOWN_AS, OWN_SOURCE};
 use crate::limits::IDENTIFIERS_MAX;
 use crate::profile::ProfileFact;
-
-/// The trait that lists other identifiers of the customer, until merging is delivered.
-const ALSO_KNOWN_AS: &str = "also_known_as";
 
 impl Turn<'_> {
     /// Lets go of aggregates that no published journey reads any more: what comes from now on would
@@ -71,39 +69,68 @@ impl Turn<'_> {
     /// `identify` merges its properties into the traits; null deletes (JOURNEYS section 12). A trait
     /// that was set later than the event occurred stays as it is.
     ///
-    /// Another identifier that it or an `alias` names is remembered as a trait: nothing is merged
-    /// yet.
+    /// Another identifier that it or an `alias` names and does not join is remembered as a trait.
     pub(super) fn merge_identified(&mut self, event: &CustomerEvent) {
         if event.name.as_str() == IDENTIFY {
-            let traits = event.properties.iter();
-            let traits = traits.filter(|(name, _)| *name != ANONYMOUS_ID);
+            let traits = event
+                .properties
+                .iter()
+                .filter(|(name, _)| *name != ANONYMOUS_ID);
             self.write_traits(traits, event.occurred_at.min(self.stamp));
+            self.note_source(event);
         }
-        if let Some(other) = event.other_identifier() {
-            let mut known = self.also_known_as();
-            let other = Value::Text(other.into_owned());
-            if !known.contains(&other) && known.len() < IDENTIFIERS_MAX {
-                known.push(other);
-                self.write_trait(ALSO_KNOWN_AS, &Value::List(known));
-            }
+        if let Some(other) = self.left_apart_by(event) {
+            self.note_candidate(&other);
         }
     }
 
-    /// Whether the event names one identifier more than are remembered.
+    /// Notes who told the traits of an event. That takes room, so an identity document asks for it.
+    fn note_source(&mut self, event: &CustomerEvent) {
+        let is_asked =
+            !self.context.catalog.identity.is_empty() || event.source.as_str() == OWN_SOURCE;
+        if !is_asked || !self.knows_identities() {
+            return;
+        }
+        let profile = &self.state.profile;
+        let is_news = |(name, value): &(&String, &Value)| {
+            profile.traits.get(*name) == Some(value) && !profile.sources.contains_key(*name)
+        };
+        let names: Vec<String> = event
+            .properties
+            .iter()
+            .filter(is_news)
+            .map(|(name, _)| name.clone())
+            .collect();
+        if !names.is_empty() {
+            self.record(ProfileFact::TraitsToldBy {
+                names,
+                source: event.source.clone(),
+            });
+        }
+    }
+
+    fn left_apart_by(&self, event: &CustomerEvent) -> Option<String> {
+        match self.knows_identities() {
+            true => self.context.catalog.identity.left_apart_by(event),
+            false => event.other_identifier().map(String::from),
+        }
+    }
+
+    /// Remembers an identifier that may be this person's.
+    pub(super) fn note_candidate(&mut self, identifier: &str) {
+        let (mut known, other) = (self.state.profile.also_known_as(), Value::text(identifier));
+        if !known.contains(&other) && known.len() < IDENTIFIERS_MAX {
+            known.push(other);
+            self.write_trait(ALSO_KNOWN_AS, &Value::List(known));
+        }
+    }
+
+    /// Whether the event names one candidate more than are remembered.
     pub(crate) fn has_too_many_identifiers(&self, event: &CustomerEvent) -> bool {
-        event.other_identifier().is_some_and(|other| {
-            let known = self.also_known_as();
-            known.len() >= IDENTIFIERS_MAX && !known.contains(&Value::Text(other.into_owned()))
+        self.left_apart_by(event).is_some_and(|other| {
+            let known = self.state.profile.also_known_as();
+            known.len() >= IDENTIFIERS_MAX && !known.contains(&Value::Text(other))
         })
-    }
-
-    fn also_known_as(&self) -> Vec<Value> {
-        let known = self.state.profile.traits.get(ALSO_KNOWN_AS);
-        if let Some(Value::List(known)) = known {
-            known.clone()
-        } else {
-            Vec::new()
-        }
     }
 
     /// Writes a trait now; null removes it.

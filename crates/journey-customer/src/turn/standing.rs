@@ -64,6 +64,17 @@ impl<'a> Turn<'a> {
         });
     }
 
+    /// A customer that is merged or erased meets nothing any more, and nothing follows from that.
+    pub(super) fn leave_conditions(&mut self) {
+        let standing = &self.state.standing;
+        self.record_review(Review {
+            ended: standing.met.iter().copied().collect(),
+            settled: standing.looks.keys().copied().collect(),
+            ..Review::default()
+        });
+        self.changes = Changes::default();
+    }
+
     /// Whether an instance may wait for a fact of the world.
     fn may_wait_for_context(&self) -> bool {
         let declared = &self.context.catalog.context.declared;
@@ -99,7 +110,7 @@ impl<'a> Turn<'a> {
 
     /// Notes the values of all conditions of which that is wanted. Segments come first: other
     /// conditions may read them.
-    fn note_conditions(&mut self, is_noted: impl Fn(&Self, ConditionId) -> bool) {
+    pub(super) fn note_conditions(&mut self, is_noted: impl Fn(&Self, ConditionId) -> bool) {
         let conditions = &self.context.catalog.conditions;
         for of_segments in [true, false] {
             let is_asked = |(id, asked): &Asked<'a>| {

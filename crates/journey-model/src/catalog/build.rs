@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_types::{
-    CatalogRevision, ContentId, ContentVersion, DefinitionVersion, JourneyId, MapId, PolicyId,
-    SchemaId, SegmentId, WorkspaceId,
+    CatalogRevision, ContentId, ContentVersion, DefinitionVersion, IdentityId, JourneyId, MapId,
+    PolicyId, SchemaId, SegmentId, WorkspaceId,
 };
 use sha2::{Digest, Sha256};
 
@@ -15,6 +15,7 @@ use crate::context::{Context, ContextValue};
 use crate::control::JourneyControl;
 use crate::diagnostic::Severity;
 use crate::document::{Document, DocumentKind, read_document};
+use crate::identity::IdentityRules;
 use crate::known::Known;
 use crate::map_document::MapDocument;
 use crate::operation::{Operation, Operations};
@@ -128,6 +129,7 @@ impl Catalog {
             schema_ids: Arc::new(schemas.keys().cloned().collect()),
             policy_documents: Arc::new(found.policies),
             context: Arc::new(found.context),
+            identity_documents: Arc::new(found.identities),
             controls: Arc::new(found.controls),
             operations: Arc::new(found.operations),
             ..Self::default()
@@ -157,6 +159,7 @@ struct Documents {
     policies: BTreeMap<PolicyId, PolicyDocument>,
     schemas: BTreeMap<SchemaId, Schema>,
     context: Context,
+    identities: BTreeMap<IdentityId, IdentityRules>,
     controls: BTreeMap<JourneyId, JourneyControl>,
     operations: Operations,
 }
@@ -180,6 +183,7 @@ impl Documents {
             | DocumentKind::Map
             | DocumentKind::Policy
             | DocumentKind::Segment
+            | DocumentKind::Identity
             | DocumentKind::Context => {}
         }
         let (document, workspace) = compile(published)?;
@@ -198,6 +202,9 @@ impl Documents {
             }
             Document::Policy(policy) => {
                 self.policies.insert(policy.id.clone(), policy);
+            }
+            Document::Identity(identity) => {
+                self.identities.insert(identity.id, identity.rules);
             }
             Document::Context(context) => self.context.declared = context,
             Document::Segment(mut segment) => {

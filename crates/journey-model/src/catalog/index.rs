@@ -46,6 +46,11 @@ impl Catalog {
         for policy in policies {
             catalog.policies.add(policy.rules.clone());
         }
+        for (id, rules) in self.identity_documents.iter() {
+            if serves(DocumentKind::Identity, id.as_str()) {
+                catalog.identity.add(rules);
+            }
+        }
         catalog.prepare_digests();
         catalog.index_conditions(workspace);
         catalog

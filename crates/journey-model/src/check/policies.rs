@@ -144,6 +144,7 @@ fn policies<'f>(files: &'f [File<'_>]) -> impl Iterator<Item = &'f PolicyDocumen
             | Document::Schema(_)
             | Document::Map(_)
             | Document::Segment(_)
+            | Document::Identity(_)
             | Document::Context(_),
         )
         | None => None,

@@ -83,6 +83,7 @@ fn contents_of(parts: &[Part]) -> impl Iterator<Item = (&Range<usize>, &Content)
             | Document::Schema(_)
             | Document::Map(_)
             | Document::Segment(_)
+            | Document::Identity(_)
             | Document::Context(_),
         )
         | None => None,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_types::{
-    ALIAS, ANONYMOUS_ID, CustomerEvent, CustomerId, CustomerKey, EventName, IDENTIFY, Value,
+    ANONYMOUS_ID, CustomerEvent, CustomerId, CustomerKey, EventName, JOINING_EVENTS, Value,
 };
 
 use super::LineDefaults;
@@ -68,8 +68,8 @@ fn customer(
             anonymous.map_err(|error| crate::line_problem::bad_id(ANONYMOUS_ID, &error))
         }
         (Some(customer_id), Some(anonymous_id)) => {
-            if ![IDENTIFY, ALIAS].contains(&name.as_str()) {
-                let message = "the event has both `customer_id` and `anonymous_id`; only `identify` and `alias` say that two ids are one customer, every other event names one";
+            if !JOINING_EVENTS.contains(&name.as_str()) {
+                let message = "the event has both `customer_id` and `anonymous_id`; only `identify`, `alias` and `login` say that two ids are one customer, every other event names one";
                 return Err(LineProblem::new("two_customers", message));
             }
             // Checked here, kept as the producer wrote it.

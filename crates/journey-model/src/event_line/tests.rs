@@ -143,7 +143,7 @@ fn an_anonymous_customer_is_a_customer_of_its_own() {
     );
     refused(
         &line("seen", both),
-        "two_customers: the event has both `customer_id` and `anonymous_id`; only `identify` and `alias` say that two ids are one customer, every other event names one",
+        "two_customers: the event has both `customer_id` and `anonymous_id`; only `identify`, `alias` and `login` say that two ids are one customer, every other event names one",
     );
     refused(
         &line("seen", r#""anonymous_id":"""#),

@@ -506,6 +506,19 @@ workspace: shop
 # Who meets this condition is in it, also by time alone.
 when: history.sum("order_placed", "total", "365d") > 1000
 ---
+# What identifies a person, and who may say that two identifiers are one.
+identity: house
+# The workspace whose customers it is for; everybody unless set.
+workspace: shop
+# Traits by which candidates for a merge are found, the strongest first.
+identifiers:
+  # The name of the trait.
+  - trait: email
+    # What it holds; `code` unless set.
+    normalise: email
+# Sources whose `identify`, `alias` and `login` merge; those of others only make candidates.
+verified: [backend]
+---
 # Facts of the world that operators set with `journeyctl context set`, read as `context.<name>`.
 context:
   # A fact, by a name of letters, digits and `_`.

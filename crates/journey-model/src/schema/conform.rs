@@ -1,7 +1,7 @@
 //! Holds an event to what is declared of it.
 
 use journey_types::{
-    ALIAS, ANONYMOUS_ID, CustomerEvent, Decimal, EventName, IDENTIFY, PREVIOUS_ID, Timestamp, Value,
+    ANONYMOUS_ID, CustomerEvent, Decimal, EventName, JOINING_EVENTS, PREVIOUS_ID, Timestamp, Value,
 };
 
 use super::{EventSchema, PropertyType, Schemas};
@@ -60,7 +60,7 @@ impl Schemas {
         let Some(schema) = self.event(&event.name) else {
             return Ok(());
         };
-        let names_customer = [IDENTIFY, ALIAS].contains(&event.name.as_str());
+        let names_customer = JOINING_EVENTS.contains(&event.name.as_str());
         for (property, value) in &mut event.properties {
             if names_customer && [ANONYMOUS_ID, PREVIOUS_ID].contains(&property.as_str()) {
                 continue;

@@ -2,6 +2,7 @@
 //! admission.
 
 mod counts;
+mod identities;
 mod scan;
 mod standing;
 mod unused_versions;
@@ -57,6 +58,7 @@ pub(super) struct Shared {
     /// How long customers took to be read from rows.
     pub(super) activation_us: Histogram,
     stopped: Mutex<Option<String>>,
+    pub(super) identities: identities::Identities,
 }
 
 impl fmt::Debug for Shared {
@@ -79,6 +81,7 @@ impl Shared {
             subscriptions: Mutex::default(),
             actor: Mutex::default(),
             stopped: Mutex::default(),
+            identities: identities::Identities::default(),
         }
     }
 

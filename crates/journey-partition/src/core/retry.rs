@@ -31,6 +31,12 @@ impl PartitionCore {
         match outcome {
             Outcome::FailedForNow { reason, retry_at } => {
                 let (budget, n_attempts) = self.attempts_of(state, effect);
+                // The row of an effect that went with a merge is elsewhere.
+                let n_attempts = if state.outbox.contains_key(&effect) {
+                    n_attempts
+                } else {
+                    attempt
+                };
                 let until = backoff_until(of_attempts(n_attempts), budget, stamp);
                 let retry_at = until.max(retry_at.min(latest));
                 Outcome::FailedForNow { reason, retry_at }

@@ -67,6 +67,9 @@ impl PartitionCore {
         if active.n_in_flight == 0 && active.lifecycle != Lifecycle::Quarantined {
             self.index_committed(idx, &state);
         }
+        if !state.identity.outgoing.is_empty() {
+            self.outputs.push(Output::Parcels(state.key.clone()));
+        }
         match mail.origin {
             Origin::Core => self.counters.n_fires += u64::from(reply != Reply::Parked),
             Origin::Unsent | Origin::Sweep => {}

@@ -158,6 +158,7 @@ impl PartitionCore {
             | Command::Discard { .. }
             | Command::Quarantine { .. }
             | Command::Park { .. }
+            | Command::Receive(_)
             | Command::Release => true,
             Command::Ingest { .. }
             | Command::Enroll(_)

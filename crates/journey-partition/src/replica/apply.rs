@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{BackupMarked, Batch, JournalEntry, Record, Turn};
-use journey_customer::{CustomerState, Fact, FactBody, IncidentFact, SetAside, StandingFact};
+use journey_customer::{
+    CustomerState, Fact, FactBody, IdentityFact, IncidentFact, SetAside, StandingFact,
+};
 use journey_types::{BatchNumber, CustomerKey, Lsn, Sequence, SessionId, panic_words};
 
 use super::Replica;
@@ -227,6 +229,13 @@ impl Replica {
         }
         if let FactBody::Standing(StandingFact::Reviewed { begun, ended, .. }) = &event.body {
             self.control.count_met(begun, ended);
+        }
+        if let FactBody::Identity(IdentityFact::HoldingsSet { holdings, .. }) = &event.body {
+            self.unused_versions.look_anew_for(holdings.versions());
+        }
+        if matches!(event.body, FactBody::Identity(IdentityFact::Forgotten)) {
+            self.control.n_erasures += 1;
+            self.counts.forget(lsn, customer);
         }
         self.note_set_aside(&event.body);
         let format = self.control.stored_format;

@@ -61,6 +61,15 @@ impl Counts {
         }
     }
 
+    /// Takes an erased customer out of the examples.
+    pub(super) fn forget(&mut self, lsn: Lsn, customer: &CustomerKey) {
+        for (key, counts) in &mut self.by_version {
+            if self.marks.get(key).is_none_or(|mark| lsn > *mark) && counts.forget(customer) {
+                self.changed.insert(key.clone(), lsn);
+            }
+        }
+    }
+
     fn note_change(&mut self, key: CountsKey, lsn: Lsn) {
         match self.changed.get_mut(&key) {
             Some(last) => *last = lsn,

@@ -16,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_customer::JourneyCounts;
 use journey_model::Catalog;
+use journey_types::{DefinitionVersion, JourneyId};
 
 use super::Replica;
 use super::counts::CountsKey;
@@ -34,6 +35,24 @@ pub(super) struct UnusedVersions {
 }
 
 impl UnusedVersions {
+    /// Forgets what was found of versions that a merge has brought.
+    pub(super) fn look_anew_for<'v>(
+        &mut self,
+        versions: impl Iterator<Item = (&'v JourneyId, DefinitionVersion)>,
+    ) {
+        for (journey, version) in versions {
+            let key = (journey.clone(), version);
+            for found in self
+                .under_way
+                .values_mut()
+                .chain(self.waiting.values_mut())
+                .chain([&mut self.unused])
+            {
+                found.remove(&key);
+            }
+        }
+    }
+
     fn contains(&self, key: &CountsKey) -> bool {
         let mut waiting = self.under_way.values().chain(self.waiting.values());
         self.unused.contains(key) || waiting.any(|versions| versions.contains(key))

@@ -52,6 +52,9 @@ audited! {
         Some(it.id.trim_start_matches("jd_").split('_').next().unwrap_or_default().to_owned())
     };
     ReleaseCustomerRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
+    IdentifierRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
+    ImportRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
+    MergeRequest: it => Some(format!("two customers of workspace {}", named(&it.workspace)));
     SetAsideRequest: it => (!it.dry_run).then(|| set_aside(it));
 }
 

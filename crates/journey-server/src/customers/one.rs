@@ -1,5 +1,6 @@
 //! Reads of one customer: here where its partition can be read here, else by one hop.
 
+use std::ops::ControlFlow::{Break, Continue};
 use std::sync::Arc;
 
 use journey_customer::CustomerState;
@@ -17,6 +18,9 @@ use crate::router::{Hop, Leader, Target, hop_request};
 pub(super) trait AboutCustomer: Clone + Send + Sync {
     /// Its workspace and its id, and how fresh the answer must be.
     fn customer(&self) -> (&str, &str, Option<wire::ReadOptions>);
+
+    /// Asks for the person that it is merged into; an index was of another partition.
+    fn follow(&mut self, person: String);
 }
 
 macro_rules! about_customer {
@@ -24,6 +28,10 @@ macro_rules! about_customer {
         $(impl AboutCustomer for wire::$request {
             fn customer(&self) -> (&str, &str, Option<wire::ReadOptions>) {
                 (&self.workspace, &self.customer_id, self.read)
+            }
+
+            fn follow(&mut self, person: String) {
+                (self.customer_id, self.read) = (person, None);
             }
         })*
     };
@@ -48,18 +56,39 @@ impl CustomerApi {
     where
         F: Future<Output = Result<Response<A>, Status>>,
     {
-        let hop = Hop::of(request.metadata())?;
-        let request = request.into_inner();
-        let attempt = || async {
-            match self.find(&hop, &request).await? {
-                CustomerLocation::Here(partition, state) => Ok(answer(&request, partition, state)?),
-                CustomerLocation::There(partition, leader) => {
-                    let call = |channel| ask(service(channel), hop_request(request.clone(), &[]));
-                    self.node.hop(partition, leader, call).await
+        let mut hop = Hop::of(request.metadata())?;
+        let mut request = request.into_inner();
+        loop {
+            let attempt = || async {
+                match self.find(&hop, &request).await? {
+                    CustomerLocation::Here(_, state) if !state.is_person() => {
+                        Ok(Continue(state.key.clone()))
+                    }
+                    CustomerLocation::Here(partition, state) => {
+                        Ok(Break(answer(&request, partition, state)?))
+                    }
+                    CustomerLocation::There(partition, leader) => {
+                        let call =
+                            |channel| ask(service(channel), hop_request(request.clone(), &[]));
+                        self.node.hop(partition, leader, call).await.map(Break)
+                    }
                 }
-            }
-        };
-        self.node.read(&hop, attempt).await.map(Response::new)
+            };
+            let merged = match self.node.read(&hop, attempt).await? {
+                Break(answer) => return Ok(Response::new(answer)),
+                Continue(merged) => merged,
+            };
+            request.follow(
+                self.node
+                    .person(&merged)
+                    .await?
+                    .state
+                    .key
+                    .customer
+                    .to_string(),
+            );
+            hop = Hop::default();
+        }
     }
 
     /// The customer here, or where to ask.
@@ -80,11 +109,7 @@ impl CustomerApi {
         };
         wait_for_freshness(&handle, options).await?;
         let state = handle.customer(&key).map_err(internal)?;
-        let state = state.ok_or_else(|| ServerError::NotFound {
-            kind: "customer",
-            name: customer_id.to_owned(),
-            hint: "a customer is there from its first accepted event on; check the id and the workspace",
-        })?;
+        let state = state.ok_or_else(|| ServerError::no_customer(&key))?;
         Ok(CustomerLocation::Here(partition, state))
     }
 

@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use futures::future::FutureExt as _;
 use journey_customer::{Command, IngestMode};
+use journey_model::Catalog;
 use journey_partition::{Answer, Refusal, SubmissionOrder};
 use journey_proto::v1 as wire;
 use journey_proto::v1::event_result::Status as EventStatus;
-use journey_types::PartitionId;
+use journey_types::{CustomerEvent, PartitionId, StoredFormat};
 use journey_wire::customer_of;
 use tokio::time::Instant;
 use tonic::Status;
@@ -231,7 +232,7 @@ fn sort(
         match checked {
             Ok(mut event) => {
                 texts.share(&mut event);
-                if event.other_identifier().is_some() {
+                if is_left_apart(&event, &catalog) {
                     // Joined with the answer, if that is `accepted`.
                     results[position].reason = NOT_MERGED_YET.to_owned();
                 }
@@ -259,4 +260,17 @@ fn route_of(
         Routing::Single { hop, .. } => current_route(node, hop, partition),
         Routing::Stream(lanes) => lanes.route_of(partition, first),
     }
+}
+
+/// Whether it names another identifier that is not merged by it.
+fn is_left_apart(event: &CustomerEvent, catalog: &Catalog) -> bool {
+    let by_rules = || {
+        catalog
+            .within(&event.customer.workspace)
+            .identity
+            .left_apart_by(event)
+            .is_some()
+    };
+    event.other_identifier().is_some()
+        && (catalog.stored_format < StoredFormat::IDENTITIES || by_rules())
 }

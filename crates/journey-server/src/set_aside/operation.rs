@@ -40,12 +40,12 @@ impl SetAsideOperation {
         match self {
             Self::ReplayDeadLetters { even_withdrawn } => Command::ReplayDeadLetter {
                 birth,
-                effect: sequence.into(),
+                effect: id.key(),
                 even_withdrawn,
             },
             Self::DiscardDeadLetters => Command::Discard {
                 birth,
-                what: SetAside::DeadLetter(sequence.into()),
+                what: SetAside::DeadLetter(id.key()),
             },
             Self::ReplayQuarantined => Command::ReplayQuarantined {
                 birth,
@@ -64,7 +64,7 @@ impl SetAsideOperation {
         match self {
             Self::ReplayDeadLetters { .. } | Self::DiscardDeadLetters => {
                 let rows = filter.dead_letters_of(state).map(|letter| &letter.row);
-                rows.map(|row| id_text(origin, &state.key, row.birth, row.effect.sequence))
+                rows.map(|row| id_text(origin, &state.key, row.birth, row.effect))
                     .collect()
             }
             Self::ReplayQuarantined | Self::DiscardQuarantined => {

@@ -47,7 +47,14 @@ async fn confirm_once(
         .prove_leadership()
         .await
         .map_err(|_| node.not_leader(partition))?;
-    let state = handle.customer(&effect.customer).map_err(internal)?;
+    let mut state = handle.customer(&effect.customer).map_err(internal)?;
+    // It may have gone with a merge. The read's deadline ends a search that splits keep going.
+    while let Some(holder) = &state
+        && let Some(to) = holder.effect_went_to(&effect.customer.customer, effect.sequence)
+    {
+        node.await_parcels(holder).await?;
+        state = Some(node.identifier(&holder.key.beside(to)).await?.state);
+    }
     Ok(judge(state.as_deref(), effect, request.attempt, node.now()))
 }
 
@@ -63,7 +70,11 @@ fn judge(
         reason: reason.to_owned(),
         until: None,
     };
-    let row = state.and_then(|state| state.outbox.get(&effect.sequence.into()));
+    let row = state.and_then(|state| {
+        state
+            .outbox
+            .get(&state.effect_key(&effect.customer.customer, effect.sequence)?)
+    });
     let Some(row) = row.filter(|row| row.birth == effect.birth) else {
         return no("the effect has its outcome, was withdrawn, or never was");
     };

@@ -3,7 +3,7 @@
 use journey_customer::{EffectBody, EffectStatus};
 use journey_partition::HandOver;
 use journey_proto::v1 as wire;
-use journey_types::{Destination, EffectId, EffectOrigin};
+use journey_types::{Destination, EffectOrigin};
 
 use crate::convert::{exact_text, struct_from_map, timestamp_to_wire};
 
@@ -14,13 +14,7 @@ pub(super) fn effect_to_wire(origin: EffectOrigin, hand_over: HandOver) -> wire:
         EffectStatus::Claimed { until } => Some(timestamp_to_wire(until)),
         EffectStatus::Open | EffectStatus::Retrying { .. } | EffectStatus::Held { .. } => None,
     };
-    let effect_id = EffectId {
-        origin,
-        customer: customer.clone(),
-        birth: row.birth,
-        sequence: row.effect.sequence,
-        ordinal: 0,
-    };
+    let effect_id = row.id(origin, &customer);
     let effect = wire::Effect {
         effect_id: effect_id.to_string(),
         kind: row.kind().to_owned(),

@@ -231,7 +231,7 @@ fn outcome_to_wire(
         return None;
     };
     let mut settled = wire::Outcome {
-        effect_id: id_text(node.origin(), customer, *birth, effect.sequence),
+        effect_id: id_text(node.origin(), customer, *birth, *effect),
         attempt: *attempt,
         ..Default::default()
     };
@@ -311,14 +311,14 @@ fn read(node: &Node, outcome: &wire::Outcome) -> Result<(Attempt, Command), Stri
     };
     let command = Command::Settle {
         birth: effect.birth,
-        effect: effect.sequence.into(),
+        effect: effect.key(),
         attempt: outcome.attempt,
         outcome: outcome_of_customer,
     };
     let attempt = Attempt {
-        customer: effect.customer,
         birth: effect.birth,
-        effect: effect.sequence.into(),
+        effect: effect.key(),
+        customer: effect.customer,
         attempt: outcome.attempt,
     };
     Ok((attempt, command))

@@ -34,7 +34,7 @@ fn bytes_of_no_part_are_refused() {
     for bytes in [
         [0, 0, 0, 0, 0, 0, 0, 0, 0],
         [1, 0, 0, 0, 0, 0, 0, 0, 1],
-        [16, 0, 0, 0, 0, 0, 0, 0, 0],
+        [255, 0, 0, 0, 0, 0, 0, 0, 0],
     ] {
         assert_eq!(PartId::from_bytes(bytes), None);
     }

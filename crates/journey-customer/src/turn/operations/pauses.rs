@@ -79,7 +79,9 @@ impl Turn<'_> {
         let mut pauses = self.state.steering.pauses.clone();
         pauses.retain(|instance, pause| {
             let n_before = pause.operations.len();
-            pause.operations.retain(|by| !is_lifted(*instance, *by));
+            pause
+                .operations
+                .retain(|by| *by == InstancePause::SUSPENSION || !is_lifted(*instance, *by));
             pause.journey == *journey && pause.operations.len() < n_before
         });
         if pauses.is_empty() {

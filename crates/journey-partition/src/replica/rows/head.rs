@@ -9,9 +9,6 @@
 //!   form 1   head; the parts lie in rows of their own
 //!   form 2   nothing: the head is too long and lies in rows as a part does
 //! ```
-//!
-//! The one kind is a living customer; the tombstone of an erased one will be another, refused by
-//! this release.
 
 use bytes::{Buf as _, Bytes};
 use journey_codec::{PART_ID_SIZE_BYTES, PartId};

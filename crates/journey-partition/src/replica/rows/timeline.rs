@@ -80,6 +80,22 @@ impl Rows {
         Ok((read, is_cut))
     }
 
+    /// Removes the segments from that number on: a timeline that was forgotten counts from 0 again.
+    pub(in crate::replica) fn remove_timeline_from(
+        &self,
+        place: &Place,
+        first: u64,
+    ) -> Result<(), PartitionError> {
+        let mut puts = Vec::new();
+        for row in Scan::prefix(self.tree(), &prefix(place)) {
+            let (key, _) = row.map_err(self.failed("scanning a timeline"))?;
+            if self.timeline_number(place, &key)? >= first {
+                puts.push(Put::remove(key));
+            }
+        }
+        self.put(&puts)
+    }
+
     fn remove_old_timeline(
         &self,
         place: &Place,

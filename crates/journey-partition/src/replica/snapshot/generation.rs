@@ -49,7 +49,9 @@ pub fn remove_partition(engine: &dyn Engine, partition: PartitionId) -> Result<(
             engine.remove_tree(&tree).map_err(&failed)?;
         }
     }
-    engine.flush_durable().map_err(&failed)
+    engine.flush_durable().map_err(&failed)?;
+    // No later erasure reaches a replica that is gone.
+    engine.renew_keys(partition.get(), None).map_err(&failed)
 }
 
 /// The generation whose tree holds the partition's rows.

@@ -49,6 +49,9 @@ impl MarkedSnapshot {
         if !locked.is_exact() {
             return Err(refused("it is still replaying its log; try again"));
         }
+        if locked.control.backup_mark == mark {
+            return Err(refused("it has passed that mark already; try again"));
+        }
         if !locked.streams.marks.is_empty() {
             return Err(refused("another backup is being taken of it"));
         }

@@ -16,6 +16,8 @@ fn every_call_has_its_roles() {
             methods.map(|method| format!("{}/{}", service.name(), method.name()))
         })
         .collect();
+    // Its link stands for a token.
+    names.retain(|name| name != "OwnViewService/GetOwnView");
     names.sort();
     let known: Vec<&str> = CALLS.iter().map(|call| call.name).collect();
     assert_eq!(known, names, "the table is sorted and whole");

@@ -13,6 +13,7 @@ const fn at(ms: i64) -> Timestamp {
 /// The claim of an effect on its first attempt.
 fn hand_over(effect: u64, until: Timestamp) -> HandOver {
     let row = OutboxRow {
+        emitter: None,
         effect: EffectKey::own(effect),
         birth: BirthIndex::new(1),
         created_at: at(0),

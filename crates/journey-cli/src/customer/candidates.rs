@@ -1,0 +1,136 @@
+//! `journeyctl customer candidates`: pairs who may be one person, for somebody to look at.
+
+use std::process::ExitCode;
+
+use journey_client::Client;
+use journey_customer::ALSO_KNOWN_AS;
+use journey_model::{Agreement, Candidate, IdentityRules, Matcher};
+use journey_types::Value;
+use journey_wire::read_map;
+use serde::Serialize;
+
+use super::each_customer;
+use crate::nodes::Nodes;
+use crate::output::{Output, counted, remark};
+use crate::simulate::live;
+
+/// Customers whose identifying traits are held in memory, some hundred bytes each.
+const CUSTOMERS_MAX: usize = 2_000_000;
+
+#[derive(Serialize)]
+struct Pair {
+    customer: String,
+    other: String,
+    /// `None` where an event said so.
+    probability: Option<f64>,
+    evidence: String,
+}
+
+pub(super) async fn run(
+    (nodes, client): (&Nodes, &Client),
+    workspace: &str,
+    limit: usize,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let catalog = live(nodes).await?.catalog;
+    let rules = &catalog.within(&workspace.parse()?).identity;
+    if rules.identifiers.is_empty() {
+        remark("no `identity` document lists `identifiers`, so no traits are compared");
+    }
+    let (mut matcher, mut ids, mut named) = (Matcher::new(rules), Vec::new(), Vec::new());
+    each_customer(client, workspace, String::new(), |customer| {
+        let traits = read_map(customer.traits, &customer.traits_json)?;
+        if let Some(Value::List(others)) = traits.get(ALSO_KNOWN_AS) {
+            let others = others.iter().filter_map(Value::as_text).map(str::to_owned);
+            let others = others
+                .filter(|it| *it != customer.customer_id && !customer.identifiers.contains(it));
+            let evidence = || "an event names both".to_owned();
+            named.extend(others.map(|other| Pair {
+                customer: customer.customer_id.clone(),
+                other,
+                probability: None,
+                evidence: evidence(),
+            }));
+            named.truncate(limit + 1);
+        }
+        if rules
+            .identifiers
+            .iter()
+            .any(|(name, _)| traits.contains_key(name))
+        {
+            anyhow::ensure!(
+                ids.len() < CUSTOMERS_MAX,
+                "at most {CUSTOMERS_MAX} customers are compared"
+            );
+            matcher.add(&traits);
+            ids.push(customer.customer_id);
+        }
+        Ok(())
+    })
+    .await?;
+    let pairs = matcher
+        .candidates()
+        .into_iter()
+        .map(|it| pair(&it, &ids, rules))
+        .chain(named);
+    show(pairs, limit, ids.len(), output)
+}
+
+fn show(
+    mut pairs: impl Iterator<Item = Pair>,
+    limit: usize,
+    n_compared: usize,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let shown: Vec<Pair> = pairs.by_ref().take(limit).collect();
+    if output.is_json() {
+        output.json(&shown)?;
+    } else if shown.is_empty() {
+        output.text(&format!(
+            "no candidates among {} with identifying traits",
+            counted(n_compared, "customer")
+        ))?;
+    } else {
+        let likely = |it: &Pair| {
+            it.probability
+                .map_or_else(|| "-".to_owned(), |it| format!("{it:.2}"))
+        };
+        let rows = shown.iter().map(|it| {
+            vec![
+                it.customer.clone(),
+                it.other.clone(),
+                likely(it),
+                it.evidence.clone(),
+            ]
+        });
+        output.table(
+            &["customer", "other", "probability", "evidence"],
+            rows.collect(),
+        )?;
+    }
+    if pairs.next().is_some() {
+        remark("there are more; --limit says how many are shown");
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn pair(candidate: &Candidate, ids: &[String], rules: &IdentityRules) -> Pair {
+    let evidence = rules
+        .identifiers
+        .iter()
+        .zip(&candidate.agreements)
+        .filter_map(|((name, _), agreement)| {
+            Some(match (*agreement)? {
+                Agreement::Equal => format!("same {name}"),
+                Agreement::Near => format!("similar {name}"),
+                Agreement::Different => format!("other {name}"),
+            })
+        });
+    let (one, other) = (&ids[candidate.pair.0], &ids[candidate.pair.1]);
+    Pair {
+        customer: one.min(other).clone(),
+        other: one.max(other).clone(),
+        probability: Some(candidate.probability),
+        evidence: evidence.collect::<Vec<_>>().join(", "),
+    }
+}

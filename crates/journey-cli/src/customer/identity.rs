@@ -1,0 +1,191 @@
+//! `journeyctl customer merge`, `split`, `erase`, `import`, `link` and their kin.
+
+use std::io::Read;
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::Context;
+use journey_client::{Client, wire};
+
+use super::candidates;
+use crate::arguments::IdentityCommand;
+use crate::nodes::Nodes;
+use crate::output::{Output, counted, instant, must_confirm, remark};
+
+/// Bytes of an export: what a node takes in one request.
+const EXPORT_SIZE_BYTES_MAX: u64 = 4 * 1024 * 1024;
+
+/// How often `erasures --wait` asks: as often as nodes look.
+const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+
+pub(super) async fn run(
+    command: IdentityCommand,
+    (nodes, client): (&Nodes, &Client),
+    workspace: &str,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let named = |customer_id| wire::IdentifierRequest {
+        workspace: workspace.to_owned(),
+        customer_id,
+    };
+    let workspace = workspace.to_owned();
+    let (person, what) = match command {
+        IdentityCommand::Merge { id, other } => (
+            client
+                .merge(wire::MergeRequest {
+                    workspace,
+                    customer_id: id,
+                    other_id: other,
+                })
+                .await?,
+            "is one person",
+        ),
+        IdentityCommand::Split { id } => (
+            client.split(named(id)).await?,
+            "is a customer of its own again",
+        ),
+        IdentityCommand::Erase { id, yes } => {
+            if !yes {
+                must_confirm(&format!(
+                    "Erase {id} under all identifiers? Nothing brings the person back, no backup either."
+                ))?;
+            }
+            (
+                client.erase(named(id)).await?,
+                "is erased; `journeyctl customer erasures --wait` tells when no file holds anything",
+            )
+        }
+        IdentityCommand::Readmit { id } => (client.readmit(named(id)).await?, "takes events"),
+        IdentityCommand::Import { file, trust, id } => {
+            let document = read(&file).with_context(|| format!("reading {}", file.display()))?;
+            let request = wire::ImportRequest {
+                workspace,
+                customer_id: id.unwrap_or_default(),
+                document,
+                trusted_key: trust.unwrap_or_default(),
+            };
+            (client.import(request).await?, "has what the export says")
+        }
+        IdentityCommand::Link {
+            id,
+            valid_for,
+            correct,
+        } => {
+            let request = wire::CreateLinkRequest {
+                workspace,
+                customer_id: id,
+                valid_for: valid_for.unwrap_or_default(),
+                correctable: correct,
+            };
+            return link(client, request, output).await;
+        }
+        IdentityCommand::Erasures { wait, backups } => {
+            return erasures(client, wait, backups.unwrap_or_default(), output).await;
+        }
+        IdentityCommand::Candidates { limit } => {
+            return candidates::run((nodes, client), &workspace, limit, output).await;
+        }
+    };
+    tell(&person, what, output)
+}
+
+fn tell(person: &wire::Person, what: &str, output: Output) -> anyhow::Result<ExitCode> {
+    match (output.is_json(), person.identifiers.join(", ")) {
+        (true, _) => output.json(&person)?,
+        (false, others) if others.is_empty() => {
+            output.text(&format!("{} {what}", person.customer_id))?
+        }
+        (false, others) => {
+            output.text(&format!("{} (also {others}) {what}", person.customer_id))?
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Also as shells save it that write UTF-16.
+fn read(path: &Path) -> anyhow::Result<String> {
+    let mut bytes = Vec::new();
+    std::fs::File::open(path)?
+        .take(EXPORT_SIZE_BYTES_MAX + 1)
+        .read_to_end(&mut bytes)?;
+    anyhow::ensure!(
+        bytes.len() as u64 <= EXPORT_SIZE_BYTES_MAX,
+        "an export has at most {EXPORT_SIZE_BYTES_MAX} bytes"
+    );
+    let (text, _, is_damaged) = encoding_rs::UTF_8.decode(&bytes);
+    anyhow::ensure!(!is_damaged, "it is no text in UTF-8 or UTF-16");
+    Ok(text.into_owned())
+}
+
+pub(super) async fn export(
+    client: &Client,
+    workspace: &str,
+    customer_id: String,
+    output: Output,
+) -> anyhow::Result<()> {
+    let export = client
+        .export(wire::IdentifierRequest {
+            workspace: workspace.to_owned(),
+            customer_id,
+        })
+        .await?;
+    remark(format_args!(
+        "another cluster imports it with --trust {}",
+        export.public_key
+    ));
+    output.text(&export.document)
+}
+
+async fn link(
+    client: &Client,
+    request: wire::CreateLinkRequest,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let link = client.create_link(request).await?;
+    if output.is_json() {
+        output.json(&link)?;
+    } else {
+        output.text(&link.path)?;
+        remark(format_args!(
+            "a path on the HTTP port of any node, until {}; whoever has it can export and erase the person",
+            instant(link.expires_at.as_ref())
+        ));
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn erasures(
+    client: &Client,
+    waits: bool,
+    backups: String,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let mut told = Vec::new();
+    let status = loop {
+        let status = client
+            .get_erasures(wire::GetErasuresRequest {
+                backups: backups.clone(),
+            })
+            .await?;
+        if !waits || status.pending.is_empty() {
+            break status;
+        }
+        status
+            .pending
+            .iter()
+            .filter(|it| !told.contains(*it))
+            .for_each(remark);
+        told = status.pending;
+        tokio::time::sleep(LOOK_INTERVAL).await;
+    };
+    let erased = counted(status.erased, "identifier");
+    match (output.is_json(), status.pending.as_slice()) {
+        (true, _) => output.json(&status)?,
+        (false, []) => output.text(&format!(
+            "{erased} erased; the files and backups of all nodes have followed"
+        ))?,
+        (false, pending) => output.text(&format!("{erased} erased\n{}", pending.join("\n")))?,
+    }
+    Ok(ExitCode::from(u8::from(!status.pending.is_empty())))
+}

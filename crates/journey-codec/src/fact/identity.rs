@@ -1,0 +1,265 @@
+//! Merges, splits and erasures, and the parcels by which they travel.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use journey_customer::{
+    AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Join, Link, Member,
+    Merges, MovedEffect, Parcel, ParcelBody, Share, Transfer,
+};
+
+use crate::error::CodecError;
+use crate::stored;
+use crate::wire::field::Plain;
+use crate::wire::message::{Message, kinds, message, shared};
+use crate::wire::{Fault, Wire, Writer};
+
+/// A parcel as it goes to another node.
+#[must_use]
+pub fn encode_parcel(parcel: &Parcel) -> Bytes {
+    stored::encode(None, |out| parcel.write_fields(out))
+}
+
+/// Reads it.
+///
+/// # Errors
+/// Where the bytes are no parcel of a known format.
+pub fn decode_parcel(bytes: &[u8]) -> Result<Parcel, CodecError> {
+    Parcel::read_fields(stored::fields(bytes, Parcel::NAME, None)?)
+}
+
+/// Written in a turn as they are in a row: with their events in them.
+macro_rules! self_contained {
+    ($($type:ty),*) => {$(
+        impl Plain for Arc<$type> {
+            fn put(&self, number: u32, out: &mut Writer<'_>) {
+                let of_turn = out.shared_events.take();
+                <$type>::put(self, number, out);
+                out.shared_events = of_turn;
+            }
+
+            fn take(mut wire: Wire<'_>) -> Result<Self, Fault> {
+                wire.context.shared_events = None;
+                <$type>::take(wire).map(Self::new)
+            }
+        }
+    )*};
+}
+
+self_contained!(Parcel, Holdings);
+shared!(Share);
+
+kinds! { IdentityFact as "Fact" {
+    units {
+        83 => Forgotten,
+    }
+    newtypes {
+        71 => Sent,
+        82 => ErasureSet,
+    }
+    structs {
+        72 => ResendArmed as "ResendArmed" {
+            1 => at,
+        },
+        73 => Delivered as "ParcelsDelivered" {
+            1 => numbers,
+        },
+        74 => Received as "ParcelReceived" {
+            1 => sender,
+            2 => number,
+        },
+        75 => LinkSet as "LinkSet" {
+            1 => link,
+        },
+        76 => HoldingsSet as "HoldingsSet" {
+            1 => holdings,
+            2 => next_instance,
+        },
+        77 => InstanceTransferred as "InstanceTransferred" {
+            1 => instance,
+            2 => has_come,
+            3 => step,
+            4 => is_parked,
+            5 => is_beside,
+        },
+        78 => IdsRemembered as "IdsRemembered" {
+            1 => ids,
+        },
+        79 => Attributed as "Attributed" {
+            1 => to,
+        },
+        80 => Awaited as "MergeAwaited" {
+            1 => identifier,
+            2 => until,
+        },
+        81 => EventMissed as "EventMissed" {
+            1 => event,
+        },
+        84 => Changed as "IdentityChanged" {
+            1 => change,
+            2 => detail,
+        },
+    }
+}}
+
+kinds! { IdentityChange as "IdentityChange" {
+    units {
+        1 => Merged,
+        2 => NotMerged,
+        3 => Unlinked,
+        4 => Split,
+        5 => Imported,
+    }
+}}
+
+message! { Link as "Link" {
+    1 => to,
+    2 => number,
+    3 => since,
+    4 => login_at,
+    5 => is_leaving,
+}}
+
+message! { Erasure as "Erasure" {
+    1 => is_tombstone,
+    2 => erased_at,
+    3 => forgets_after,
+    4 => forgotten,
+}}
+
+message! { Identity as "Identity" {
+    1 => link,
+    2 => merges,
+    3 => speaker,
+    4 => outgoing,
+    5 => resend_at,
+    6 => received,
+    7 => moved_effects,
+    8 => moved_versions,
+    9 => erasure,
+}}
+
+message! { Merges as "Merges" {
+    1 => members,
+    2 => own,
+    3 => emitters,
+    4 => awaited,
+}}
+
+message! { Member as "Member" {
+    1 => via,
+    2 => link,
+    3 => since,
+    4 => has_past,
+    5 => is_former,
+    6 => share,
+}}
+
+message! { AwaitedMerge as "AwaitedMerge" {
+    1 => until,
+    2 => events,
+}}
+
+message! { MovedEffect as "MovedEffect" {
+    1 => emitter,
+    2 => sequence,
+    3 => to,
+}}
+
+message! { Share as "Share" {
+    1 => profile,
+    2 => history,
+    3 => contact,
+    4 => instances,
+    5 => journeys,
+}}
+
+message! { Holdings as "Holdings" {
+    1 => profile,
+    2 => history,
+    3 => contact,
+    4 => journeys,
+    5 => instances,
+    6 => outbox,
+    7 => dead_letters,
+    8 => steering,
+    9 => merges,
+}}
+
+message! { Transfer as "Transfer" {
+    1 => holdings,
+    2 => met,
+    3 => operation,
+    4 => ids,
+    5 => id_segments_end,
+}}
+
+message! { Parcel as "Parcel" {
+    1 => from,
+    2 => to,
+    3 => number,
+    4 => after,
+    5 => revision,
+    6 => body,
+}}
+
+kinds! { ParcelBody as "ParcelBody" {
+    units {
+        8 => Split,
+        11 => Erase,
+        13 => Readmit,
+    }
+    newtypes {
+        1 => Join,
+        9 => Leave,
+        10 => Return,
+    }
+    structs {
+        2 => Declined as "JoinDeclined" {
+            1 => named,
+            2 => reason,
+        },
+        3 => Merge as "Merge" {
+            1 => member,
+            2 => via,
+            3 => link,
+            4 => transfer,
+        },
+        4 => Event as "ForwardedEvent" {
+            1 => event,
+            2 => mode,
+        },
+        5 => Enroll as "ForwardedEnrollment" {
+            1 => member,
+            2 => enrollment,
+        },
+        6 => Settle as "ForwardedOutcome" {
+            1 => emitter,
+            2 => sequence,
+            3 => attempt,
+            4 => outcome,
+        },
+        7 => Unlink as "Unlink" {
+            1 => member,
+            2 => link,
+        },
+        12 => Forget as "Forget" {
+            1 => link,
+        },
+        14 => Import as "ImportedShare" {
+            1 => origin,
+            2 => share,
+        },
+        15 => Delivered as "DeliveredParcels" {
+            1 => numbers,
+        },
+    }
+}}
+
+message! { Join as "Join" {
+    1 => named,
+    2 => with,
+    3 => login_at,
+    4 => is_asked,
+    5 => size_bytes,
+}}

@@ -1,0 +1,32 @@
+//! What is known of the person.
+
+use journey_customer::ProfileFact;
+
+use crate::wire::message::kinds;
+
+kinds! {
+    ProfileFact as "Fact" {
+        structs {
+            10 => TraitChanged as "TraitChanged" {
+                1 => name,
+                2 => value,
+                4 => set_at,
+            },
+            39 => TraitsSetAgain as "TraitsSetAgain" {
+                1 => names,
+                2 => set_at,
+            },
+            85 => TraitsToldBy as "TraitsToldBy" {
+                1 => names,
+                2 => source,
+            },
+            52 => InterestTold as "InterestTold" {
+                1 => name,
+                2 => weight,
+            },
+            17 => LifecycleChanged as "LifecycleChanged" {
+                1 => stage,
+            },
+        }
+    }
+}

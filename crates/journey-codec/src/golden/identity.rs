@@ -1,0 +1,244 @@
+//! Merges, splits and erasures, with every kind of parcel.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use journey_customer::{
+    AwaitedMerge, Erasure, FactBody, Holdings, Identity, IdentityChange, IdentityFact, IngestMode,
+    Join, Link, Member, Merges, MovedEffect, Outcome, Parcel, ParcelBody, ProfileFact, Share,
+    Transfer,
+};
+use journey_proto::durable;
+use journey_types::{CatalogRevision, ConditionId, EffectKey, Fingerprint, Sequence};
+
+use super::facts::enrollment;
+use super::rows::{customer, running};
+use super::{at, event, id, instance, turn_of};
+use crate::wire::message::Message;
+use crate::{decode_entry, encode_entry, stored};
+
+const NUMBER: Sequence = Sequence::new(7);
+const ID: Fingerprint = Fingerprint::from_bytes([3; 16]);
+
+fn share() -> Arc<Share> {
+    let mut share = Share {
+        history: (*customer().history).clone(),
+        instances: [instance().number].into(),
+        journeys: [id("cart")].into(),
+        ..Share::default()
+    };
+    share.profile.sources.insert("name".to_owned(), id("app"));
+    Arc::new(share)
+}
+
+fn merges() -> Merges {
+    let member = Member {
+        via: id("b"),
+        link: NUMBER,
+        since: at(1),
+        has_past: true,
+        is_former: true,
+        share: Some(share()),
+    };
+    let awaited = AwaitedMerge {
+        until: at(2),
+        events: vec![event()],
+    };
+    Merges {
+        members: [(id("a"), member)].into(),
+        own: Some(Arc::default()),
+        emitters: [(1, id("a"))].into(),
+        awaited: [(id("c"), awaited)].into(),
+    }
+}
+
+fn holdings() -> Holdings {
+    let mut row = Arc::unwrap_or_clone(customer().outbox.pop_first().unwrap().1);
+    row.emitter = Some(id("a"));
+    Holdings {
+        instances: vec![running().into()],
+        outbox: [(row.effect, row.into())].into(),
+        dead_letters: [(EffectKey::own(6), "busy".to_owned())].into(),
+        ..Holdings::default()
+    }
+}
+
+fn parcel(body: ParcelBody) -> Arc<Parcel> {
+    Arc::new(Parcel {
+        from: id("a"),
+        to: id("b"),
+        number: NUMBER,
+        after: NUMBER,
+        revision: CatalogRevision::new(2),
+        body,
+    })
+}
+
+fn bodies() -> [ParcelBody; 15] {
+    let transfer = |holdings| {
+        Box::new(Transfer {
+            holdings,
+            met: [ConditionId::new(5)].into(),
+            operation: 3,
+            ids: vec![ID],
+            id_segments_end: 2,
+        })
+    };
+    [
+        ParcelBody::Join(Join {
+            named: id("a"),
+            with: id("b"),
+            login_at: Some(at(1)),
+            is_asked: true,
+            size_bytes: 9,
+        }),
+        ParcelBody::Declined {
+            named: id("a"),
+            reason: "no".to_owned(),
+        },
+        ParcelBody::Merge {
+            member: id("a"),
+            via: id("b"),
+            link: NUMBER,
+            transfer: Some(transfer(holdings())),
+        },
+        ParcelBody::Event {
+            event: event(),
+            mode: IngestMode::History,
+        },
+        ParcelBody::Enroll {
+            member: id("a"),
+            enrollment: enrollment(),
+        },
+        ParcelBody::Settle {
+            emitter: id("a"),
+            sequence: NUMBER,
+            attempt: 2,
+            outcome: Outcome::Sent,
+        },
+        ParcelBody::Unlink {
+            member: id("a"),
+            link: NUMBER,
+        },
+        ParcelBody::Split,
+        ParcelBody::Leave(id("a")),
+        ParcelBody::Return(transfer(Holdings::default())),
+        ParcelBody::Erase,
+        ParcelBody::Forget { link: Some(NUMBER) },
+        ParcelBody::Readmit,
+        ParcelBody::Import {
+            origin: "there".to_owned(),
+            share: Arc::default(),
+        },
+        ParcelBody::Delivered {
+            numbers: vec![NUMBER],
+        },
+    ]
+}
+
+fn identity() -> Identity {
+    Identity {
+        link: Some(Link {
+            to: id("b"),
+            number: NUMBER,
+            since: at(1),
+            login_at: at(2),
+            is_leaving: true,
+        }),
+        merges: merges(),
+        speaker: Some(id("a")),
+        outgoing: bodies().map(parcel).into(),
+        resend_at: Some(at(3)),
+        received: [(8, (NUMBER, at(4)))].into(),
+        moved_effects: [MovedEffect {
+            emitter: id("a"),
+            sequence: NUMBER,
+            to: id("b"),
+        }]
+        .into(),
+        moved_versions: Some((at(5), [(id("cart"), instance().version)].into())),
+        erasure: Erasure {
+            is_tombstone: true,
+            erased_at: Some(at(6)),
+            forgets_after: Some(NUMBER),
+            forgotten: Some((NUMBER, at(7))),
+        },
+    }
+}
+
+pub(super) fn facts() -> Vec<FactBody> {
+    let facts = [
+        IdentityFact::Sent(parcel(ParcelBody::Split)),
+        IdentityFact::ResendArmed { at: at(1) },
+        IdentityFact::Delivered {
+            numbers: vec![NUMBER],
+        },
+        IdentityFact::Received {
+            sender: 8,
+            number: NUMBER,
+        },
+        IdentityFact::LinkSet {
+            link: identity().link,
+        },
+        IdentityFact::HoldingsSet {
+            holdings: holdings().into(),
+            next_instance: instance().number,
+        },
+        IdentityFact::InstanceTransferred {
+            instance: instance(),
+            has_come: true,
+            step: Some(id("wait")),
+            is_parked: true,
+            is_beside: true,
+        },
+        IdentityFact::IdsRemembered { ids: vec![ID] },
+        IdentityFact::Attributed { to: Some(id("a")) },
+        IdentityFact::Awaited {
+            identifier: id("a"),
+            until: Some(at(2)),
+        },
+        IdentityFact::EventMissed { event: event() },
+        IdentityFact::ErasureSet(identity().erasure),
+        IdentityFact::Forgotten,
+        IdentityFact::Changed {
+            change: IdentityChange::Merged,
+            detail: "a".to_owned(),
+        },
+    ];
+    let told = ProfileFact::TraitsToldBy {
+        names: vec!["name".to_owned()],
+        source: id("app"),
+    };
+    facts
+        .map(FactBody::Identity)
+        .into_iter()
+        .chain([told.into()])
+        .collect()
+}
+
+pub(super) fn part() -> Bytes {
+    stored::encode(None, |out| identity().write_fields(out))
+}
+
+/// Read and written again by the code that is generated from the schema.
+pub(super) fn through<M: prost::Message + Default>(bytes: &[u8]) -> Vec<u8> {
+    [
+        &bytes[..1],
+        &M::decode(&bytes[1..]).unwrap().encode_to_vec(),
+    ]
+    .concat()
+}
+
+#[test]
+fn the_schema_says_the_same() {
+    let entry = turn_of(facts());
+    assert_eq!(
+        decode_entry(&through::<durable::JournalEntry>(&encode_entry(&entry))).unwrap(),
+        entry
+    );
+    let again = through::<durable::Identity>(&part());
+    assert_eq!(
+        Identity::read_fields(stored::fields(&again, "Identity", None).unwrap()).unwrap(),
+        identity()
+    );
+}

@@ -1,0 +1,173 @@
+//! The own view as HTML: headings, lists and forms that work without anything else.
+
+use jiff::tz::TimeZone;
+use journey_client::wire;
+use journey_customer::OWN_SOURCE;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+
+use super::words::{Words, fill};
+
+const STYLE: &str = ":root{color-scheme:light dark}\
+    body{font:1rem/1.5 system-ui,sans-serif;max-width:42rem;margin:auto;padding:1rem;overflow-wrap:anywhere}\
+    h2{margin:2rem 0 .5rem}h3{margin:1rem 0 0}dt{font-weight:600;margin-top:.75rem}dd{margin:0}\
+    form{display:flex;flex-wrap:wrap;gap:.5rem;align-items:center;margin:.5rem 0}form span{flex:1}\
+    button,input[type=text]{font:inherit;min-height:2.75rem;padding:0 .75rem;box-sizing:border-box}\
+    small{display:block}[role=status]{border:2px solid;padding:.5rem .75rem}";
+
+pub(super) fn notice(words: &Words, text: &str) -> Markup {
+    frame(words, Some(text), &html! {})
+}
+
+fn frame(words: &Words, notice: Option<&str>, content: &Markup) -> Markup {
+    html! {
+        (DOCTYPE)
+        html lang=(words.lang) {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta name="robots" content="noindex";
+                title { (words.title) }
+                style { (PreEscaped(STYLE)) }
+            }
+            body { main {
+                h1 { (words.title) }
+                @if let Some(notice) = notice { p role="status" { (notice) } }
+                (content)
+            } }
+        }
+    }
+}
+
+pub(super) fn view(view: &wire::OwnView, words: &Words, notice: Option<&str>) -> Markup {
+    let page = Page {
+        words,
+        zone: TimeZone::get(&view.zone).unwrap_or(TimeZone::UTC),
+    };
+    let content = html! {
+        h2 { (words.journeys) }
+        @if view.journeys.is_empty() { p { (words.nothing) } }
+        @for journey in &view.journeys { (page.journey(journey)) }
+        @if view.paused {
+            (page.form("resume", "", &html! { span { (words.all_paused) } button { (words.resume) } }))
+        } @else {
+            (page.form("pause", "", &html! { span { (words.pause_means) } button { (words.pause) } }))
+        }
+        h2 { (words.messages) }
+        @if view.messages.is_empty() { p { (words.nothing) } }
+        dl { @for message in &view.messages { (page.message(message)) } }
+        h2 { (words.purposes) }
+        @for (purpose, is_allowed) in &view.purposes { (page.purpose(purpose, *is_allowed)) }
+        h2 { (words.known) }
+        dl {
+            dt { (words.identifiers) }
+            dd { (view.identifiers.join(", ")) }
+            @for known in &view.traits { (page.known(known)) }
+            @if !view.inferred.is_empty() { dt { (words.inferred) } dd { (spoken(&view.inferred.join(", "))) } }
+        }
+        h2 { (words.take_or_erase) }
+        (page.form("export", "", &html! { button { (words.export) } }))
+        (page.form("erase", "", &html! {
+            label { input type="checkbox" name="value" value="yes" required; " " (words.erase_means) }
+            button { (words.erase) }
+        }))
+    };
+    frame(words, notice, &content)
+}
+
+struct Page<'w> {
+    words: &'w Words,
+    zone: TimeZone,
+}
+
+impl Page<'_> {
+    fn form(&self, wish: &str, name: &str, content: &Markup) -> Markup {
+        html! {
+            form method="post" {
+                input type="hidden" name="wish" value=(wish);
+                input type="hidden" name="name" value=(name);
+                input type="hidden" name="lang" value=(self.words.lang);
+                (content)
+            }
+        }
+    }
+
+    fn time(&self, at: &pbjson_types::Timestamp) -> String {
+        let at = jiff::Timestamp::from_second(at.seconds).unwrap_or(jiff::Timestamp::MAX);
+        at.to_zoned(self.zone.clone())
+            .strftime(self.words.time)
+            .to_string()
+    }
+
+    fn journey(&self, journey: &wire::OwnJourney) -> Markup {
+        let words = self.words;
+        let next = match journey.next_kind.as_str() {
+            "message" => words.next_message,
+            "task" => words.next_task,
+            "end" => words.next_end,
+            _ => words.next_step,
+        };
+        html! {
+            h3 { (spoken(&journey.title)) }
+            ul {
+                li { (fill(words.now_at, &spoken(&journey.step))) @if journey.paused { " " (words.paused) } }
+                @if !journey.waits_for.is_empty() {
+                    li { (fill(words.waits_for, &spoken(&journey.waits_for.join(", ")))) }
+                }
+                li {
+                    (fill(next, &spoken(&journey.next_step)))
+                    @if let Some(at) = &journey.next_at { " " (fill(words.about, &self.time(at))) }
+                }
+                @if journey.steps_left > 0 { li { (fill(words.steps_left, &journey.steps_left.to_string())) } }
+            }
+        }
+    }
+
+    fn message(&self, message: &wire::OwnMessage) -> Markup {
+        let words = self.words;
+        html! {
+            dt { (spoken(&message.content)) " (" (message.channel) ")" }
+            dd {
+                @if !message.journey.is_empty() { (fill(words.part_of, &spoken(&message.journey))) " " }
+                @if !message.event.is_empty() { (fill(words.began_with, &spoken(&message.event))) " " }
+                (fill(words.was_allowed, &spoken(&message.purpose)))
+                @if let Some(at) = &message.at { small { (self.time(at)) } }
+            }
+        }
+    }
+
+    fn purpose(&self, purpose: &str, is_allowed: bool) -> Markup {
+        let (words, name) = (self.words, spoken(purpose));
+        let (wish, state, action) = match is_allowed {
+            true => ("refuse", words.allowed, words.refuse),
+            false => ("grant", words.refused, words.grant),
+        };
+        let content = html! { span { (fill(state, &name)) } button aria-label={ (action) ": " (name) } { (action) } };
+        self.form(wish, purpose, &content)
+    }
+
+    fn known(&self, known: &wire::OwnTrait) -> Markup {
+        let (words, name) = (self.words, spoken(&known.name));
+        let source = match known.source.as_str() {
+            "" => words.from_records.to_owned(),
+            OWN_SOURCE => words.from_you.to_owned(),
+            source => fill(words.from_source, source),
+        };
+        html! {
+            dt { (name) }
+            dd {
+                @if known.correctable {
+                    (self.form("correct", &known.name, &html! {
+                        input type="text" name="value" value=(known.value) aria-label=(name);
+                        button aria-label={ (words.correct) ": " (name) } { (words.correct) }
+                    }))
+                } @else { (known.value) }
+                @if let Some(at) = &known.set_at { small { (source) ", " (self.time(at)) } }
+            }
+        }
+    }
+}
+
+/// An author's id as near to words as it gets.
+fn spoken(id: &str) -> String {
+    id.replace('_', " ")
+}

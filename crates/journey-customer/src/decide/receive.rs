@@ -1,0 +1,110 @@
+//! `Receive`: a parcel of another customer comes, or a request about an identifier.
+
+use std::sync::Arc;
+
+use journey_types::{CustomerEvent, Sequence};
+
+use super::{enroll, ingest, settle};
+use crate::turn::Turn;
+use crate::{IdentityFact, Parcel, ParcelBody, Rejection, Reply};
+
+/// A known parcel changes nothing. One that is rejected stays with its sender, and comes again.
+pub(super) fn decide(turn: &mut Turn<'_>, parcel: &Parcel) -> Result<Reply, Rejection> {
+    if let ParcelBody::Delivered { numbers } = &parcel.body {
+        turn.note_delivered(numbers);
+        return Ok(Reply::Recorded);
+    }
+    if !turn.knows_identities() || turn.context.catalog.revision < parcel.revision {
+        return Err(Rejection::not_now(
+            "its partition has yet to adopt what was published",
+        ));
+    }
+    if parcel.number > Sequence::default() {
+        let (sender, last) = turn.last_received(parcel.from.as_str());
+        if parcel.number <= last {
+            return Ok(Reply::Duplicate);
+        }
+        if last < parcel.after {
+            return Err(Rejection::not_now("an earlier parcel comes first"));
+        }
+        turn.record(IdentityFact::Received {
+            sender,
+            number: parcel.number,
+        });
+    }
+    turn.come_to_rest()?;
+    match turn
+        .state()
+        .identity
+        .link
+        .clone()
+        .filter(|_| parcel.body.is_for_person())
+    {
+        // What it waits for comes from a stronger identifier, so it is not behind this parcel.
+        Some(link) if link.is_leaving => return Err(Rejection::not_now("it is being split")),
+        Some(link) => turn.forward(&link.to, parcel.body.clone())?,
+        None => open(turn, &parcel.body)?,
+    }
+    Ok(Reply::Recorded)
+}
+
+fn open(turn: &mut Turn<'_>, body: &ParcelBody) -> Result<(), Rejection> {
+    match body {
+        ParcelBody::Join(join) => turn.join(join),
+        ParcelBody::Declined { named, reason } => turn.note_declined(named, reason),
+        ParcelBody::Merge {
+            member,
+            via,
+            link,
+            transfer,
+        } => turn.take_member((member, via, *link), transfer.as_deref()),
+        ParcelBody::Event { event, mode } => {
+            let member = &event.customer.customer;
+            let own = Arc::new(CustomerEvent {
+                customer: turn.state().key.clone(),
+                ..CustomerEvent::clone(event)
+            });
+            let taken = turn.speaking_for(member, |turn| ingest::take(turn, (&own, event), *mode));
+            return unless_for_good(taken);
+        }
+        ParcelBody::Enroll { member, enrollment } => {
+            return unless_for_good(
+                turn.speaking_for(member, |turn| enroll::decide(turn, enrollment)),
+            );
+        }
+        ParcelBody::Settle {
+            emitter,
+            sequence,
+            attempt,
+            outcome,
+        } => {
+            return unless_for_good(settle::of_emitter(
+                turn,
+                (emitter, *sequence),
+                *attempt,
+                outcome,
+            ));
+        }
+        ParcelBody::Unlink { member, link } => turn.unlink(member, *link),
+        ParcelBody::Split => return turn.begin_split(),
+        ParcelBody::Leave(member) => turn.release_member(member),
+        ParcelBody::Return(transfer) => turn.end_split(transfer),
+        ParcelBody::Erase if turn.state().identity.erasure.is_tombstone => {}
+        ParcelBody::Erase => turn.erase(),
+        ParcelBody::Forget { link } => turn.forget(*link),
+        ParcelBody::Readmit => return turn.readmit(),
+        ParcelBody::Import { origin, share } => return turn.import(origin, share),
+        ParcelBody::Delivered { numbers } => turn.note_delivered(numbers),
+    }
+    Ok(())
+}
+
+/// What would be refused each time must not hold up the parcels behind it.
+fn unless_for_good(taken: Result<Reply, Rejection>) -> Result<(), Rejection> {
+    match taken {
+        Err(passing @ (Rejection::TooManyEventIds { .. } | Rejection::NotNow { .. })) => {
+            Err(passing)
+        }
+        Ok(_) | Err(_) => Ok(()),
+    }
+}

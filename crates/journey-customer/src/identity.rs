@@ -1,0 +1,243 @@
+//! One person behind many identifiers, without a directory (JOURNEYS section 14).
+//!
+//! Every identifier is a customer. One that is merged sends all its [`Holdings`] to a stronger one and
+//! keeps a [`Link`], along which it forwards whatever names it later. Customers speak by [`Parcel`]s: each
+//! lies with its sender until the receiver has journaled it, and counts once.
+//!
+//! ```text
+//!   anonymous:7                      ann
+//!       ◄─────────── Join ───────────  a verified `login`; from now on she keeps her events for its journeys
+//!       ──────────── Merge ─────────►  united in one turn; what it brought is noted as its `Share`
+//!       ──────────── Event … ───────►  adds to that share
+//!       ──────────── Leave ─────────►  a split: she is what the other shares make
+//!       ◄─────────── Return ─────────  its share, and its journeys as they stand now
+//! ```
+
+mod fact;
+mod holdings;
+mod parcel;
+mod renumber;
+mod share;
+mod unite;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use journey_types::{
+    CustomerEvent, CustomerId, DefinitionVersion, EffectKey, JourneyId, Sequence, Timestamp,
+};
+
+pub use self::fact::{IdentityChange, IdentityFact};
+pub use self::holdings::Holdings;
+pub use self::parcel::{Join, Parcel, ParcelBody, Transfer};
+pub use self::share::Share;
+pub(crate) use self::share::attribute;
+use crate::measure::{Measure, RECORD_SIZE_BYTES};
+use crate::part::{Empty, MeasureInMemory};
+use crate::state::CustomerState;
+
+/// The trait that lists identifiers which may be this person's, and are not merged.
+pub const ALSO_KNOWN_AS: &str = "also_known_as";
+
+/// The source of what a customer says in her own view.
+pub const OWN_SOURCE: &str = "customer";
+
+/// The part of a customer's state.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct Identity {
+    /// Into whom it is merged.
+    pub link: Option<Link>,
+    /// Who is merged into it.
+    pub merges: Merges,
+    /// The member whose event is being taken in; `None` between turns.
+    pub speaker: Option<CustomerId>,
+    /// Parcels that are not known to have arrived, the oldest first.
+    pub outgoing: VecDeque<Arc<Parcel>>,
+    /// When they are sent again.
+    pub resend_at: Option<Timestamp>,
+    /// The newest parcel of each sender and when it came, by a hash that outlasts an erasure.
+    pub received: BTreeMap<u64, (Sequence, Timestamp)>,
+    /// Where effects went that workers know by another customer's name, the oldest first.
+    pub moved_effects: VecDeque<MovedEffect>,
+    /// Versions that went to another customer lately, and when: nobody may miss them on both sides.
+    pub moved_versions: Option<(Timestamp, BTreeSet<(JourneyId, DefinitionVersion)>)>,
+    /// What an erasure has left.
+    pub erasure: Erasure,
+}
+
+/// Leads from a merged identifier to a stronger one.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Link {
+    /// Which.
+    pub to: CustomerId,
+    /// Tells it from earlier links of the same identifier.
+    pub number: Sequence,
+    /// Since when.
+    pub since: Timestamp,
+    /// When the latest login occurred that said so.
+    pub login_at: Timestamp,
+    /// Whether it is being split: it is a customer again, and waits for what is its own.
+    pub is_leaving: bool,
+}
+
+/// The identifiers that are merged into a person.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct Merges {
+    /// All of them, also those that were merged into one of them before.
+    pub members: BTreeMap<CustomerId, Member>,
+    /// What is the person's own, while some member has a share.
+    pub own: Option<Arc<Share>>,
+    /// Who emitted the effects of each origin but 0.
+    pub emitters: BTreeMap<u16, CustomerId>,
+    /// Identifiers whose journeys are on their way here.
+    pub awaited: BTreeMap<CustomerId, AwaitedMerge>,
+}
+
+/// An identifier of a person.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Member {
+    /// Where its link leads: to the person, or to another member.
+    pub via: CustomerId,
+    /// The number of that link.
+    pub link: Sequence,
+    /// Since when.
+    pub since: Timestamp,
+    /// Whether what happened under it before is this person's: not so where it had followed another.
+    pub has_past: bool,
+    /// Whether it follows somebody else now. It is remembered for an erasure.
+    pub is_former: bool,
+    /// What a split gives back.
+    pub share: Option<Arc<Share>>,
+}
+
+/// What journeys miss while they are on their way.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct AwaitedMerge {
+    /// Until when they are waited for.
+    pub until: Timestamp,
+    /// Events of the person meanwhile.
+    pub events: Vec<Arc<CustomerEvent>>,
+}
+
+/// An effect that another customer has now.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MovedEffect {
+    /// Who emitted it.
+    pub emitter: CustomerId,
+    /// By which fact.
+    pub sequence: Sequence,
+    /// Where it went.
+    pub to: CustomerId,
+}
+
+/// What is known of erasures of a customer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Erasure {
+    /// Whether it takes nothing in.
+    pub is_tombstone: bool,
+    /// When it was last erased: what occurred before is refused for ever.
+    pub erased_at: Option<Timestamp>,
+    /// Its past is forgotten once the parcels up to this one have arrived, which tell of the person.
+    pub forgets_after: Option<Sequence>,
+    /// Up to which fact and stamp no file may keep anything of it.
+    pub forgotten: Option<(Sequence, Timestamp)>,
+}
+
+impl CustomerState {
+    /// The stronger identifier that has all of this one, if it is merged.
+    #[must_use]
+    pub fn merged_into(&self) -> Option<&CustomerId> {
+        self.identity
+            .link
+            .as_ref()
+            .filter(|link| !link.is_leaving)
+            .map(|link| &link.to)
+    }
+
+    /// Whether it is neither merged nor erased.
+    #[must_use]
+    pub fn is_person(&self) -> bool {
+        self.merged_into().is_none() && !self.identity.erasure.is_tombstone
+    }
+
+    /// The other identifiers that lead to this person.
+    pub fn identifiers(&self) -> impl Iterator<Item = &CustomerId> {
+        let members = self.identity.merges.members.iter();
+        members
+            .filter(|(_, member)| !member.is_former)
+            .map(|(id, _)| id)
+    }
+
+    /// The key that an effect of this emitter has here.
+    #[must_use]
+    pub fn effect_key(&self, emitter: &CustomerId, sequence: Sequence) -> Option<EffectKey> {
+        let mut emitters = [(&0, &self.key.customer)]
+            .into_iter()
+            .chain(&self.identity.merges.emitters);
+        let (&origin, _) = emitters.find(|(_, known)| *known == emitter)?;
+        Some(EffectKey { origin, sequence })
+    }
+
+    /// Where an effect of this emitter went, unless it has come back.
+    #[must_use]
+    pub fn effect_went_to(&self, emitter: &CustomerId, sequence: Sequence) -> Option<&CustomerId> {
+        let mut moved = self.identity.moved_effects.iter();
+        moved
+            .rfind(|it| it.emitter == *emitter && it.sequence == sequence)
+            .map(|it| &it.to)
+    }
+}
+
+impl Empty for Identity {
+    const EMPTY: &'static Self = &Self {
+        link: None,
+        merges: Merges {
+            members: BTreeMap::new(),
+            own: None,
+            emitters: BTreeMap::new(),
+            awaited: BTreeMap::new(),
+        },
+        speaker: None,
+        outgoing: VecDeque::new(),
+        resend_at: None,
+        received: BTreeMap::new(),
+        moved_effects: VecDeque::new(),
+        moved_versions: None,
+        erasure: Erasure {
+            is_tombstone: false,
+            erased_at: None,
+            forgets_after: None,
+            forgotten: None,
+        },
+    };
+}
+
+impl Measure for Merges {
+    fn size_bytes(&self) -> usize {
+        let members = self.members.iter().map(|(id, member)| {
+            RECORD_SIZE_BYTES
+                + id.as_str().len()
+                + member.via.as_str().len()
+                + member.share.size_bytes()
+        });
+        let awaited = self
+            .awaited
+            .values()
+            .map(|it| RECORD_SIZE_BYTES + it.events.size_bytes());
+        members.chain(awaited).sum::<usize>() + self.own.size_bytes()
+    }
+}
+
+impl Measure for Identity {
+    fn size_bytes(&self) -> usize {
+        let n_records = 1 + self.received.len() + self.moved_effects.len();
+        n_records * RECORD_SIZE_BYTES + self.merges.size_bytes() + self.outgoing.size_bytes()
+    }
+}
+
+impl MeasureInMemory for Identity {
+    fn memory_size_bytes(&self) -> usize {
+        // Nearly all of it lies in ordered maps with few entries, each with room for eleven.
+        4 * self.size_bytes()
+    }
+}

@@ -1,0 +1,281 @@
+//! The facts of merges, splits and erasures, and what they do to the state.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use journey_types::{
+    CustomerEvent, CustomerId, Fingerprint, InstanceNumber, Sequence, StepId, Timestamp,
+};
+
+use super::{Erasure, Holdings, Identity, Link, MovedEffect, Parcel};
+use crate::frozen::{MOVED_EFFECTS_MAX, SENDERS_MAX};
+use crate::{Count, CustomerState, InstanceRef, Instances, Timeline, Traces};
+
+/// Something happened between identifiers.
+#[derive(Debug, Clone, PartialEq)]
+pub enum IdentityFact {
+    /// A parcel is on its way from now on.
+    Sent(Arc<Parcel>),
+    /// Parcels that are on their way are sent again then.
+    ResendArmed {
+        /// When.
+        at: Timestamp,
+    },
+    /// Parcels have arrived.
+    Delivered {
+        /// Which.
+        numbers: Vec<Sequence>,
+    },
+    /// A parcel came; what it did follows.
+    Received {
+        /// Stands for its sender.
+        sender: u64,
+        /// Its number.
+        number: Sequence,
+    },
+    /// The customer's link was made, changed or ended.
+    LinkSet {
+        /// The link from now on.
+        link: Option<Link>,
+    },
+    /// All that belongs to the person is replaced.
+    HoldingsSet {
+        /// By these.
+        holdings: Arc<Holdings>,
+        /// The number that the next instance gets.
+        next_instance: InstanceNumber,
+    },
+    /// An instance is counted here from now on, or no longer.
+    InstanceTransferred {
+        /// Which.
+        instance: InstanceRef,
+        /// Whether it came.
+        has_come: bool,
+        /// Its step; `None` where it is held out.
+        step: Option<StepId>,
+        /// Whether it is parked.
+        is_parked: bool,
+        /// Whether the customer is inside the journey without it.
+        is_beside: bool,
+    },
+    /// What names these event ids is a repeat from now on.
+    IdsRemembered {
+        /// Which.
+        ids: Vec<Fingerprint>,
+    },
+    /// The facts that follow add to the share of this member.
+    Attributed {
+        /// Which; `None`: to the person's own.
+        to: Option<CustomerId>,
+    },
+    /// The journeys of an identifier are waited for, or no longer.
+    Awaited {
+        /// Whose.
+        identifier: CustomerId,
+        /// Until when.
+        until: Option<Timestamp>,
+    },
+    /// An event is kept for all journeys that are waited for.
+    EventMissed {
+        /// The event.
+        event: Arc<CustomerEvent>,
+    },
+    /// The customer was erased, or let in again.
+    ErasureSet(Erasure),
+    /// From here on no file may keep anything that the customer's earlier facts told.
+    Forgotten,
+    /// Tells people what the facts around it do.
+    Changed {
+        /// What.
+        change: IdentityChange,
+        /// With whom, or why.
+        detail: String,
+    },
+}
+
+/// What people are told of.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum IdentityChange {
+    /// An identifier came.
+    Merged,
+    /// One did not.
+    NotMerged,
+    /// One follows somebody else.
+    Unlinked,
+    /// One was split off.
+    Split,
+    /// An export was imported.
+    Imported,
+}
+
+impl IdentityFact {
+    pub(crate) fn traces(&self) -> Traces<'_> {
+        match self {
+            Self::Sent(parcel) => Traces::new().carrying(parcel),
+            Self::HoldingsSet { holdings, .. } => Traces::new().carrying(holdings),
+            Self::IdsRemembered { ids } => Traces::new().carrying(ids),
+            Self::EventMissed { event } => Traces::new().carrying(event),
+            Self::Changed { detail, .. } => Traces::new().told().carrying(detail),
+            &Self::InstanceTransferred {
+                ref instance,
+                has_come,
+                ref step,
+                is_parked,
+                is_beside,
+            } => {
+                let step = step.as_ref();
+                Traces::of(
+                    instance,
+                    Count::Transferred(crate::counts::TransferCount {
+                        has_come,
+                        step,
+                        is_parked,
+                        is_beside,
+                    }),
+                )
+            }
+            Self::ResendArmed { .. }
+            | Self::Delivered { .. }
+            | Self::Received { .. }
+            | Self::LinkSet { .. }
+            | Self::Attributed { .. }
+            | Self::Awaited { .. }
+            | Self::ErasureSet(_)
+            | Self::Forgotten => Traces::new(),
+        }
+    }
+
+    pub(crate) fn apply(&self, state: &mut CustomerState) {
+        let stamp = state.stamp;
+        let identity = &mut *state.identity;
+        match self {
+            Self::Sent(parcel) => send(identity, parcel),
+            Self::ResendArmed { at } => identity.resend_at = Some(*at),
+            Self::Delivered { numbers } => deliver(identity, numbers, stamp),
+            Self::Received { sender, number } => {
+                identity.received.insert(*sender, (*number, stamp));
+                if identity.received.len() > SENDERS_MAX {
+                    let oldest = identity
+                        .received
+                        .iter()
+                        .map(|(sender, (_, at))| (*at, *sender))
+                        .min();
+                    identity
+                        .received
+                        .retain(|sender, (_, at)| Some((*at, *sender)) != oldest);
+                }
+            }
+            Self::LinkSet { link } => identity.link.clone_from(link),
+            Self::HoldingsSet {
+                holdings,
+                next_instance,
+            } => {
+                state.next_instance = *next_instance;
+                set_holdings(state, Holdings::clone(holdings));
+            }
+            Self::IdsRemembered { ids } => {
+                ids.iter().for_each(|id| state.dedupe.remember(*id, stamp))
+            }
+            Self::Attributed { to } => identity.speaker.clone_from(to),
+            Self::Awaited {
+                identifier,
+                until: Some(until),
+            } => {
+                identity
+                    .merges
+                    .awaited
+                    .entry(identifier.clone())
+                    .or_default()
+                    .until = *until;
+            }
+            Self::Awaited {
+                identifier,
+                until: None,
+            } => drop(identity.merges.awaited.remove(identifier)),
+            Self::EventMissed { event } => {
+                identity
+                    .merges
+                    .awaited
+                    .values_mut()
+                    .for_each(|it| it.events.push(Arc::clone(event)));
+            }
+            Self::ErasureSet(erasure) => identity.erasure = *erasure,
+            Self::Forgotten => {
+                identity.erasure.forgets_after = None;
+                identity.erasure.forgotten = Some((state.last_sequence, stamp));
+                identity.moved_effects.clear();
+                state.timeline = Timeline::default();
+            }
+            Self::InstanceTransferred { .. } | Self::Changed { .. } => {}
+        }
+    }
+}
+
+fn send(identity: &mut Identity, parcel: &Arc<Parcel>) {
+    identity.outgoing.push_back(Arc::clone(parcel));
+    let Some(holdings) = parcel.body.holdings() else {
+        return;
+    };
+    let moved = &mut identity.moved_effects;
+    moved.extend(holdings.open_effects().into_iter().filter_map(|key| {
+        let emitter = holdings.merges.emitters.get(&key.origin)?.clone();
+        Some(MovedEffect {
+            emitter,
+            sequence: key.sequence,
+            to: parcel.to.clone(),
+        })
+    }));
+    moved.drain(..moved.len().saturating_sub(MOVED_EFFECTS_MAX));
+}
+
+fn deliver(identity: &mut Identity, numbers: &[Sequence], stamp: Timestamp) {
+    let arrived = identity
+        .outgoing
+        .iter()
+        .filter(|it| numbers.contains(&it.number));
+    let versions = arrived
+        .filter_map(|it| it.body.holdings())
+        .flat_map(Holdings::versions);
+    let versions: BTreeSet<_> = versions
+        .map(|(journey, version)| (journey.clone(), version))
+        .collect();
+    if !versions.is_empty() {
+        identity.moved_versions = Some((stamp, versions));
+    }
+    identity.outgoing.retain(|it| !numbers.contains(&it.number));
+    identity.resend_at = None;
+}
+
+fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
+    let open = holdings.open_effects();
+    let Holdings {
+        profile,
+        history,
+        contact,
+        journeys,
+        instances,
+        outbox,
+        steering,
+        merges,
+        dead_letters: _,
+    } = holdings;
+    state.profile = profile.into();
+    state.history = history.into();
+    state.contact = contact.into();
+    state.journeys = journeys.into();
+    state.instances = instances
+        .into_iter()
+        .map(|it| (it.number, it))
+        .collect::<Instances>()
+        .into();
+    state.outbox = outbox.into();
+    state.steering = steering.into();
+    state.identity.merges = merges;
+    let mut moved = std::mem::take(&mut state.identity.moved_effects);
+    moved.retain(|it| {
+        state
+            .effect_key(&it.emitter, it.sequence)
+            .is_none_or(|key| !open.contains(&key))
+    });
+    state.identity.moved_effects = moved;
+}

@@ -1,0 +1,352 @@
+//! All that belongs to a person and not to an identifier: what a merge moves and a split takes apart.
+//!
+//! Only `decide` computes with holdings; the fact carries what came of it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use journey_types::{
+    CustomerId, DefinitionVersion, EffectKey, InstanceNumber, JourneyId, Timestamp,
+};
+
+use super::{Member, Merges, Share};
+use crate::limits::SHARE_KEPT_FOR;
+use crate::measure::Measure;
+use crate::{
+    Contact, CustomerState, Ending, History, Instance, Journeys, Outbox, Profile, Steering,
+};
+
+/// The parts of a state that go with the person.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct Holdings {
+    /// What is known of the person.
+    pub profile: Profile,
+    /// What journeys count.
+    pub history: History,
+    /// What may be said.
+    pub contact: Contact,
+    /// What is remembered of journeys.
+    pub journeys: Journeys,
+    /// Running instances, in order.
+    pub instances: Vec<Arc<Instance>>,
+    /// Effects without an outcome.
+    pub outbox: Outbox,
+    /// Those among them that are dead letters again when they arrive, with their reasons.
+    pub dead_letters: BTreeMap<EffectKey, String>,
+    /// What operations have done to instances.
+    pub steering: Steering,
+    /// The person's other identifiers.
+    pub merges: Merges,
+}
+
+impl Holdings {
+    pub(crate) fn of(state: &CustomerState) -> Self {
+        // Every field by name, so that a new part cannot be forgotten here.
+        let CustomerState {
+            profile,
+            history,
+            contact,
+            journeys,
+            instances,
+            outbox,
+            steering,
+            identity,
+            key: _,
+            birth: _,
+            last_sequence: _,
+            stamp: _,
+            dedupe: _,
+            next_instance: _,
+            incidents: _,
+            standing: _,
+            paused_turn: _,
+            timeline: _,
+        } = state;
+        Self {
+            profile: Profile::clone(profile),
+            history: History::clone(history),
+            contact: Contact::clone(contact),
+            journeys: Journeys::clone(journeys),
+            instances: instances.values().cloned().collect(),
+            outbox: Outbox::clone(outbox),
+            dead_letters: BTreeMap::new(),
+            steering: Steering::clone(steering),
+            merges: identity.merges.clone(),
+        }
+    }
+
+    /// Holdings without journeys.
+    pub(crate) fn of_share(share: Share) -> Self {
+        Self {
+            profile: share.profile,
+            history: share.history,
+            contact: share.contact,
+            ..Self::default()
+        }
+    }
+
+    /// The versions of journeys that they need.
+    pub fn versions(&self) -> impl Iterator<Item = (&JourneyId, DefinitionVersion)> {
+        let instances = self.instances.iter().map(|it| (&it.journey, it.version));
+        let goals = self
+            .journeys
+            .watched_goals
+            .iter()
+            .map(|it| (&it.journey, it.version));
+        let effects = self.outbox.values().map(|it| (&it.journey, it.version));
+        let gathered = self.contact.digests.values().flat_map(|it| &it.messages);
+        let gathered = gathered.map(|it| (&it.instance.journey, it.instance.version));
+        instances.chain(goals).chain(effects).chain(gathered)
+    }
+
+    /// The effects of which a worker may still tell something.
+    pub(super) fn open_effects(&self) -> BTreeSet<EffectKey> {
+        let awaited = self
+            .instances
+            .iter()
+            .filter_map(|it| it.wait.awaited_effect);
+        awaited.chain(self.outbox.keys().copied()).collect()
+    }
+
+    /// What is no member's.
+    fn own_share(&self) -> Share {
+        self.merges
+            .own
+            .as_deref()
+            .cloned()
+            .unwrap_or_else(|| Share::of(self))
+    }
+
+    /// Adds holdings that were renumbered for these: those of a new member, or more of the person's own.
+    pub(crate) fn absorb(&mut self, mut other: Self, member: Option<(CustomerId, Member)>) {
+        let (mut own, brought) = (self.own_share(), other.own_share());
+        let mut members = std::mem::take(&mut other.merges.members);
+        match member {
+            Some((id, member)) => drop(members.insert(
+                id,
+                Member {
+                    share: Some(Arc::new(brought)),
+                    ..member
+                },
+            )),
+            None => own.unite(brought),
+        }
+        for (id, mut member) in members {
+            // An identifier that changes hands may come twice, and by two ways.
+            if let Some(mut earlier) = self.merges.members.remove(&id) {
+                if earlier.link > member.link {
+                    std::mem::swap(&mut earlier, &mut member);
+                }
+                member.has_past |= earlier.has_past;
+                own.unite(earlier.share.map(Arc::unwrap_or_clone).unwrap_or_default());
+            }
+            self.merges.members.insert(id, member);
+        }
+        self.merges.set_own(own);
+        self.merges.awaited.append(&mut other.merges.awaited);
+        self.unite(other);
+        self.mend_instances();
+    }
+
+    /// Takes out a member with all that lead to it: what is left is what the other shares make.
+    pub(crate) fn split_off(&mut self, member: &CustomerId) -> Self {
+        let leaving = self.merges.leading_to(member);
+        let own = self.own_share();
+        let mut members: BTreeMap<_, _> = self
+            .merges
+            .members
+            .extract_if(.., |id, _| leaving.contains(id))
+            .collect();
+        let taken = Share::sum(Share::default(), &members);
+        let left = Share::sum(own.clone(), &self.merges.members);
+        self.merges.set_own(own);
+
+        let mut gone = Self::of_share(taken.clone());
+        let its_own = members.remove(member).and_then(|it| it.share);
+        gone.merges.members = members;
+        gone.merges
+            .set_own(its_own.map(Arc::unwrap_or_clone).unwrap_or_default());
+        gone.merges.emitters.clone_from(&self.merges.emitters);
+        // What was sent stays sent, to either of them.
+        gone.contact.counted.clone_from(&self.contact.counted);
+        self.move_instances(&taken.instances, &mut gone);
+        for journey in &taken.journeys {
+            let memory = match left.journeys.contains(journey) {
+                true => self
+                    .journeys
+                    .memories
+                    .get(journey)
+                    .map(|it| crate::JourneyMemory {
+                        queue: BTreeMap::new(),
+                        ..it.clone()
+                    }),
+                false => self.journeys.memories.remove(journey),
+            };
+            gone.journeys
+                .memories
+                .insert(journey.clone(), memory.unwrap_or_default());
+        }
+        (self.profile, self.history) = (left.profile, left.history);
+        (self.contact.consents, self.contact.suppressed) =
+            (left.contact.consents, left.contact.suppressed);
+        self.mend_instances();
+        gone
+    }
+
+    fn move_instances(&mut self, numbers: &BTreeSet<InstanceNumber>, to: &mut Self) {
+        let goes = |number: &InstanceNumber| numbers.contains(number);
+        to.instances = self
+            .instances
+            .extract_if(.., |it| goes(&it.number))
+            .collect();
+        to.outbox = self
+            .outbox
+            .extract_if(.., |_, row| goes(&row.position.instance))
+            .collect();
+        to.journeys.watched_goals = self
+            .journeys
+            .watched_goals
+            .extract_if(.., |it| goes(&it.instance))
+            .collect();
+        for (cap, digest) in &mut self.contact.digests {
+            for message in digest
+                .messages
+                .extract_if(.., |it| goes(&it.instance.number))
+            {
+                let moved = to.contact.digests.entry(cap.clone()).or_default();
+                moved.due_at = digest.due_at;
+                moved.messages.push(message);
+            }
+        }
+        self.contact
+            .digests
+            .retain(|_, digest| !digest.messages.is_empty());
+        let steering = &mut self.steering;
+        to.steering.pauses = steering.pauses.extract_if(.., |it, _| goes(it)).collect();
+        to.steering.starts = steering.starts.extract_if(.., |it, _| goes(it)).collect();
+        to.steering.priorities = steering
+            .priorities
+            .extract_if(.., |(it, _), _| goes(it))
+            .collect();
+        steering.savepoints.retain(|(it, _), _| !goes(it));
+    }
+
+    /// After instances came or went: one of each journey stands for the person, and what is remembered of
+    /// a journey speaks of one that runs, if any does.
+    fn mend_instances(&mut self) {
+        let journeys: Vec<JourneyId> = self.journeys.memories.keys().cloned().collect();
+        for journey in journeys {
+            let mut inside: Vec<_> = self
+                .instances
+                .iter_mut()
+                .filter(|it| it.journey == journey)
+                .collect();
+            if inside.iter().all(|it| it.is_beside)
+                && let Some(first) = inside.first_mut()
+            {
+                Arc::make_mut(first).is_beside = false;
+            }
+            let memory = self.journeys.memories.get_or_default(journey);
+            let newest = memory.newest.map(|(number, _)| number);
+            match inside.last() {
+                Some(_) if inside.iter().any(|it| Some(it.number) == newest) => {}
+                Some(last) => {
+                    memory.newest = Some((last.number, last.state_word()));
+                    memory.outcome.clear();
+                }
+                None if memory.outcome.is_empty() && newest.is_some() => {
+                    memory.newest = newest.map(|number| (number, "exited"));
+                    memory.outcome = Ending::Exited(Ending::MERGED.to_owned()).outcome();
+                }
+                None => {}
+            }
+        }
+    }
+}
+
+impl Merges {
+    /// A member and all whose links lead to it.
+    pub(crate) fn leading_to(&self, member: &CustomerId) -> BTreeSet<CustomerId> {
+        // Ends: every link leads to a stronger identifier.
+        let leads_there = |id: &&CustomerId| {
+            std::iter::successors(Some(*id), |id| self.members.get(*id).map(|it| &it.via))
+                .any(|id| id == member)
+        };
+        self.members.keys().filter(leads_there).cloned().collect()
+    }
+
+    /// The member whose share takes what happens under an identifier; `None`: the person's own does.
+    pub(super) fn holder_of(&self, identifier: &CustomerId) -> Option<CustomerId> {
+        let member = self.members.get(identifier)?;
+        match member.share {
+            Some(_) => Some(identifier.clone()),
+            None => self.holder_of(&member.via),
+        }
+    }
+
+    /// That share.
+    pub(super) fn share_of(&mut self, identifier: Option<&CustomerId>) -> Option<&mut Share> {
+        let share = match identifier.and_then(|it| self.holder_of(it)) {
+            Some(holder) => self.members.get_mut(&holder)?.share.as_mut(),
+            None => self.own.as_mut(),
+        };
+        share.map(Arc::make_mut)
+    }
+
+    /// All shares.
+    pub(super) fn shares(&mut self) -> impl Iterator<Item = &mut Share> {
+        let of_members = self.members.values_mut().filter_map(|it| it.share.as_mut());
+        of_members.chain(&mut self.own).map(Arc::make_mut)
+    }
+
+    fn set_own(&mut self, own: Share) {
+        let is_needed = self.members.values().any(|it| it.share.is_some());
+        self.own = is_needed.then(|| Arc::new(own));
+    }
+
+    /// Members whose shares no split asks for any more.
+    fn settled(&self, now: Timestamp) -> impl Iterator<Item = &CustomerId> {
+        let is_settled = move |it: &Member| {
+            it.share.is_some() && (it.is_former || it.since.plus(SHARE_KEPT_FOR) < now)
+        };
+        self.members
+            .iter()
+            .filter(move |(_, it)| is_settled(it))
+            .map(|(id, _)| id)
+    }
+
+    /// Whether [`Self::expire`] would change something.
+    pub(crate) fn has_expired(&self, now: Timestamp) -> bool {
+        self.settled(now).next().is_some() || self.awaited.values().any(|it| it.until < now)
+    }
+
+    /// Lets go of what is kept for splits and merges that will not come.
+    pub(crate) fn expire(&mut self, now: Timestamp) {
+        self.awaited.retain(|_, it| it.until >= now);
+        for id in self.settled(now).cloned().collect::<Vec<_>>() {
+            let share = self.members.get_mut(&id).and_then(|it| it.share.take());
+            if let Some((heir, share)) = self.share_of(Some(&id)).zip(share) {
+                heir.unite(Arc::unwrap_or_clone(share));
+            }
+        }
+        if self.members.values().all(|it| it.share.is_none()) {
+            self.own = None;
+        }
+    }
+}
+
+impl Measure for Holdings {
+    fn size_bytes(&self) -> usize {
+        let parts: [&dyn Measure; _] = [
+            &self.profile,
+            &self.history,
+            &self.contact,
+            &self.journeys,
+            &self.instances,
+            &self.outbox,
+            &self.steering,
+            &self.merges,
+        ];
+        parts.iter().map(|part| part.size_bytes()).sum()
+    }
+}

@@ -1,0 +1,156 @@
+//! Two of each part made one (JOURNEYS section 14). Traits, history and consent come out the same
+//! whichever side comes first.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use journey_types::Value;
+
+use super::share::copy_trait;
+use super::{ALSO_KNOWN_AS, Holdings, Share};
+use crate::frozen::WINDOW_EVENTS_MAX;
+use crate::limits::{IDENTIFIERS_MAX, QUEUED_ENTRIES_MAX};
+use crate::{Contact, History, Journeys, Profile};
+
+impl Holdings {
+    pub(super) fn unite(&mut self, other: Self) {
+        let Self {
+            profile,
+            history,
+            contact,
+            journeys,
+            instances,
+            outbox,
+            steering,
+            dead_letters: _,
+            merges: _,
+        } = other;
+        unite_profiles(&mut self.profile, profile);
+        unite_histories(&mut self.history, history);
+        unite_contacts(&mut self.contact, contact);
+        unite_journeys(&mut self.journeys, journeys);
+        for mut instance in instances {
+            let is_beside = self
+                .instances
+                .iter()
+                .any(|it| it.journey == instance.journey);
+            std::sync::Arc::make_mut(&mut instance).is_beside = is_beside;
+            self.instances.push(instance);
+        }
+        self.outbox.extend(outbox);
+        self.steering.pauses.extend(steering.pauses);
+        self.steering.starts.extend(steering.starts);
+        self.steering.priorities.extend(steering.priorities);
+    }
+}
+
+impl Share {
+    pub(super) fn unite(&mut self, other: Self) {
+        unite_profiles(&mut self.profile, other.profile);
+        unite_histories(&mut self.history, other.history);
+        unite_contacts(&mut self.contact, other.contact);
+        self.instances.extend(other.instances);
+        self.journeys.extend(other.journeys);
+    }
+}
+
+fn unite_profiles(own: &mut Profile, other: Profile) {
+    let mut candidates = own.also_known_as();
+    for candidate in other.also_known_as() {
+        if !candidates.contains(&candidate) && candidates.len() < IDENTIFIERS_MAX {
+            candidates.push(candidate);
+        }
+    }
+    for name in other.traits.keys().chain(other.deleted.keys()) {
+        // Of one instant the value decides, so that the order of merges does not.
+        let age = |profile: &Profile| {
+            let deleted_at = profile.deleted.get(name).map(|it| it.deleted_at);
+            (
+                profile.set_at.get(name).copied().or(deleted_at),
+                profile.traits.get(name).map(Value::to_string),
+            )
+        };
+        if age(&other) > age(own) {
+            copy_trait(name, &other, own);
+        }
+    }
+    if let Some(Value::List(known)) = own.traits.get_mut(ALSO_KNOWN_AS) {
+        *known = candidates;
+    }
+    own.lifecycle = own.lifecycle.take().or(other.lifecycle);
+    keep_greater(&mut own.interests, other.interests, |it| {
+        (it.told_at, it.weight.to_bits())
+    });
+}
+
+fn unite_histories(own: &mut History, other: History) {
+    unite_maps(own, other, |own, other| {
+        own.n_events = own.n_events.saturating_add(other.n_events);
+        own.first = own.first.into_iter().chain(other.first).min();
+        own.last = own.last.max(other.last);
+        own.sum_nanos = own.sum_nanos.saturating_add(other.sum_nanos);
+        own.recent.extend(other.recent);
+        own.recent.make_contiguous().sort_unstable();
+        own.recent
+            .drain(..own.recent.len().saturating_sub(WINDOW_EVENTS_MAX));
+        own.since = own.since.min(other.since);
+    });
+}
+
+fn unite_contacts(own: &mut Contact, other: Contact) {
+    keep_greater(&mut own.consents, other.consents, |it| {
+        (it.answered_at, !it.is_granted)
+    });
+    keep_greater(&mut own.suppressed, other.suppressed, |it| it.since);
+    keep_greater(&mut own.counted, other.counted, |it| it.at);
+    unite_maps(&mut own.digests, other.digests, |own, other| {
+        own.due_at = own.due_at.max(other.due_at);
+        own.messages.extend(other.messages);
+    });
+}
+
+fn unite_journeys(own: &mut Journeys, other: Journeys) {
+    own.watched_goals.extend(other.watched_goals);
+    for (journey, other) in other.memories.iter() {
+        let (own, other) = (own.memories.get_or_default(journey.clone()), other.clone());
+        if own.newest.is_none() {
+            (own.newest, own.outcome) = (other.newest, other.outcome);
+        }
+        own.scheduled_at = own.scheduled_at.max(other.scheduled_at);
+        unite_maps(&mut own.entries, other.entries, |own, other| {
+            *own = (own.0.max(other.0), own.1.max(other.1))
+        });
+        unite_maps(&mut own.participations, other.participations, |_, _| {});
+        unite_maps(&mut own.queue, other.queue, |own, other| {
+            own.extend(other);
+            own.drain(..own.len().saturating_sub(QUEUED_ENTRIES_MAX));
+        });
+    }
+}
+
+fn unite_maps<K: Ord, V>(
+    own: &mut BTreeMap<K, V>,
+    other: BTreeMap<K, V>,
+    unite: impl Fn(&mut V, V),
+) {
+    for (key, value) in other {
+        match own.entry(key) {
+            Entry::Occupied(known) => unite(known.into_mut(), value),
+            Entry::Vacant(place) => {
+                place.insert(value);
+            }
+        }
+    }
+}
+
+fn keep_greater<K: Ord, V, R: Ord>(
+    own: &mut BTreeMap<K, V>,
+    other: BTreeMap<K, V>,
+    rank: impl Fn(&V) -> R,
+) {
+    unite_maps(own, other, |own, other| {
+        if rank(&other) > rank(own) {
+            *own = other;
+        }
+    });
+}

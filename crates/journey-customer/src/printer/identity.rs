@@ -1,0 +1,50 @@
+//! What is said of merges, splits and erasures.
+
+use crate::identity::{IdentityChange, IdentityFact};
+use crate::phrases::{Phrase, PhraseValue, Phrases};
+
+pub(super) fn identity(fact: &IdentityFact, out: &mut Phrases) {
+    let words = match fact {
+        IdentityFact::Changed { change, detail } => {
+            let phrase = match change {
+                IdentityChange::Merged => Phrase::Merged,
+                IdentityChange::NotMerged => Phrase::NotMerged,
+                IdentityChange::Unlinked => Phrase::Unlinked,
+                IdentityChange::Split => Phrase::Split,
+                IdentityChange::Imported => Phrase::Imported,
+            };
+            return out.say(phrase, &[detail.as_str().into()]);
+        }
+        IdentityFact::InstanceTransferred {
+            instance, has_come, ..
+        } => {
+            let phrase = if *has_come {
+                Phrase::InstanceCame
+            } else {
+                Phrase::InstanceWent
+            };
+            let [number, version] =
+                [instance.number.get(), instance.version.get().into()].map(PhraseValue::Number);
+            return out.say(phrase, &[number, instance.journey.as_str().into(), version]);
+        }
+        IdentityFact::Sent(parcel) => {
+            return out.say(
+                Phrase::ParcelSent,
+                &[parcel.body.word().into(), parcel.to.as_str().into()],
+            );
+        }
+        // No timeline keeps the others.
+        IdentityFact::ResendArmed { .. } => "parcels are sent again later",
+        IdentityFact::Delivered { .. } => "parcels delivered",
+        IdentityFact::Received { .. } => "parcel received",
+        IdentityFact::LinkSet { .. } => "link set",
+        IdentityFact::HoldingsSet { .. } => "holdings set",
+        IdentityFact::IdsRemembered { .. } => "event ids remembered",
+        IdentityFact::Attributed { .. } => "another identifier speaks",
+        IdentityFact::Awaited { .. } => "merge awaited",
+        IdentityFact::EventMissed { .. } => "event kept for journeys on their way",
+        IdentityFact::ErasureSet(_) => "erasure set",
+        IdentityFact::Forgotten => "forgotten",
+    };
+    out.say(Phrase::Text, &[words.into()]);
+}

@@ -1,0 +1,278 @@
+//! Several customers and the parcels between them, delivered in any order, and each of them twice.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use journey_model::Catalog;
+use journey_types::{
+    BirthIndex, ClusterKey, CustomerEvent, CustomerKey, StoredFormat, TimeSpan, Timestamp,
+    WorkspaceId,
+};
+
+use crate::tests::script::{World, read_value};
+use crate::{
+    CanaryPlaces, Command, CustomerState, DecideContext, DeliverySettings, GoalWorths, IngestMode,
+    JourneyCounts, Parcel, ParcelBody, Rejection, Reply, RowsOfIds, apply, decide,
+};
+
+#[derive(Clone)]
+pub(super) struct People {
+    catalog: Arc<Catalog>,
+    pub(super) states: BTreeMap<String, CustomerState>,
+    /// As if each customer had a partition of its own.
+    counts: BTreeMap<String, JourneyCounts>,
+    pub(super) now: Timestamp,
+    n_events: usize,
+}
+
+fn key(id: &str) -> CustomerKey {
+    CustomerKey {
+        workspace: WorkspaceId::default_workspace(),
+        customer: id.parse().unwrap(),
+    }
+}
+
+impl People {
+    /// After lines of [`Self::line`], each with all that follows from it.
+    pub(super) fn after(yaml: &str, script: &str) -> Self {
+        let world = World::new(yaml);
+        let mut people = Self {
+            catalog: world.catalog,
+            states: BTreeMap::new(),
+            counts: BTreeMap::new(),
+            now: world.now,
+            n_events: 0,
+        };
+        people.script(script);
+        people
+    }
+
+    pub(super) fn script(&mut self, script: &str) {
+        for line in script.split(';') {
+            self.now = self.now.plus(TimeSpan::from_secs(1));
+            self.line(line).unwrap();
+            self.settle();
+        }
+    }
+
+    pub(super) fn settle(&mut self) {
+        while let Some(next) = self.deliveries().pop() {
+            *self = next;
+        }
+    }
+
+    /// `ID merge OTHER`, `ID split`, `ID erase`, `ID readmit`, `ID after SPAN`, or `ID EVENT name=value …`.
+    pub(super) fn line(&mut self, line: &str) -> Result<Reply, Rejection> {
+        let words: Vec<&str> = line.split_whitespace().collect();
+        let id = key(words[0]).customer;
+        let request = |body| Parcel::request(&id, body).into();
+        let command = match words[1] {
+            "merge" => request(ParcelBody::merge(&id, &key(words[2]).customer)),
+            "split" => request(ParcelBody::Split),
+            "erase" => request(ParcelBody::Erase),
+            "readmit" => request(ParcelBody::Readmit),
+            "after" => {
+                self.now = self.now.plus(TimeSpan::parse(words[2]).unwrap());
+                Command::FireTimers
+            }
+            _ => Command::ingest(self.event(&words), IngestMode::Live),
+        };
+        self.command(words[0], &command)
+    }
+
+    fn event(&mut self, words: &[&str]) -> CustomerEvent {
+        self.n_events += 1;
+        let mut said: BTreeMap<_, _> = words[2..]
+            .iter()
+            .map(|it| it.split_once('=').unwrap())
+            .collect();
+        let ago = TimeSpan::parse(said.remove("@ago").unwrap_or("0s")).unwrap();
+        CustomerEvent {
+            customer: key(words[0]),
+            source: said.remove("@source").unwrap_or("app").parse().unwrap(),
+            id: said
+                .remove("@id")
+                .map_or_else(|| format!("e{}", self.n_events), str::to_owned)
+                .parse()
+                .unwrap(),
+            name: words[1].parse().unwrap(),
+            occurred_at: self.now.minus(ago),
+            channel: None,
+            device: None,
+            properties: said
+                .into_iter()
+                .map(|(name, value)| (name.to_owned(), read_value(value)))
+                .collect(),
+        }
+    }
+
+    pub(super) fn command(&mut self, id: &str, command: &Command) -> Result<Reply, Rejection> {
+        let context = DecideContext {
+            stamp: self.now,
+            catalog: &self.catalog,
+            cluster_key: &ClusterKey::new([1; 16]),
+            birth: BirthIndex::new(id.len() as u64),
+            workspace_zone: "UTC",
+            delivery: &DeliverySettings::default(),
+            set_aside_has_room: true,
+            rows_of_ids: RowsOfIds::NotAsked,
+            may_be_behind: false,
+            n_sweeps: 0,
+            waves: &[],
+            worths: &GoalWorths::default(),
+            canary_places: &CanaryPlaces::default(),
+            stored_format: StoredFormat::NEWEST,
+        };
+        let state = self
+            .states
+            .entry(id.to_owned())
+            .or_insert_with(|| CustomerState::new(key(id)));
+        let decision = decide(state, command, &context)?;
+        let counts = self.counts.entry(id.to_owned()).or_default();
+        for fact in &decision.events {
+            apply(state, fact);
+            for (_, _, count) in fact.body.traces().counts() {
+                counts.record(count, &state.key, fact.stamp, StoredFormat::NEWEST);
+            }
+        }
+        assert_eq!(*state, decision.state);
+        let (n_inside, n_at_steps) = (
+            state.instances.len() as u64,
+            counts.steps.values().map(|it| it.now()).sum(),
+        );
+        assert_eq!(
+            (counts.active(), n_at_steps, counts.people()),
+            (n_inside, n_inside, n_inside.min(1)),
+            "{id}"
+        );
+        Ok(decision.reply)
+    }
+
+    /// Every world in which one more parcel has arrived.
+    fn deliveries(&self) -> Vec<Self> {
+        let mut ways = BTreeSet::new();
+        let parcels = self.states.values().flat_map(|it| &it.identity.outgoing);
+        let first = parcels.filter(|it| ways.insert((&it.from, &it.to)));
+        let worlds: Vec<Self> = first
+            .filter_map(|parcel| {
+                let (mut next, command) = (self.clone(), Command::Receive(Arc::clone(parcel)));
+                next.command(parcel.to.as_str(), &command).ok()?;
+                assert_eq!(
+                    next.command(parcel.to.as_str(), &command),
+                    Ok(Reply::Duplicate)
+                );
+                let receipt = Parcel::request(
+                    &parcel.from,
+                    ParcelBody::Delivered {
+                        numbers: vec![parcel.number],
+                    },
+                );
+                next.command(parcel.from.as_str(), &receipt.into()).unwrap();
+                Some(next)
+            })
+            .collect();
+        assert_eq!(
+            worlds.is_empty(),
+            ways.is_empty(),
+            "parcels wait for one another"
+        );
+        worlds
+    }
+
+    /// How it can end when each producer says its lines in order, and nothing else has any order.
+    pub(super) fn endings(&self, producers: &[&[&str]]) -> BTreeSet<String> {
+        let (mut endings, mut seen) = (BTreeSet::new(), BTreeSet::new());
+        let mut open = vec![(self.clone(), producers.to_vec())];
+        while let Some((world, left)) = open.pop() {
+            if !seen.insert(xxhash_rust::xxh3::xxh3_128(
+                format!("{:?}{left:?}", world.states).as_bytes(),
+            )) {
+                continue;
+            }
+            let n_open = open.len();
+            open.extend(
+                world
+                    .deliveries()
+                    .into_iter()
+                    .map(|next| (next, left.clone())),
+            );
+            for (at, lines) in left.iter().enumerate().filter(|(_, it)| !it.is_empty()) {
+                let (mut next, mut left) = (world.clone(), left.clone());
+                left[at] = &lines[1..];
+                if !matches!(next.line(lines[0]), Err(Rejection::NotNow { .. })) {
+                    open.push((next, left));
+                }
+            }
+            if open.len() == n_open {
+                endings.insert(world.summary());
+            }
+        }
+        endings
+    }
+
+    pub(super) fn counts(&self) -> JourneyCounts {
+        let mut sum = JourneyCounts::default();
+        self.counts.values().for_each(|it| sum.add(it));
+        sum
+    }
+
+    /// Each person with identifiers, traits, events counted and the keys of her instances.
+    pub(super) fn summary(&self) -> String {
+        let counts = self.counts();
+        assert_eq!(
+            (counts.n_moved_in, counts.entered),
+            (
+                counts.n_moved_out,
+                counts.steps.get("wait").map_or(0, |it| it.entered)
+            )
+        );
+        let people = self.states.iter().filter_map(|(id, state)| {
+            let links = std::iter::successors(Some(state), |it| {
+                Some(&self.states[it.merged_into()?.as_str()])
+            });
+            if state.merged_into().is_some() {
+                assert!(
+                    links
+                        .last()
+                        .unwrap()
+                        .identifiers()
+                        .any(|it| it.as_str() == id),
+                    "{id} is nobody's"
+                );
+                return None;
+            }
+            if !state.is_person() {
+                assert!(
+                    state.identity.erasure.forgotten.is_some()
+                        && !format!("{state:?}").contains("secret"),
+                    "{state:?}"
+                );
+                return Some(format!("{id} erased"));
+            }
+            let mut words = vec![id.clone()];
+            words.extend(state.identifiers().map(|it| format!("+{it}")));
+            words.extend(
+                state
+                    .profile
+                    .traits
+                    .iter()
+                    .map(|(name, value)| format!("{name}={value}").replace('"', "")),
+            );
+            words.extend(
+                state
+                    .history
+                    .values()
+                    .map(|it| format!("seen {}", it.n_events)),
+            );
+            words.extend(
+                state
+                    .instances
+                    .values()
+                    .map(|it| format!("#{}", it.key.clone().unwrap()))
+                    .collect::<BTreeSet<_>>(),
+            );
+            Some(words.join(" "))
+        });
+        people.collect::<Vec<_>>().join(", ")
+    }
+}

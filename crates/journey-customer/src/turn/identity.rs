@@ -1,0 +1,139 @@
+//! Parcels as a turn sends them. Joins, moves and erasures lie in the folder beside.
+
+mod erasure;
+mod join;
+mod transfer;
+
+use std::sync::Arc;
+
+use journey_types::{CustomerId, Fingerprint, Sequence, StoredFormat};
+
+use super::Turn;
+use crate::limits::{PARCELS_MAX, PARCELS_SIZE_BYTES_MAX, RESEND_PAUSE_FIRST, RESEND_PAUSE_LATER};
+use crate::measure::Measure;
+use crate::{IdentityChange, IdentityFact, Parcel, ParcelBody, Rejection};
+
+impl Turn<'_> {
+    /// Whether every node reads the facts of identities.
+    pub(crate) fn knows_identities(&self) -> bool {
+        self.context.stored_format >= StoredFormat::IDENTITIES
+    }
+
+    /// What stands for a sender, and the newest parcel that came from it.
+    pub(crate) fn last_received(&self, sender: &str) -> (u64, Sequence) {
+        let sender = Fingerprint::of_sender(self.context.cluster_key, sender);
+        let known = self.state.identity.received.get(&sender);
+        (sender, known.map(|(number, _)| *number).unwrap_or_default())
+    }
+
+    fn send(&mut self, to: &CustomerId, body: ParcelBody) {
+        self.be_born();
+        self.record(IdentityFact::Sent(Arc::new(Parcel {
+            from: self.state.key.customer.clone(),
+            to: to.clone(),
+            number: self.state.last_sequence.next(),
+            after: Sequence::default(),
+            revision: self.context.catalog.revision,
+            body,
+        })));
+    }
+
+    /// Sends on what is another customer's.
+    ///
+    /// # Errors
+    /// While too much is on its way.
+    pub(crate) fn forward(&mut self, to: &CustomerId, body: ParcelBody) -> Result<(), Rejection> {
+        self.must_have_room()?;
+        self.send(to, body);
+        Ok(())
+    }
+
+    fn must_have_room(&self) -> Result<(), Rejection> {
+        let outgoing = &self.state.identity.outgoing;
+        match outgoing.len() < PARCELS_MAX && outgoing.size_bytes() < PARCELS_SIZE_BYTES_MAX {
+            true => Ok(()),
+            false => Err(Rejection::not_now(
+                "as much as may be is on its way from this identifier to another one of the person",
+            )),
+        }
+    }
+
+    pub(crate) fn note_delivered(&mut self, numbers: &[Sequence]) {
+        let outgoing = self.state.identity.outgoing.iter().map(|it| it.number);
+        let numbers: Vec<Sequence> = outgoing.filter(|it| numbers.contains(it)).collect();
+        if !numbers.is_empty() {
+            self.record(IdentityFact::Delivered { numbers });
+        }
+    }
+
+    /// A courier is called after every turn that leaves parcels, so a timer needs no more than a fact.
+    pub(crate) fn resend_if_due(&mut self) {
+        if self
+            .state
+            .identity
+            .resend_at
+            .is_some_and(|at| at < self.stamp)
+        {
+            self.record(IdentityFact::ResendArmed {
+                at: self.stamp.plus(RESEND_PAUSE_LATER),
+            });
+        }
+    }
+
+    /// The last facts of a turn: the timer of parcels, the end of an erasure.
+    pub(super) fn close_identity(&mut self) {
+        let identity = &self.state.identity;
+        let oldest = identity.outgoing.front().map(|it| it.number);
+        let is_forgotten = identity
+            .erasure
+            .forgets_after
+            .is_some_and(|last| oldest.is_none_or(|it| it > last));
+        if oldest.is_some() && identity.resend_at.is_none() {
+            self.record(IdentityFact::ResendArmed {
+                at: self.stamp.plus(RESEND_PAUSE_FIRST),
+            });
+        }
+        if is_forgotten {
+            self.record(IdentityFact::Forgotten);
+        }
+    }
+
+    /// Lets everything move that can: no instance may be half way when holdings are taken.
+    ///
+    /// # Errors
+    /// Where that is more than one turn may do; a visit does it then.
+    pub(crate) fn come_to_rest(&mut self) -> Result<(), Rejection> {
+        self.advance_if_moving();
+        match self.can_move() || !self.out_of_steps.is_empty() {
+            true => Err(Rejection::not_now(
+                "it has yet to follow what operators asked",
+            )),
+            false => Ok(()),
+        }
+    }
+
+    /// Adds all that follows from something to the share of a member.
+    pub(crate) fn speaking_for<R>(
+        &mut self,
+        member: &CustomerId,
+        act: impl FnOnce(&mut Self) -> R,
+    ) -> R {
+        if self.state.identity.merges.own.is_none() {
+            return act(self);
+        }
+        self.record(IdentityFact::Attributed {
+            to: Some(member.clone()),
+        });
+        let done = act(self);
+        self.advance_if_moving();
+        self.record(IdentityFact::Attributed { to: None });
+        done
+    }
+
+    fn tell_change(&mut self, change: IdentityChange, detail: &str) {
+        self.record(IdentityFact::Changed {
+            change,
+            detail: detail.to_owned(),
+        });
+    }
+}

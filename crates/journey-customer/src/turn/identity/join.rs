@@ -1,0 +1,253 @@
+//! How two identifiers find out which person stays. A join only ever moves on to stronger identifiers,
+//! so it ends, whatever else is merged meanwhile.
+
+use std::sync::Arc;
+
+use journey_types::limits::CUSTOMER_STATE_SIZE_BYTES_MAX;
+use journey_types::{CustomerEvent, CustomerId, IdentifierKind, LOGIN, Sequence, Timestamp};
+
+use crate::limits::{MEMBERS_MAX, MERGE_AWAITED_FOR, MISSED_EVENTS_SIZE_BYTES_MAX};
+use crate::measure::Measure;
+use crate::turn::Turn;
+use crate::{Holdings, IdentityChange, IdentityFact, Join, Link, ParcelBody, Rejection, Transfer};
+
+const ERASED: &str = "the other identifier was erased";
+
+impl Turn<'_> {
+    /// Joins what an event of a verified source names, to the identifier that it was sent for.
+    ///
+    /// # Errors
+    /// While too much is on its way.
+    pub(crate) fn join_named(&mut self, event: &CustomerEvent) -> Result<(), Rejection> {
+        let rules = &self.context.catalog.identity;
+        if rules.is_empty() || !self.knows_identities() {
+            return Ok(());
+        }
+        let own = &event.customer.customer;
+        for other in rules.named_by(event) {
+            if !rules.verified.contains(&event.source) {
+                // Those of `identify` and `alias` are noted with or without an identity document.
+                if event.name.as_str() == LOGIN {
+                    self.note_candidate(other.as_str());
+                }
+                continue;
+            }
+            self.must_have_room()?;
+            let login_at = Some(event.occurred_at.min(self.stamp));
+            if other.is_weaker_than(own) {
+                self.ask_to_join(&other, own, (login_at, false));
+            } else {
+                let join = Join {
+                    named: own.clone(),
+                    with: other,
+                    login_at,
+                    is_asked: false,
+                    size_bytes: 0,
+                };
+                self.send(own, ParcelBody::Join(join));
+            }
+        }
+        Ok(())
+    }
+
+    fn ask_to_join(
+        &mut self,
+        named: &CustomerId,
+        with: &CustomerId,
+        (login_at, is_asked): (Option<Timestamp>, bool),
+    ) {
+        let members = &self.state.identity.merges.members;
+        if members.len() >= MEMBERS_MAX && !members.contains_key(named) {
+            let reason = format!(
+                "a person has at most {MEMBERS_MAX} identifiers; is one id shared by many people?"
+            );
+            return self.note_declined(named, &reason);
+        }
+        if !self.is_known_as(named) {
+            let until = Some(self.stamp.plus(MERGE_AWAITED_FOR));
+            self.record(IdentityFact::Awaited {
+                identifier: named.clone(),
+                until,
+            });
+        }
+        let size_bytes = self.state.bounded_size_bytes() as u64;
+        let join = Join {
+            named: named.clone(),
+            with: with.clone(),
+            login_at,
+            is_asked,
+            size_bytes,
+        };
+        self.send(named, ParcelBody::Join(join));
+    }
+
+    fn is_known_as(&self, identifier: &CustomerId) -> bool {
+        let member = self.state.identity.merges.members.get(identifier);
+        *identifier == self.state.key.customer || member.is_some_and(|it| !it.is_former)
+    }
+
+    pub(crate) fn join(&mut self, join: &Join) {
+        let own = self.state.key.customer.clone();
+        let changes_hands = own.kind().changes_hands() && !join.with.kind().changes_hands();
+        let login_at = join.login_at.filter(|_| changes_hands);
+        let erasure = self.state.identity.erasure;
+        // A shared device serves the next person.
+        if erasure.is_tombstone && (login_at <= erasure.erased_at || self.readmit().is_err()) {
+            return self.decline(join, ERASED);
+        }
+        match (self.state.identity.link.clone(), login_at) {
+            (Some(link), _) if link.is_leaving => {
+                self.decline(join, "the other identifier is being split")
+            }
+            (Some(link), Some(login_at)) => self.follow_login(link, join, login_at),
+            (Some(link), None) if link.to == join.with => {}
+            (Some(link), None) => self.send(
+                &link.to,
+                ParcelBody::Join(Join {
+                    login_at: None,
+                    ..join.clone()
+                }),
+            ),
+            (None, _) if self.is_known_as(&join.with) => {}
+            (None, _) => self.join_people(&own, join),
+        }
+    }
+
+    fn join_people(&mut self, own: &CustomerId, join: &Join) {
+        let are_customers = [own, &join.with]
+            .iter()
+            .all(|id| id.kind() == IdentifierKind::Customer);
+        // Until nobody can be split any more, much of a person is kept a second time, as shares.
+        let size_bytes = 2 * (self.state.bounded_size_bytes() as u64 + join.size_bytes);
+        if are_customers && !join.is_asked {
+            self.decline(join, "the other identifier belongs to another customer id");
+        } else if join.with.is_weaker_than(own) {
+            self.ask_to_join(&join.with, own, (None, join.is_asked));
+        } else if size_bytes > CUSTOMER_STATE_SIZE_BYTES_MAX as u64 {
+            self.decline(
+                join,
+                "both together would take more than half of the 1 MiB that a customer may",
+            );
+        } else {
+            let transfer = self.give_up_holdings();
+            self.link_to(join, Some(transfer));
+        }
+    }
+
+    /// It follows whoever logged in last; what it brought stays where it is.
+    fn follow_login(&mut self, link: Link, join: &Join, login_at: Timestamp) {
+        if link.to == join.with {
+            let login_at = login_at.max(link.login_at);
+            self.record(IdentityFact::LinkSet {
+                link: Some(Link { login_at, ..link }),
+            });
+        } else if login_at < link.login_at {
+            self.decline(join, "somebody else has logged in there since");
+        } else {
+            let member = self.state.key.customer.clone();
+            self.send(
+                &link.to,
+                ParcelBody::Unlink {
+                    member,
+                    link: link.number,
+                },
+            );
+            self.link_to(join, None);
+        }
+    }
+
+    fn link_to(&mut self, join: &Join, transfer: Option<Box<Transfer>>) {
+        let link = self.state.last_sequence.next();
+        self.record(IdentityFact::LinkSet {
+            link: Some(Link {
+                to: join.with.clone(),
+                number: link,
+                since: self.stamp,
+                login_at: join.login_at.unwrap_or(self.stamp),
+                is_leaving: false,
+            }),
+        });
+        let (member, via) = (self.state.key.customer.clone(), join.with.clone());
+        self.send(
+            &join.with,
+            ParcelBody::Merge {
+                member,
+                via,
+                link,
+                transfer,
+            },
+        );
+    }
+
+    fn decline(&mut self, join: &Join, reason: &str) {
+        let (named, reason) = (join.named.clone(), reason.to_owned());
+        self.send(&join.with, ParcelBody::Declined { named, reason });
+    }
+
+    pub(crate) fn note_declined(&mut self, named: &CustomerId, reason: &str) {
+        if let Some(to) = self.state.merged_into().cloned() {
+            let (named, reason) = (named.clone(), reason.to_owned());
+            self.send(&to, ParcelBody::Declined { named, reason });
+        } else if self.state.is_person() {
+            self.record(IdentityFact::Awaited {
+                identifier: named.clone(),
+                until: None,
+            });
+            self.tell_change(IdentityChange::NotMerged, reason);
+            // People take turns at a device: that does not make them one.
+            if !named.kind().changes_hands() && reason != ERASED {
+                self.note_candidate(named.as_str());
+            }
+        }
+    }
+
+    pub(crate) fn unlink(&mut self, member: &CustomerId, link: Sequence) {
+        let mut holdings = Holdings::of(&self.state);
+        let merges = &mut holdings.merges;
+        if merges.members.get(member).is_none_or(|it| it.link != link) {
+            return;
+        }
+        for id in merges.leading_to(member) {
+            merges
+                .members
+                .entry(id)
+                .and_modify(|it| it.is_former = true);
+        }
+        merges.expire(self.stamp);
+        self.set_holdings(holdings, self.state.next_instance);
+        self.tell_change(IdentityChange::Unlinked, member.as_str());
+    }
+
+    /// Lets go of shares and missed events whose time is over.
+    pub(crate) fn expire_merges(&mut self) {
+        if self.state.identity.merges.has_expired(self.stamp) {
+            let mut holdings = Holdings::of(&self.state);
+            holdings.merges.expire(self.stamp);
+            self.set_holdings(holdings, self.state.next_instance);
+        }
+    }
+
+    /// Keeps an event for journeys that are on their way: an order right after a login ends the cart's.
+    pub(in crate::turn) fn keep_for_awaited(&mut self, event: &Arc<CustomerEvent>) {
+        let awaited = &self.state.identity.merges.awaited;
+        if awaited.is_empty() {
+            return;
+        }
+        let mut plans = self
+            .context
+            .catalog
+            .journeys
+            .values()
+            .flat_map(|it| it.versions.values());
+        let is_heard = plans.any(|plan| plan.listeners.of_event(&event.name).is_some());
+        let size_bytes: usize = awaited
+            .values()
+            .map(|it| it.events.size_bytes() + event.size_bytes())
+            .sum();
+        if is_heard && size_bytes <= MISSED_EVENTS_SIZE_BYTES_MAX {
+            self.record(IdentityFact::EventMissed {
+                event: Arc::clone(event),
+            });
+        }
+    }
+}

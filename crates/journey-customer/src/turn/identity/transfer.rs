@@ -1,0 +1,278 @@
+//! Holdings leave one customer and come to another: by a merge, a split or an import.
+
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use journey_types::limits::INSTANCES_PER_CUSTOMER_MAX;
+use journey_types::{CustomerEvent, CustomerId, InstanceNumber, Sequence, Timestamp};
+
+use crate::limits::SPLIT_WITHIN;
+use crate::turn::Turn;
+use crate::turn::changes::Changes;
+use crate::{
+    Closing, Ending, Holdings, IdentityChange, IdentityFact, IncidentFact, Instance, Link, Member,
+    ParcelBody, Rejection, SetAside, Share, Transfer,
+};
+
+impl Turn<'_> {
+    pub(super) fn set_holdings(&mut self, holdings: Holdings, next_instance: InstanceNumber) {
+        self.record_results();
+        self.record(IdentityFact::HoldingsSet {
+            holdings: Arc::new(holdings),
+            next_instance,
+        });
+        (self.trait_zone, self.consent) = (OnceCell::new(), OnceCell::new());
+    }
+
+    /// Takes everything from a customer that is merged.
+    pub(super) fn give_up_holdings(&mut self) -> Box<Transfer> {
+        self.date_traits();
+        let mut holdings = Holdings::of(&self.state);
+        for (effect, letter) in self.state.incidents.dead_letters.clone() {
+            holdings.outbox.insert(effect, Arc::new(letter.row.clone()));
+            holdings.dead_letters.insert(effect, letter.reason.clone());
+            let (what, size_bytes) = (SetAside::DeadLetter(effect), letter.size_bytes);
+            self.record(IncidentFact::Closed {
+                what,
+                how: Closing::Discarded,
+                size_bytes,
+            });
+        }
+        let mut transfer = self.part_with(holdings, Holdings::default());
+        transfer.ids = self.state.dedupe.open.iter().map(|(id, _)| *id).collect();
+        transfer.id_segments_end = self.state.dedupe.next_segment;
+        self.leave_conditions();
+        transfer
+    }
+
+    fn part_with(&mut self, mut gone: Holdings, left: Holdings) -> Box<Transfer> {
+        for (idx, instance) in gone.instances.iter().enumerate() {
+            let mut others = left.instances.iter().chain(&gone.instances[idx + 1..]);
+            self.count_transfer(
+                instance,
+                false,
+                others.any(|it| it.journey == instance.journey),
+            );
+        }
+        self.set_holdings(left, self.state.next_instance);
+        gone.merges
+            .emitters
+            .insert(0, self.state.key.customer.clone());
+        // A revert takes back what this partition has counted.
+        gone.steering.savepoints.clear();
+        Box::new(self.transfer_of(gone, self.state.standing.met.clone()))
+    }
+
+    fn transfer_of(
+        &self,
+        holdings: Holdings,
+        met: BTreeSet<journey_types::ConditionId>,
+    ) -> Transfer {
+        let newest = self.context.catalog.operations.keys().next_back();
+        Transfer {
+            holdings,
+            met,
+            operation: newest.copied().unwrap_or_default(),
+            ids: Vec::new(),
+            id_segments_end: 0,
+        }
+    }
+
+    fn count_transfer(&mut self, instance: &Instance, has_come: bool, is_beside: bool) {
+        self.record(IdentityFact::InstanceTransferred {
+            instance: instance.to_ref(),
+            has_come,
+            step: (!instance.held_out).then(|| instance.step.clone()),
+            is_parked: instance.parked.is_some(),
+            is_beside,
+        });
+    }
+
+    pub(crate) fn take_member(
+        &mut self,
+        (id, via, link): (&CustomerId, &CustomerId, Sequence),
+        transfer: Option<&Transfer>,
+    ) {
+        let member = Member {
+            via: via.clone(),
+            link,
+            since: self.stamp,
+            has_past: transfer.is_some(),
+            is_former: false,
+            share: None,
+        };
+        self.tell_change(IdentityChange::Merged, id.as_str());
+        let nothing = self.transfer_of(Holdings::default(), BTreeSet::new());
+        self.absorb(transfer.unwrap_or(&nothing), Some((id.clone(), member)));
+    }
+
+    /// Unites holdings with the customer's, and lets their instances catch up.
+    fn absorb(&mut self, transfer: &Transfer, member: Option<(CustomerId, Member)>) {
+        self.date_traits();
+        let (mut holdings, mut brought) = (Holdings::of(&self.state), transfer.holdings.clone());
+        let first = self.state.next_instance;
+        let next_instance = brought.renumber_for(&self.state, &mut holdings.merges.emitters);
+        let dead_letters = std::mem::take(&mut brought.dead_letters);
+        let sender = member
+            .as_ref()
+            .map_or(&self.state.key.customer, |(id, _)| id);
+        let has_come = |id: &CustomerId| id == sender || brought.merges.members.contains_key(id);
+        let awaited = holdings.merges.awaited.extract_if(.., |id, _| has_come(id));
+        let missed = awaited
+            .map(|(_, it)| it.events)
+            .max_by_key(Vec::len)
+            .unwrap_or_default();
+        holdings.absorb(brought, member);
+        self.set_holdings(holdings, next_instance);
+        let come = self
+            .state
+            .instances
+            .values()
+            .filter(|it| it.number >= first);
+        let come: Vec<Arc<Instance>> = come.cloned().collect();
+        come.iter()
+            .for_each(|it| self.count_transfer(it, true, it.is_beside));
+        if self.state.identity.erasure.is_tombstone {
+            return self.erase();
+        }
+        for (effect, reason) in dead_letters {
+            let size_bytes = self.state.outbox[&effect].dead_size_bytes(&reason);
+            self.record(IncidentFact::DeadLettered {
+                effect,
+                reason,
+                size_bytes,
+            });
+        }
+        if !transfer.ids.is_empty() {
+            self.record(IdentityFact::IdsRemembered {
+                ids: transfer.ids.clone(),
+            });
+        }
+        let unmet = transfer
+            .met
+            .difference(&self.state.standing.met)
+            .copied()
+            .collect::<Vec<_>>();
+        self.note_conditions(|_, id| unmet.contains(&id));
+        for instance in &come {
+            if self.is_one_too_many(instance)
+                && let Some(now) = self.state.instances.get(&instance.number).cloned()
+            {
+                self.end(&now, Ending::Exited(Ending::MERGED.to_owned()));
+            }
+        }
+        self.follow_operations_for(first..next_instance, transfer.operation);
+        self.catch_up(&come, &missed);
+        self.review_person();
+    }
+
+    /// Those that were here before stay.
+    fn is_one_too_many(&self, instance: &Instance) -> bool {
+        let plan = self.context.catalog.newest_plan(&instance.journey);
+        let before = self
+            .state
+            .instances
+            .values()
+            .filter(|it| it.number < instance.number);
+        let n_alike = before
+            .clone()
+            .filter(|it| it.journey == instance.journey && it.key == instance.key)
+            .count();
+        before.count() >= INSTANCES_PER_CUSTOMER_MAX
+            || plan.is_some_and(|it| n_alike >= it.reentry.concurrent as usize)
+    }
+
+    fn catch_up(&mut self, come: &[Arc<Instance>], missed: &[Arc<CustomerEvent>]) {
+        for event in missed {
+            come.iter()
+                .for_each(|it| self.match_event(it.number, event));
+            self.advance_if_moving();
+        }
+    }
+
+    /// The person is another one: all that was ruled or found out is looked at again.
+    fn review_person(&mut self) {
+        self.withdraw_unwanted();
+        self.reconsider_deferred(|_| true);
+        self.changes = Changes::everything();
+    }
+
+    /// The identifier is a customer again at once; what is its own follows.
+    ///
+    /// # Errors
+    /// Where it is not merged, or has been for too long.
+    pub(crate) fn begin_split(&mut self) -> Result<(), Rejection> {
+        let refused = |reason: String| Err(Rejection::IdentityRefused { reason });
+        let own = self.state.key.customer.clone();
+        let link = match self.state.identity.link.clone() {
+            None => return refused(
+                "it is not merged into another identifier; name the one that is to be split off"
+                    .to_owned(),
+            ),
+            Some(link) if link.is_leaving => return Ok(()),
+            Some(link) => link,
+        };
+        if self.stamp.since(link.since) > SPLIT_WITHIN {
+            return refused(format!(
+                "it was merged at {}, and a merge can be undone for {SPLIT_WITHIN}",
+                link.since
+            ));
+        }
+        self.send(&link.to, ParcelBody::Leave(own.clone()));
+        self.record(IdentityFact::LinkSet {
+            link: Some(Link {
+                is_leaving: true,
+                ..link
+            }),
+        });
+        self.record(IdentityFact::Awaited {
+            identifier: own,
+            until: Some(Timestamp::MAX),
+        });
+        self.note_standing();
+        Ok(())
+    }
+
+    pub(crate) fn release_member(&mut self, member: &CustomerId) {
+        // The erasure is on its way to the member.
+        if self.state.identity.erasure.is_tombstone {
+            return;
+        }
+        self.tell_change(IdentityChange::Split, member.as_str());
+        let mut left = Holdings::of(&self.state);
+        let gone = left.split_off(member);
+        let transfer = self.part_with(gone, left);
+        self.send(member, ParcelBody::Return(transfer));
+        self.review_person();
+    }
+
+    pub(crate) fn end_split(&mut self, transfer: &Transfer) {
+        let own = self.state.key.customer.clone();
+        self.record(IdentityFact::LinkSet { link: None });
+        self.tell_change(IdentityChange::Split, own.as_str());
+        self.absorb(transfer, None);
+    }
+
+    /// Like events of the past it lets nobody into a journey. History comes once from each origin.
+    ///
+    /// # Errors
+    /// Where the customer was erased.
+    pub(crate) fn import(&mut self, origin: &str, share: &Share) -> Result<(), Rejection> {
+        self.refuse_erased(self.stamp)?;
+        let mut holdings = Holdings::of_share(share.clone());
+        // No id holds a control character, so no sender has this name.
+        let (sender, last) = self.last_received(&format!("\0{origin}"));
+        if last > Sequence::default() {
+            holdings.history.clear();
+        }
+        self.record(IdentityFact::Received {
+            sender,
+            number: last.next(),
+        });
+        self.tell_change(IdentityChange::Imported, origin);
+        self.absorb(&self.transfer_of(holdings, BTreeSet::new()), None);
+        self.note_standing();
+        Ok(())
+    }
+}

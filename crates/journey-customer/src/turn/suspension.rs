@@ -1,0 +1,111 @@
+//! Pauses that no operator asked for. A suspended instance is paused as by an operation that holds its
+//! timers, so both may come and go in any order.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use journey_types::{InstanceNumber, JourneyId, TimeSpan, Timestamp};
+
+use super::Turn;
+use crate::{InstancePause, SteeringFact};
+
+impl Turn<'_> {
+    /// Whether anything of this customer may have to be suspended.
+    fn may_suspend(&self) -> bool {
+        self.state.contact.has_paused() && self.knows_identities()
+    }
+
+    fn suspends(&self, _journey: &JourneyId) -> bool {
+        self.may_suspend()
+    }
+
+    /// Suspends what has to be, with the messages of ended instances, and lets the others go on.
+    pub(crate) fn follow_suspensions(&mut self) {
+        if self.may_suspend() {
+            let running = self
+                .state
+                .instances
+                .values()
+                .filter(|it| !it.held_out)
+                .map(|it| (it.number, it.journey.clone()));
+            let sending = self
+                .state
+                .outbox
+                .values()
+                .map(|it| (it.position.instance, it.journey.clone()));
+            for (number, journey) in running.chain(sending).collect::<BTreeMap<_, _>>() {
+                self.suspend_if_due(number, &journey);
+            }
+        }
+        let is_over = |number: &InstanceNumber, pause: &InstancePause| {
+            let is_sending = || {
+                self.state
+                    .outbox
+                    .values()
+                    .any(|row| row.position.instance == *number)
+            };
+            pause.is_suspension()
+                && !(self.suspends(&pause.journey)
+                    && (self.state.instances.contains_key(number) || is_sending()))
+        };
+        let over = self
+            .state
+            .steering
+            .pauses
+            .iter()
+            .filter(|(number, pause)| is_over(number, pause));
+        let over: Vec<_> = over
+            .map(|(number, pause)| (*number, pause.clone()))
+            .collect();
+        if over.is_empty() {
+            return;
+        }
+        for (instance, mut pause) in over {
+            pause.operations.remove(&InstancePause::SUSPENSION);
+            let is_last = pause.operations.is_empty();
+            let held_for = pause
+                .held_since
+                .filter(|_| is_last)
+                .map(|since| self.clock_of(&pause.journey).since(since));
+            let held_for = held_for.unwrap_or_default().max(TimeSpan::ZERO);
+            self.record(SteeringFact::PauseSet {
+                instance,
+                pause: (!is_last).then_some(pause),
+                held_for,
+            });
+        }
+        self.lifted_at = Some(self.stamp);
+        self.follow_controls();
+    }
+
+    pub(super) fn suspend_if_due(&mut self, instance: InstanceNumber, journey: &JourneyId) {
+        let known = self.state.steering.pauses.get(&instance);
+        if !self.suspends(journey) || known.is_some_and(InstancePause::is_suspension) {
+            return;
+        }
+        let mut pause = known.cloned().unwrap_or_else(|| InstancePause {
+            journey: journey.clone(),
+            operations: BTreeSet::new(),
+            held_since: None,
+        });
+        pause.operations.insert(InstancePause::SUSPENSION);
+        pause.held_since.get_or_insert(self.clock_of(journey));
+        self.record(SteeringFact::PauseSet {
+            instance,
+            pause: Some(pause),
+            held_for: TimeSpan::ZERO,
+        });
+        if let Some(running) = self.state.instances.get(&instance).cloned() {
+            self.hold_back(&running, false);
+        }
+    }
+
+    /// The clock that stands still while the whole journey is paused.
+    fn clock_of(&self, journey: &JourneyId) -> Timestamp {
+        let Some(control) = self.control(journey) else {
+            return self.stamp;
+        };
+        let held = control.paused.as_ref().filter(|_| !control.timers_run);
+        held.map_or(self.stamp, |pause| pause.at)
+            .minus(control.paused_total)
+    }
+}

@@ -1,0 +1,237 @@
+//! Finds customers who may be one person, by the model of Fellegi and Sunter.
+//!
+//! Only those are compared who have some value in common. How often a trait agrees by chance is counted over
+//! pairs drawn from everybody; how often it agrees for one person is fitted to the pairs at hand, without labels.
+
+use std::collections::BTreeMap;
+
+use journey_types::Value;
+
+use super::{IdentityRules, Normaliser};
+use crate::limits::MATCH_BLOCK_MAX;
+
+/// From this Jaro-Winkler similarity on two names or addresses are near: the usual threshold.
+const NEAR_MIN: f64 = 0.9;
+
+/// Characters that are compared: a distance costs their square.
+const COMPARED_CHARS_MAX: usize = 100;
+
+/// Pairs by which agreement by chance is counted.
+const CHANCE_PAIRS: usize = 20_000;
+
+/// Rounds of the fit; it settles within ten.
+const ROUNDS: usize = 25;
+
+/// What is taken as seen before anything was, by [`Agreement`]: it decides among few customers.
+const PRIOR_OF_ONE: [f64; 3] = [8.0, 1.0, 1.0];
+const PRIOR_BY_CHANCE: [f64; 3] = [1.0, 1.0, 200.0];
+
+/// How a trait of two customers compares.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Agreement {
+    /// The same once it is normalised.
+    Equal,
+    /// A slip apart.
+    Near,
+    /// Neither.
+    Different,
+}
+
+/// By trait; `None` where one of them lacks it.
+type Pattern = Vec<Option<Agreement>>;
+
+/// By trait, how often each agreement was seen.
+type Tally = Vec<[f64; 3]>;
+
+/// Two customers who may be one.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Candidate {
+    /// Who, in the order in which they were added.
+    pub pair: (usize, usize),
+    /// How likely it is.
+    pub probability: f64,
+    /// How each identifying trait compares.
+    pub agreements: Pattern,
+}
+
+/// The identifying traits of all customers.
+#[derive(Debug)]
+pub struct Matcher {
+    traits: Vec<(String, Normaliser)>,
+    records: Vec<Vec<Option<Box<str>>>>,
+}
+
+impl Matcher {
+    /// Without customers.
+    #[must_use]
+    pub fn new(rules: &IdentityRules) -> Self {
+        Self {
+            traits: rules.identifiers.clone(),
+            records: Vec::new(),
+        }
+    }
+
+    /// Adds the next customer.
+    pub fn add(&mut self, traits: &BTreeMap<String, Value>) {
+        let values = self.traits.iter().map(|(name, form)| {
+            let normal = form.normalise(&Normaliser::text_of(traits.get(name)?)?)?;
+            Some(normal.chars().take(COMPARED_CHARS_MAX).collect())
+        });
+        self.records.push(values.collect());
+    }
+
+    /// Those who are more likely one than not, or share an e-mail address or phone; the likeliest first.
+    #[must_use]
+    pub fn candidates(&self) -> Vec<Candidate> {
+        let mut patterns: BTreeMap<Pattern, Vec<(usize, usize)>> = BTreeMap::new();
+        for pair in self.blocked_pairs() {
+            patterns.entry(self.compare(pair)).or_default().push(pair);
+        }
+        let (by_chance, n_pairs) = (self.by_chance(), self.n_pairs() as f64);
+        let (mut of_one, mut n_matches) = (
+            vec![PRIOR_OF_ONE; self.traits.len()],
+            self.records.len() as f64 / 10.0,
+        );
+        for _ in 0..ROUNDS {
+            let (mut seen, mut n_seen) = (vec![PRIOR_OF_ONE; self.traits.len()], 1.0);
+            for (pattern, pairs) in &patterns {
+                let weight = pairs.len() as f64
+                    * probability(pattern, (&of_one, &by_chance), n_matches / n_pairs);
+                count(&mut seen, pattern, weight);
+                n_seen += weight;
+            }
+            (of_one, n_matches) = (seen, n_seen);
+        }
+        let mut candidates = Vec::new();
+        for (agreements, pairs) in patterns {
+            let probability = probability(&agreements, (&of_one, &by_chance), n_matches / n_pairs);
+            let mut traits = self.traits.iter().zip(&agreements);
+            if probability >= 0.5
+                || traits
+                    .any(|((_, form), it)| form.kind().is_some() && *it == Some(Agreement::Equal))
+            {
+                candidates.extend(pairs.into_iter().map(|pair| Candidate {
+                    pair,
+                    probability,
+                    agreements: agreements.clone(),
+                }));
+            }
+        }
+        candidates.sort_by(|one, other| other.probability.total_cmp(&one.probability));
+        candidates
+    }
+
+    const fn n_pairs(&self) -> usize {
+        self.records.len() * self.records.len().saturating_sub(1) / 2
+    }
+
+    /// Each pair once that has a value, or a word of a name, in common.
+    fn blocked_pairs(&self) -> Vec<(usize, usize)> {
+        let mut pairs = Vec::new();
+        for (at, (_, form)) in self.traits.iter().enumerate() {
+            let mut keys: Vec<(&str, usize)> = Vec::new();
+            for (customer, record) in self.records.iter().enumerate() {
+                let Some(value) = record[at].as_deref() else {
+                    continue;
+                };
+                let words = value.split(' ').filter(|_| *form == Normaliser::Name);
+                keys.extend(
+                    words
+                        .chain([comparable(*form, value)])
+                        .map(|key| (key, customer)),
+                );
+            }
+            keys.sort_unstable();
+            keys.dedup();
+            for block in keys
+                .chunk_by(|one, other| one.0 == other.0)
+                .filter(|it| it.len() <= MATCH_BLOCK_MAX)
+            {
+                for (n_before, (_, later)) in block.iter().enumerate() {
+                    pairs.extend(
+                        block[..n_before]
+                            .iter()
+                            .map(|(_, earlier)| (*earlier, *later)),
+                    );
+                }
+            }
+            pairs.sort_unstable();
+            pairs.dedup();
+        }
+        pairs
+    }
+
+    fn compare(&self, (one, other): (usize, usize)) -> Pattern {
+        let values = self.records[one].iter().zip(&self.records[other]);
+        let compared = self
+            .traits
+            .iter()
+            .zip(values)
+            .map(|((_, form), (one, other))| {
+                let (one, other) = (
+                    comparable(*form, one.as_ref()?),
+                    comparable(*form, other.as_ref()?),
+                );
+                let is_near = || match form {
+                    Normaliser::Name | Normaliser::Address => {
+                        strsim::jaro_winkler(one, other) >= NEAR_MIN
+                    }
+                    Normaliser::Email | Normaliser::Phone | Normaliser::Code => {
+                        strsim::osa_distance(one, other) == 1
+                    }
+                };
+                Some(if one == other {
+                    Agreement::Equal
+                } else if is_near() {
+                    Agreement::Near
+                } else {
+                    Agreement::Different
+                })
+            });
+        compared.collect()
+    }
+
+    fn by_chance(&self) -> Tally {
+        let (n, mut seen) = (self.records.len(), vec![PRIOR_BY_CHANCE; self.traits.len()]);
+        for drawn in 0..CHANCE_PAIRS.min(self.n_pairs()) {
+            // Steps of two large primes spread the pairs, and are the same each time.
+            let one = drawn * 7_919 % n;
+            count(
+                &mut seen,
+                &self.compare((one, (one + 1 + drawn * 104_729 % (n - 1)) % n)),
+                1.0,
+            );
+        }
+        seen
+    }
+}
+
+/// A phone number is compared by its last nine digits, which are the same with and without its country.
+fn comparable(form: Normaliser, value: &str) -> &str {
+    if form == Normaliser::Phone {
+        &value[value.len().saturating_sub(9)..]
+    } else {
+        value
+    }
+}
+
+fn count(tally: &mut Tally, pattern: &Pattern, weight: f64) {
+    for (seen, agreement) in tally.iter_mut().zip(pattern) {
+        if let Some(agreement) = agreement {
+            seen[*agreement as usize] += weight;
+        }
+    }
+}
+
+fn probability(pattern: &Pattern, (of_one, by_chance): (&Tally, &Tally), prior_odds: f64) -> f64 {
+    let share =
+        |seen: &[f64; 3], agreement: Agreement| seen[agreement as usize] / seen.iter().sum::<f64>();
+    let compared = pattern
+        .iter()
+        .enumerate()
+        .filter_map(|(at, it)| Some((at, (*it)?)));
+    let odds = compared.fold(prior_odds, |odds, (at, it)| {
+        odds * share(&of_one[at], it) / share(&by_chance[at], it)
+    });
+    odds / (1.0 + odds)
+}

@@ -1,0 +1,139 @@
+//! The one spelling of what people write in many ways.
+
+use journey_types::{IdentifierKind, Value};
+use unicode_normalization::UnicodeNormalization;
+use unicode_normalization::char::is_combining_mark;
+
+/// Digits of a phone number: the shortest local ones, and the longest that E.164 allows.
+const PHONE_DIGITS: std::ops::RangeInclusive<usize> = 6..=15;
+
+/// What a trait holds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Normaliser {
+    /// An e-mail address: in lower case.
+    Email,
+    /// A phone number: its digits, behind `+` where it names its country.
+    Phone,
+    /// A name: its words in lower case, without accents, in alphabetical order.
+    Name,
+    /// A postal address or a part of one: the same, in the order in which they were written.
+    Address,
+    /// Anything else, such as a date of birth or the number of a card: its letters and digits.
+    Code,
+}
+
+impl Normaliser {
+    pub(super) const WORDS: [(&str, Self); 5] = [
+        ("email", Self::Email),
+        ("phone", Self::Phone),
+        ("name", Self::Name),
+        ("address", Self::Address),
+        ("code", Self::Code),
+    ];
+
+    /// As authors write it.
+    #[must_use]
+    pub const fn word(self) -> &'static str {
+        Self::WORDS[self as usize].0
+    }
+
+    /// The identifiers that such values make, if they make any.
+    #[must_use]
+    pub const fn kind(self) -> Option<IdentifierKind> {
+        match self {
+            Self::Email => Some(IdentifierKind::Email),
+            Self::Phone => Some(IdentifierKind::Phone),
+            Self::Name | Self::Address | Self::Code => None,
+        }
+    }
+
+    /// A value as text: ids and phone numbers come as numbers too, an address as an object.
+    #[must_use]
+    pub fn text_of(value: &Value) -> Option<String> {
+        let text = match value {
+            Value::Text(text) => text.clone(),
+            Value::Int(_) | Value::Time(_) => value.to_string(),
+            Value::Map(parts) => parts
+                .values()
+                .filter_map(Self::text_of)
+                .collect::<Vec<_>>()
+                .join(" "),
+            Value::Null | Value::Bool(_) | Value::Double(_) | Value::List(_) => return None,
+        };
+        (!text.trim().is_empty()).then_some(text)
+    }
+
+    /// Its one spelling; `None` where the text is no such thing.
+    #[must_use]
+    pub fn normalise(self, text: &str) -> Option<String> {
+        let normal = match self {
+            Self::Email => {
+                let address: String = text.trim().to_lowercase().nfc().collect();
+                let (local, domain) = address.rsplit_once('@')?;
+                (!local.is_empty() && !domain.is_empty()).then_some(address)?
+            }
+            Self::Phone => phone(text)?,
+            Self::Name => {
+                let mut words = words(text);
+                words.sort_unstable();
+                words.join(" ")
+            }
+            Self::Address => words(text).join(" "),
+            Self::Code => words(text).concat(),
+        };
+        (!normal.is_empty()).then_some(normal)
+    }
+}
+
+fn phone(text: &str) -> Option<String> {
+    let text = text.trim().trim_start_matches('(');
+    let abroad = text.strip_prefix('+').or_else(|| text.strip_prefix("00"));
+    // `+49 (0) 171 …`: the zero is dialled at home only.
+    let number = abroad.map_or_else(|| text.to_owned(), |rest| rest.replace("(0)", ""));
+    let digits: String = number.chars().filter(char::is_ascii_digit).collect();
+    let is_number = PHONE_DIGITS.contains(&digits.len()) && !text.contains(char::is_alphabetic);
+    is_number.then(|| format!("{}{digits}", abroad.map_or("", |_| "+")))
+}
+
+fn words(text: &str) -> Vec<String> {
+    let plain: String = text
+        .nfkd()
+        .filter(|it| !is_combining_mark(*it) && !matches!(it, '\'' | '’'))
+        .collect();
+    let plain = plain.to_lowercase().replace('ß', "ss");
+    let words = plain.split(|it: char| !it.is_alphanumeric());
+    words
+        .filter(|word| !word.is_empty())
+        .map(str::to_owned)
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Normaliser::{Address, Code, Email, Name, Phone};
+
+    #[test]
+    fn usual_spellings_come_to_one() {
+        for (form, text, normal) in [
+            (
+                Email,
+                " Ann.B+shop@Example.COM ",
+                Some("ann.b+shop@example.com"),
+            ),
+            (Email, "n/a", None),
+            (Phone, "+49 (0) 171 / 555-0100", Some("+491715550100")),
+            (Phone, "0049 171 5550100", Some("+491715550100")),
+            (Phone, "(+49) 171 5550100", Some("+491715550100")),
+            (Phone, "(0171) 5550100", Some("01715550100")),
+            (Phone, "+1 555 0100 ext 7", None),
+            (Phone, "12", None),
+            (Name, "O’Brien, Zoë", Some("obrien zoe")),
+            (Name, "zoe\u{308} o'brien", Some("obrien zoe")),
+            (Address, "Große Straße  5a", Some("grosse strasse 5a")),
+            (Code, "1990-04-01", Some("19900401")),
+            (Code, " - ", None),
+        ] {
+            assert_eq!(form.normalise(text).as_deref(), normal, "{text}");
+        }
+    }
+}

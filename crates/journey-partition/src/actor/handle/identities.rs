@@ -1,0 +1,103 @@
+//! What couriers and erasures need of a partition.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use journey_codec::Control;
+use journey_customer::Parcel;
+use journey_types::{BackupMark, CustomerId, CustomerKey};
+use parking_lot::Mutex;
+use tokio::sync::{Notify, oneshot};
+
+use super::{Closed, PartitionHandle, PartitionMessage, wait_control};
+use crate::limits::{MARK_AWAITED_FOR, SENDERS_WAITING_MAX};
+use crate::{Erasures, PartitionError, Refusal};
+
+#[derive(Default)]
+pub(in crate::actor) struct Identities {
+    senders: Mutex<BTreeSet<CustomerKey>>,
+    has_senders: Notify,
+    /// As they were last found.
+    erasures: Mutex<Arc<Erasures>>,
+}
+
+impl Identities {
+    pub(in crate::actor) fn call_courier(&self, sender: CustomerKey) {
+        let mut senders = self.senders.lock();
+        if senders.len() < SENDERS_WAITING_MAX {
+            senders.insert(sender);
+        }
+        self.has_senders.notify_one();
+    }
+}
+
+impl PartitionHandle {
+    /// Waits for customers that have parcels. May be cancelled.
+    pub async fn senders(&self) -> BTreeSet<CustomerKey> {
+        self.shared.identities.has_senders.notified().await;
+        std::mem::take(&mut self.shared.identities.senders.lock())
+    }
+
+    /// The oldest parcels of a customer, by receiver.
+    ///
+    /// # Errors
+    /// When its rows cannot be read.
+    pub fn parcels(
+        &self,
+        sender: &CustomerKey,
+    ) -> Result<BTreeMap<CustomerId, Vec<Parcel>>, PartitionError> {
+        self.shared.options.replica.lock().parcels(sender)
+    }
+
+    /// The last backup that it has its place in.
+    #[must_use]
+    pub fn backup_mark(&self) -> BackupMark {
+        self.shared.options.replica.lock().control().backup_mark
+    }
+
+    /// Returns when it has passed a mark, so that no backup holds the arrival of a parcel without its
+    /// departure. Where no backup brings the mark it is journaled for nothing.
+    ///
+    /// # Errors
+    /// Where it does not lead.
+    pub async fn reach_mark(&self, mark: BackupMark) -> Result<(), Refusal> {
+        let options = &self.shared.options;
+        let passed = wait_control(
+            &options.replica,
+            options.applied.clone(),
+            |control: &Control| control.backup_mark >= mark,
+        );
+        if tokio::time::timeout(MARK_AWAITED_FOR, passed).await == Ok(true) {
+            return Ok(());
+        }
+        let (done, receiver) = oneshot::channel();
+        self.shared
+            .send(PartitionMessage::MarkBackup(mark, done))
+            .map_err(|Closed| Refusal::NotLeader)?;
+        receiver.await.unwrap_or(Err(Refusal::NotLeader))
+    }
+
+    /// How many erasures its journal has, and how many of them its rows and its log have followed.
+    ///
+    /// # Errors
+    /// When its rows cannot be read.
+    pub fn n_erasures(&self) -> Result<(u64, u64), PartitionError> {
+        let replica = self.shared.options.replica.lock();
+        match replica.control().n_erasures {
+            0 => Ok((0, 0)),
+            n => Ok((n, replica.shredded()?.0)),
+        }
+    }
+
+    /// Who was erased. After an erasure this reads every customer, and blocks.
+    ///
+    /// # Errors
+    /// When its rows cannot be read.
+    pub fn erasures(&self) -> Result<Arc<Erasures>, PartitionError> {
+        let mut known = self.shared.identities.erasures.lock();
+        if known.n != self.n_erasures()?.0 {
+            *known = Arc::new(Erasures::find(&self.shared.options.replica)?);
+        }
+        Ok(Arc::clone(&known))
+    }
+}

@@ -1,0 +1,388 @@
+//! Identities over several partitions, by seed: cores and replicas as a node runs them, whose power is cut
+//! before and after commits, with couriers that lose and repeat what they carry.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use journey_codec::{decode_entry, decode_parcel, encode_parcel};
+use journey_customer::{
+    Command, CustomerState, DeliverySettings, IngestMode, JourneyCounts, Parcel, ParcelBody, decide,
+};
+use journey_model::Catalog;
+use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
+use journey_storage::{CrashPoint, Engine, MemoryEngine, SealedEngine};
+use journey_types::{
+    ClusterKey, CustomerEvent, CustomerKey, Lsn, PartitionId, StoredFormat, TimeSpan, Timestamp,
+    Value, WorkspaceId,
+};
+use parking_lot::Mutex;
+
+use super::{catalog, start};
+use crate::{
+    Answer, Checkpointer, CoreOptions, Input, MemoryBounds, Output, PartitionCore, ProposeResult,
+    Replica, ReplicaOptions, SharedReplica, TicketId,
+};
+
+const SHOP: &str = "
+identity: house
+verified: [app]
+---
+segment: regular
+when: history.count('seen') >= 3
+---
+journey: visit
+entry: [ { event: seen } ]
+key: event.id
+steps:
+  wait: { delay: 20s, next: note }
+  note: { emit: { event: noted }, next: end }
+";
+
+const IDS: [&str; 6] = ["anonymous:0", "anonymous:1", "device:2", "ann", "bob", "cy"];
+const KEY: ClusterKey = ClusterKey::new([1; 16]);
+
+struct Partition {
+    disk: Arc<MemoryEngine>,
+    log: Vec<Bytes>,
+    replica: SharedReplica,
+    core: PartitionCore,
+}
+
+impl Partition {
+    fn open(disk: MemoryEngine, log: Vec<Bytes>) -> Self {
+        let disk = Arc::new(disk);
+        let engine = Arc::new(SealedEngine::for_memory(
+            disk.clone(),
+            STATE_VALUE_SIZE_BYTES_MAX,
+        ));
+        let (partition, tree) = (PartitionId::new(0), engine.tree("p0").unwrap());
+        let options = ReplicaOptions {
+            partition,
+            cluster_key: KEY,
+            engine,
+            tree,
+            row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
+            customers_size_bytes_max: 1 << 20,
+        };
+        let mut replica = Replica::open(options).unwrap();
+        for (index, entry) in (1..)
+            .zip(&log)
+            .skip(usize::try_from(replica.floor().get()).unwrap())
+        {
+            replica
+                .apply(
+                    Lsn::new(index),
+                    Some(&decode_entry(entry).unwrap()),
+                    &Bytes::new(),
+                )
+                .unwrap();
+        }
+        let replica = Arc::new(Mutex::new(replica));
+        let options = CoreOptions {
+            decide,
+            cluster_key: KEY,
+            hosted_customers_max: 100,
+            memory: MemoryBounds::default(),
+            opener_seed: log.len() as u64,
+            clock_step_max: None,
+            delivery: DeliverySettings::default(),
+            n_partitions: 3,
+        };
+        Self {
+            disk,
+            log,
+            core: PartitionCore::new(options, Box::new(Arc::clone(&replica))),
+            replica,
+        }
+    }
+
+    fn of_log(log: Vec<Bytes>) -> Self {
+        Self::open(MemoryEngine::new(2 * STATE_VALUE_SIZE_BYTES_MAX), log)
+    }
+}
+
+struct Simulation {
+    catalog: Arc<Catalog>,
+    partitions: [Partition; 3],
+    senders: BTreeSet<CustomerKey>,
+    /// What couriers of former leaders still have in hand.
+    stale: Vec<Parcel>,
+    now: Timestamp,
+    chance: u64,
+    is_calm: bool,
+}
+
+fn key(id: &str) -> CustomerKey {
+    CustomerKey {
+        workspace: WorkspaceId::default_workspace(),
+        customer: id.parse().unwrap(),
+    }
+}
+
+fn partition_of(id: &str) -> usize {
+    IDS.iter().position(|it| *it == id).unwrap() % 3
+}
+
+impl Simulation {
+    fn draw(&mut self, n: usize) -> usize {
+        self.chance = xxhash_rust::xxh3::xxh3_64(&self.chance.to_be_bytes());
+        usize::try_from(self.chance % n as u64).unwrap()
+    }
+
+    fn fails(&mut self, one_in: usize) -> bool {
+        !self.is_calm && self.draw(one_in) == 0
+    }
+
+    fn lead(&self) -> VecDeque<Input> {
+        [
+            Input::CatalogOffered(Arc::clone(&self.catalog)),
+            Input::LeadershipGained,
+        ]
+        .into()
+    }
+
+    /// The answers, unless the power is cut.
+    fn run(&mut self, at: usize, mut inputs: VecDeque<Input>) -> Vec<Answer> {
+        let mut answered = Vec::new();
+        while let Some(input) = inputs.pop_front() {
+            for output in self.partitions[at].core.handle(input, self.now) {
+                let (is_cut, is_lost) = (self.fails(60), self.fails(2));
+                let partition = &mut self.partitions[at];
+                match output {
+                    _ if is_cut && is_lost => {}
+                    Output::Propose {
+                        proposal,
+                        entry,
+                        encoded,
+                    } => {
+                        partition.log.push(encoded);
+                        let lsn = Lsn::new(partition.log.len() as u64);
+                        partition
+                            .replica
+                            .lock()
+                            .apply_decided(lsn, &entry, &Bytes::new())
+                            .unwrap();
+                        inputs.push_back(Input::Proposed {
+                            proposal,
+                            result: ProposeResult::Applied { lsn },
+                        });
+                    }
+                    Output::ConfirmLeadership(confirmation) => {
+                        inputs.push_back(Input::LeadershipConfirmed {
+                            confirmation,
+                            leads: true,
+                        })
+                    }
+                    Output::Reply { answers, .. } => answered = answers,
+                    Output::Parcels(sender) => drop(self.senders.insert(sender)),
+                    Output::WakeAt(due) if due <= self.now => inputs.push_back(Input::Wake),
+                    Output::Stopped { reason } => panic!("{reason}"),
+                    _ => {}
+                }
+                if is_cut {
+                    *partition = Partition::open(
+                        partition.disk.crash(CrashPoint::Seeded(self.chance)),
+                        std::mem::take(&mut partition.log),
+                    );
+                    self.senders
+                        .retain(|it| partition_of(it.customer.as_str()) != at);
+                    inputs = self.lead();
+                    break;
+                }
+            }
+        }
+        answered
+    }
+
+    /// How many of the commands are known to have taken effect.
+    fn submit(&mut self, id: &str, commands: Vec<Command>) -> usize {
+        let commands = commands.into_iter().map(|it| (key(id), it)).collect();
+        let ticket = TicketId(self.draw(usize::MAX) as u64);
+        let answers = self.run(
+            partition_of(id),
+            [Input::Submit {
+                ticket,
+                commands,
+                order: None,
+            }]
+            .into(),
+        );
+        assert!(
+            !format!("{answers:?}").contains("Quarantined"),
+            "{answers:?}"
+        );
+        answers
+            .iter()
+            .take_while(|it| matches!(it, Answer::Done { .. }))
+            .count()
+    }
+
+    fn ask(&mut self, id: &str, body: ParcelBody) {
+        self.submit(id, vec![Parcel::request(&key(id).customer, body).into()]);
+    }
+
+    fn send(
+        &mut self,
+        id: &str,
+        (name, number): (&str, usize),
+        properties: BTreeMap<String, Value>,
+    ) {
+        let event = CustomerEvent {
+            customer: key(id),
+            source: "app".parse().unwrap(),
+            id: format!("e{number}").parse().unwrap(),
+            name: name.parse().unwrap(),
+            occurred_at: self.now,
+            channel: None,
+            device: None,
+            properties,
+        };
+        while self.submit(id, vec![Command::ingest(event.clone(), IngestMode::Live)]) == 0
+            || self.fails(4)
+        {
+            self.tick();
+        }
+    }
+
+    fn tick(&mut self) {
+        self.now = self.now.plus(TimeSpan::from_ms(700));
+        let at = self.draw(3);
+        self.run(at, [Input::Wake].into());
+        Checkpointer.step(&self.partitions[at].replica).unwrap();
+        if self.fails(3) && !self.stale.is_empty() {
+            let drawn = self.draw(self.stale.len());
+            let parcel = self.stale.swap_remove(drawn);
+            self.submit(parcel.to.clone().as_str(), vec![parcel.into()]);
+        }
+        for sender in std::mem::take(&mut self.senders) {
+            let from = sender.customer.as_str();
+            let queues = self.partitions[partition_of(from)]
+                .replica
+                .lock()
+                .parcels(&sender)
+                .unwrap();
+            for (to, parcels) in queues {
+                self.stale.extend(parcels.iter().cloned());
+                if !self.fails(2) {
+                    let n = self.submit(
+                        to.as_str(),
+                        parcels
+                            .iter()
+                            .map(|it| decode_parcel(&encode_parcel(it)).unwrap().into())
+                            .collect(),
+                    );
+                    self.ask(
+                        from,
+                        ParcelBody::Delivered {
+                            numbers: parcels[..n].iter().map(|it| it.number).collect(),
+                        },
+                    );
+                }
+            }
+        }
+    }
+
+    fn states(&self) -> Vec<Arc<CustomerState>> {
+        IDS.iter()
+            .filter_map(|id| {
+                self.partitions[partition_of(id)]
+                    .replica
+                    .lock()
+                    .customer(&key(id))
+                    .unwrap()
+            })
+            .collect()
+    }
+}
+
+#[test]
+fn no_event_is_lost_or_doubled_and_no_step_taken_twice() {
+    let catalog = Arc::new(Catalog {
+        stored_format: StoredFormat::NEWEST,
+        ..Catalog::clone(&catalog(SHOP))
+    });
+    for seed in 0..30 {
+        let partitions = [(); 3].map(|()| Partition::of_log(Vec::new()));
+        let mut world = Simulation {
+            catalog: Arc::clone(&catalog),
+            partitions,
+            senders: BTreeSet::new(),
+            stale: Vec::new(),
+            now: start(),
+            chance: seed,
+            is_calm: false,
+        };
+        (0..3).for_each(|at| drop(world.run(at, world.lead())));
+        let mut n_seen = 0;
+        for number in 0..120 {
+            let (id, other) = (IDS[world.draw(6)], IDS[world.draw(6)]);
+            match world.draw(10) {
+                0 => world.ask(
+                    id,
+                    ParcelBody::merge(&key(id).customer, &key(other).customer),
+                ),
+                1 | 2 => world.ask(id, ParcelBody::Split),
+                3 => world.send(
+                    id,
+                    ("alias", number),
+                    [("previous_id".to_owned(), Value::text(IDS[number % 3]))].into(),
+                ),
+                _ => {
+                    world.send(id, ("seen", number), BTreeMap::new());
+                    n_seen += 1;
+                }
+            }
+            world.tick();
+        }
+        world.is_calm = true;
+        (0..120).for_each(|_| world.tick());
+
+        expect_each_once(&world, n_seen, seed);
+    }
+}
+
+fn expect_each_once(world: &Simulation, n_seen: u64, seed: u64) {
+    let (states, mut counts) = (world.states(), JourneyCounts::default());
+    assert!(
+        states.iter().all(|it| it.identity.outgoing.is_empty()
+            && it
+                .identity
+                .link
+                .as_ref()
+                .is_none_or(|link| !link.is_leaving)),
+        "seed {seed}"
+    );
+    for partition in &world.partitions {
+        let mut replica = partition.replica.lock();
+        replica.counts().values().for_each(|it| counts.add(it));
+        assert_eq!(
+            replica.state_hash().unwrap(),
+            Partition::of_log(partition.log.clone())
+                .replica
+                .lock()
+                .state_hash()
+                .unwrap(),
+            "seed {seed}"
+        );
+    }
+    let n_counted: u64 = states
+        .iter()
+        .flat_map(|it| it.history.values())
+        .map(|it| it.n_events)
+        .sum();
+    assert_eq!(
+        [
+            n_counted,
+            counts.entered,
+            counts.emitted["noted"],
+            counts.completed
+        ],
+        [n_seen; 4],
+        "seed {seed}"
+    );
+    assert!(
+        counts.n_moved_in > 0 && counts.n_moved_in == counts.n_moved_out,
+        "seed {seed}"
+    );
+}

@@ -1,0 +1,210 @@
+//! Merges, splits, erasures and exports. Any node carries a call out: it asks the customers, wherever
+//! they are led, and looks until they have done it.
+
+mod courier;
+mod erasures;
+mod export;
+mod import;
+mod own_view;
+mod relay;
+mod secret;
+
+use std::sync::Arc;
+
+use journey_customer::{CustomerState, ParcelBody};
+use journey_proto::v1 as wire;
+use journey_proto::v1::identity_service_server::IdentityService;
+use journey_types::{CustomerKey, StoredFormat};
+use tonic::{Request, Response, Status};
+
+pub use self::courier::carry_parcels;
+pub use self::erasures::erase_from_backups;
+pub(crate) use self::own_view::OwnViewApi;
+use self::relay::until;
+use crate::convert::requested_customer;
+use crate::error::ServerError;
+use crate::node::Node;
+use crate::router::Hop;
+
+pub(crate) struct IdentityApi(pub(crate) Arc<Node>);
+
+type Answer<T> = Result<Response<T>, Status>;
+
+impl IdentityApi {
+    /// The customer that a caller names and may name.
+    fn admit<M>(
+        &self,
+        request: &Request<M>,
+        workspace: &str,
+        id: &str,
+    ) -> Result<CustomerKey, ServerError> {
+        let key = requested_customer(workspace, id)?;
+        Hop::of(request.metadata())?
+            .workspaces
+            .admit(&key.workspace)?;
+        self.0.must_store(StoredFormat::IDENTITIES)?;
+        Ok(key)
+    }
+
+    async fn audited(
+        &self,
+        call: &str,
+        request: &Request<wire::IdentifierRequest>,
+    ) -> Result<CustomerKey, ServerError> {
+        let key = self.admit(
+            request,
+            &request.get_ref().workspace,
+            &request.get_ref().customer_id,
+        )?;
+        self.0.audit(call, request).await?;
+        Ok(key)
+    }
+}
+
+#[tonic::async_trait]
+impl IdentityService for IdentityApi {
+    async fn merge(&self, request: Request<wire::MergeRequest>) -> Answer<wire::Person> {
+        let asked = request.get_ref();
+        let one = self.admit(&request, &asked.workspace, &asked.customer_id)?;
+        let other = asked
+            .other_id
+            .parse()
+            .map_err(|error| ServerError::invalid("other_id", format!("{error}")))?;
+        self.0.audit("Merge", &request).await?;
+        merge(&self.0, &one, &one.beside(&other))
+            .await
+            .map(Response::new)
+    }
+
+    async fn split(&self, request: Request<wire::IdentifierRequest>) -> Answer<wire::Person> {
+        let (node, key) = (&self.0, self.audited("Split", &request).await?);
+        node.person(&key).await?;
+        node.ask(&key, ParcelBody::Split).await?;
+        let split = until("the split", || async {
+            let state = node.identifier(&key).await?.state;
+            Ok(state
+                .identity
+                .link
+                .as_ref()
+                .is_none_or(|it| !it.is_leaving)
+                .then(|| person_to_wire(&state)))
+        });
+        split.await.map(Response::new)
+    }
+
+    async fn erase(&self, request: Request<wire::IdentifierRequest>) -> Answer<wire::Person> {
+        let key = self.audited("Erase", &request).await?;
+        erasures::erase(&self.0, &key).await.map(Response::new)
+    }
+
+    async fn readmit(&self, request: Request<wire::IdentifierRequest>) -> Answer<wire::Person> {
+        let key = self.audited("Readmit", &request).await?;
+        self.0.identifier(&key).await?;
+        self.0.ask(&key, ParcelBody::Readmit).await?;
+        Ok(Response::new(person_to_wire(
+            &self.0.person(&key).await?.state,
+        )))
+    }
+
+    async fn get_erasures(
+        &self,
+        request: Request<wire::GetErasuresRequest>,
+    ) -> Answer<wire::GetErasuresResponse> {
+        let is_hop = Hop::of(request.metadata())?.is_hop;
+        erasures::status(&self.0, is_hop, &request.get_ref().backups)
+            .await
+            .map(Response::new)
+    }
+
+    async fn export(
+        &self,
+        request: Request<wire::IdentifierRequest>,
+    ) -> Answer<wire::PortableExport> {
+        let key = self.audited("Export", &request).await?;
+        export::export(&self.0, &self.0.person(&key).await?)
+            .await
+            .map(Response::new)
+    }
+
+    async fn import(&self, request: Request<wire::ImportRequest>) -> Answer<wire::Person> {
+        let asked = request.get_ref();
+        let workspace = self.admit(&request, &asked.workspace, "anybody")?.workspace;
+        self.0.audit("Import", &request).await?;
+        let key = import::import(&self.0, workspace, asked).await?;
+        Ok(Response::new(person_to_wire(
+            &self.0.person(&key).await?.state,
+        )))
+    }
+
+    async fn create_link(
+        &self,
+        request: Request<wire::CreateLinkRequest>,
+    ) -> Answer<wire::CreateLinkResponse> {
+        let asked = request.get_ref();
+        let key = self.admit(&request, &asked.workspace, &asked.customer_id)?;
+        own_view::create_link(&self.0, &key, asked)
+            .await
+            .map(Response::new)
+    }
+
+    async fn relay(&self, request: Request<wire::RelayRequest>) -> Answer<wire::RelayResponse> {
+        let hop = Hop::of(request.metadata())?;
+        if !hop.is_hop {
+            let reason = "Relay is what nodes ask of one another".to_owned();
+            return Err(ServerError::Precondition { reason }.into());
+        }
+        self.0
+            .relay(&hop, request.get_ref())
+            .await
+            .map(Response::new)
+    }
+}
+
+async fn merge(
+    node: &Node,
+    one: &CustomerKey,
+    other: &CustomerKey,
+) -> Result<wire::Person, Status> {
+    let (mut weaker, mut stronger) = (
+        node.person(one).await?.state,
+        node.person(other).await?.state,
+    );
+    if stronger.key.customer.is_weaker_than(&weaker.key.customer) {
+        std::mem::swap(&mut weaker, &mut stronger);
+    }
+    let member = &weaker.key.customer;
+    node.ask(
+        &stronger.key,
+        ParcelBody::merge(&stronger.key.customer, member),
+    )
+    .await?;
+    until("the merge", || async {
+        let person = node.person(&stronger.key).await?.state;
+        if person.key.customer == *member || person.identifiers().any(|it| it == member) {
+            return Ok(Some(person_to_wire(&person)));
+        }
+        let is_awaited = person.identity.merges.awaited.contains_key(member);
+        let since = person
+            .happenings(&[])
+            .into_iter()
+            .filter(|it| it.sequence > stronger.last_sequence);
+        match since
+            .rev()
+            .find(|it| !is_awaited && it.kind == "identity" && !it.field("reason").is_empty())
+        {
+            Some(declined) => Err(ServerError::Precondition {
+                reason: declined.text,
+            }
+            .into()),
+            None => Ok(None),
+        }
+    })
+    .await
+}
+
+fn person_to_wire(state: &CustomerState) -> wire::Person {
+    wire::Person {
+        customer_id: state.key.customer.to_string(),
+        identifiers: state.identifiers().map(ToString::to_string).collect(),
+    }
+}

@@ -1,0 +1,91 @@
+//! Carries the parcels of the customers that this node leads. It keeps nothing that matters: whatever does
+//! not arrive is offered again by its sender's timer.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use futures::future::select_all;
+use futures::stream::{self, FuturesUnordered};
+use futures::{FutureExt, StreamExt};
+use journey_customer::{Parcel, ParcelBody};
+use journey_types::CustomerKey;
+use tonic::Status;
+
+use crate::customers::internal;
+use crate::limits::{COURIER_LOOK_INTERVAL, RECEIVERS_AT_ONCE, SENDERS_AT_ONCE};
+use crate::node::Node;
+
+/// Ends with the node's services.
+pub async fn carry_parcels(node: Arc<Node>) {
+    let mut waiting = VecDeque::new();
+    // Waiting or under way, and of those the ones that have had a turn since.
+    let (mut known, mut called_again) = (BTreeSet::new(), BTreeSet::new());
+    let mut under_way = FuturesUnordered::new();
+    loop {
+        while under_way.len() < SENDERS_AT_ONCE
+            && let Some(sender) = waiting.pop_front()
+        {
+            called_again.remove(&sender);
+            let node = &node;
+            under_way.push(async move {
+                if let Err(status) = carry(node, &sender).await {
+                    tracing::debug!(%status, "parcels are sent again later");
+                }
+                sender
+            });
+        }
+        tokio::select! {
+            () = node.stopping().cancelled() => return,
+            Some(sender) = under_way.next() => match called_again.contains(&sender) {
+                true => waiting.push_back(sender),
+                false => drop(known.take(&sender)),
+            },
+            senders = next_senders(&node), if waiting.len() < SENDERS_AT_ONCE => for sender in senders {
+                if known.insert(sender.clone()) {
+                    waiting.push_back(sender);
+                } else {
+                    called_again.insert(sender);
+                }
+            },
+        }
+    }
+}
+
+/// None when it is time to look for new partitions.
+async fn next_senders(node: &Node) -> BTreeSet<CustomerKey> {
+    let partitions = node.partitions();
+    let calls = partitions.values().map(|handle| handle.senders().boxed());
+    let look = tokio::time::sleep(COURIER_LOOK_INTERVAL)
+        .map(|()| BTreeSet::new())
+        .boxed();
+    let (mut senders, _, others) = select_all(calls.chain([look])).await;
+    // Or the first partition would keep the others waiting.
+    senders.extend(
+        others
+            .into_iter()
+            .filter_map(FutureExt::now_or_never)
+            .flatten(),
+    );
+    senders
+}
+
+async fn carry(node: &Node, sender: &CustomerKey) -> Result<(), Status> {
+    let Some(handle) = node.partition(node.partition_of(sender)) else {
+        return Ok(());
+    };
+    let queues = handle.parcels(sender).map_err(internal)?;
+    let mark = handle.backup_mark();
+    let deliveries = queues.into_iter().map(|(receiver, parcels)| async move {
+        let (n_arrived, mark) = node
+            .deliver(&sender.beside(&receiver), &parcels, mark)
+            .await?;
+        let numbers = parcels.iter().take(n_arrived).map(|it| it.number).collect();
+        let receipt = Parcel::request(&sender.customer, ParcelBody::Delivered { numbers });
+        node.deliver(sender, &[receipt], mark).await.map(drop)
+    });
+    let ended: Vec<_> = stream::iter(deliveries)
+        .buffer_unordered(RECEIVERS_AT_ONCE)
+        .collect()
+        .await;
+    ended.into_iter().collect()
+}

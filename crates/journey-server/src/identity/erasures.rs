@@ -1,0 +1,224 @@
+//! An erasure, and how far the files of all nodes and their backups have followed.
+
+use std::sync::Arc;
+
+use futures::future::join_all;
+use journey_customer::ParcelBody;
+use journey_partition::{ErasedCustomer, PartitionHandle};
+use journey_proto::v1 as wire;
+use journey_types::{CustomerKey, Sequence, StoredFormat, Timestamp};
+use tonic::Status;
+
+use super::person_to_wire;
+use super::relay::{service, until};
+use crate::convert::requested_customer;
+use crate::customers::internal;
+use crate::error::ServerError;
+use crate::limits::{BACKUP_ERASURE_INTERVAL, PAGE_SIZE_MAX};
+use crate::node::Node;
+use crate::router::{Hop, Leader, hop_request};
+
+/// Returns when every identifier of the person is forgotten in its journal.
+pub(super) async fn erase(node: &Node, key: &CustomerKey) -> Result<wire::Person, Status> {
+    // Not behind parcels that cannot arrive: a person who is too large for more can still be erased.
+    let mut person = node.identifier(key).await?.state;
+    while let Some(stronger) = person.merged_into() {
+        match node.identifier(&key.beside(stronger)).await {
+            Ok(found) => person = found.state,
+            Err(status) if status.code() == tonic::Code::NotFound => break,
+            Err(status) => return Err(status),
+        }
+    }
+    node.ask(&person.key, ParcelBody::Erase).await?;
+    let members = person
+        .identity
+        .merges
+        .members
+        .keys()
+        .map(|member| key.beside(member));
+    for key in [person.key.clone()]
+        .into_iter()
+        .chain(members)
+        .collect::<Vec<_>>()
+    {
+        until("the erasure", || async {
+            let erasure = node.identifier(&key).await?.state.identity.erasure;
+            Ok((erasure.forgotten.is_some() && erasure.forgets_after.is_none()).then_some(()))
+        })
+        .await?;
+    }
+    Ok(person_to_wire(&person))
+}
+
+/// Of this node, and unless it is asked by one, of all others.
+pub(super) async fn status(
+    node: &Node,
+    is_hop: bool,
+    backups: &str,
+) -> Result<wire::GetErasuresResponse, Status> {
+    if is_hop {
+        return Ok(of_this_node(node).await?);
+    }
+    if !backups.is_empty() {
+        erase_from_place(node, Some(backups.to_owned())).await?;
+    }
+    let table = node.routes().table();
+    let others = table
+        .addresses
+        .iter()
+        .filter(|(id, _)| Some(**id) != table.own)
+        .map(|(id, address)| async move {
+            let asked = async {
+                let channel = node.channels().of(&Leader {
+                    node: *id,
+                    address: address.clone(),
+                })?;
+                service(channel)
+                    .get_erasures(hop_request(wire::GetErasuresRequest::default(), &[]))
+                    .await
+            };
+            let silent = || wire::GetErasuresResponse {
+                pending: vec!["does not answer".to_owned()],
+                ..Default::default()
+            };
+            (
+                format!("node {id}"),
+                asked
+                    .await
+                    .map_or_else(|_| silent(), tonic::Response::into_inner),
+            )
+        });
+    let mut answers = join_all(others).await;
+    answers.push((
+        table
+            .own
+            .map_or_else(|| "the node".to_owned(), |id| format!("node {id}")),
+        of_this_node(node).await?,
+    ));
+    let journaled = |partition: u32| {
+        answers
+            .iter()
+            .filter_map(|(_, it)| it.journaled.get(&partition).copied())
+            .max()
+            .unwrap_or_default()
+    };
+    let mut pending = Vec::new();
+    for (name, answer) in &answers {
+        let behind = answer
+            .followed
+            .iter()
+            .filter(|(partition, n)| **n < journaled(**partition));
+        pending.extend(behind.map(|(partition, _)| {
+            format!("{name} has yet to erase from its files of partition {partition}")
+        }));
+        pending.extend(answer.pending.iter().map(|what| format!("{name} {what}")));
+    }
+    Ok(wire::GetErasuresResponse {
+        erased: (0..node.n_partitions()).map(journaled).sum(),
+        pending,
+        ..Default::default()
+    })
+}
+
+async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerError> {
+    let mut answer = wire::GetErasuresResponse::default();
+    if node.backup_source().is_taking() {
+        answer.pending.push("is taking a backup".to_owned());
+    }
+    if let Err(status) = erase_from_place(node, None).await {
+        answer.pending.push(format!(
+            "has not erased from its backups: {}",
+            status.message()
+        ));
+    }
+    for (partition, handle) in node.partitions().iter() {
+        let (journaled, followed) = handle.n_erasures().map_err(internal)?;
+        let archived = node
+            .archives()
+            .get(*partition)
+            .map_or(followed, |it| it.n_erasures());
+        answer.journaled.insert(partition.get(), journaled);
+        answer
+            .followed
+            .insert(partition.get(), followed.min(archived));
+    }
+    Ok(answer)
+}
+
+/// Keeps the backups of this node's configuration free of erased people. Ends with the node's services.
+pub async fn erase_from_backups(node: Arc<Node>) {
+    let rounds = async {
+        loop {
+            tokio::time::sleep(BACKUP_ERASURE_INTERVAL).await;
+            if let Err(status) = erase_from_place(&node, None).await {
+                tracing::warn!(
+                    reason = status.message(),
+                    "backups may still hold erased customers"
+                );
+            }
+        }
+    };
+    node.stopping().run_until_cancelled(rounds).await;
+}
+
+async fn erase_from_place(node: &Node, place: Option<String>) -> Result<(), Status> {
+    if node.must_store(StoredFormat::IDENTITIES).is_err() {
+        return Ok(());
+    }
+    let Some(since) = node.backup_source().oldest(place.clone()).await? else {
+        return Ok(());
+    };
+    let mut erased = Vec::new();
+    for partition in node.partition_ids() {
+        let mut request = wire::RelayRequest {
+            erased_of: Some(partition.get()),
+            since_ms: since.unix_ms(),
+            ..Default::default()
+        };
+        loop {
+            let page = node.relay(&Hop::default(), &request).await?.erased;
+            request.skip += page.len() as u64;
+            for it in &page {
+                let customer = requested_customer(&it.workspace, &it.customer_id)?;
+                erased.push(ErasedCustomer {
+                    partition,
+                    customer,
+                    through: Sequence::new(it.through),
+                    at: Timestamp::from_unix_ms(it.at_ms),
+                });
+            }
+            if page.len() < PAGE_SIZE_MAX {
+                break;
+            }
+        }
+    }
+    Ok(node.backup_source().erase(place, erased).await?)
+}
+
+/// Some of those who were erased from a partition that is led here.
+pub(super) async fn page(
+    handle: PartitionHandle,
+    request: &wire::RelayRequest,
+) -> Result<wire::RelayResponse, ServerError> {
+    let found = tokio::task::spawn_blocking(move || handle.erasures())
+        .await
+        .map_err(internal)?
+        .map_err(internal)?;
+    let since = found
+        .customers
+        .iter()
+        .filter(|it| it.at.unix_ms() >= request.since_ms);
+    let page = since
+        .skip(usize::try_from(request.skip).unwrap_or(usize::MAX))
+        .take(PAGE_SIZE_MAX);
+    let erased = page.map(|it| wire::ErasedIdentifier {
+        workspace: it.customer.workspace.to_string(),
+        customer_id: it.customer.customer.to_string(),
+        through: it.through.get(),
+        at_ms: it.at.unix_ms(),
+    });
+    Ok(wire::RelayResponse {
+        erased: erased.collect(),
+        ..Default::default()
+    })
+}

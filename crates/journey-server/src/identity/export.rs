@@ -1,0 +1,280 @@
+//! All that is known of a person as one JSON document. The signature is of the value of `export` with sorted
+//! names and without blanks, so it holds however the file is laid out.
+
+use std::collections::BTreeMap;
+
+use data_encoding::HEXLOWER;
+use journey_customer::{Aggregate, CustomerState, Happening};
+use journey_model::Catalog;
+use journey_partition::Remembered;
+use journey_proto::v1 as wire;
+use journey_types::{CustomerKey, Timestamp, Value, read_json};
+use journey_wire::{timestamp_from_wire, timestamp_to_wire};
+use ring::signature::KeyPair;
+use tonic::{Code, Status};
+
+use super::secret::Secret;
+use crate::archive;
+use crate::customers::internal;
+use crate::limits::{EXPORT_READS_FOR, EXPORTED_EVENTS_SIZE_BYTES_MAX};
+use crate::node::Node;
+use crate::router::Hop;
+
+/// What `format` says.
+pub(super) const FORMAT: &str = "journeyd customer 1";
+
+pub(super) async fn export(
+    node: &Node,
+    person: &Remembered,
+) -> Result<wire::PortableExport, Status> {
+    let state = &person.state;
+    let mut fields = of_state(state, node.catalog().within(&state.key.workspace));
+    let mut events = Vec::new();
+    let read = tokio::time::timeout(EXPORT_READS_FOR, read_events(node, state, &mut events)).await;
+    let timeline = happenings(node, person).await?.into_iter();
+    let timeline = timeline.map(|it| {
+        object([
+            ("at", text(it.stamp)),
+            ("journey", text(it.journey)),
+            ("text", text(it.text)),
+        ])
+    });
+    fields.extend([
+        ("format", text(FORMAT)),
+        ("exported_at", text(node.now())),
+        ("timeline", Value::List(timeline.collect())),
+        ("events_complete", Value::Bool(read.unwrap_or(Ok(false))?)),
+        ("events", Value::List(events)),
+    ]);
+    // As whoever checks it will read it.
+    let export = read_json(&json(&object(fields))).map_err(internal)?;
+    let key = Secret::of(node).await?.of_exports()?;
+    let signature = HEXLOWER.encode(key.sign(json(&export).as_bytes()).as_ref());
+    let public_key = HEXLOWER.encode(key.public_key().as_ref());
+    let document = json(&object([
+        ("export", export),
+        ("public_key", text(&public_key)),
+        ("signature", text(signature)),
+    ]));
+    Ok(wire::PortableExport {
+        document,
+        public_key,
+    })
+}
+
+/// The one text of an object.
+pub(super) fn json(object: &Value) -> String {
+    if let Value::Map(fields) = object {
+        journey_types::json_of_map(fields)
+    } else {
+        String::new()
+    }
+}
+
+/// What happened to a person, also under her identifiers before they were merged; the oldest first.
+pub(super) async fn happenings(node: &Node, person: &Remembered) -> Result<Vec<Happening>, Status> {
+    let mut happenings = person.state.happenings(&person.segments);
+    for (key, since) in earlier_identifiers(&person.state) {
+        let earlier = node.identifier(&key).await?;
+        happenings.extend(
+            earlier
+                .state
+                .happenings(&earlier.segments)
+                .into_iter()
+                .filter(|it| it.stamp <= since),
+        );
+    }
+    happenings.sort_by_key(|it| it.stamp);
+    Ok(happenings)
+}
+
+/// Those whose past is hers, with when they were merged: that of a shared device is whose who came first.
+fn earlier_identifiers(state: &CustomerState) -> Vec<(CustomerKey, Timestamp)> {
+    let members = state
+        .identity
+        .merges
+        .members
+        .iter()
+        .filter(|(_, member)| member.has_past);
+    members
+        .map(|(id, member)| {
+            (
+                state.key.beside(id),
+                member.since.plus(crate::limits::CLOCKS_APART_MAX),
+            )
+        })
+        .collect()
+}
+
+/// Answers whether these are all that the archive has.
+async fn read_events(
+    node: &Node,
+    state: &CustomerState,
+    events: &mut Vec<Value>,
+) -> Result<bool, Status> {
+    let (hop, mut size_bytes) = (Hop::default(), 0);
+    for (key, until) in [(state.key.clone(), Timestamp::MAX)]
+        .into_iter()
+        .chain(earlier_identifiers(state))
+    {
+        let mut request = wire::ReadArchiveRequest {
+            workspace: key.workspace.to_string(),
+            partition: node.partition_of(&key).get(),
+            customer_id: key.customer.to_string(),
+            until: Some(timestamp_to_wire(until)),
+            ..Default::default()
+        };
+        loop {
+            let page = match node
+                .read(&hop, || archive::read(node, &hop, &request))
+                .await
+            {
+                // The archive is off.
+                Err(status) if status.code() == Code::FailedPrecondition => break,
+                page => page?,
+            };
+            for event in page
+                .events
+                .into_iter()
+                .filter_map(|it| it.event)
+                .map(of_event)
+            {
+                size_bytes += json(&event).len();
+                if size_bytes > EXPORTED_EVENTS_SIZE_BYTES_MAX {
+                    return Ok(false);
+                }
+                events.push(event);
+            }
+            request.after_index = page.next_index;
+            if page.is_last {
+                break;
+            }
+        }
+    }
+    Ok(true)
+}
+
+fn of_event(event: wire::CustomerEvent) -> Value {
+    object([
+        ("source", text(event.source)),
+        ("id", text(event.id)),
+        ("name", text(event.name)),
+        (
+            "occurred_at",
+            optional(event.occurred_at.as_ref().map(timestamp_from_wire)),
+        ),
+        ("channel", text(event.channel)),
+        ("device", text(event.device)),
+        (
+            "properties",
+            read_json(&event.properties_json).unwrap_or_default(),
+        ),
+    ])
+}
+
+fn of_state(state: &CustomerState, catalog: &Catalog) -> Vec<(&'static str, Value)> {
+    let (profile, contact) = (&state.profile, &state.contact);
+    let traits = profile.traits.iter().map(|(name, value)| {
+        object([
+            ("name", text(name)),
+            ("value", value.clone()),
+            ("is_time", Value::Bool(matches!(value, Value::Time(_)))),
+            (
+                "set_at",
+                text(profile.set_at.get(name).unwrap_or(&state.stamp)),
+            ),
+            ("source", optional(profile.sources.get(name))),
+        ])
+    });
+    let interests = profile.interests.iter().map(|(name, it)| {
+        object([
+            ("name", text(name)),
+            ("weight", Value::number(it.weight)),
+            ("told_at", text(it.told_at)),
+        ])
+    });
+    let consents = contact.consents.iter().map(|(scope, answer)| {
+        object([
+            ("purpose", optional(scope.purpose.as_ref())),
+            ("channel", optional(scope.channel.as_ref())),
+            ("granted", Value::Bool(answer.is_granted)),
+            ("answered_at", text(answer.answered_at)),
+        ])
+    });
+    let suppressed = contact.suppressed.iter().map(|(channel, it)| {
+        object([
+            ("channel", text(channel)),
+            ("address", optional(it.address.as_ref())),
+            ("cause", text(&it.cause)),
+            ("since", text(it.since)),
+        ])
+    });
+    let specs = catalog.aggregates.values().flatten();
+    let history = specs.filter_map(|spec| Some(of_aggregate(spec, state.history.get(&spec.id)?)));
+    let journeys = state.instances.values().map(|it| {
+        object([
+            ("journey", text(&it.journey)),
+            ("key", optional(it.key.as_ref())),
+            ("step", text(&it.step)),
+            ("entered_at", text(it.entered_at)),
+            (
+                "input",
+                it.entry
+                    .input()
+                    .cloned()
+                    .map(Value::Map)
+                    .unwrap_or_default(),
+            ),
+            ("vars", Value::Map(it.vars.clone())),
+        ])
+    });
+    vec![
+        ("customer_id", text(&state.key.customer)),
+        (
+            "identifiers",
+            Value::List(state.identifiers().map(text).collect()),
+        ),
+        ("traits", Value::List(traits.collect())),
+        ("lifecycle", optional(profile.lifecycle.as_ref())),
+        ("interests", Value::List(interests.collect())),
+        ("segments", Value::List(state.segments(&catalog.conditions))),
+        ("consents", Value::List(consents.collect())),
+        ("suppressed", Value::List(suppressed.collect())),
+        ("history", Value::List(history.collect())),
+        ("journeys", Value::List(journeys.collect())),
+    ]
+}
+
+/// Large numbers stand as text: most readers of JSON would round them.
+fn of_aggregate(spec: &journey_model::AggregateSpec, aggregate: &Aggregate) -> Value {
+    let recent = aggregate
+        .recent
+        .iter()
+        .map(|(at, nanos)| object([("at", text(at)), ("nanos", text(nanos))]));
+    object([
+        ("of", text(&spec.label)),
+        ("id", text(spec.id.get())),
+        ("count", Value::Int(aggregate.n_events.cast_signed())),
+        ("first", optional(aggregate.first)),
+        ("last", optional(aggregate.last)),
+        ("sum_nanos", text(aggregate.sum_nanos)),
+        ("recent", Value::List(recent.collect())),
+    ])
+}
+
+fn object(fields: impl IntoIterator<Item = (&'static str, Value)>) -> Value {
+    Value::Map(
+        fields
+            .into_iter()
+            .map(|(name, value)| (name.to_owned(), value))
+            .collect::<BTreeMap<_, _>>(),
+    )
+}
+
+fn text(thing: impl ToString) -> Value {
+    Value::Text(thing.to_string())
+}
+
+fn optional(thing: Option<impl ToString>) -> Value {
+    thing.map(text).unwrap_or_default()
+}

@@ -1,0 +1,183 @@
+//! What a person sees and decides by her link (JOURNEYS section 15). What she says is an event like any
+//! other, of the source `customer`.
+
+mod link;
+mod view;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_consensus::AuditNote;
+use journey_customer::{ALL_JOURNEYS, CustomerState, OWN_SOURCE};
+use journey_proto::v1 as wire;
+use journey_proto::v1::get_own_view_request::Wish;
+use journey_proto::v1::ingest_service_server::IngestService;
+use journey_proto::v1::own_view_service_server::OwnViewService;
+use journey_types::{IDENTIFY, Timestamp, Value, json_of_map, read_json};
+use tokio::sync::Semaphore;
+use tonic::{Request, Response, Status};
+
+use self::link::Link;
+pub(super) use self::link::create_link;
+use super::{erasures, export};
+use crate::error::ServerError;
+use crate::ingest::IngestApi;
+use crate::limits::{CORRECTION_SIZE_BYTES_MAX, OWN_VIEWS_AT_ONCE};
+use crate::node::Node;
+
+pub(crate) struct OwnViewApi {
+    node: Arc<Node>,
+    places: Semaphore,
+}
+
+#[tonic::async_trait]
+impl OwnViewService for OwnViewApi {
+    async fn get_own_view(
+        &self,
+        request: Request<wire::GetOwnViewRequest>,
+    ) -> Result<Response<wire::OwnView>, Status> {
+        let (node, request) = (&self.node, request.into_inner());
+        let reason =
+            || format!("{OWN_VIEWS_AT_ONCE} customers are being answered, the most at once");
+        let _place = self
+            .places
+            .try_acquire()
+            .map_err(|_| ServerError::Unavailable { reason: reason() })?;
+        let link = Link::open(node, &request.link).await?;
+        let person = link.person(node).await?;
+        let state = &person.state;
+        let mut export = String::new();
+        match request.wish {
+            Some(Wish::Grant(purpose)) => self.answer(state, &purpose, true).await?,
+            Some(Wish::Refuse(purpose)) => self.answer(state, &purpose, false).await?,
+            Some(Wish::Pause(pauses)) => self.answer(state, ALL_JOURNEYS, !pauses).await?,
+            Some(Wish::Correct(corrected)) => {
+                self.say(state, IDENTIFY, correction(&link, state, corrected)?)
+                    .await?
+            }
+            Some(Wish::Export(true)) => export = export::export(node, &person).await?.document,
+            Some(Wish::Erase(true)) => {
+                let (caller, call) = (OWN_SOURCE.to_owned(), "Erase".to_owned());
+                let subject = format!("a customer of workspace {}", state.key.workspace);
+                node.record(AuditNote {
+                    at_ms: node.now().unix_ms(),
+                    caller,
+                    call,
+                    subject,
+                })
+                .await?;
+                erasures::erase(node, &state.key).await?;
+                return Ok(Response::new(wire::OwnView {
+                    erased: true,
+                    ..Default::default()
+                }));
+            }
+            Some(Wish::Export(false) | Wish::Erase(false)) | None => {}
+        }
+        let person = link.person(node).await?;
+        let happenings = export::happenings(node, &person).await?;
+        let view = view::of(
+            &person.state,
+            &happenings,
+            node.catalog().within(&state.key.workspace),
+            &link.correctable,
+        );
+        Ok(Response::new(wire::OwnView { export, ..view }))
+    }
+}
+
+impl OwnViewApi {
+    pub(crate) fn new(node: Arc<Node>) -> Self {
+        Self {
+            node,
+            places: Semaphore::new(OWN_VIEWS_AT_ONCE),
+        }
+    }
+
+    async fn answer(
+        &self,
+        state: &CustomerState,
+        purpose: &str,
+        is_granted: bool,
+    ) -> Result<(), Status> {
+        let purposes = view::purposes(state, self.node.catalog().within(&state.key.workspace));
+        if purpose != ALL_JOURNEYS && !purposes.contains_key(purpose) {
+            return Err(ServerError::invalid("wish", "names no purpose of the view").into());
+        }
+        let answer = [
+            ("purpose", Value::text(purpose)),
+            ("granted", Value::Bool(is_granted)),
+        ];
+        self.say(
+            state,
+            "consent",
+            answer.map(|(name, value)| (name.to_owned(), value)).into(),
+        )
+        .await
+    }
+
+    async fn say(
+        &self,
+        state: &CustomerState,
+        name: &str,
+        properties: BTreeMap<String, Value>,
+    ) -> Result<(), Status> {
+        let event = wire::CustomerEvent {
+            workspace: state.key.workspace.to_string(),
+            customer_id: state.key.customer.to_string(),
+            source: OWN_SOURCE.to_owned(),
+            id: format!("{:032x}", rand::random::<u128>()),
+            name: name.to_owned(),
+            properties_json: json_of_map(&properties),
+            ..Default::default()
+        };
+        let request = Request::new(wire::IngestRequest {
+            events: vec![event],
+            ..Default::default()
+        });
+        let results = IngestApi::new(Arc::clone(&self.node))
+            .ingest(request)
+            .await?
+            .into_inner()
+            .results;
+        match results
+            .into_iter()
+            .find(|it| it.status() == wire::event_result::Status::Rejected)
+        {
+            Some(it) if it.retry => Err(ServerError::Unavailable { reason: it.message }.into()),
+            Some(it) => Err(ServerError::invalid("wish", it.message).into()),
+            None => Ok(()),
+        }
+    }
+}
+
+/// A trait keeps its type: conditions count on it.
+fn correction(
+    link: &Link,
+    state: &CustomerState,
+    corrected: wire::OwnTrait,
+) -> Result<BTreeMap<String, Value>, ServerError> {
+    let unfit = |reason: String| ServerError::invalid("correct", reason);
+    let text = corrected.value.trim();
+    if !link.correctable.contains(&corrected.name) {
+        return Err(unfit(
+            "names a trait that this link does not let be corrected".to_owned(),
+        ));
+    }
+    if text.len() > CORRECTION_SIZE_BYTES_MAX || text.contains(char::is_control) {
+        return Err(unfit(format!(
+            "is not one line of at most {CORRECTION_SIZE_BYTES_MAX} bytes"
+        )));
+    }
+    let is_number = |value: &Value| matches!(value, Value::Int(_) | Value::Double(_));
+    let value = match state.profile.traits.get(&corrected.name) {
+        _ if text.is_empty() => Some(Value::Null),
+        None | Some(Value::Text(_)) => Some(Value::text(text)),
+        Some(Value::Time(_)) => Timestamp::parse(text).map(Value::Time),
+        Some(known) => read_json(text)
+            .ok()
+            .filter(|new| new.kind() == known.kind() || (is_number(new) && is_number(known))),
+    };
+    let value = value.ok_or_else(|| unfit("is of another type than the trait".to_owned()))?;
+    Ok([(corrected.name, value)].into())
+}

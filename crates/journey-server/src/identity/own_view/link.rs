@@ -1,0 +1,134 @@
+//! A link to somebody's own view. It is sealed, not only signed: addresses end up in logs.
+
+use std::collections::BTreeSet;
+
+use data_encoding::BASE64URL_NOPAD;
+use journey_model::Normaliser;
+use journey_partition::Remembered;
+use journey_proto::v1 as wire;
+use journey_types::{CustomerKey, TimeSpan};
+use journey_wire::timestamp_to_wire;
+use serde::{Deserialize, Serialize};
+use tonic::{Code, Status};
+
+use crate::convert::requested_customer;
+use crate::customers::internal;
+use crate::error::ServerError;
+use crate::identity::secret::Secret;
+use crate::limits::{LINK_SIZE_BYTES_MAX, LINK_VALID_FOR_DEFAULT, LINK_VALID_FOR_MAX};
+use crate::node::Node;
+
+/// What a link is sealed for.
+const PLACE: &[u8] = b"own view 1";
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Link {
+    #[serde(rename = "w")]
+    workspace: String,
+    #[serde(rename = "c")]
+    customer: String,
+    /// The customer's last fact when it was made: a later erasure ends it.
+    #[serde(rename = "s")]
+    sequence: u64,
+    #[serde(rename = "e")]
+    expires_at_ms: i64,
+    #[serde(rename = "t")]
+    pub(super) correctable: BTreeSet<String>,
+}
+
+pub(in crate::identity) async fn create_link(
+    node: &Node,
+    key: &CustomerKey,
+    request: &wire::CreateLinkRequest,
+) -> Result<wire::CreateLinkResponse, Status> {
+    let valid_for = match request.valid_for.as_str() {
+        "" => Some(LINK_VALID_FOR_DEFAULT),
+        text => TimeSpan::parse(text)
+            .ok()
+            .filter(|it| *it > TimeSpan::ZERO && *it <= LINK_VALID_FOR_MAX),
+    };
+    let valid_for = valid_for.ok_or_else(|| {
+        ServerError::invalid(
+            "valid_for",
+            format!("is no span such as 2h, of at most {LINK_VALID_FOR_MAX}"),
+        )
+    })?;
+    let state = node.person(key).await?.state;
+    let mut correctable: BTreeSet<String> = request.correctable.iter().cloned().collect();
+    if correctable.is_empty() {
+        // Not her e-mail address or phone: whoever found the link would get her messages.
+        let catalog = node.catalog();
+        let identifiers = catalog.within(&key.workspace).identity.identifiers.iter();
+        let harmless =
+            identifiers.filter(|(_, form)| matches!(form, Normaliser::Name | Normaliser::Address));
+        correctable = harmless
+            .map(|(name, _)| name.clone())
+            .chain(["locale".to_owned()])
+            .collect();
+    }
+    let expires_at = node.now().plus(valid_for);
+    let link = Link {
+        workspace: key.workspace.to_string(),
+        customer: state.key.customer.to_string(),
+        sequence: state.last_sequence.get(),
+        expires_at_ms: expires_at.unix_ms(),
+        correctable,
+    };
+    let sealed = Secret::of(node)
+        .await?
+        .of_links()
+        .seal(PLACE, &serde_json::to_vec(&link).map_err(internal)?);
+    let link = BASE64URL_NOPAD.encode(&sealed);
+    if link.len() > LINK_SIZE_BYTES_MAX {
+        return Err(ServerError::invalid(
+            "correctable",
+            format!("makes the link longer than {LINK_SIZE_BYTES_MAX} bytes"),
+        )
+        .into());
+    }
+    Ok(wire::CreateLinkResponse {
+        path: format!("/me/{link}"),
+        link,
+        expires_at: Some(timestamp_to_wire(expires_at)),
+    })
+}
+
+impl Link {
+    pub(super) async fn open(node: &Node, text: &str) -> Result<Self, Status> {
+        let sealed = BASE64URL_NOPAD
+            .decode(text.as_bytes())
+            .map_err(|_| invalid())?;
+        let opened = Secret::find(node)
+            .await?
+            .and_then(|secret| secret.of_links().open(PLACE, sealed));
+        let link = opened.and_then(|bytes| serde_json::from_slice::<Self>(&bytes).ok());
+        link.filter(|it| node.now().unix_ms() < it.expires_at_ms)
+            .ok_or_else(invalid)
+    }
+
+    /// Whom it was made for. A merge ends it: a visitor's link must not show who logs in there later.
+    pub(super) async fn person(&self, node: &Node) -> Result<Remembered, Status> {
+        let found = node
+            .identifier(&requested_customer(&self.workspace, &self.customer)?)
+            .await;
+        let found = found.map_err(|status| {
+            if status.code() == Code::NotFound {
+                invalid()
+            } else {
+                status
+            }
+        })?;
+        let forgotten = found.state.identity.erasure.forgotten;
+        let holds = found.state.is_person()
+            && forgotten.is_none_or(|(through, _)| through.get() <= self.sequence);
+        holds.then_some(found).ok_or_else(invalid)
+    }
+}
+
+/// The same whatever the reason: it tells nothing of anybody.
+fn invalid() -> Status {
+    ServerError::Unauthenticated {
+        reason: "this link is not valid any more; ask for a new one".to_owned(),
+    }
+    .into()
+}

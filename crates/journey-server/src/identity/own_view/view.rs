@@ -1,0 +1,262 @@
+//! A person as she is shown to herself: data without words, which a page gives in her language.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use journey_customer::{
+    ALL_JOURNEYS, ALSO_KNOWN_AS, CustomerState, Happening, Instance, TimerKind,
+};
+use journey_model::{
+    Catalog, EntryTrigger, Plan, SERVICE_PURPOSE, Step, StepKind, Target, WaitTrigger,
+    zone_of_traits,
+};
+use journey_proto::v1 as wire;
+use journey_types::{Timestamp, Value};
+use journey_wire::timestamp_to_wire;
+
+use crate::limits::OWN_MESSAGES_MAX;
+
+pub(super) fn of(
+    state: &CustomerState,
+    happenings: &[Happening],
+    catalog: &Catalog,
+    correctable: &BTreeSet<String>,
+) -> wire::OwnView {
+    let profile = &state.profile;
+    // Candidates may be other people.
+    let names: BTreeSet<&String> = profile
+        .traits
+        .keys()
+        .chain(correctable)
+        .filter(|it| *it != ALSO_KNOWN_AS)
+        .collect();
+    let traits = names.into_iter().map(|name| wire::OwnTrait {
+        name: name.clone(),
+        value: profile.traits.get(name).map(plain).unwrap_or_default(),
+        source: profile
+            .sources
+            .get(name)
+            .map(ToString::to_string)
+            .unwrap_or_default(),
+        set_at: profile.set_at.get(name).copied().map(timestamp_to_wire),
+        correctable: correctable.contains(name),
+    });
+    let segments = state.segments(&catalog.conditions);
+    let inferred = segments
+        .iter()
+        .map(plain)
+        .chain(profile.interests.keys().chain(&profile.lifecycle).cloned());
+    let inside = state.instances.values().filter(|it| !it.held_out);
+    wire::OwnView {
+        locale: profile.traits.get("locale").map(plain).unwrap_or_default(),
+        zone: zone_of_traits(&profile.traits).map_or_else(|| "UTC".to_owned(), |it| it.to_string()),
+        identifiers: [&state.key.customer]
+            .into_iter()
+            .chain(state.identifiers())
+            .map(ToString::to_string)
+            .collect(),
+        traits: traits.collect(),
+        purposes: purposes(state, catalog),
+        paused: state.contact.has_paused(),
+        journeys: inside
+            .filter_map(|it| journey(it, state, catalog))
+            .collect(),
+        messages: messages(happenings, catalog),
+        inferred: inferred.collect(),
+        ..Default::default()
+    }
+}
+
+fn plain(value: &Value) -> String {
+    if let Value::Time(at) = value {
+        return at.to_string();
+    }
+    value
+        .as_text()
+        .map_or_else(|| value.to_string(), str::to_owned)
+}
+
+/// Every purpose that a policy, a journey or she has named, with whether it is allowed on some channel.
+pub(super) fn purposes(state: &CustomerState, catalog: &Catalog) -> BTreeMap<String, bool> {
+    let (contact, hers) = (&state.contact, catalog.serving(&state.key.workspace));
+    let of_journeys = hers
+        .journeys
+        .keys()
+        .filter_map(|it| hers.newest_plan(it))
+        .map(|plan| &plan.policy.purpose);
+    let answered = contact
+        .consents
+        .keys()
+        .filter_map(|scope| scope.purpose.as_ref());
+    let named = catalog
+        .policies
+        .purposes
+        .keys()
+        .chain(of_journeys)
+        .chain(answered)
+        .map(String::as_str);
+    let is_allowed = |purpose: &str| {
+        let by_default = catalog.policies.grants_by_default(purpose);
+        let mut channels = contact
+            .consents
+            .keys()
+            .filter_map(|scope| scope.channel.as_ref());
+        contact
+            .answer(purpose, None)
+            .map_or(by_default, |it| it.is_granted)
+            || channels.any(|channel| contact.allows(purpose, channel, by_default))
+    };
+    named
+        .chain([SERVICE_PURPOSE])
+        .filter(|it| *it != ALL_JOURNEYS)
+        .map(|it| (it.to_owned(), is_allowed(it)))
+        .collect()
+}
+
+fn journey(
+    instance: &Instance,
+    state: &CustomerState,
+    catalog: &Catalog,
+) -> Option<wire::OwnJourney> {
+    let plan = catalog.plan(&instance.journey, instance.version)?;
+    let step_idx = plan.step_idx(&instance.step)?;
+    let step = plan.step(step_idx);
+    let paused = instance.parked.is_some()
+        || catalog.is_paused(&instance.journey)
+        || state.steering.pauses.contains_key(&instance.number);
+    let timers = instance.wait.timers.iter();
+    let by_time = timers.filter_map(|timer| {
+        Some((
+            timer.due_at,
+            target_of(timer.kind, step, Target::Step(step_idx))?,
+        ))
+    });
+    let by_time: Option<(Timestamp, Target)> = by_time.min_by_key(|(at, _)| *at);
+    let ahead = steps_from(
+        plan,
+        by_time.map_or_else(|| usual_target(step), |(_, target)| target),
+    );
+    let next_kind = match ahead.first().map(|it| &it.kind) {
+        None => "end",
+        Some(StepKind::Message(_)) => "message",
+        Some(StepKind::Task(_)) => "task",
+        Some(_) => "step",
+    };
+    Some(wire::OwnJourney {
+        title: title(plan),
+        step: step_title(step),
+        entered_at: Some(timestamp_to_wire(instance.entered_at)),
+        next_kind: next_kind.to_owned(),
+        next_step: ahead.first().copied().map(step_title).unwrap_or_default(),
+        next_at: by_time
+            .filter(|_| !paused)
+            .map(|(at, _)| timestamp_to_wire(at)),
+        waits_for: step
+            .awaited_events()
+            .map(|(_, it)| it.event.to_string())
+            .collect(),
+        steps_left: u32::try_from(ahead.len()).unwrap_or(u32::MAX),
+        paused,
+    })
+}
+
+fn target_of(timer: TimerKind, step: &Step, itself: Target) -> Option<Target> {
+    match (timer, &step.kind) {
+        (TimerKind::Delay, _) => Some(step.next),
+        (TimerKind::StepTimeout, _) => step.timeout.map(|it| it.next),
+        (TimerKind::Deferral, _) => Some(itself),
+        (TimerKind::Branch(idx), StepKind::WaitUntil(branches)) => {
+            branches.get(usize::from(idx)).map(|it| it.next)
+        }
+        (TimerKind::Branch(_) | TimerKind::Recheck | TimerKind::Sla, _) => None,
+    }
+}
+
+/// Where a step leads when she does nothing, and nothing special holds.
+fn usual_target(step: &Step) -> Target {
+    let special = if let StepKind::WaitUntil(branches) = &step.kind {
+        let by_time = branches.iter().find(|it| {
+            matches!(
+                it.trigger,
+                WaitTrigger::After { .. } | WaitTrigger::At { .. }
+            )
+        });
+        by_time.or(branches.first()).map(|it| it.next)
+    } else if let StepKind::Split(arms) = &step.kind {
+        arms.last().map(|it| it.next)
+    } else {
+        None
+    };
+    special.unwrap_or(step.next)
+}
+
+/// The steps that she would notice on the usual way, each once.
+fn steps_from(plan: &Plan, mut target: Target) -> Vec<&Step> {
+    let mut steps: Vec<&Step> = Vec::new();
+    while let Target::Step(idx) = target
+        && steps.iter().all(|it| it.id != plan.step(idx).id)
+    {
+        steps.push(plan.step(idx));
+        target = usual_target(plan.step(idx));
+    }
+    steps.retain(|it| {
+        !matches!(
+            it.kind,
+            StepKind::Split(_) | StepKind::Experiment(_) | StepKind::Update(_) | StepKind::Emit(_)
+        )
+    });
+    steps
+}
+
+fn messages(happenings: &[Happening], catalog: &Catalog) -> Vec<wire::OwnMessage> {
+    let is_withdrawn = |sent: &Happening| {
+        let effect = sent.sequence.to_string();
+        happenings.iter().any(|it| {
+            it.kind == "withdrawn" && it.journey == sent.journey && it.field("effect") == effect
+        })
+    };
+    let sent = happenings
+        .iter()
+        .rev()
+        .filter(|it| it.kind == "sent" && !is_withdrawn(it));
+    let messages = sent.take(OWN_MESSAGES_MAX).map(|sent| {
+        let plan = sent
+            .journey
+            .parse()
+            .ok()
+            .and_then(|journey| catalog.newest_plan(&journey));
+        let purpose = sent
+            .field("why")
+            .strip_prefix("purpose ")
+            .and_then(|it| it.split(';').next());
+        wire::OwnMessage {
+            at: Some(timestamp_to_wire(sent.stamp)),
+            content: sent.field("content").to_owned(),
+            channel: sent.field("channel").to_owned(),
+            journey: plan.map_or_else(|| sent.journey.clone(), |it| title(it)),
+            event: plan.and_then(|it| only_entry(it)).unwrap_or_default(),
+            purpose: purpose.unwrap_or_default().to_owned(),
+        }
+    });
+    messages.collect()
+}
+
+/// The event that begins a journey, where nothing else does.
+fn only_entry(plan: &Plan) -> Option<String> {
+    let [rule] = plan.entry.as_slice() else {
+        return None;
+    };
+    let EntryTrigger::Event { name, .. } = &rule.trigger else {
+        return None;
+    };
+    Some(name.to_string())
+}
+
+fn title(plan: &Plan) -> String {
+    plan.title
+        .clone()
+        .unwrap_or_else(|| plan.journey.to_string())
+}
+
+fn step_title(step: &Step) -> String {
+    step.title.clone().unwrap_or_else(|| step.id.to_string())
+}

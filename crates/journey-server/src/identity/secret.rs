@@ -1,0 +1,61 @@
+//! What the cluster signs exports and seals links with: drawn when it is first needed, kept in the metadata.
+
+use data_encoding::HEXLOWER;
+use journey_consensus::{MetadataState, SettingKind};
+use journey_storage::SealingKey;
+use ring::signature::Ed25519KeyPair;
+use sha2::{Digest, Sha256};
+
+use crate::customers::internal;
+use crate::error::ServerError;
+use crate::node::Node;
+
+const NAME: &str = "customers";
+
+pub(super) struct Secret(String);
+
+impl Secret {
+    /// `None` where nothing was ever signed.
+    pub(super) async fn find(node: &Node) -> Result<Option<Self>, ServerError> {
+        let read = |metadata: &MetadataState| {
+            metadata
+                .setting(SettingKind::Secret, NAME)
+                .map(|it| Self(it.value.clone()))
+        };
+        match read(&node.metadata().current()) {
+            None => Ok(read(&*node.metadata().latest().await?)),
+            found => Ok(found),
+        }
+    }
+
+    pub(super) async fn of(node: &Node) -> Result<Self, ServerError> {
+        if let Some(found) = Self::find(node).await? {
+            return Ok(found);
+        }
+        let drawn = HEXLOWER.encode(&rand::random::<[u8; 32]>());
+        match node
+            .metadata()
+            .set_setting(SettingKind::Secret, NAME, 0, Some(drawn.clone()))
+            .await
+        {
+            Ok(_) => Ok(Self(drawn)),
+            // Another call may have been first.
+            Err(error) => Self::find(node).await?.ok_or_else(|| error.into()),
+        }
+    }
+
+    pub(super) fn of_links(&self) -> SealingKey {
+        SealingKey::new(self.derive("links"))
+    }
+
+    pub(super) fn of_exports(&self) -> Result<Ed25519KeyPair, ServerError> {
+        Ed25519KeyPair::from_seed_unchecked(&self.derive("exports")).map_err(internal)
+    }
+
+    fn derive(&self, purpose: &str) -> [u8; 32] {
+        Sha256::new_with_prefix(&self.0)
+            .chain_update(purpose)
+            .finalize()
+            .into()
+    }
+}

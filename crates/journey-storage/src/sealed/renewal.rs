@@ -1,0 +1,157 @@
+//! New keys for some rows. The database keeps what was overwritten in its files for as long as it likes;
+//! without the old keys nobody reads that any more.
+//!
+//! ```text
+//!   KEYS: new secrets, the old ones retiring ─► rows sealed anew ─► flush ─► KEYS without the old ones
+//! ```
+
+use std::collections::BTreeSet;
+use std::ops::Bound;
+
+use super::{SealedEngine, SealedTree, has_own_key, partition_of};
+use crate::customer_row::{CustomerRow, hash_in};
+use crate::limits::SEALING_ROWS_PER_STEP;
+use crate::sealing_key::SEALED;
+use crate::sealing_keys::Bucket;
+use crate::{Engine, Put, StorageError, Table};
+
+impl SealedEngine {
+    pub(super) fn renew(
+        &self,
+        partition: u32,
+        customers: Option<&[Vec<u8>]>,
+    ) -> Result<(), StorageError> {
+        let _only = self.renewing.lock();
+        let all = Bucket::all_of(partition);
+        let interrupted = self.keys.renewing(&all);
+        if !interrupted.is_empty() {
+            self.finish_renewal(partition, &interrupted)?;
+        }
+        let buckets = customers.map_or(all, |heads| {
+            let rows = heads
+                .iter()
+                .filter_map(|head| CustomerRow::read(Table::Customer, head));
+            let buckets = rows.map(|row| self.keys.hash(row.address).bucket(partition));
+            buckets.chain([Bucket::of_counts(partition)]).collect()
+        });
+        self.keys.begin_renewal(&buckets)?;
+        self.finish_renewal(partition, &buckets)
+    }
+
+    fn finish_renewal(
+        &self,
+        partition: u32,
+        buckets: &BTreeSet<Bucket>,
+    ) -> Result<(), StorageError> {
+        for name in self
+            .tree_names()
+            .into_iter()
+            .filter(|it| partition_of(it) == Some(partition))
+        {
+            let mut behind = Some(Vec::new());
+            while let Some(from) = behind.take() {
+                // Waits for whoever writes under an old key, or has read a row that needs one.
+                let alone = self.writing.write();
+                if self.tree_names().contains(&name) {
+                    behind = self.sealed_tree(&name)?.seal_anew(&from, buckets)?;
+                }
+                parking_lot::RwLockWriteGuard::unlock_fair(alone);
+            }
+        }
+        self.flush_durable()?;
+        self.keys.end_renewal(buckets)
+    }
+}
+
+impl SealedTree {
+    /// Seals the next rows anew that are of these buckets, and gives the last key that it looked at.
+    fn seal_anew(
+        &self,
+        behind: &[u8],
+        buckets: &BTreeSet<Bucket>,
+    ) -> Result<Option<Vec<u8>>, StorageError> {
+        let rows = self.tree.range(
+            Bound::Excluded(behind),
+            Bound::Unbounded,
+            SEALING_ROWS_PER_STEP,
+        )?;
+        let last = rows.last().map(|(key, _)| key.clone());
+        let (mut sealer, mut puts) = (self.sealer(), Vec::new());
+        for (key, value) in rows
+            .into_iter()
+            .filter(|(_, value)| value.first() == Some(&SEALED))
+        {
+            let own = || has_own_key(&key).then(|| self.within.keys.hash(&key));
+            let hash = hash_in(&key).map(|(_, hash)| hash).or_else(own);
+            if let Some(hash) = hash.filter(|hash| buckets.contains(&self.bucket_of(hash, &key))) {
+                let sealed = sealer.seal(hash, &key, &[&self.open(&hash, &key, value)?]);
+                puts.push(Put::set(key, sealed));
+            }
+        }
+        self.tree.put_ordered(&puts)?;
+        Ok(last)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use journey_types::{ClusterKey, CustomerKey, slot_of};
+
+    use super::*;
+    use crate::{MemoryEngine, SealingKeys};
+
+    fn head(n: usize) -> Vec<u8> {
+        let customer = CustomerKey {
+            workspace: "shop".parse().unwrap(),
+            customer: format!("c{n}").parse().unwrap(),
+        };
+        Table::Customer
+            .customer_key(slot_of(&ClusterKey::new([1; 16]), &customer), &customer)
+            .finish()
+    }
+
+    #[test]
+    fn what_was_overwritten_opens_no_more_and_everything_else_does_after_a_crash_too() {
+        let folder = tempfile::tempdir().unwrap();
+        let disk: Arc<dyn Engine> = Arc::new(MemoryEngine::new(8_192));
+        let start = || {
+            let keys = SealingKeys::open_or_create(&folder.path().join("KEYS")).unwrap();
+            SealedEngine::new(Arc::clone(&disk), Arc::new(keys), 4_096, false)
+        };
+        let (tree, counts) = (start().tree("p3").unwrap(), b"a cart".to_vec());
+        tree.put_ordered(&[
+            Put::set(head(0), "secret"),
+            Put::set(counts.clone(), "secret"),
+        ])
+        .unwrap();
+        let raw = disk.tree("p3").unwrap();
+        let old_pages = raw.range(Bound::Unbounded, Bound::Unbounded, 10).unwrap();
+        let keys: Vec<_> = (0..2_000).map(head).chain([counts.clone()]).collect();
+        tree.put_ordered(
+            &keys
+                .iter()
+                .map(|key| Put::set(key.clone(), "now"))
+                .collect::<Vec<_>>(),
+        )
+        .unwrap();
+        let all_read = || {
+            let tree = start().tree("p3").unwrap();
+            keys.iter()
+                .all(|key| tree.get(key).unwrap().unwrap() == b"now")
+        };
+
+        let some = Bucket::all_of(3).into_iter().step_by(2).collect();
+        start().keys.begin_renewal(&some).unwrap();
+        assert!(all_read(), "killed before any row was sealed anew");
+        start().renew_keys(3, Some(&[head(0)])).unwrap();
+        assert!(all_read() && start().keys.renewing(&some).is_empty());
+
+        old_pages
+            .into_iter()
+            .for_each(|(key, value)| raw.put_ordered(&[Put::set(key, value)]).unwrap());
+        let tree = start().tree("p3").unwrap();
+        assert!(tree.get(&head(0)).is_err() && tree.get(&counts).is_err());
+    }
+}

@@ -1,0 +1,90 @@
+//! Who may be one person.
+
+use std::collections::BTreeMap;
+use std::io::read_to_string;
+
+use journey_model::{IdentityRules, Matcher, Normaliser};
+use journey_types::Value;
+
+use super::{SHOP, tell};
+use crate::world::World;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn slips_and_shared_addresses_make_candidates_and_merge_nobody() -> anyhow::Result<()> {
+    let world = World::with_journeys(SHOP).await?;
+    for (id, name, email) in [
+        ("1", "Zoë Miller", "zoe@example.org"),
+        ("2", "miller, zoe", "zeo@example.org"),
+        ("3", "Ann Ray", "rays@example.org"),
+        ("4", "Bob Ray", "Rays@Example.org"),
+        ("5", "Cy Twombly", "cy@example.com"),
+    ] {
+        tell(
+            &world.client,
+            id,
+            "identify",
+            &format!(r#"{{"name": "{name}", "email": "{email}"}}"#),
+        )
+        .await?;
+    }
+    let found = world.ctl.json(&["customer", "candidates"])?;
+    let found: Vec<String> = found
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| format!("{} {} {}", it["customer"], it["other"], it["evidence"]).replace('"', ""))
+        .collect();
+    assert_eq!(
+        found,
+        ["1 2 similar email, same name", "3 4 same email, other name"]
+    );
+    Ok(())
+}
+
+/// Febrl's second data set, of the Australian National University: made-up people with known duplicates.
+#[test]
+fn duplicates_of_febrl_are_found_by_name_and_address() -> anyhow::Result<()> {
+    let Some(path) = tests::real_data("febrl/dataset2.csv.gz") else {
+        return Ok(());
+    };
+    let text = read_to_string(flate2::read::GzDecoder::new(std::fs::File::open(path)?))?;
+    let mut rows = text
+        .lines()
+        .map(|line| line.split(',').map(str::trim).collect::<Vec<_>>());
+    let header = rows.next().unwrap();
+    let (name, address, code) = (Normaliser::Name, Normaliser::Address, Normaliser::Code);
+    // Not the date of birth and the social security number: few shops know those.
+    let identifiers = header[1..]
+        .iter()
+        .map(|it| (*it).to_owned())
+        .zip([name, name, code, address, address, address, code]);
+    let mut matcher = Matcher::new(&IdentityRules {
+        identifiers: identifiers.collect(),
+        ..IdentityRules::default()
+    });
+    let (mut people, mut n_records) = (Vec::new(), BTreeMap::new());
+    for row in rows {
+        matcher.add(
+            &header
+                .iter()
+                .zip(&row)
+                .map(|(name, cell)| ((*name).to_owned(), Value::text(*cell)))
+                .collect(),
+        );
+        let person = row[0].split('-').nth(1).unwrap();
+        people.push(person);
+        *n_records.entry(person).or_insert(0_usize) += 1;
+    }
+    let found = matcher.candidates();
+    let n_right = found
+        .iter()
+        .filter(|it| people[it.pair.0] == people[it.pair.1])
+        .count();
+    let n_true: usize = n_records.values().map(|n| n * (n - 1) / 2).sum();
+    eprintln!(
+        "{} candidates, {n_right} of them right, of {n_true} true pairs",
+        found.len()
+    );
+    assert!(n_right * 10 >= found.len().max(n_true) * 9);
+    Ok(())
+}

@@ -1,0 +1,195 @@
+//! After an erasure nobody reads anything of the person, not with all keys that are left.
+
+use std::ops::Bound::Unbounded;
+use std::path::Path;
+
+use journey_archive::{Archives, Retention};
+use journey_client::wire;
+use journey_consensus::GroupId;
+use journey_partition::JournalPosition;
+use journey_storage::{DataFolder, DataFolderOptions, Scan};
+use journey_types::{Lsn, PartitionId, TimeSpan, Timestamp};
+use tests::{ClusterProcess, Ctl, NodeProcess};
+
+use super::{SHOP, expect_person, said, tell, told};
+use crate::at_rest::{expect_silent_files, holds};
+use crate::backup::{restore, with_key};
+use crate::cluster_world::client_of;
+use crate::world::{publish, send};
+
+const PLANTED: &str = "Quetzalcoatl";
+const PARTITIONS: u32 = 2;
+
+fn open(data: &Path) -> anyhow::Result<DataFolder> {
+    Ok(DataFolder::open(DataFolderOptions {
+        path: data.to_owned(),
+        log_cache_bytes: 1 << 24,
+        state_cache_bytes: 1 << 24,
+    })?)
+}
+
+/// The keys of the rows that tell of something, by tree.
+fn rows_with(folder: &DataFolder, text: &str) -> anyhow::Result<Vec<(String, Vec<u8>)>> {
+    let mut found = Vec::new();
+    for name in folder.state().tree_names() {
+        for row in Scan::new(folder.state().tree(&name)?.as_ref(), Unbounded, Unbounded) {
+            let (key, value) = row?;
+            found.extend(holds(&value, text).then(|| (name.clone(), key)));
+        }
+    }
+    Ok(found)
+}
+
+fn archive_has(folder: &DataFolder, text: &str) -> anyhow::Result<bool> {
+    let retention = Retention {
+        age_max: TimeSpan::from_days(30),
+        size_bytes_max: 1 << 30,
+    };
+    let archives = Archives::new(folder.path(), &folder.keys(), Some(retention));
+    let (end, mut records) = (
+        JournalPosition {
+            lsn: Lsn::new(1 << 30),
+            stamp: Timestamp::EPOCH,
+        },
+        Vec::new(),
+    );
+    for partition in (0..PARTITIONS).map(PartitionId::new) {
+        let (archive, mut after) = (archives.open(partition, end)?.unwrap(), Lsn::default());
+        while let Some(page) = archive.read(after, end.lsn, Timestamp::EPOCH)?.page {
+            after = page.to.lsn;
+            records.extend(page.records);
+        }
+    }
+    Ok(holds(&records, text))
+}
+
+/// In traits, properties, rendered texts and decisions.
+async fn plant(client: &journey_client::Client) -> anyhow::Result<Vec<wire::EventResult>> {
+    let planted = format!(r#"{{"name": "{PLANTED}"}}"#);
+    let mut results = Vec::new();
+    for (id, name) in [
+        ("anonymous:1", "cart"),
+        ("anonymous:1", "seen"),
+        ("ann", "identify"),
+    ] {
+        results.push(tell(client, id, name, &planted).await?);
+    }
+    tell(client, "bob", "seen", r#"{"name": "Bystander"}"#).await?;
+    tell(client, "ann", "login", r#"{"anonymous_id": "1"}"#).await?;
+    expect_person(client, "anonymous:1", ("ann", 1)).await?;
+    tell(
+        client,
+        "ann",
+        "consent",
+        &format!(r#"{{"purpose": "{PLANTED}", "granted": true}}"#),
+    )
+    .await?;
+    for name in ["left"].into_iter().chain(["seen"; 20]) {
+        results.push(tell(client, "anonymous:1", name, &planted).await?);
+    }
+    expect_person(client, "anonymous:1", ("ann", 21)).await?;
+    Ok(results)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let (programs, key) = with_key(folder.path())?;
+    let place = folder.path().join("backups").display().to_string();
+    let programs = programs.with_environment("JOURNEY__BACKUP__TO", &place);
+    let mut cluster = ClusterProcess::start(&programs, 3, PARTITIONS).await?;
+    let (client, ctl) = (
+        client_of(&cluster, 0).await?,
+        Ctl::new(&programs, cluster.nodes()[0].address()),
+    );
+    publish(&client, SHOP).await?;
+    let entries = plant(&client).await?;
+    said(&ctl, &["backup", "create"]).await?;
+
+    // One node is away. A copy of its folder stands for what a disk keeps of overwritten files.
+    cluster.node(2).terminate()?;
+    let before = folder.path().join("before");
+    assert!(
+        std::process::Command::new("cp")
+            .arg("-r")
+            .args([cluster.nodes()[2].data_dir(), &before])
+            .status()?
+            .success()
+    );
+    let hers = rows_with(&open(&before)?, PLANTED)?;
+    assert!(
+        !hers.is_empty() && archive_has(&open(&before)?, PLANTED)?,
+        "the search finds what is there"
+    );
+    said(&ctl, &["customer", "erase", "anonymous:1", "--yes"]).await?;
+    let pending = ctl.run(&["customer", "erasures"])?;
+    assert!(
+        pending.code == 1 && pending.stdout.contains("does not answer"),
+        "{pending:?}"
+    );
+    (0..2).try_for_each(|at| cluster.node(at).kill())?;
+    cluster.restart(&[0, 1, 2])?;
+    cluster.wait_whole().await?;
+    assert!(
+        said(&ctl, &["customer", "erasures"])
+            .await?
+            .starts_with("2 identifiers erased; ")
+    );
+    for id in ["ann", "anonymous:1"] {
+        let late = tests::wait_until("an answer", || async {
+            send(&client, told(id, "seen", ""))
+                .await
+                .ok()
+                .filter(|it| !it.retry)
+        });
+        assert_eq!(late.await?.reason, "ERASED");
+    }
+    said(&ctl, &["audit", "verify"]).await?;
+
+    (0..3).try_for_each(|at| cluster.node(at).kill())?;
+    for node in cluster.nodes() {
+        expect_silent_files(node.data_dir(), &[PLANTED])?;
+        let data = open(node.data_dir())?;
+        assert!(rows_with(&data, PLANTED)?.is_empty() && !archive_has(&data, PLANTED)?);
+        assert!(!rows_with(&data, "bob")?.is_empty() || archive_has(&data, "Bystander")?);
+        let group =
+            |it: &wire::EventResult| GroupId::of_partition(PartitionId::new(it.partition)).get();
+        assert!(
+            entries
+                .iter()
+                .all(|it| data.keys().log_entry(group(it), it.index).is_none())
+        );
+    }
+    std::fs::copy(
+        cluster.nodes()[2].data_dir().join("KEYS"),
+        before.join("KEYS"),
+    )?;
+    let old = open(&before)?;
+    assert!(
+        hers.iter()
+            .all(|(tree, key)| old.state().tree(tree).unwrap().get(key).is_err()),
+        "old rows open no more"
+    );
+    expect_tombstone_in_backup(&place, &key, &folder.path().join("restored")).await
+}
+
+async fn expect_tombstone_in_backup(place: &str, key: &str, data: &Path) -> anyhow::Result<()> {
+    let restored = restore(place, key, data)?;
+    assert_eq!(restored.code, 0, "{restored:?}");
+    assert_eq!(rows_with(&open(data)?, PLANTED)?, []);
+    let programs = crate::world::programs();
+    let node = NodeProcess::start(&programs, data, &[])?;
+    let (client, ctl) = (
+        journey_client::Client::connect(node.address()).await?,
+        Ctl::new(&programs, node.address()),
+    );
+    expect_person(&client, "bob", ("bob", 1)).await?;
+    assert!(
+        ctl.run(&["customer", "show", "ann"])?
+            .stderr
+            .contains("it was erased")
+    );
+    said(&ctl, &["customer", "readmit", "ann"]).await?;
+    tell(&client, "ann", "seen", "").await?;
+    expect_person(&client, "ann", ("ann", 1)).await.map(drop)
+}
