@@ -62,6 +62,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.AtlasService",
             "v1.AuditService",
             "v1.BackupService",
+            "v1.CareService",
             "v1.ClusterService",
             "v1.CustomerService",
             "v1.DeadLetterService",

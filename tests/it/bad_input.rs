@@ -39,8 +39,8 @@ const DOCUMENTS: &[(&str, &[&str])] = &[
         &["not available yet", "decide"],
     ),
     (
-        "journey: j\nentry: [ { event: a } ]\npolicy: { when_struggling_elsewhere: slow }\nsteps:\n  s: { delay: 1d }\n",
-        &["not available yet", "when_struggling_elsewhere"],
+        "journey: j\nentry: [ { event: a } ]\npolicy: { when_struggling_elsewhere: slwo }\nsteps:\n  s: { delay: 1d }\n",
+        &["slwo", "slow"],
     ),
     (
         "journey: j\nentry: [ { event: a } ]\nsteps:\n  s: { delay: 1d }\ntests: [ { name: t, given: [ { at: 0s, event: a } ], expect: { stat: active } } ]\n",

@@ -113,6 +113,34 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "data_gaps::gaps_name_journey_field_and_source_and_the_proposed_schema_refuses_nothing",
     ),
     (
+        "journeyctl customer emotion",
+        "stories::the_bank_sells_nothing_until_the_password_is_reset",
+    ),
+    (
+        "journeyctl queue list",
+        "stories::the_bank_sells_nothing_until_the_password_is_reset",
+    ),
+    (
+        "journeyctl queue show",
+        "stories::the_bank_sells_nothing_until_the_password_is_reset",
+    ),
+    (
+        "journeyctl queue done",
+        "stories::the_bank_sells_nothing_until_the_password_is_reset",
+    ),
+    (
+        "CareService/GetEmotion",
+        "stories::the_bank_sells_nothing_until_the_password_is_reset",
+    ),
+    (
+        "CareService/ListQueues",
+        "stories::the_bank_sells_nothing_until_the_password_is_reset",
+    ),
+    (
+        "CareService/CompleteTask",
+        "stories::the_bank_sells_nothing_until_the_password_is_reset",
+    ),
+    (
         "journeyctl audit list",
         "security/audit::every_change_has_its_caller_in_a_chain_that_holds",
     ),
@@ -700,7 +728,7 @@ const SHOWN_BY: &[(&str, &str)] = &[
     ),
     (
         "journeyctl op apply",
-        "operations/story::the_story_ends_with_its_counts_on_three_nodes",
+        "stories::the_week_of_the_energy_supplier_ends_with_its_counts",
     ),
     (
         "journeyctl op list",

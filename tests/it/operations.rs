@@ -3,7 +3,6 @@
 
 mod edits;
 mod in_force;
-mod story;
 
 use journey_client::wire;
 use journey_client::wire::directive::Verb;

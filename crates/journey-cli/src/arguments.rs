@@ -12,6 +12,7 @@ mod given;
 mod journey;
 mod mail;
 mod operation;
+mod queue;
 mod schema;
 mod segment;
 mod token;
@@ -45,6 +46,7 @@ pub(crate) use self::operation::{
     AskerArguments, CareArguments, InsideArguments, LaunchArguments, OperationCommand,
     PublishArguments,
 };
+pub(crate) use self::queue::QueueCommand;
 pub(crate) use self::schema::{SchemaCommand, SeenArguments};
 pub(crate) use self::segment::SegmentCommand;
 pub(crate) use self::token::{RoleName, TokenCommand};
@@ -147,6 +149,9 @@ pub enum Command {
     /// See what sources send and what journeys lack, and get a schema proposed.
     #[command(subcommand)]
     Schema(SchemaCommand),
+    /// See and complete the tasks of people.
+    #[command(subcommand)]
+    Queue(QueueCommand),
     /// Look at customers.
     #[command(subcommand)]
     Customer(CustomerCommand),

@@ -3,6 +3,7 @@
 mod candidates;
 mod caps;
 mod consent;
+mod emotion;
 mod explain;
 mod identity;
 mod inside;
@@ -44,6 +45,7 @@ pub(crate) async fn run(
         | CustomerCommand::Explain { .. }
         | CustomerCommand::Consent(_)
         | CustomerCommand::Timeline(_)
+        | CustomerCommand::Emotion { .. }
         | CustomerCommand::Identity(_)
         | CustomerCommand::Export { ids: None, .. } => Vec::new(),
     };
@@ -72,6 +74,7 @@ pub(crate) async fn run(
         CustomerCommand::Timeline(arguments) => {
             timeline::run(&client, workspace, arguments, *output).await?;
         }
+        CustomerCommand::Emotion { id } => emotion::run(&client, workspace, id, *output).await?,
         CustomerCommand::Identity(command) => {
             return identity::run(command, (nodes, &client), workspace, *output).await;
         }

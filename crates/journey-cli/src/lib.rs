@@ -43,6 +43,8 @@ mod run;
 mod segment;
 
 mod schema;
+
+mod queue;
 mod simulate;
 mod sources;
 mod target;

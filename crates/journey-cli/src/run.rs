@@ -11,7 +11,7 @@ use crate::output::{Output, remark};
 use crate::target::Target;
 use crate::{
     atlas, audit, backup, cluster, config, console, context, customer, deadletter, debug, document,
-    event, ingest, journey, log_level, mail, node, operation, partition, quarantine, schema,
+    event, ingest, journey, log_level, mail, node, operation, partition, quarantine, queue, schema,
     segment, simulate, token, top, upgrade, worker, workspace,
 };
 
@@ -68,6 +68,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Event(command) => event::run(command, nodes, workspace, output).await,
         Command::Customer(command) => customer::run(command, nodes, workspace, &output).await,
         Command::Schema(command) => schema::run(command, nodes, workspace, output).await,
+        Command::Queue(command) => queue::run(command, nodes, workspace, output).await,
         Command::Atlas => atlas::run(nodes, output).await,
         Command::Segment(command) => segment::run(command, nodes, workspace, &output).await,
         Command::Context(command) => context::run(command, nodes, &output).await,

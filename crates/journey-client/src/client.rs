@@ -55,6 +55,7 @@ macro_rules! unary {
     };
 }
 
+mod care;
 mod identity;
 
 impl Client {

@@ -137,6 +137,7 @@ fn turn(state: &CustomerState, name: &str, key: i64) -> Decision {
         waves: &[],
         worths: &GoalWorths::default(),
         canary_places: &journey_customer::CanaryPlaces::default(),
+        dwell_norms: &journey_customer::DwellNorms::default(),
         stored_format: StoredFormat::NEWEST,
     };
     let mode = IngestMode::Live;

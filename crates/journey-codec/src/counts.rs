@@ -49,6 +49,7 @@ message! {
         24 => n_moved_in,
         25 => n_moved_out,
         26 => operations,
+        27 => care,
     }
 }
 

@@ -219,6 +219,7 @@ pub(crate) fn write_state(state: &CustomerState, out: &mut Writer<'_>) {
         standing: _,
         steering: _,
         identity: _,
+        care: _,
         paused_turn: _,
         timeline: _,
     } = state;

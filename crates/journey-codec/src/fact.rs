@@ -1,6 +1,7 @@
 //! Facts: the numbers of their kinds and fields. A number once released keeps its meaning for ever,
 //! and the families share one row of numbers.
 
+mod care;
 mod contact;
 mod experiments;
 mod identity;
@@ -11,11 +12,11 @@ mod steering;
 mod words;
 
 use journey_customer::{
-    ArmedTimer, ContactFact, Departure, EffectFact, EndedJourney, Ending, Enrollment, EntryFact,
-    EntrySource, ExperimentFact, FactBody, FallbackScope, Feed, HistoryFact, IdentityFact,
-    IncidentFact, InstanceEntered, InstanceFact, InstanceRef, MessageGranted, Outcome, ProfileFact,
-    QuarantinedCommand, RaisedEvent, SetAside, StandingFact, SteeringFact, TimerKind, TurnFact,
-    Usage, WaitState, WorkEmitted,
+    ArmedTimer, CareFact, ContactFact, Departure, EffectFact, EndedJourney, Ending, Enrollment,
+    EntryFact, EntrySource, ExperimentFact, FactBody, FallbackScope, Feed, HistoryFact,
+    IdentityFact, IncidentFact, InstanceEntered, InstanceFact, InstanceRef, MessageGranted,
+    Outcome, ProfileFact, QuarantinedCommand, RaisedEvent, SetAside, StandingFact, SteeringFact,
+    TimerKind, TurnFact, Usage, WaitState, WorkEmitted,
 };
 use journey_types::{BirthIndex, Destination};
 
@@ -71,6 +72,7 @@ families! {
     Standing(StandingFact),
     Steering(SteeringFact),
     Identity(IdentityFact),
+    Care(CareFact),
 }
 
 fn read_born(wire: Wire<'_>) -> Result<FactBody, CodecError> {

@@ -7,6 +7,7 @@
 )]
 
 mod added;
+mod care;
 mod contact;
 mod experiments;
 mod facts;
@@ -248,6 +249,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         ])
         .chain(added::operations())
         .chain(steering::facts())
+        .chain(care::facts())
         .chain(identity::facts())
         .chain(contact::facts().into_iter().map(|(_, body)| body))
         .collect();

@@ -15,8 +15,8 @@ use crate::limits::STREAMS_MAX;
 use crate::notices::Notices;
 use crate::pages::{self, Pages};
 use crate::{
-    assets, atlas, cluster, customers, guard, journeys, own_view, policies, segments, set_aside,
-    sign_in, write,
+    assets, atlas, cluster, customers, guard, journeys, own_view, policies, queues, segments,
+    set_aside, sign_in, write,
 };
 
 /// What a console needs to know.
@@ -86,6 +86,7 @@ fn make_pages(app: App) -> Router {
         .merge(atlas::routes())
         .merge(customers::routes())
         .merge(segments::routes())
+        .merge(queues::routes())
         .merge(policies::routes())
         .merge(cluster::routes())
         .merge(set_aside::routes())

@@ -2,6 +2,7 @@
 
 mod changes;
 mod contact;
+mod emotion;
 mod explained;
 mod happenings;
 mod list;

@@ -35,6 +35,8 @@ mod prose;
 mod segments;
 
 mod own_view;
+
+mod queues;
 mod set_aside;
 mod sign_in;
 mod visit;

@@ -13,6 +13,7 @@ pub(crate) enum Section {
     Journeys,
     Atlas,
     Customers,
+    Queues,
     Segments,
     Policies,
     Cluster,
@@ -20,10 +21,11 @@ pub(crate) enum Section {
 }
 
 /// Sections in the order in which they are shown.
-const SECTIONS: [(Section, &str, &str); 7] = [
+const SECTIONS: [(Section, &str, &str); 8] = [
     (Section::Journeys, "Journeys", "/console/journeys"),
     (Section::Atlas, "Atlas", "/console/atlas"),
     (Section::Customers, "Customers", "/console/customers"),
+    (Section::Queues, "Queues", "/console/queues"),
     (Section::Segments, "Segments", "/console/segments"),
     (Section::Policies, "Policies", "/console/policies"),
     (Section::Cluster, "Cluster", "/console/cluster"),

@@ -227,6 +227,7 @@ impl Customer {
             waves: &[],
             worths: &GoalWorths::default(),
             canary_places: &journey_customer::CanaryPlaces::default(),
+            dwell_norms: &journey_customer::DwellNorms::default(),
             stored_format: StoredFormat::NEWEST,
         };
         decide(&self.state, command, &context).unwrap()

@@ -18,6 +18,7 @@ mod consent;
 mod exclusive;
 mod hand_over;
 mod quiet_hours;
+mod recovery;
 mod worth;
 
 use std::sync::Arc;
@@ -140,6 +141,8 @@ pub(crate) enum Reason {
     QuietHours,
     /// Another journey of this exclusive group speaks.
     Exclusive(String),
+    /// The customer has this struggle.
+    Struggle(String),
     /// It waited for this as long as it may.
     DeferredTooLong(Box<Self>),
 }
@@ -154,6 +157,7 @@ impl Reason {
             Self::CapReached(cap) => format!("cap_reached: {cap}"),
             Self::TooManyCounted => "too_many_counted".to_owned(),
             Self::QuietHours => "quiet_hours".to_owned(),
+            Self::Struggle(words) => format!("struggle: {words}"),
             Self::Exclusive(group) => format!("exclusive: {group}"),
             Self::DeferredTooLong(held_by) => {
                 format!("deferred_too_long: {}", held_by.code().replace(": ", " "))
@@ -188,9 +192,10 @@ struct Hold {
 type Rule = fn(&Turn<'_>, &Intent<'_>, &[Channel]) -> Verdict;
 
 /// In the order of JOURNEYS section 7.
-const RULES: [Rule; 5] = [
+const RULES: [Rule; 6] = [
     consent::covers_purpose,
     channel::is_available,
+    recovery::comes_first,
     caps::leave_room,
     quiet_hours::are_over,
     exclusive::is_first,

@@ -82,6 +82,8 @@ pub struct JourneyCounts {
     pub n_moved_out: u64,
     /// What the latest operations did, by their numbers.
     pub operations: BTreeMap<u32, OperationCounts>,
+    /// Emotions and struggles, once there were any.
+    pub care: Option<crate::CareCounts>,
 }
 
 /// Counts of one step.
@@ -175,7 +177,9 @@ impl JourneyCounts {
             n_moved_in,
             n_moved_out,
             operations,
+            care,
         } = other;
+        care.iter().for_each(|it| self.add_care(it));
         self.n_moved_in += n_moved_in;
         self.n_moved_out += n_moved_out;
         for (number, counts) in operations {
@@ -284,6 +288,7 @@ impl JourneyCounts {
                 joins_another,
             } => self.move_in(step, is_parked, joins_another),
             Count::ExitUndone(reason) => self.undo_exit(reason),
+            Count::Care(care) => self.add_care(care),
             Count::Transferred(transfer) => self.transfer(transfer),
         }
     }
@@ -314,6 +319,10 @@ impl JourneyCounts {
         places.fold(false, |was_one, obstacles| {
             obstacles.forget(customer) | was_one
         })
+    }
+
+    fn add_care(&mut self, more: &crate::CareCounts) {
+        self.care.get_or_insert_default().add(more);
     }
 
     fn enter(&mut self, step: Option<&StepId>, is_beside: bool, entry: &EntrySource) {

@@ -58,6 +58,8 @@ pub struct DecideContext<'a> {
     pub worths: &'a GoalWorths,
     /// What is left in canaries for a number of customers.
     pub canary_places: &'a CanaryPlaces,
+    /// How long others stay on each page.
+    pub dwell_norms: &'a crate::DwellNorms,
     /// Journeys whose schedule has everybody visited now.
     pub waves: &'a [Wave],
     /// What facts may say: one that came with a later stored format is not emitted yet.

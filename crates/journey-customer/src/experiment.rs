@@ -81,6 +81,8 @@ pub struct Participation {
     pub value_micros: i64,
     /// Whether a step of it has failed.
     pub has_failed: bool,
+    /// Whether the customer was upset while it ran.
+    pub was_upset: bool,
 }
 
 impl Measure for Participation {
@@ -106,6 +108,8 @@ pub struct ArmResults {
     pub withdrawn: u64,
     /// Customers of whom a step has failed; counted for canaries alone.
     pub failed: u64,
+    /// Customers who began to struggle or came to feel bad inside; likewise.
+    pub upset: u64,
 }
 
 impl ArmResults {
@@ -125,7 +129,9 @@ impl ArmResults {
             messages,
             withdrawn,
             failed,
+            upset,
         } = others;
+        self.upset += upset;
         self.failed += failed;
         self.people += people;
         for (goal, n) in goals {
@@ -223,6 +229,7 @@ impl ExperimentFact {
                     if let Some(part) = part.filter(|part| part.phase == arm.phase) {
                         let value = i64::try_from(results.value_micros).unwrap_or_default();
                         part.value_micros = part.value_micros.saturating_add(value);
+                        part.was_upset |= results.upset > 0;
                         part.has_failed |= results.failed > 0;
                     }
                 }
@@ -246,6 +253,7 @@ fn take_part(state: &mut CustomerState, instance: &InstanceRef, arm: &ArmRef) {
             instance: instance.number,
             value_micros: 0,
             has_failed: false,
+            was_upset: false,
         },
     );
     if participations.len() > PARTICIPATIONS_MAX {

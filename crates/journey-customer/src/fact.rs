@@ -9,6 +9,7 @@ use journey_types::{
     BirthIndex, DefinitionVersion, InstanceNumber, JourneyId, Sequence, Timestamp,
 };
 
+use crate::care::CareFact;
 use crate::contact::ContactFact;
 use crate::effect::EffectFact;
 use crate::entry::EntryFact;
@@ -64,6 +65,8 @@ pub enum FactBody {
     Steering(SteeringFact),
     /// Something happened between identifiers.
     Identity(IdentityFact),
+    /// Something was learned of how the customer is doing.
+    Care(CareFact),
     /// A turn did not end at once.
     Turn(TurnFact),
 }
@@ -84,6 +87,7 @@ impl FactBody {
             Self::Incident(fact) => fact.traces(),
             Self::Standing(fact) => fact.traces(),
             Self::Steering(fact) => fact.traces(),
+            Self::Care(fact) => fact.traces(),
             Self::Identity(fact) => fact.traces(),
             Self::Turn(fact) => fact.traces(),
         }
@@ -103,7 +107,7 @@ families! {
     Profile(ProfileFact), History(HistoryFact), Entry(EntryFact), Instance(InstanceFact), Effect(EffectFact),
     Contact(ContactFact), Experiment(ExperimentFact), Incident(IncidentFact), Standing(StandingFact),
     Steering(SteeringFact),
-    Identity(IdentityFact), Turn(TurnFact)
+    Identity(IdentityFact), Care(CareFact), Turn(TurnFact)
 }
 
 /// Names an instance together with its journey, so that counts per journey and version can be kept

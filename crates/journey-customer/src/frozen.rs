@@ -37,6 +37,15 @@ pub const SENDERS_MAX: usize = 2_000;
 /// Effects of which a customer remembers where they went: as many as it may have instances.
 pub const MOVED_EFFECTS_MAX: usize = 1_000;
 
+/// Points of a customer's curve: weeks of surveys and troubles.
+pub const CURVE_POINTS_MAX: usize = 32;
+
+/// Events that one detector remembers of a customer: twice as many as it may be told to count.
+pub const SIGHTINGS_MAX: usize = 16;
+
+/// Events that the counts of a journey tell apart as what people did after a struggle.
+pub const NEXT_MOVES_MAX: usize = 64;
+
 const _: () = assert!(
     DEDUPE_CHUNK_IDS_MAX.is_multiple_of(DEDUPE_OPEN_IDS_MAX),
     "a chunk is made of full segments"

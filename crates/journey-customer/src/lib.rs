@@ -9,7 +9,7 @@
 //!
 //! Start at [`decide()`] and [`apply()`]; a turn runs in `turn/`, each kind of step in `step/`, the
 //! rules between journeys in `arbiter/`. Each topic (`profile`, `history`, `entry`, `instance`,
-//! `effect`, `contact`, `experiment`, `incident`, `standing`, `identity`, `paused_turn`) has its facts, its
+//! `effect`, `contact`, `experiment`, `incident`, `standing`, `identity`, `care`, `paused_turn`) has its facts, its
 //! part of the state and what its facts do to it in one place.
 
 mod command;
@@ -37,6 +37,8 @@ mod standing;
 mod steering;
 
 mod identity;
+
+mod care;
 
 mod paused_turn;
 
@@ -71,6 +73,10 @@ mod varint;
 
 pub use apply::apply;
 pub use arbiter::{CapUse, GoalWorths, cap_uses};
+pub use care::{
+    Care, CareCounts, CareFact, CurvePoint, DwellNorms, Emotion, Episode, Evidence, IntentScore,
+    Level, NextMove, Sighting, StepCare, Struggles,
+};
 pub use command::{Command, IngestMode, Outcome, ParkedInstances, Rejection, Reply};
 pub use contact::{
     ALL_JOURNEYS, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest,

@@ -147,6 +147,37 @@ pub const RESEND_PAUSE_LATER: TimeSpan = TimeSpan::from_secs(3);
 /// How long a customer holds versions that it gave away: longer than a publish asks all partitions.
 pub const MOVED_VERSIONS_KEPT_FOR: TimeSpan = TimeSpan::from_hours(1);
 
+/// Pieces of evidence of one customer, the newest: ten of the lightest make a struggle.
+pub const EVIDENCE_MAX: usize = 32;
+
+/// Bytes of a target, topic or page that a detector keeps.
+pub const SIGHTING_SIZE_BYTES_MAX: usize = 128;
+
+/// A longer gap between two pages begins another visit: JOURNEYS section 7.
+pub const VISIT_GAP_MAX: TimeSpan = TimeSpan::from_secs(30 * 60);
+
+/// Stays on a page from which on one can be called long: JOURNEYS section 7.
+pub const DWELL_CASES_MIN: u64 = 200;
+
+/// Pages of which a partition learns how long people stay: a megabyte or two.
+pub const DWELL_PAGES_MAX: usize = 2_000;
+
+/// An intent expires below this score: some half-lives after its last evidence.
+pub const INTENT_SCORE_MIN: f64 = 0.01;
+
+/// Events that are kept as the evidence of one intent.
+pub const INTENT_EVIDENCE_MAX: usize = 8;
+
+/// Below this valence a canary counts a customer as upset.
+pub const UPSET_BELOW: f64 = -0.5;
+
+/// How far ahead a condition is tried for fading: from when urgency has lost 3 %, until no trust is left.
+pub const FADING_LOOKS: std::ops::RangeInclusive<TimeSpan> =
+    TimeSpan::from_secs(15 * 60)..=TimeSpan::from_days(500);
+
+/// Events and messages in the briefing of a task: what is read before picking up the phone.
+pub const BRIEFING_LINES_MAX: usize = 10;
+
 const _: () = assert!(
     KEPT_EVENTS_SIZE_BYTES_MAX * 4 <= CUSTOMER_STATE_SIZE_BYTES_MAX,
     "a customer has room for more than what pauses keep"

@@ -32,6 +32,7 @@ impl CustomerState {
             identity,
             steering,
             key: _,
+            care: _,
             birth: _,
             last_sequence: _,
             stamp: _,

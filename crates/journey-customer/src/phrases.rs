@@ -167,6 +167,8 @@ phrases! {
     InstanceWent "identity" = "#{instance} of {journey} v{version} went to another identifier",
     ParcelSent "" = "{parcel} goes to {identifier}",
     TraitsToldBy "" = "traits told by {source}",
+    StruggleBegan "struggle" = "a struggle began: {reason}",
+    StruggleEnded "struggle" = "a struggle ended: {how}",
 }
 
 impl Phrase {

@@ -1,5 +1,6 @@
 //! What is said of each fact: one line, for tests, timelines and `journeyctl journal`.
 
+mod care;
 mod contact;
 mod effect;
 mod experiment;
@@ -60,6 +61,7 @@ pub(crate) fn tell(body: &FactBody, out: &mut Phrases) {
         FactBody::Experiment(fact) => experiment(fact, out),
         FactBody::Standing(fact) => standing(fact, out),
         FactBody::Steering(fact) => steering(fact, out),
+        FactBody::Care(fact) => care::care(fact, out),
         FactBody::Identity(fact) => identity::identity(fact, out),
         FactBody::Incident(fact) => incident(fact, out),
         FactBody::Turn(fact) => turn(fact, out),

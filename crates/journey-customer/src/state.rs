@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use journey_types::{BirthIndex, CustomerKey, InstanceNumber, JourneyId, Sequence, Timestamp};
 
+use crate::care::Care;
 use crate::contact::Contact;
 use crate::dedupe::Dedupe;
 use crate::effect::{Outbox, OutboxRow};
@@ -64,6 +65,8 @@ pub struct CustomerState {
     pub steering: Part<Steering>,
     /// Which other identifiers are the same person.
     pub identity: Part<Identity>,
+    /// What the customer is going through.
+    pub care: Part<Care>,
     /// What a turn left over when it reached its budget.
     pub paused_turn: Option<Arc<PausedTurn>>,
     /// The latest things that happened.
@@ -91,13 +94,14 @@ impl CustomerState {
             standing: Part::default(),
             steering: Part::default(),
             identity: Part::default(),
+            care: Part::default(),
             paused_turn: None,
             timeline: Timeline::default(),
         }
     }
 
     /// What its size is made of, but for event ids, which lie in rows of their own.
-    fn parts(&self) -> [&dyn PartSize; 10] {
+    fn parts(&self) -> [&dyn PartSize; 11] {
         // Every field by name, so that a new part cannot be forgotten here.
         let Self {
             profile,
@@ -110,6 +114,7 @@ impl CustomerState {
             standing,
             steering,
             identity,
+            care,
             key: _,
             birth: _,
             last_sequence: _,
@@ -121,7 +126,7 @@ impl CustomerState {
         } = self;
         [
             profile, history, instances, journeys, outbox, contact, incidents, standing, steering,
-            identity,
+            identity, care,
         ]
     }
 
@@ -161,6 +166,7 @@ impl CustomerState {
         let digests = self.contact.digests.values().map(|digest| digest.due_at);
         timers
             .chain(digests)
+            .chain(self.care.struggles.look_at)
             .chain(self.standing.next_look_at())
             .min()
     }

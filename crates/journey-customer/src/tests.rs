@@ -5,6 +5,7 @@
     reason = "laws look at the few facts that concern them"
 )]
 
+mod care;
 mod identities;
 mod script;
 

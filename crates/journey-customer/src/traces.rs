@@ -45,6 +45,8 @@ pub(crate) enum Change<'f> {
     Segments,
     /// What the customer cares for.
     Interests,
+    /// How the customer is doing.
+    Care,
     /// Where the customer stands in a journey.
     Journey(&'f JourneyId),
     /// The step or a variable of an instance.

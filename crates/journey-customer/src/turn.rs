@@ -15,6 +15,7 @@
 mod advance;
 mod budget;
 mod canary;
+mod care;
 mod changes;
 mod conditions;
 mod contact;
@@ -100,6 +101,8 @@ pub(crate) struct Turn<'a> {
     following: Option<&'a Operation>,
     /// The last operation that the customer was counted for.
     touched_by: u32,
+    /// Whether a struggle has ended whose messages were not ruled on anew yet.
+    may_speak_again: bool,
     /// While instances that came from another customer catch up with operations: which they are.
     arrivals: Option<Range<InstanceNumber>>,
     /// When pauses of single instances were lifted that end in this turn.
@@ -183,6 +186,7 @@ impl<'a> Turn<'a> {
             followed: 0,
             following: None,
             touched_by: 0,
+            may_speak_again: false,
             arrivals: None,
             lifted_at: None,
             trait_zone: OnceCell::new(),

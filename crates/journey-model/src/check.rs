@@ -161,6 +161,7 @@ pub fn check_within(
     policies::refuse_same_names(&mut files, published);
     policies::refuse_lost_caps(&mut files, published);
     policies::refuse_own_rates(&mut files);
+    policies::check_contagion(&mut files, published);
     policies::warn_of_idle_caps(&mut files);
     context::refuse_lost_facts(&mut files, published);
     published::refuse_lost_channels(&mut files, published);

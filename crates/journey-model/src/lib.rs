@@ -40,6 +40,8 @@ mod schema;
 mod segment;
 
 mod identity;
+
+mod care;
 mod step;
 
 mod json_schema;
@@ -70,6 +72,10 @@ pub use calendar::{
     unknown_zone_of_traits, until_local, zone_of_traits,
 };
 pub use canary::{Canary, CanarySettings, CanarySize};
+pub use care::{
+    CareField, CareRules, Contagion, Detector, DetectorRule, EMOTIONS, IntentRule, Restraint,
+    SENTIMENT, STRUGGLE_BEGINS_AT, STRUGGLE_EVENTS, Signal,
+};
 pub use catalog::{
     AggregateSpec, Catalog, CatalogError, ConditionInput, ConditionOwner, JourneyVersions,
     PublishedDocument, StandingCondition, StandingConditions,

@@ -60,3 +60,6 @@ pub const IDENTIFYING_TRAITS_MAX: usize = 16;
 /// Customers with one value who are all compared with one another: more share a placeholder or a common name,
 /// which says nothing by itself.
 pub const MATCH_BLOCK_MAX: usize = 50;
+
+/// How many events a detector may count up to: a customer remembers twice as many for each.
+pub const DETECTOR_TIMES_MAX: i64 = 8;

@@ -28,6 +28,7 @@ pub use self::holdout::HOLDOUT_WHOLE;
 pub use self::listeners::{EventListeners, Listeners};
 pub use self::migration::{Migration, MigrationChoice, TimerRule};
 use crate::calendar::{DailyTime, WeekdaySet, Window, ZoneChoice};
+use crate::care::Restraint;
 use crate::expression::{Entrances, Expression};
 use crate::policy::QuietHours;
 use crate::schedule::Schedule;
@@ -161,6 +162,8 @@ pub struct JourneyPolicy {
     pub quiet_hours: Option<QuietHours>,
     /// How many of [`HOLDOUT_WHOLE`] customers are held out; 0: none.
     pub holdout: u16,
+    /// What becomes of it while the customer struggles, and not in it.
+    pub when_struggling_elsewhere: Restraint,
 }
 
 /// Position of a step in its plan.

@@ -14,12 +14,13 @@ use std::collections::BTreeMap;
 use journey_types::{CapId, Channel, ContentId, JourneyId, PolicyId, Rate, TimeSpan};
 
 use crate::calendar::{DailyTime, ZoneChoice};
+use crate::care::CareRules;
 use crate::expression::Expression;
 use crate::plan::MessageStep;
 
 pub(crate) use canonical::{canonical, of_hours};
 pub(crate) use hours::read_quiet_hours;
-pub(crate) use read::{read_policy, read_purpose};
+pub(crate) use read::{named, read_key, read_patterns, read_policy, read_purpose};
 
 /// Consent purpose of journeys that name none.
 pub const SERVICE_PURPOSE: &str = "service";
@@ -46,6 +47,8 @@ pub struct Policies {
     pub quiet_hours: Vec<QuietHours>,
     /// Journeys of which only one speaks at a time.
     pub exclusive: BTreeMap<String, ExclusiveGroup>,
+    /// What is said of emotions and struggles.
+    pub care: CareRules,
 }
 
 /// What is said of a purpose.
@@ -225,6 +228,7 @@ impl Policies {
         self.caps.extend(other.caps);
         self.quiet_hours.extend(other.quiet_hours);
         self.exclusive.extend(other.exclusive);
+        self.care.add(other.care);
     }
 
     /// Whether a purpose is granted by whoever has not answered.

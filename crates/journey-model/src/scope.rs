@@ -1,5 +1,7 @@
 //! What an expression can see while it is evaluated: borrowed views, filled by the customer actor.
 
+use crate::care::CareField;
+
 use std::collections::BTreeMap;
 
 use journey_types::{
@@ -90,6 +92,11 @@ pub trait DerivedReader {
     /// `messages`, which only the content of a digest has: what it gathers.
     fn messages(&self) -> &[Value] {
         &[]
+    }
+
+    /// How the customer is doing.
+    fn care(&self, _field: CareField) -> Option<&Value> {
+        None
     }
 }
 

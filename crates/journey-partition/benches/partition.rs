@@ -181,6 +181,7 @@ fn turn(state: &CustomerState, name: &str) -> (CustomerState, Vec<journey_custom
         waves: &[],
         worths: &GoalWorths::default(),
         canary_places: &journey_customer::CanaryPlaces::default(),
+        dwell_norms: &journey_customer::DwellNorms::default(),
         stored_format: StoredFormat::NEWEST,
     };
     let (event, mode) = (event(name, state.key.clone(), 0), IngestMode::Live);

@@ -47,8 +47,8 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use journey_customer::{
-    CanaryPlaces, Command, CustomerState, DecideContext, Decision, DeliverySettings, GoalWorths,
-    Rejection,
+    CanaryPlaces, Command, CustomerState, DecideContext, Decision, DeliverySettings, DwellNorms,
+    GoalWorths, Rejection,
 };
 use journey_model::Catalog;
 use journey_types::{ClusterKey, CustomerKey, Lsn, StoredFormat, TimeSpan, Timestamp};
@@ -128,6 +128,7 @@ pub struct PartitionCore {
     worths_until: Timestamp,
     /// What is left in canaries, as of the turns that are decided.
     canary_places: CanaryPlaces,
+    dwell_norms: DwellNorms,
     workers: Workers,
     sweep: Sweep,
     replies: Replies,
@@ -189,6 +190,7 @@ impl PartitionCore {
             worths: GoalWorths::default(),
             worths_until: Timestamp::EPOCH,
             canary_places: CanaryPlaces::default(),
+            dwell_norms: DwellNorms::default(),
             workers: Workers::default(),
             sweep: Sweep::default(),
             replies: Replies::default(),

@@ -16,7 +16,7 @@ use journey_customer::{
     Command, CustomerState, DeliverySettings, EffectBody, Fact, IngestMode, Outcome, Parcel,
     ParcelBody,
 };
-use journey_model::Catalog;
+use journey_model::{Catalog, SENTIMENT};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{Engine, MemoryEngine};
 use journey_types::{
@@ -99,6 +99,7 @@ pub struct SoloPartition {
     served: BTreeSet<WorkspaceId>,
     credit: WorkerCredit,
     n_tickets: u64,
+    catalog: Arc<Catalog>,
     /// Customers with parcels.
     senders: BTreeSet<CustomerKey>,
 }
@@ -172,6 +173,7 @@ impl SoloPartition {
             served: BTreeSet::new(),
             credit: WorkerCredit::new(),
             n_tickets: 0,
+            catalog: Arc::default(),
             senders: BTreeSet::new(),
         };
         solo.input(Input::CatalogOffered(options.catalog))?;
@@ -221,9 +223,22 @@ impl SoloPartition {
     /// When the partition stops.
     pub fn submit(
         &mut self,
-        commands: Vec<(CustomerKey, Command)>,
+        mut commands: Vec<(CustomerKey, Command)>,
     ) -> Result<Vec<Answer>, PartitionError> {
-        for (customer, _) in &commands {
+        for (customer, command) in &mut commands {
+            // As a node does where events come in.
+            if let Command::Ingest { event, .. } = command
+                && let Some(score) = self
+                    .catalog
+                    .within(&customer.workspace)
+                    .policies
+                    .care
+                    .sentiment_of(event)
+            {
+                Arc::make_mut(event)
+                    .properties
+                    .insert(SENTIMENT.to_owned(), score);
+            }
             if !self.served.contains(&customer.workspace) {
                 self.serve(customer.workspace.clone())?;
             }
@@ -244,6 +259,9 @@ impl SoloPartition {
     /// # Errors
     /// When the partition stops.
     pub fn input(&mut self, input: Input) -> Result<(), PartitionError> {
+        if let Input::CatalogOffered(catalog) = &input {
+            self.catalog = Arc::clone(catalog);
+        }
         self.run(input)?;
         while let Some(sender) = self.senders.pop_first() {
             self.carry_parcels(&sender)?;

@@ -2,11 +2,13 @@
 
 mod obstacles;
 
+use crate::care::emotion_to_wire;
+
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
 
-use journey_customer::{JourneyCounts, StepCounts};
+use journey_customer::{JourneyCounts, NextMove, StepCare, StepCounts};
 use journey_model::{JourneyVersions, Plan};
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
@@ -72,6 +74,8 @@ pub(crate) fn merge_counts(sum: &mut wire::JourneyCounts, other: wire::JourneyCo
         (&mut sum.refused, other.refused),
         (&mut sum.emitted, other.emitted),
         (&mut sum.goals, other.goals),
+        (&mut sum.recovered_after, other.recovered_after),
+        (&mut sum.faded_after, other.faded_after),
     ];
     for (sums, others) in maps {
         for (name, n) in others {
@@ -80,6 +84,14 @@ pub(crate) fn merge_counts(sum: &mut wire::JourneyCounts, other: wire::JourneyCo
     }
     for (name, value) in other.goal_values {
         *sum.goal_values.entry(name).or_default() += value;
+    }
+    for (name, step) in other.care {
+        let sum = sum.care.entry(name).or_default();
+        sum.signals += step.signals;
+        sum.struggles += step.struggles;
+        step.sums
+            .into_iter()
+            .for_each(|(name, more)| *sum.sums.entry(name).or_default() += more);
     }
     for (name, step) in other.steps {
         let sum = sum.steps.entry(name).or_default();
@@ -101,8 +113,27 @@ pub(crate) fn counts_to_wire(sum: &JourneyCounts, now: Timestamp) -> wire::Journ
     for (reason, count) in &sum.entries_refused {
         *refused.entry(reason.clone()).or_insert(0) += count;
     }
+    let care = sum.care.clone().unwrap_or_default();
+    let felt = |it: &StepCare| wire::StepCare {
+        signals: it.n_signals,
+        sums: emotion_to_wire(it.sum),
+        struggles: it.n_struggles,
+    };
+    let moves = |n: fn(&NextMove) -> u64| {
+        care.next_moves
+            .iter()
+            .map(|(event, it)| (event.clone(), n(it)))
+            .collect()
+    };
     wire::JourneyCounts {
         entered: sum.entered,
+        care: care
+            .steps
+            .iter()
+            .map(|(id, it)| (id.to_string(), felt(it)))
+            .collect(),
+        recovered_after: moves(|it| it.n_recovered),
+        faded_after: moves(|it| it.n_faded),
         active: sum.active(),
         parked: sum.parked(),
         completed: sum.completed,

@@ -38,6 +38,8 @@ mod former_life;
 mod graph;
 mod hosted;
 mod identity;
+
+mod care;
 mod ingest;
 mod ingest_admission;
 mod ingest_budget;

@@ -270,3 +270,18 @@ pub const OWN_MESSAGES_MAX: usize = 50;
 
 /// Bytes of a corrected value: a postal address.
 pub const CORRECTION_SIZE_BYTES_MAX: usize = 512;
+
+/// Customers with open effects that a list of queues reads, over all partitions: about a second.
+pub const TASK_HOLDERS_LOOKED_AT_MAX: usize = 50_000;
+
+/// Tasks in a list: people work from its top.
+pub const TASKS_LISTED_MAX: usize = 100;
+
+/// Lines that are shown of one task, and bytes of each: a full list stays below a message's size.
+pub const TASK_LINES_MAX: usize = 60;
+
+/// See [`TASK_LINES_MAX`].
+pub const TASK_LINE_SIZE_BYTES_MAX: usize = 500;
+
+/// How long a task is claimed that is completed by hand: its outcome follows at once.
+pub const TASK_CLAIM_SPAN: TimeSpan = TimeSpan::from_secs(10);

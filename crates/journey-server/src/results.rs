@@ -90,6 +90,7 @@ fn to_wire(arm: String, results: &ArmResults) -> wire::ArmResults {
         arm,
         people: results.people,
         failed: results.failed,
+        upset: results.upset,
         messages: results.sent(),
         goals: results.goals.clone(),
         value: value / MICROS,
@@ -101,6 +102,7 @@ fn add(sum: &mut wire::ArmResults, other: &wire::ArmResults) {
     sum.arm.clone_from(&other.arm);
     sum.people += other.people;
     sum.failed += other.failed;
+    sum.upset += other.upset;
     sum.messages += other.messages;
     for (goal, n) in &other.goals {
         *sum.goals.entry(goal.clone()).or_default() += n;

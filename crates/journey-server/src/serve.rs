@@ -10,6 +10,7 @@ use journey_proto::v1::archive_service_server::ArchiveServiceServer;
 use journey_proto::v1::atlas_service_server::AtlasServiceServer;
 use journey_proto::v1::audit_service_server::AuditServiceServer;
 use journey_proto::v1::backup_service_server::BackupServiceServer;
+use journey_proto::v1::care_service_server::CareServiceServer;
 use journey_proto::v1::cluster_service_server::ClusterServiceServer;
 use journey_proto::v1::customer_service_server::CustomerServiceServer;
 use journey_proto::v1::dead_letter_service_server::DeadLetterServiceServer;
@@ -35,6 +36,7 @@ use crate::archive::ArchiveApi;
 use crate::atlas::AtlasApi;
 use crate::audit::AuditApi;
 use crate::backups::BackupApi;
+use crate::care::CareApi;
 use crate::cluster::ClusterApi;
 use crate::connections::{CountCalls, Incoming};
 use crate::customers::CustomerApi;
@@ -199,6 +201,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         DiagnosticsServiceServer::<DiagnosticsApi>::NAME,
         WorkspaceServiceServer::<WorkspaceApi>::NAME,
         OperationServiceServer::<OperationApi>::NAME,
+        CareServiceServer::<CareApi>::NAME,
         IdentityServiceServer::<IdentityApi>::NAME,
         OwnViewServiceServer::<OwnViewApi>::NAME,
     ];
@@ -210,6 +213,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
 fn services(node: &Arc<Node>) -> Routes {
     let node = || Arc::clone(node);
     Routes::default()
+        .add_service(CareServiceServer::new(CareApi(node())))
         .add_service(
             IngestServiceServer::new(IngestApi::new(node()))
                 .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),

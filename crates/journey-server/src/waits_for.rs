@@ -64,6 +64,12 @@ pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Ca
 /// What it waits for where an operation holds this one instance.
 pub(crate) fn held_by_operation(instance: &Instance, state: &CustomerState) -> Option<String> {
     if let Some(pause) = state.steering.pauses.get(&instance.number) {
+        if pause.is_suspension() && !state.contact.has_paused() {
+            return Some(format!(
+                "the end of a struggle: {}",
+                state.care.struggles.words(None, state.stamp)
+            ));
+        }
         if pause.is_suspension() {
             return Some("the end of the pause that the customer has asked for".to_owned());
         }

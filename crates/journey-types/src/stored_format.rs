@@ -28,6 +28,9 @@ impl StoredFormat {
 
     /// From here on customers are merged, split and erased.
     pub const IDENTITIES: Self = Self(3);
+
+    /// From here on customers have emotions and struggles.
+    pub const CARE: Self = Self(3);
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(3);
 

@@ -1,4 +1,4 @@
-//! Ten tasks, each from the first page on.
+//! Tasks, each from the first page on.
 
 use journey_client::wire::outcome::Result as Outcome;
 use journey_client::{WorkerMessage, wire};
@@ -291,4 +291,19 @@ steps:
     let tab = open(&browser, &world).await?;
     follow(&tab, "offer", "Experiment greet").await?;
     tab.wait_for_text("b is better than a").await
+}
+
+#[tokio::test]
+async fn work_off_a_queue_and_see_how_she_feels() -> anyhow::Result<()> {
+    let Some(browser) = Browser::start() else {
+        return Ok(());
+    };
+    let world = World::with_journeys(crate::care::BANK).await?;
+    crate::care::struggle(&world).await?;
+    let tab = open(&browser, &world).await?;
+    follow(&tab, "Queues", "managers").await?;
+    follow(&tab, "care", "the same thing failed again").await?;
+    follow(&tab, "Done", "Nothing to do").await?;
+    find(&tab, "ann").await?;
+    tab.wait_for_text("having a hard time").await
 }

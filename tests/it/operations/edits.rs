@@ -127,3 +127,22 @@ async fn a_canary_keeps_to_its_number_and_is_widened_or_taken_back_by_itself() -
     until_listed(&world, "op describe 6", "bill: publish version 5\n").await?;
     until_listed(&world, "audit list", "widen the canary to 50%").await
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_canary_that_upsets_people_is_taken_back() -> anyhow::Result<()> {
+    const POLICY: &str = "policy: house\nsignals: [ { event: fined, weights: { valence: -0.8 } } ]";
+    let world = World::with_journeys(&format!("{BILL}---\n{POLICY}")).await?;
+    let harsh = BILL.replace(
+        "steps:\n",
+        "steps:\n  fine: { emit: { event: fined }, next: note }\n",
+    );
+    said(
+        &world,
+        &format!(
+            "journey publish {} --canary 20%",
+            world.file("bill.yaml", &harsh)?
+        ),
+    )?;
+    bill(&world, 0..100).await?;
+    until_listed(&world, "op describe 2", "struggled or were upset, and 0 of").await
+}

@@ -38,6 +38,11 @@ pub enum CustomerCommand {
     Consent(ConsentArguments),
     /// What happened to one customer lately, and why.
     Timeline(TimelineArguments),
+    /// Show how a customer feels, what she struggles with and intends, with the evidence.
+    Emotion {
+        /// The customer.
+        id: String,
+    },
     /// Write customers as JSON Lines; with an id, all that is known of that person as one signed document.
     Export {
         /// Any identifier of the person.

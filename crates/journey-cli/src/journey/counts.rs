@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_client::wire;
+use journey_model::EMOTIONS;
 
 use super::control;
 use crate::nodes::Nodes;
@@ -30,6 +31,7 @@ pub(super) async fn run(
         output.text(&held)?;
     }
     print(&counts, &response.steps, output)?;
+    print_care(&counts, &response.steps, output)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -101,4 +103,54 @@ fn totals(counts: &wire::JourneyCounts) -> Vec<Vec<String>> {
         }),
     );
     rows
+}
+
+/// The mean emotion at each step, and the happier path: what those did next who recovered.
+fn print_care(
+    counts: &wire::JourneyCounts,
+    steps: &[String],
+    output: Output,
+) -> anyhow::Result<()> {
+    let mut felt: Vec<_> = counts.care.iter().collect();
+    felt.sort_by_key(|(id, _)| steps.iter().position(|it| it == *id).unwrap_or(usize::MAX));
+    let rows = felt.iter().map(|(id, it)| {
+        let means = EMOTIONS.map(|name| {
+            format!(
+                "{:.2}",
+                it.sums.get(name).unwrap_or(&0.0) / it.signals.max(1) as f64
+            )
+        });
+        [
+            (*id).clone(),
+            it.struggles.to_string(),
+            it.signals.to_string(),
+        ]
+        .into_iter()
+        .chain(means)
+        .collect()
+    });
+    if !felt.is_empty() {
+        output.table(
+            &[&["step", "struggles", "signals"][..], &EMOTIONS].concat(),
+            rows.collect(),
+        )?;
+    }
+    let mut moves: Vec<_> = counts.recovered_after.iter().collect();
+    moves.sort_by_key(|(_, n)| std::cmp::Reverse(**n));
+    let rows = moves.iter().map(|(event, n)| {
+        let n_all = *n + counts.faded_after.get(*event).unwrap_or(&0);
+        vec![
+            if event.is_empty() { "(nothing)" } else { event }.to_owned(),
+            n_all.to_string(),
+            n.to_string(),
+            share(**n, n_all),
+        ]
+    });
+    if !moves.is_empty() {
+        output.table(
+            &["next after a struggle", "customers", "recovered", "share"],
+            rows.collect(),
+        )?;
+    }
+    Ok(())
 }

@@ -16,7 +16,13 @@ use crate::simulate::live;
 const TRAITS: &str = "customer.traits.";
 
 /// What the engine raises itself.
-const RAISED: [&str; 3] = ["segment_entered", "segment_left", "message_failed"];
+const RAISED: [&str; 5] = [
+    "struggle_began",
+    "struggle_ended",
+    "segment_entered",
+    "segment_left",
+    "message_failed",
+];
 
 #[derive(Serialize)]
 struct Gap {

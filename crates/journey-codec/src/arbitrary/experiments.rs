@@ -23,6 +23,7 @@ pub(crate) fn participation() -> impl Strategy<Value = Participation> {
         arm,
         instance,
         value_micros,
+        was_upset: phase % 3 == 1,
         has_failed: phase % 2 == 1,
     })
 }
@@ -48,6 +49,7 @@ pub(crate) fn results() -> BoxedStrategy<BTreeMap<ArmRef, ArmResults>> {
                 messages,
                 withdrawn,
                 failed: people / 2,
+                upset: people / 3,
             },
         );
     btree_map(arm(), results, 0..3).boxed()

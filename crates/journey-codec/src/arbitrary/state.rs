@@ -401,8 +401,6 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
                     parked,
                 };
                 CustomerState {
-                    identity: Default::default(),
-                    key,
                     birth,
                     last_sequence,
                     stamp,
@@ -419,6 +417,7 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
                     incidents: incidents.into(),
                     paused_turn: paused_turn.map(Arc::new),
                     timeline: timeline.into_iter().collect(),
+                    ..CustomerState::new(key)
                 }
             },
         )
@@ -519,13 +518,13 @@ pub(crate) fn counts() -> BoxedStrategy<JourneyCounts> {
                 exited,
                 steps,
                 messages,
-                others,
+                (refused, entries_refused, goals),
                 emitted,
                 (completed_durations, tasks_overdue, people, others_still),
             )| {
                 let (entered, n_parked, n_parked_ended, completed, held_out, timers_fired) =
                     numbers;
-                let (refused, entries_refused, goals) = others;
+
                 JourneyCounts {
                     entered,
                     n_parked,
@@ -552,6 +551,7 @@ pub(crate) fn counts() -> BoxedStrategy<JourneyCounts> {
                     n_held_out_ended: others_still.4,
                     n_moved_in: others_still.4 / 2,
                     n_moved_out: others_still.4 / 3,
+                    care: None,
                     operations: super::steering::operation_counts(others_still.4),
                 }
             },

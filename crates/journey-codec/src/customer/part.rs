@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    Contact, CustomerState, DedupeChunk, Deletion, Empty, History, Identity, Instance, Instances,
-    Interest, Journeys, Outbox, Part, PausedTurn, Profile, Standing, Steering,
+    Care, Contact, CustomerState, DedupeChunk, Deletion, Empty, History, Identity, Instance,
+    Instances, Interest, Journeys, Outbox, Part, PausedTurn, Profile, Standing, Steering,
 };
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 
@@ -127,6 +127,7 @@ parts! {
         14 => Standing "standing conditions" = standing,
         15 => Steering "steering" = steering,
         16 => Identity "identity" = identity,
+        17 => Care "care" = care,
     }
     many {
         7 => Instance(InstanceNumber) "instance" = instances,
@@ -298,7 +299,9 @@ macro_rules! messages {
         }
     )*};
 }
-messages!(Profile, Journeys, Contact, Standing, Steering, Identity);
+messages!(
+    Profile, Journeys, Contact, Standing, Steering, Identity, Care
+);
 
 /// Parts that are maps, which are the one field of their message.
 macro_rules! maps {

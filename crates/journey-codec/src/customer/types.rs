@@ -69,6 +69,7 @@ message! {
         3 => instance,
         4 => value_micros,
         5 => has_failed,
+        6 => was_upset,
     }
 }
 

@@ -39,5 +39,6 @@ message! {
         5 => messages,
         6 => withdrawn,
         7 => failed,
+        8 => upset,
     }
 }

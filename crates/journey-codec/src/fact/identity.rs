@@ -184,6 +184,7 @@ message! { Holdings as "Holdings" {
     7 => dead_letters,
     8 => steering,
     9 => merges,
+    10 => care,
 }}
 
 message! { Transfer as "Transfer" {

@@ -17,7 +17,7 @@ use journey_types::{
 
 use super::facts::{entered, granted};
 use super::rows::running;
-use super::{at, batch_of, id, identity, instance, steering, turn_of};
+use super::{at, batch_of, care, id, identity, instance, steering, turn_of};
 use crate::journal::{BackupMarked, CatalogAdopted, JournalEntry, Record};
 use crate::wire::Writer;
 use crate::wire::message::Message;
@@ -229,6 +229,8 @@ fn asked_of_everybody() -> Vec<(&'static str, Bytes)> {
         ("steering", steering::part()),
         ("identity_facts", encode_entry(&turn_of(identity::facts()))),
         ("identity", identity::part()),
+        ("care_facts", encode_entry(&turn_of(care::facts()))),
+        ("care", care::part()),
     ]
 }
 

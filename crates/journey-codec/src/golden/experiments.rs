@@ -29,6 +29,7 @@ fn results() -> BTreeMap<ArmRef, ArmResults> {
         messages: 5,
         withdrawn: 1,
         failed: 0,
+        upset: 0,
     };
     BTreeMap::from([(arm, results)])
 }
@@ -75,6 +76,7 @@ fn customer() -> CustomerState {
         instance: InstanceNumber::new(4),
         value_micros: -3_500_000,
         has_failed: false,
+        was_upset: false,
     };
     let memory = JourneyMemory {
         newest: Some((instance.number, "held_out")),

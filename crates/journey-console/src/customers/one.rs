@@ -3,15 +3,15 @@
 
 use futures::{join, try_join};
 use journey_client::wire::{
-    Customer, ExplainCustomerRequest, ExplainCustomerResponse, GetCustomerRequest,
-    GetTimelineRequest, GetTimelineResponse, ListInstancesRequest, ListInstancesResponse,
-    ListSetAsideRequest, ParkedCustomer, SetAsideFilter,
+    Customer, CustomerEmotion, ExplainCustomerRequest, ExplainCustomerResponse, GetCustomerRequest,
+    GetTimelineRequest, GetTimelineResponse, IdentifierRequest, ListInstancesRequest,
+    ListInstancesResponse, ListSetAsideRequest, ParkedCustomer, SetAsideFilter,
 };
 use journey_client::{Client, ClientError};
 use journey_model::Policies;
 use maud::{Markup, html};
 
-use super::{contact, explained, now, profile, timeline, waiting};
+use super::{contact, emotion, explained, now, profile, timeline, waiting};
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::instant;
@@ -29,6 +29,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 /// Everything that the page tells.
 pub(super) struct Known {
     pub(super) customer: Customer,
+    pub(super) emotion: Option<CustomerEmotion>,
     pub(super) instances: ListInstancesResponse,
     pub(super) latest: GetTimelineResponse,
     pub(super) explained: ExplainCustomerResponse,
@@ -54,6 +55,10 @@ impl Known {
             customer_id: customer_id.clone(),
             ..Default::default()
         });
+        let emotion = client.get_emotion(IdentifierRequest {
+            workspace: workspace.clone(),
+            customer_id: customer_id.clone(),
+        });
         let latest = client.get_timeline(GetTimelineRequest {
             workspace,
             customer_id,
@@ -65,12 +70,13 @@ impl Known {
                 journey => Some(explain(client, whom, journey).await),
             }
         };
-        let (needed, why, parked, policies, journeys) = join!(
+        let (needed, why, parked, policies, journeys, emotion) = join!(
             async { try_join!(customer, instances, latest, explain(client, whom, "")) },
             why,
             parked(client, whom),
             rules::in_force(client),
             timeline::journeys(client),
+            emotion,
         );
         let (customer, instances, latest, explained) = needed?;
         Ok(Self {
@@ -81,6 +87,7 @@ impl Known {
             why,
             parked,
             policies: policies.ok(),
+            emotion: emotion.ok(),
             journeys: journeys.ok(),
         })
     }
@@ -146,6 +153,7 @@ pub(super) fn render(known: &Known, may_change: bool) -> Markup {
             div {
                 (contact::section(customer, known.policies.as_ref(), may_change))
                 (profile::section(customer))
+                (emotion::section(known.emotion.as_ref()))
             }
             div { (timeline::latest(customer, &known.latest, known.journeys.as_deref())) }
         }
@@ -157,6 +165,7 @@ fn summary(customer: &Customer) -> Markup {
         p.quiet {
             "Workspace " (customer.workspace)
             @if !customer.lifecycle.is_empty() { " · lifecycle " b { (customer.lifecycle) } }
+            @if !customer.identifiers.is_empty() { " · also " (customer.identifiers.join(", ")) }
             " · last change " (instant(customer.updated_at.as_ref()))
             @if !customer.segments.is_empty() {
                 " · in "

@@ -91,6 +91,7 @@ fn known() -> Known {
         entries: vec![entry(7, "sent", &[("content", TYPED), ("channel", TYPED)])],
     };
     Known {
+        emotion: None,
         customer: customer(),
         instances: ListInstancesResponse {
             instances: vec![instance],

@@ -3,7 +3,7 @@
 use journey_model::HoldAction;
 use journey_types::Timestamp;
 
-use super::{Reason, channel, consent, quiet_hours};
+use super::{Reason, channel, consent, quiet_hours, recovery};
 use crate::effect::OutboxRow;
 use crate::turn::Turn;
 
@@ -45,7 +45,7 @@ pub(crate) fn rule_on_hand_over(turn: &Turn<'_>, row: &OutboxRow) -> HandOverRul
     let Some(plan) = turn.context.catalog.plan(&row.journey, row.version) else {
         return HandOverRuling::Go;
     };
-    match quiet_hours::hold(turn, plan) {
+    match recovery::hold(turn, plan).or_else(|| quiet_hours::hold(turn, plan)) {
         None => HandOverRuling::Go,
         Some(hold) => match hold.action {
             HoldAction::Defer(_) | HoldAction::Digest => {

@@ -124,6 +124,7 @@ fn ruling(
         waves: &[],
         worths: &GoalWorths::default(),
         canary_places: &crate::CanaryPlaces::default(),
+        dwell_norms: &crate::DwellNorms::default(),
         stored_format: StoredFormat::NEWEST,
     };
     rule(&Turn::open(&state, &context), &intent)

@@ -132,6 +132,8 @@ pub enum Count<'f> {
     ExitUndone(&'f str),
     /// An instance came from another customer, or went to one.
     Transferred(TransferCount<'f>),
+    /// How a customer inside felt, or how her struggle ended.
+    Care(&'f crate::CareCounts),
 }
 
 /// The body of [`Count::Transferred`].

@@ -187,6 +187,7 @@ pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, Obstacle)> {
         | Count::MovedIn { .. }
         | Count::ExitUndone(_)
         | Count::Transferred(_)
+        | Count::Care(_)
         | Count::TaskOverdue => None,
     }
 }

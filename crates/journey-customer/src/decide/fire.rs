@@ -20,6 +20,9 @@ pub(super) fn decide(turn: &mut Turn<'_>) -> Reply {
             break;
         }
         turn.start_from_outside();
+        if turn.state().care.struggles.look_at == Some(due_at) {
+            turn.review_struggles();
+        }
         turn.hold_back_longer(due_at);
         turn.review_standing_due(due_at);
         turn.send_digests(due_at);

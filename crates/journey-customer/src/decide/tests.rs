@@ -39,6 +39,7 @@ fn decide_for(state: &CustomerState, command: &Command) -> Result<(usize, Reply)
         waves: &[],
         worths: &GoalWorths::default(),
         canary_places: &crate::CanaryPlaces::default(),
+        dwell_norms: &crate::DwellNorms::default(),
         stored_format: StoredFormat::NEWEST,
     };
     let decision = decide(state, command, &context)?;

@@ -28,6 +28,30 @@ enum Outcome<'f> {
 }
 
 impl Tally {
+    /// Counts the customer as upset, once, in each canary that she is inside of.
+    pub(crate) fn note_upset(&mut self, state: &CustomerState) {
+        for (journey, memory) in state.journeys.memories.iter() {
+            if let Some(part) = memory
+                .participations
+                .get(Canary::EXPERIMENT)
+                .filter(|it| !it.was_upset)
+                && let Some(instance) = state.instances.get(&part.instance)
+            {
+                let arm = ArmRef {
+                    experiment: Canary::EXPERIMENT.to_owned(),
+                    phase: part.phase,
+                    arm: part.arm.clone(),
+                };
+                self.results
+                    .entry((journey.clone(), instance.version))
+                    .or_default()
+                    .entry(arm)
+                    .or_default()
+                    .upset = 1;
+            }
+        }
+    }
+
     /// Takes a fact in, with the customer as of right before it.
     pub(crate) fn note(&mut self, state: &CustomerState, fact: &FactBody, catalog: &Catalog) {
         let Some((number, journey, version, outcome)) = outcome_of(state, fact) else {
@@ -141,6 +165,7 @@ fn outcome_of<'f>(
         | FactBody::Standing(_)
         | FactBody::Steering(_)
         | FactBody::Identity(_)
+        | FactBody::Care(_)
         | FactBody::Turn(_) => None,
     }
 }

@@ -257,6 +257,7 @@ fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
         outbox,
         steering,
         merges,
+        care,
         dead_letters: _,
     } = holdings;
     state.profile = profile.into();
@@ -268,6 +269,7 @@ fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
         .map(|it| (it.number, it))
         .collect::<Instances>()
         .into();
+    state.care = care.into();
     state.outbox = outbox.into();
     state.steering = steering.into();
     state.identity.merges = merges;

@@ -13,7 +13,7 @@ use super::{Member, Merges, Share};
 use crate::limits::SHARE_KEPT_FOR;
 use crate::measure::Measure;
 use crate::{
-    Contact, CustomerState, Ending, History, Instance, Journeys, Outbox, Profile, Steering,
+    Care, Contact, CustomerState, Ending, History, Instance, Journeys, Outbox, Profile, Steering,
 };
 
 /// The parts of a state that go with the person.
@@ -37,6 +37,8 @@ pub struct Holdings {
     pub steering: Steering,
     /// The person's other identifiers.
     pub merges: Merges,
+    /// What she is going through. A split leaves it with the person, where it fades.
+    pub care: Care,
 }
 
 impl Holdings {
@@ -51,6 +53,7 @@ impl Holdings {
             outbox,
             steering,
             identity,
+            care,
             key: _,
             birth: _,
             last_sequence: _,
@@ -72,6 +75,7 @@ impl Holdings {
             dead_letters: BTreeMap::new(),
             steering: Steering::clone(steering),
             merges: identity.merges.clone(),
+            care: Care::clone(care),
         }
     }
 
@@ -346,6 +350,7 @@ impl Measure for Holdings {
             &self.outbox,
             &self.steering,
             &self.merges,
+            &self.care,
         ];
         parts.iter().map(|part| part.size_bytes()).sum()
     }

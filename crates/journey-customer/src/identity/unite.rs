@@ -22,6 +22,7 @@ impl Holdings {
             instances,
             outbox,
             steering,
+            care,
             dead_letters: _,
             merges: _,
         } = other;
@@ -37,6 +38,7 @@ impl Holdings {
             std::sync::Arc::make_mut(&mut instance).is_beside = is_beside;
             self.instances.push(instance);
         }
+        self.care.unite(care);
         self.outbox.extend(outbox);
         self.steering.pauses.extend(steering.pauses);
         self.steering.starts.extend(steering.starts);

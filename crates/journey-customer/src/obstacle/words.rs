@@ -6,7 +6,7 @@ use super::{JourneyPlace, Obstacle};
 use crate::frozen::WINDOW_EVENTS_MAX;
 
 /// What the codes of refusals say to people.
-const REFUSALS: [(&str, &str); 21] = [
+const REFUSALS: [(&str, &str); 22] = [
     (
         "another_workspace",
         "the journey is for customers of another workspace",
@@ -28,6 +28,7 @@ const REFUSALS: [(&str, &str); 21] = [
         "the message had waited as long as it may",
     ),
     ("exclusive", "another journey of this group was speaking"),
+    ("struggle", "help with something else came first"),
     ("exit_rule", "what ends the journey held already"),
     (
         "key_invalid",

@@ -39,10 +39,14 @@ pub(super) fn task<'a>(
     task: &'a TaskStep,
 ) -> Result<(), StepFailure> {
     let sla = task.sla.as_ref();
+    let mut input = read_input(turn, position, &task.input)?;
+    if let Some(briefing) = turn.briefing() {
+        input.entry("briefing".to_owned()).or_insert(briefing);
+    }
     let asked = Asked {
         kind: WorkKind::Task,
         destination: Destination::Queue(task.queue.clone()),
-        input: read_input(turn, position, &task.input)?,
+        input,
         due_at: sla.map(|sla| turn.stamp.plus(sla.after)),
     };
     emit(turn, position, asked);

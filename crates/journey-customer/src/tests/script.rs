@@ -565,6 +565,7 @@ impl World {
             waves: &[],
             worths: &GoalWorths::default(),
             canary_places: &crate::CanaryPlaces::default(),
+            dwell_norms: &crate::DwellNorms::default(),
             stored_format: StoredFormat::NEWEST,
         };
         decide(&self.state, command, &context)

@@ -19,6 +19,7 @@ impl Turn<'_> {
             self.take_in_raised();
             self.admit_queued();
             self.follow_suspensions();
+            self.speak_again();
             self.run_ready();
             self.review_conditions();
             self.arbitrate();
@@ -71,6 +72,7 @@ impl Turn<'_> {
         }
         self.merge_identified(&incoming.event);
         self.record_contact(&incoming.event);
+        self.take_care(incoming);
         match incoming.mode {
             // Wakes nothing, so what it changed is not looked at either.
             IngestMode::History => {

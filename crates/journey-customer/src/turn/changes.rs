@@ -18,6 +18,7 @@ pub(super) struct Changes {
     consent: bool,
     segments: bool,
     interests: bool,
+    care: bool,
     /// Facts of the world, which may have changed since the customer's last turn.
     context: bool,
     aggregates: BTreeSet<AggregateId>,
@@ -44,6 +45,7 @@ impl Changes {
             && !self.consent
             && !self.segments
             && !self.interests
+            && !self.care
             && !self.context
             && self.aggregates.is_empty()
             && self.journeys.is_empty()
@@ -64,6 +66,7 @@ impl Changes {
             Change::Lifecycle => self.lifecycle = true,
             Change::Consent => self.consent = true,
             Change::Segments => self.segments = true,
+            Change::Care => self.care = true,
             Change::Interests => self.interests = true,
             Change::Journey(journey) => {
                 self.journeys.insert(journey.clone());
@@ -101,6 +104,7 @@ impl Changes {
             (self.lifecycle, ConditionInput::Lifecycle),
             (self.consent, ConditionInput::Consent),
             (self.segments, ConditionInput::Segments),
+            (self.care, ConditionInput::Care),
             (self.interests, ConditionInput::Interests),
         ];
         let flags = flags.into_iter().filter(|(is_changed, _)| *is_changed);
@@ -123,6 +127,7 @@ impl Changes {
             || (dependencies.lifecycle && self.lifecycle)
             || (dependencies.consent && self.consent)
             || (dependencies.segments && self.segments)
+            || (dependencies.care && self.care)
             || (dependencies.interests && self.interests)
             || (self.context && !dependencies.context.is_empty())
             || (reads_all_traits && !self.traits.is_empty())

@@ -66,7 +66,10 @@ impl<'a> Turn<'a> {
     pub(super) fn reconsider_deferred(&mut self, may_speak: impl Fn(&JourneyId) -> bool) {
         let instances = self.state.instances.values();
         let waiting = instances.filter(|it| it.is_deferred() && may_speak(&it.journey));
-        let waiting: Vec<InstanceNumber> = waiting.map(|it| it.number).collect();
+        let waiting: Vec<InstanceNumber> = waiting
+            .filter(|it| !self.is_on_its_way(it.number))
+            .map(|it| it.number)
+            .collect();
         for number in waiting {
             self.make_ready(number);
         }

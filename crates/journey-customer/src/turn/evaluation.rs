@@ -5,8 +5,9 @@ use std::cell::{Cell, OnceCell};
 use std::collections::BTreeMap;
 
 use journey_model::{
-    CustomerScope, DerivedReader, EvaluationError, Expression, HistoryReader, InstanceScope,
-    JourneysReader, Plan, Scope, resolve_zone, unknown_zone_of_traits, zone_of_traits,
+    CareField, CustomerScope, DerivedReader, EvaluationError, Expression, HistoryReader,
+    InstanceScope, JourneysReader, Plan, Scope, resolve_zone, unknown_zone_of_traits,
+    zone_of_traits,
 };
 use journey_types::{AggregateId, CustomerEvent, JourneyId, StepId, TimeSpan, Timestamp, Value};
 
@@ -36,6 +37,8 @@ pub(crate) struct EvaluationSubject<'s> {
     pub(crate) instance: Option<InstanceScope<'s>>,
     /// Its variables.
     pub(crate) vars: Option<&'s BTreeMap<String, Value>>,
+    /// Up to when emotions and struggles have faded, if not up to the stamp.
+    pub(crate) faded_to: Option<Timestamp>,
 }
 
 /// Where a condition stands, should there be something to tell of it.
@@ -76,6 +79,7 @@ impl<'s> EvaluationSubject<'s> {
                 entered_at: instance.entered_at,
             }),
             vars: Some(&instance.vars),
+            faded_to: None,
         }
     }
 
@@ -92,6 +96,7 @@ impl<'s> EvaluationSubject<'s> {
                 entered_at: scope.entered_at,
             }),
             vars: Some(&scope.vars),
+            faded_to: None,
         }
     }
 
@@ -195,6 +200,8 @@ impl Turn<'_> {
             windows: &windows,
             interests: OnceCell::new(),
             facts_of_world: OnceCell::new(),
+            care: OnceCell::new(),
+            care_at: subject.faded_to.unwrap_or(self.stamp),
         };
         let scope = Scope {
             event: subject.event,
@@ -361,6 +368,8 @@ struct DerivedView<'a> {
     windows: &'a Cell<WindowsRead>,
     interests: OnceCell<BTreeMap<String, Value>>,
     facts_of_world: OnceCell<BTreeMap<String, Value>>,
+    care: OnceCell<Box<[OnceCell<Value>; CareField::PATHS.len()]>>,
+    care_at: Timestamp,
 }
 
 impl DerivedReader for DerivedView<'_> {
@@ -373,6 +382,17 @@ impl DerivedReader for DerivedView<'_> {
         let conditions = &self.turn.context.catalog.conditions;
         let segments = &self.turn.segments;
         segments.get_or_init(|| self.turn.state.segments(conditions))
+    }
+
+    fn care(&self, field: CareField) -> Option<&Value> {
+        let read = || {
+            self.turn.state.care.read(
+                field,
+                &self.turn.context.catalog.policies.care,
+                self.care_at,
+            )
+        };
+        Some(self.care.get_or_init(Box::default)[field as usize].get_or_init(read))
     }
 
     fn messages(&self) -> &[Value] {

@@ -152,10 +152,12 @@ impl<'a> Turn<'a> {
     }
 
     fn reach(&mut self, instance: InstanceRef, goal: &Goal) {
+        let journey = instance.journey.clone();
         self.record(InstanceFact::GoalReached {
             instance,
             goal: goal.id.clone(),
         });
+        self.recover_in(&journey);
     }
 
     /// Moves an instance that waits for this event; true when it moved.

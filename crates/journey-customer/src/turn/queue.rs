@@ -57,7 +57,7 @@ pub(crate) struct Raising<'r> {
 const SMALL_EVENT_SIZE_BYTES_MAX: usize = 1024;
 
 /// The source of events that are raised in a turn.
-const SOURCE: &str = "journey";
+pub(super) const SOURCE: &str = "journey";
 
 impl Turn<'_> {
     /// Puts an event behind those that wait, stamped now.

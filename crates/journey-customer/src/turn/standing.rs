@@ -245,7 +245,13 @@ impl<'a> Turn<'a> {
             }
             false
         });
-        (holds, changes_at)
+        (
+            holds,
+            changes_at
+                .into_iter()
+                .chain(self.fades_at(&asked.condition, subject, holds))
+                .min(),
+        )
     }
 
     /// From when on somebody who meets the condition still enters once more (`again:

@@ -1,8 +1,10 @@
-//! Pauses that no operator asked for. A suspended instance is paused as by an operation that holds its
+//! Pauses that no operator asked for: the customer's own, and those of contagion.
+//! A suspended instance is paused as by an operation that holds its
 //! timers, so both may come and go in any order.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use journey_model::Restraint;
 use journey_types::{InstanceNumber, JourneyId, TimeSpan, Timestamp};
 
 use super::Turn;
@@ -11,11 +13,18 @@ use crate::{InstancePause, SteeringFact};
 impl Turn<'_> {
     /// Whether anything of this customer may have to be suspended.
     fn may_suspend(&self) -> bool {
+        self.is_paused_by_customer() || !self.state.care.struggles.are_calm()
+    }
+
+    fn is_paused_by_customer(&self) -> bool {
         self.state.contact.has_paused() && self.knows_identities()
     }
 
-    fn suspends(&self, _journey: &JourneyId) -> bool {
-        self.may_suspend()
+    fn suspends(&self, journey: &JourneyId) -> bool {
+        let struggles = &self.state.care.struggles;
+        let restraint = || struggles.restraint_of(journey, self.context.catalog, self.stamp);
+        self.is_paused_by_customer()
+            || (!struggles.are_calm() && matches!(restraint(), Some((Restraint::Suspend, ..))))
     }
 
     /// Suspends what has to be, with the messages of ended instances, and lets the others go on.

@@ -70,7 +70,14 @@ impl<'a> Turn<'a> {
         let mut recheck: Option<Timestamp> = None;
         let mut look = |condition: &Expression, place: ConditionPlace<'_>| {
             let result = self.evaluate_condition(condition, subject, place);
-            recheck = [recheck, result.changes_at].into_iter().flatten().min();
+            recheck = [
+                recheck,
+                result.changes_at,
+                self.fades_at(condition, subject, result.holds),
+            ]
+            .into_iter()
+            .flatten()
+            .min();
             result.holds
         };
         for exit in &position.plan.exits {

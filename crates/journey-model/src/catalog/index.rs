@@ -53,6 +53,7 @@ impl Catalog {
         }
         catalog.prepare_digests();
         catalog.index_conditions(workspace);
+        catalog.policies.care.complete();
         catalog
     }
 
@@ -85,6 +86,7 @@ impl Catalog {
                 continue;
             }
             specs.add_all(segment.condition.aggregates());
+            self.policies.care.note_expression(&segment.condition);
             let owner = ConditionOwner::Segment(segment.id.clone());
             self.conditions.add(owner, &segment.condition);
         }
@@ -95,6 +97,7 @@ impl Catalog {
             }
             for plan in versions.versions.values() {
                 specs.add_all(aggregates_of(plan));
+                self.policies.care.note_plan(plan);
             }
             let Some(newest) = newest_of(versions) else {
                 continue;

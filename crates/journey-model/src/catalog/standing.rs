@@ -50,6 +50,8 @@ pub enum ConditionInput {
     Segments,
     /// Interests.
     Interests,
+    /// Emotions, struggles, hesitation, intents.
+    Care,
     /// What is counted of events.
     Aggregate(AggregateId),
     /// Where the customer stands in a journey.
@@ -133,6 +135,7 @@ fn inputs_of(owner: &ConditionOwner, reads: &Dependencies) -> Vec<ConditionInput
         (reads.lifecycle, ConditionInput::Lifecycle),
         (reads.consent, ConditionInput::Consent),
         (reads.segments, ConditionInput::Segments),
+        (reads.care, ConditionInput::Care),
         (reads.interests, ConditionInput::Interests),
     ];
     let flags = flags.into_iter().filter(|(reads, _)| *reads);

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_types::{CapId, JourneyId, PolicyId, WorkspaceId};
 
 use super::File;
+use crate::care::{Contagion, Restraint};
 use crate::catalog::Catalog;
+use crate::cycles::cycles;
 use crate::document::{Document, DocumentKind};
 use crate::policy::{Policies, PolicyDocument};
 
@@ -158,5 +160,84 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
     let caps = rules.caps.keys().map(|it| ("cap", it.to_string()));
     let groups = rules.exclusive.keys();
     let groups = groups.map(|it| ("exclusive group", it.clone()));
-    purposes.chain(channels).chain(caps).chain(groups)
+    purposes
+        .chain(channels)
+        .chain(caps)
+        .chain(groups)
+        .chain(
+            rules
+                .care
+                .detectors
+                .keys()
+                .map(|it| ("detector", it.word().to_owned())),
+        )
+        .chain(rules.care.intents.keys().map(|it| ("intent", it.clone())))
+}
+
+/// Journeys that hold one another back would all fall silent where the customer needs them.
+pub(super) fn check_contagion(files: &mut [File<'_>], published: &Catalog) {
+    let all = published.policy_documents.values().chain(policies(files));
+    let all: BTreeMap<_, _> = all.map(|it| (&it.id, &it.rules.care.contagion)).collect();
+    let rules: Vec<_> = all
+        .into_iter()
+        .flat_map(|(id, rules)| rules.iter().map(|it| (id.clone(), it.clone())))
+        .collect();
+    let held_by = |rule: &Contagion| {
+        (0..rules.len())
+            .filter(|to| rule.restraint_of(&rules[*to].1.struggle_in) > Restraint::Continue)
+            .collect()
+    };
+    let circles = cycles(
+        &rules
+            .iter()
+            .map(|(_, rule)| held_by(rule))
+            .collect::<Vec<_>>(),
+    );
+    let journeys: BTreeSet<JourneyId> = files
+        .iter()
+        .flat_map(File::journey_ids)
+        .chain(published.journeys.keys().cloned())
+        .collect();
+    for file in files {
+        for part in &file.parts {
+            let Some(Document::Policy(policy)) = &part.document else {
+                continue;
+            };
+            for circle in circles
+                .iter()
+                .filter(|it| it.iter().any(|at| rules[*at].0 == policy.id))
+            {
+                let names: Vec<String> = circle
+                    .iter()
+                    .map(|at| format!("`{}`", rules[*at].1.struggle_in))
+                    .collect();
+                let message = format!(
+                    "contagion goes round: struggles in {} hold one another back",
+                    names.join(" and ")
+                );
+                file.problems.error(
+                    part.id_span.clone(),
+                    message,
+                    "let one of them speak, so that somebody helps",
+                );
+            }
+            for rule in policy
+                .rules
+                .care
+                .contagion
+                .iter()
+                .filter(|it| !journeys.contains(&it.struggle_in))
+            {
+                let message = format!(
+                    "`struggle_in` names `{}`, and there is no such journey",
+                    rule.struggle_in
+                );
+                file.problems.warning(
+                    part.id_span.clone(),
+                    message,
+                    "the rule does nothing until it is published",
+                );
+            }
+        }
+    }
 }

@@ -243,15 +243,13 @@ fn unknown_root(path: &str, tags: &[Tag<'_>]) -> Finding {
                 suggestion,
             }
         }
-        ("history" | "journeys", _) => finding(
+        ("history" | "journeys" | "emotion" | "struggle" | "hesitation" | "intent", _) => finding(
             range,
             format!(
                 "`{root}` is not available in content: write what you need into `vars` with an `update` step"
             ),
         ),
-        ("context" | "emotion" | "struggle" | "intent" | "prediction", _) => {
-            finding(range, format!("`{root}` is not available yet"))
-        }
+        ("context" | "prediction", _) => finding(range, format!("`{root}` is not available yet")),
         (_, fields) => {
             let message = format!("unknown variable `{root}`: there are {}", one_of(known));
             // A name of one letter is the variable of a loop that is not there.

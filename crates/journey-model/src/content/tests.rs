@@ -196,7 +196,7 @@ fn unknown_variables_fail_at_publish_with_a_suggestion() {
         ),
         (
             "{{ emotion.valence }}",
-            "1: emotion: `emotion` is not available yet\n",
+            "1: emotion: `emotion` is not available in content: write what you need into `vars` with an `update` step\n",
         ),
         (
             "{{ customer.segments }}",

@@ -35,6 +35,10 @@ pub struct Dependencies {
     pub aggregates: BTreeSet<AggregateId>,
     /// Names `customer.interests`.
     pub interests: bool,
+    /// `emotion`, `struggle`, `hesitation` or `intent`.
+    pub care: bool,
+    /// `hesitation`.
+    pub hesitation: bool,
     /// Facts of the world that it reads; `*` when it reads them all.
     pub context: BTreeSet<String>,
     /// Whether time alone can change the value: through a window of a `history` call, an interest
@@ -173,6 +177,10 @@ impl Dependencies {
                 self.ages = true;
             }
             Place::Context => self.context("*"),
+            Place::Care(field) => {
+                (self.care, self.ages) = (true, true);
+                self.hesitation |= field.path().starts_with("hesitation");
+            }
             Place::Now => self.time = true,
             // The customer's clock also changes with the customer's zone.
             Place::LocalHour | Place::LocalMinute | Place::LocalWeekday | Place::LocalDate => {

@@ -5,6 +5,8 @@
 //! work, and refuses arithmetic that mixes whole numbers and doubles. The tests hold this form
 //! against it where both should agree.
 
+use crate::care::CareField;
+
 use journey_types::{AggregateId, JourneyId, TimeSpan, Value};
 use regex::Regex;
 
@@ -118,6 +120,7 @@ pub(crate) enum Place {
     CustomerConsent,
     CustomerSegments,
     CustomerInterests,
+    Care(CareField),
     Context,
     Now,
     LocalHour,
@@ -308,6 +311,7 @@ impl Place {
                 | Self::CustomerTraits
                 | Self::CustomerConsent
                 | Self::CustomerInterests
+                | Self::Care(CareField::Intent)
                 | Self::Context
         )
     }
@@ -331,6 +335,7 @@ impl Place {
             Self::CustomerSegments => "customer.segments",
             Self::CustomerInterests => "customer.interests",
             Self::Context => "context",
+            Self::Care(field) => field.path(),
             Self::Now => "now",
             Self::LocalHour => "local.hour",
             Self::LocalMinute => "local.minute",

@@ -38,6 +38,8 @@ pub enum Position {
     HistoryFilter,
     /// The `address` of a channel: the customer alone.
     Address,
+    /// The `value` of a signal.
+    Signal,
 }
 
 /// The ways into a journey: what its instances can look back on.
@@ -92,10 +94,14 @@ pub(crate) enum Root {
     Context,
     Now,
     Local,
+    Emotion,
+    Struggle,
+    Hesitation,
+    Intent,
 }
 
 impl Root {
-    pub(crate) const ALL: [Self; 11] = [
+    pub(crate) const ALL: [Self; 15] = [
         Self::Event,
         Self::Entry,
         Self::Input,
@@ -107,6 +113,10 @@ impl Root {
         Self::Context,
         Self::Now,
         Self::Local,
+        Self::Emotion,
+        Self::Struggle,
+        Self::Hesitation,
+        Self::Intent,
     ];
 
     pub(crate) const fn name(self) -> &'static str {
@@ -122,6 +132,10 @@ impl Root {
             Self::Context => "context",
             Self::Now => "now",
             Self::Local => "local",
+            Self::Emotion => "emotion",
+            Self::Struggle => "struggle",
+            Self::Hesitation => "hesitation",
+            Self::Intent => "intent",
         }
     }
 
@@ -174,6 +188,7 @@ impl<'a> Site<'a> {
                 | Position::ScheduleWhere
                 | Position::Qualify
                 | Position::Segment
+                | Position::Signal
                 | Position::Address,
                 _,
             ) => refusal(self.position, root),
@@ -221,7 +236,8 @@ const fn refusal(position: Position, root: Root) -> Option<&'static str> {
         | (Position::EntryWhere | Position::MatchKey | Position::HistoryFilter, Root::Event) => {
             None
         }
-        (Position::Address, Root::Customer) => None,
+        (Position::Address, Root::Customer) | (Position::Signal, Root::Event) => None,
+        (Position::Signal, _) => Some("the `value` of a signal sees `event` alone"),
         (Position::Address, _) => Some("an address is read off the customer alone"),
         (Position::MatchKey, _) => {
             Some("`match_key` is compared with the instance's key and sees `event` alone")

@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use journey_types::{CapId, Value};
 
 use super::holdout;
+use crate::care::Restraint;
 use crate::expression::nearest;
-use crate::fields::{Fields, Later};
+use crate::fields::Fields;
 use crate::limits::PRIORITY_MAX;
 use crate::plan::JourneyPolicy;
 use crate::policy::{SERVICE_PURPOSE, of_hours, read_purpose, read_quiet_hours};
@@ -16,11 +17,6 @@ use crate::yaml::Node;
 
 /// In the middle: there is room above and below.
 const PRIORITY_DEFAULT: u8 = 50;
-/// Fields that are not delivered.
-const FIELDS_LATER: [Later; 1] = [(
-    "when_struggling_elsewhere",
-    "meanwhile ask in the `only_if` of each message, such as `journeys.active('complaint') == 0`",
-)];
 
 impl JourneyPolicy {
     /// That of a journey that says nothing.
@@ -32,18 +28,20 @@ impl JourneyPolicy {
             caps: Vec::new(),
             quiet_hours: None,
             holdout: 0,
+            when_struggling_elsewhere: Restraint::Continue,
         }
     }
 }
 
 pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<JourneyPolicy> {
     let mut fields = Fields::of(node, "the `policy` of a journey", reader.problems)?;
-    fields.refuse_later(&FIELDS_LATER, reader.problems);
+
     let purpose = fields.take("purpose");
     let priority = fields.take("priority");
     let caps = fields.take("caps");
     let quiet_hours = fields.take("quiet_hours");
     let holdout = fields.take("holdout");
+    let restraint = fields.take("when_struggling_elsewhere");
     fields.finish(reader.problems);
     let standard = JourneyPolicy::standard();
     let purpose = purpose.map(|node| {
@@ -57,6 +55,9 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<JourneyPo
     });
     let quiet_hours = quiet_hours.map(|node| read_quiet_hours(reader, node));
     Some(JourneyPolicy {
+        when_struggling_elsewhere: restraint
+            .and_then(|node| reader.word(node, &Restraint::WORDS, &[]))
+            .unwrap_or(Restraint::Continue),
         purpose: purpose.unwrap_or(Some(standard.purpose))?,
         priority: priority.unwrap_or(Some(standard.priority))?,
         caps: caps.map_or_else(Vec::new, |node| read_caps(reader, node)),
@@ -128,6 +129,10 @@ pub(super) fn canonical(policy: &JourneyPolicy) -> Option<Value> {
     }
     if policy.holdout > 0 {
         fields.insert("holdout".to_owned(), holdout::canonical(policy.holdout));
+    }
+    if policy.when_struggling_elsewhere != Restraint::Continue {
+        let (word, _) = Restraint::WORDS[policy.when_struggling_elsewhere as usize];
+        fields.insert("when_struggling_elsewhere".to_owned(), Value::text(word));
     }
     Some(Value::Map(fields))
 }

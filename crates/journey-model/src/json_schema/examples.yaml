@@ -98,6 +98,8 @@ policy:
     except: [service]
   # The share of customers who are kept out, to see what the journey does for the others.
   holdout: 5%
+  # While the customer struggles, and not here: go on, let messages wait, or pause with the timers.
+  when_struggling_elsewhere: slow
 # The step at which everybody begins; the first one listed unless set.
 start: choose
 # What each customer goes through, step by step.
@@ -478,6 +480,114 @@ quiet_hours:
   for: 1d
   # Purposes for which they do not hold.
   except: [service]
+# Events that say how somebody feels.
+signals:
+  # The name of the event.
+  - event: csat
+    # How strongly, from -1 to 1; 1 unless set.
+    value: (event.properties.?score.orValue(3) - 3) / 2.0
+    # What that adds to each emotion, from -1 to 1.
+    weights:
+      # Good or bad.
+      valence: 0.6
+      # Trust.
+      trust: 0.2
+      # How hard things are.
+      effort: -0.1
+      # Hurry.
+      urgency: 0.1
+# How struggle is told; `true` and `false` switch one on and off.
+detectors:
+  # The same failure again.
+  repeated_failure:
+    # The events that it looks at, with `*` at either end.
+    events: ["*"]
+    # Of its evidence, up to 1.
+    weight: 0.5
+    # How many it takes.
+    times: 2
+    # Within which time.
+    within: 1h
+  # The same `target` clicked again and again.
+  rage_clicks:
+    # The events that it looks at, with `*` at either end.
+    events: ["*"]
+    # Of its evidence, up to 1.
+    weight: 0.5
+    # How many it takes.
+    times: 4
+    # Within which time.
+    within: 3s
+  # An event with `error`, `error_code` or a `status` from 500 on.
+  error_codes:
+    # The events that it looks at, with `*` at either end.
+    events: ["*"]
+    # Of its evidence, up to 1.
+    weight: 0.5
+  # The same `topic` on one channel after another.
+  channel_hopping:
+    # The events that it looks at, with `*` at either end.
+    events: ["*"]
+    # Of its evidence, up to 1.
+    weight: 0.5
+    # How many it takes.
+    times: 3
+    # Within which time.
+    within: 3d
+  # A `sentiment` below -0.5.
+  negative_text:
+    # The events that it looks at, with `*` at either end.
+    events: ["*"]
+    # Of its evidence, up to 1.
+    weight: 0.5
+  # An event that does not follow another one in time.
+  no_progress:
+    # The event that begins the wait.
+    from: order_placed
+    # The one that has to come.
+    to: order_shipped
+    # Of its evidence, up to 1.
+    weight: 0.5
+    # Within which time.
+    within: 2d
+  # To and fro between two pages; off unless set.
+  back_and_forth:
+    # The events that it looks at, with `*` at either end.
+    events: ["*"]
+    # Of its evidence, up to 1.
+    weight: 0.5
+    # How many it takes.
+    times: 2
+    # Within which time.
+    within: 10m
+  # Longer on a page than 95 of 100 customers; off unless set.
+  long_dwell:
+    # The events that it looks at, with `*` at either end.
+    events: ["*"]
+    # Of its evidence, up to 1.
+    weight: 0.5
+# What a struggle in one journey does to others.
+contagion:
+  # The journey of the struggle.
+  - struggle_in: shop/order
+    # From which score on; 0.7 unless set.
+    above: 0.7
+    # Journeys that are paused with their timers.
+    suspend: ["promo/*"]
+    # Journeys whose messages wait.
+    slow: ["news/*"]
+    # For how long at most; 3d unless set.
+    for: 3d
+# What customers may be about to do, read as `intent.<name>`.
+intents:
+  # An intent, by a name of letters, digits and `_`.
+  leave:
+    # Its evidence.
+    events:
+      # What this event adds to the score, from -1 to 1.
+      cancel_page_viewed: 0.5
+    # How fast the score fades; 1d unless set.
+    half_life: 2d
 # Journeys of which only the most important speaks while it runs.
 exclusive:
   # A group of journeys, by a name of its own.

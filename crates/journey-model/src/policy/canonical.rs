@@ -13,14 +13,18 @@ use crate::canonical::{map, zone_choice};
 /// The policy with its defaults.
 pub(crate) fn canonical(policy: &PolicyDocument) -> Value {
     let rules = &policy.rules;
-    map([
+    let mut value = map([
         ("policy", Value::text(policy.id.as_str())),
         ("purposes", named(&rules.purposes, of_purpose)),
         ("channels", named(&rules.channels, of_channel)),
         ("caps", named(&rules.caps, of_cap)),
         ("quiet_hours", list(&rules.quiet_hours, of_hours)),
         ("exclusive", named(&rules.exclusive, of_group)),
-    ])
+    ]);
+    if let (Value::Map(fields), true) = (&mut value, rules.care.is_used) {
+        fields.insert("care".to_owned(), crate::care::canonical(&rules.care));
+    }
+    value
 }
 
 fn named<K: ToString, T>(things: &BTreeMap<K, T>, of: fn(&T) -> Value) -> Value {

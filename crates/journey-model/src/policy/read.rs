@@ -10,28 +10,14 @@ use super::{
     ChannelRule, ExclusiveGroup, JourneyPattern, Policies, PolicyDocument, PurposeRule,
     SuppressionCause, caps,
 };
+use crate::care::read_care;
 use crate::expression::Position;
-use crate::fields::{Fields, Later};
+use crate::fields::Fields;
 use crate::limits::{PURPOSE_SIZE_BYTES_MAX, RULES_PER_LIST_MAX};
 use crate::owners;
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::{Entry, Node};
 
-/// Parts of policies that are not delivered.
-const PARTS_LATER: [Later; 3] = [
-    (
-        "contagion",
-        "meanwhile pause the other journey's entries with a `where` on `journeys.active('…')`",
-    ),
-    (
-        "signals",
-        "meanwhile keep what an event says as a trait, with an `update`",
-    ),
-    (
-        "detectors",
-        "meanwhile count the events yourself: `history.count('login_failed', '1h') >= 2`",
-    ),
-];
 const DEFAULTS: [(&str, bool); 2] = [("granted", true), ("denied", false)];
 const CAUSES: [(&str, SuppressionCause); 2] = [
     ("bounced", SuppressionCause::Bounced),
@@ -42,13 +28,14 @@ const CAUSES: [(&str, SuppressionCause); 2] = [
 pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<PolicyDocument> {
     let n_errors = reader.problems.n_errors();
     let mut fields = Fields::of(root, "a policy", reader.problems)?;
-    fields.refuse_later(&PARTS_LATER, reader.problems);
+
     let id = fields.require("policy", reader.problems);
     let purposes = fields.take("purposes");
     let channels = fields.take("channels");
     let caps = fields.take("caps");
     let quiet_hours = fields.take("quiet_hours");
     let exclusive = fields.take("exclusive");
+    let care = read_care(reader, &mut fields);
     owners::check(reader, &mut fields);
     fields.finish(reader.problems);
     let id = id.and_then(|node| reader.id(node));
@@ -61,12 +48,13 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
             .into_iter()
             .collect(),
         exclusive: named(reader, exclusive, "exclusive", read_group),
+        care,
     };
     (reader.problems.n_errors() == n_errors).then_some(PolicyDocument { id: id?, rules })
 }
 
 /// The things of a map, each under its name.
-fn named<K: Ord, T>(
+pub(crate) fn named<K: Ord, T>(
     reader: &mut Reader<'_, '_>,
     node: Option<&Node>,
     of: &str,
@@ -161,7 +149,10 @@ fn read_group(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String, Exc
     Some((name?, group))
 }
 
-fn read_key<T: FromStr<Err = InvalidId>>(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<T> {
+pub(crate) fn read_key<T: FromStr<Err = InvalidId>>(
+    reader: &mut Reader<'_, '_>,
+    entry: &Entry,
+) -> Option<T> {
     match entry.key.text.parse() {
         Ok(id) => Some(id),
         Err(error) => {
@@ -200,7 +191,7 @@ fn check_purpose(
 }
 
 /// Journeys by id or by the beginning of their ids.
-pub(super) fn read_patterns(reader: &mut Reader<'_, '_>, node: &Node) -> Vec<JourneyPattern> {
+pub(crate) fn read_patterns(reader: &mut Reader<'_, '_>, node: &Node) -> Vec<JourneyPattern> {
     let mut patterns = Vec::new();
     for item in reader.items(node, "journeys") {
         let Some(text) = reader.text(item, "the id of a journey, as text,") else {

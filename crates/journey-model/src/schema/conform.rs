@@ -66,6 +66,11 @@ impl Schemas {
                 continue;
             }
             let Some(expected) = schema.properties().get(property) else {
+                // The node adds it, so exported events have it.
+                if property == crate::SENTIMENT && matches!(value, Value::Int(_) | Value::Double(_))
+                {
+                    continue;
+                }
                 return Err(SchemaRefusal::UnknownProperty {
                     event: event.name.clone(),
                     property: property.clone(),

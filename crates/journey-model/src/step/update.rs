@@ -50,7 +50,15 @@ fn read_place(reader: &mut Reader<'_, '_>, key: &Key) -> Option<Place> {
     let (root, name) = text.split_once('.').unwrap_or((text, ""));
     match root {
         "interests" if is_name(name) => Some(Place::Interest(name.to_owned())),
-        "emotion" | "consent" | "segments" => {
+        "emotion" => {
+            reader.problems.error(
+                key.span.clone(),
+                "only signals change an emotion, so that each value has its evidence",
+                "`emit` an event, and name it in the `signals` of a policy",
+            );
+            None
+        }
+        "consent" | "segments" => {
             let message = format!("`{root}` in an `update` is not available yet");
             let advice = format!("meanwhile keep it as a trait, such as `traits.{root}`");
             reader.problems.error(key.span.clone(), message, advice);

@@ -87,6 +87,7 @@ impl PartitionCore {
             waves: self.sweep.waves(),
             worths: &self.worths,
             canary_places: &self.canary_places,
+            dwell_norms: &self.dwell_norms,
             stored_format: self.stored_format,
         };
         self.counters.n_turns += 1;
@@ -235,6 +236,7 @@ impl PartitionCore {
             reply,
         } = decision;
         self.canary_places.take(&events);
+        self.dwell_norms.take(&state.key.workspace, &events);
         let customer = state.key.clone();
         let turn = Turn { customer, events };
         let state = Arc::new(state);

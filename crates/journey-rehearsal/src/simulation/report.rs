@@ -106,6 +106,9 @@ pub struct JourneyReport {
     pub arms: BTreeMap<String, u64>,
     /// Timers that took effect.
     pub timers_fired: u64,
+    /// By step, the struggles that began there and the mean of each emotion.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub care: BTreeMap<String, BTreeMap<&'static str, f64>>,
     /// How long instances took.
     pub duration_s: Durations,
     /// Why somebody did not enter, and what stood in the way, where there is anything to tell.
@@ -236,6 +239,7 @@ impl JourneyReport {
             goal_values: plan.map_or_else(BTreeMap::new, |plan| plan.goal_values(&counts.goals)),
             arms: people_by_arm(counts),
             timers_fired: counts.timers_fired,
+            care: care_by_step(counts),
             duration_s: Durations {
                 completed: CompletedDurations::of(&durations),
             },
@@ -270,4 +274,26 @@ fn people_by_arm(counts: &JourneyCounts) -> BTreeMap<String, u64> {
 fn by_name(counts: &BTreeMap<impl ToString, u64>) -> BTreeMap<String, u64> {
     let counts = counts.iter();
     counts.map(|(name, n)| (name.to_string(), *n)).collect()
+}
+
+fn care_by_step(counts: &JourneyCounts) -> BTreeMap<String, BTreeMap<&'static str, f64>> {
+    let steps = counts
+        .care
+        .iter()
+        .flat_map(|it| &it.steps)
+        .map(|(step, it)| {
+            let means = it
+                .sum
+                .levels()
+                .map(|sum| (sum.get() / it.n_signals.max(1) as f64 * 100.0).round() / 100.0);
+            (
+                step.to_string(),
+                journey_model::EMOTIONS
+                    .into_iter()
+                    .zip(means)
+                    .chain([("struggles", it.n_struggles as f64)])
+                    .collect(),
+            )
+        });
+    steps.collect()
 }

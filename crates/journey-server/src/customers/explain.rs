@@ -11,7 +11,7 @@ mod waits;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, Happening, Instance};
+use journey_customer::{CustomerState, Happening, Instance, words_of_refusal};
 use journey_model::{Catalog, DocumentKind, Plan};
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
@@ -187,6 +187,18 @@ fn sentence_of(happening: &Happening) -> Option<String> {
             };
             let obstacle = happening.obstacle()?;
             Some(format!("On {when} {place}{obstacle}."))
+        }
+        "deferred" | "delivery" if !field("until").is_empty() => {
+            let what = match field("content") {
+                "" => "a message".to_owned(),
+                content => format!("message `{content}`"),
+            };
+            (field("until") != happening.stamp.to_string()).then(|| {
+                format!(
+                    "On {when} {what} had to wait: {}.",
+                    words_of_refusal(field("reason"))
+                )
+            })
         }
         "withdrawn" => Some(format!(
             "On {when} what was not out yet was withdrawn: {}.",

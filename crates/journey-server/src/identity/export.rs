@@ -15,6 +15,7 @@ use tonic::{Code, Status};
 
 use super::secret::Secret;
 use crate::archive;
+use crate::care::care_to_wire;
 use crate::customers::internal;
 use crate::limits::{EXPORT_READS_FOR, EXPORTED_EVENTS_SIZE_BYTES_MAX};
 use crate::node::Node;
@@ -39,7 +40,14 @@ pub(super) async fn export(
             ("text", text(it.text)),
         ])
     });
+    let care = serde_json::to_string(&care_to_wire(
+        state,
+        node.catalog().within(&state.key.workspace),
+        node.now(),
+    ))
+    .map_err(internal)?;
     fields.extend([
+        ("care", read_json(&care).map_err(internal)?),
         ("format", text(FORMAT)),
         ("exported_at", text(node.now())),
         ("timeline", Value::List(timeline.collect())),

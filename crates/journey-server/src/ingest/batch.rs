@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use futures::future::FutureExt as _;
 use journey_customer::{Command, IngestMode};
-use journey_model::Catalog;
+use journey_model::{Catalog, SENTIMENT};
 use journey_partition::{Answer, Refusal, SubmissionOrder};
 use journey_proto::v1 as wire;
 use journey_proto::v1::event_result::Status as EventStatus;
-use journey_types::{CustomerEvent, PartitionId, StoredFormat};
+use journey_types::{CustomerEvent, PartitionId, StoredFormat, Timestamp};
 use journey_wire::customer_of;
 use tokio::time::Instant;
 use tonic::Status;
@@ -220,16 +220,7 @@ fn sort(
                 }
             }
         }
-        let checked = event_from_wire(event, received_at)
-            .map_err(|fault| (fault.code, fault.message))
-            .and_then(|mut event| {
-                let schemas = &catalog.within(&event.customer.workspace).schemas;
-                match schemas.conform(&mut event) {
-                    Ok(()) => Ok(event),
-                    Err(refusal) => Err(("schema_refused", refusal.to_string())),
-                }
-            });
-        match checked {
+        match checked(event, received_at, &catalog) {
             Ok(mut event) => {
                 texts.share(&mut event);
                 if is_left_apart(&event, &catalog) {
@@ -273,4 +264,23 @@ fn is_left_apart(event: &CustomerEvent, catalog: &Catalog) -> bool {
     };
     event.other_identifier().is_some()
         && (catalog.stored_format < StoredFormat::IDENTITIES || by_rules())
+}
+
+/// An event as it is taken in; else the code and the words of its refusal.
+fn checked(
+    event: wire::CustomerEvent,
+    received_at: Timestamp,
+    catalog: &Catalog,
+) -> Result<CustomerEvent, (&'static str, String)> {
+    let mut event =
+        event_from_wire(event, received_at).map_err(|fault| (fault.code, fault.message))?;
+    let catalog = catalog.within(&event.customer.workspace);
+    catalog
+        .schemas
+        .conform(&mut event)
+        .map_err(|refusal| ("schema_refused", refusal.to_string()))?;
+    if let Some(score) = catalog.policies.care.sentiment_of(&event) {
+        event.properties.insert(SENTIMENT.to_owned(), score);
+    }
+    Ok(event)
 }

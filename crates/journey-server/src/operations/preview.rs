@@ -249,6 +249,7 @@ impl<'t> Trial<'t> {
             waves: &[],
             worths: &GoalWorths::default(),
             canary_places: &CanaryPlaces::default(),
+            dwell_norms: &journey_customer::DwellNorms::default(),
             stored_format: StoredFormat::NEWEST,
         };
         self.n_customers += 1;

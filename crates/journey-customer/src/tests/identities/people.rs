@@ -121,6 +121,7 @@ impl People {
             waves: &[],
             worths: &GoalWorths::default(),
             canary_places: &CanaryPlaces::default(),
+            dwell_norms: &crate::DwellNorms::default(),
             stored_format: StoredFormat::NEWEST,
         };
         let state = self

@@ -194,6 +194,7 @@ impl Turn<'_> {
     /// The person is another one: all that was ruled or found out is looked at again.
     fn review_person(&mut self) {
         self.withdraw_unwanted();
+        self.review_struggles();
         self.reconsider_deferred(|_| true);
         self.changes = Changes::everything();
     }

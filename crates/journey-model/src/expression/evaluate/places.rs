@@ -60,6 +60,7 @@ impl<'a> Evaluation<'a> {
             Place::CustomerLifecycle => return Ok(customer.lifecycle.map(Operand::Text)),
             Place::CustomerConsent => Operand::Map(self.scope.derived.consent()),
             Place::CustomerInterests => Operand::Map(self.scope.derived.interests()),
+            Place::Care(field) => return Ok(self.scope.derived.care(field).map(Operand::of)),
             Place::Context => Operand::Map(self.scope.derived.context()),
             Place::CustomerSegments => Operand::List(self.scope.derived.segments()),
             Place::Now => Operand::Time(self.scope.now.unix_ms()),

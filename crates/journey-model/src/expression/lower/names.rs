@@ -4,13 +4,14 @@ use cel::common::ast::{Expr, IdedExpr};
 use journey_types::{SegmentId, Value};
 
 use super::{Lowering, Variable};
+use crate::care::CareField;
 use crate::expression::node::{EventField, Node, Place, SelectMode};
 use crate::expression::parse::quoted;
 use crate::expression::problem::{nearest, one_of};
 use crate::expression::site::Root;
 
 /// Names of JOURNEYS section 5 that a later version delivers.
-const LATER_ROOTS: [&str; 4] = ["emotion", "struggle", "intent", "prediction"];
+const LATER_ROOTS: [&str; 1] = ["prediction"];
 const CUSTOMER_FIELDS: [&str; 8] = [
     "id",
     "traits",
@@ -42,7 +43,7 @@ impl Lowering<'_> {
             Root::Vars => Some(Node::Place(Place::Vars)),
             Root::Input => Some(Node::Place(Place::Input)),
             Root::Context => Some(Node::Place(Place::Context)),
-            Root::History => self.refuse(
+            Root::Intent => Some(Node::Place(Place::Care(CareField::Intent))), Root::History => self.refuse(
                 range,
                 "`history` is no value: call `history.count('name')`, `absent`, `first`, `last` or `sum`",
             ),
@@ -50,7 +51,7 @@ impl Lowering<'_> {
                 range,
                 "`journeys` is no value: call `journeys.active('id')`, `state` or `outcome`",
             ),
-            Root::Event | Root::Entry | Root::Instance | Root::Customer | Root::Local => {
+            Root::Event | Root::Entry | Root::Instance | Root::Customer | Root::Local | Root::Emotion | Root::Struggle | Root::Hesitation => {
                 let fields = one_of(fields_of(root));
                 self.refuse(range, format!("`{name}` is no value by itself: name a field, {fields}"))
             }
@@ -70,7 +71,7 @@ impl Lowering<'_> {
         {
             match Root::of(name) {
                 // These are values; the others are only prefixes of places.
-                Some(Root::Vars | Root::Input | Root::Context) => {}
+                Some(Root::Vars | Root::Input | Root::Context | Root::Intent) => {}
                 Some(Root::Now) if self.site.refusal(Root::Now).is_none() => {
                     let range = self.parsed.field_range(id, field);
                     return self.refuse(
@@ -150,6 +151,10 @@ impl Lowering<'_> {
             | Root::Journeys
             | Root::Context
             | Root::Now
+            | Root::Emotion
+            | Root::Struggle
+            | Root::Hesitation
+            | Root::Intent
             | Root::Local => None,
         }
     }
@@ -278,6 +283,9 @@ fn fields_of(root: Root) -> Vec<&'static str> {
         Root::Instance => INSTANCE_FIELDS.to_vec(),
         Root::Customer => CUSTOMER_FIELDS.to_vec(),
         Root::Local => LOCAL_FIELDS.to_vec(),
+        Root::Emotion | Root::Struggle | Root::Hesitation | Root::Intent => {
+            CareField::of(root.name()).map(|(name, _)| name).collect()
+        }
         Root::Vars | Root::Input | Root::History | Root::Journeys | Root::Context | Root::Now => {
             Vec::new()
         }
@@ -308,6 +316,8 @@ fn place_of(root: Root, field: &str) -> Option<Place> {
         (Root::Local, "minute") => Some(Place::LocalMinute),
         (Root::Local, "weekday") => Some(Place::LocalWeekday),
         (Root::Local, "date") => Some(Place::LocalDate),
-        _ => None,
+        _ => CareField::of(root.name())
+            .find(|(name, _)| *name == field)
+            .map(|(_, it)| Place::Care(it)),
     }
 }

@@ -207,7 +207,7 @@ fn read_at_mark(before: Vec<Act>, behind: Vec<Act>) {
     assert_eq!(hash(&replica), hash_at);
     assert_eq!(replica.lock().control().backup_mark, mark);
     // The next one is free to be taken.
-    drop(MarkedSnapshot::awaiting(&world.replica, mark, None).unwrap());
+    drop(MarkedSnapshot::awaiting(&world.replica, mark.next(), None).unwrap());
 }
 
 /// The records of a backup, with the next mark; with a stamp, only of customers with a turn since.

@@ -41,10 +41,14 @@ pub(super) fn of(
         correctable: correctable.contains(name),
     });
     let segments = state.segments(&catalog.conditions);
-    let inferred = segments
-        .iter()
-        .map(plain)
-        .chain(profile.interests.keys().chain(&profile.lifecycle).cloned());
+    let inferred = segments.iter().map(plain).chain(
+        profile
+            .interests
+            .keys()
+            .chain(&profile.lifecycle)
+            .chain(state.care.intents.keys())
+            .cloned(),
+    );
     let inside = state.instances.values().filter(|it| !it.held_out);
     wire::OwnView {
         locale: profile.traits.get("locale").map(plain).unwrap_or_default(),

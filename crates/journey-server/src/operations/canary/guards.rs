@@ -1,4 +1,4 @@
-//! Whether a canary harms: by failed steps, and by goals. Both guards may be asked at every look.
+//! Whether a canary harms: by failed steps, by emotions, and by goals. All guards may be asked at every look.
 
 use journey_model::{Canary, CanarySize};
 use journey_proto::v1 as wire;
@@ -35,10 +35,16 @@ pub(super) fn judge(
         let [new, control] = &stage.arms[..] else {
             continue;
         };
-        if fails_more(new, control) {
+        if has_more(new, control, |arm| arm.failed) {
             return Judgement::Harms(format!(
                 "steps failed for {} of {} customers of the new version, and for {} of {} others",
                 new.failed, new.people, control.failed, control.people
+            ));
+        }
+        if has_more(new, control, |arm| arm.upset) {
+            return Judgement::Harms(format!(
+                "{} of {} customers of the new version struggled or were upset, and {} of {} others",
+                new.upset, new.people, control.upset, control.people
             ));
         }
         let mut by_goal = stage.comparisons.iter();
@@ -67,9 +73,13 @@ pub(super) fn judge(
     clippy::cast_precision_loss,
     reason = "no number of customers comes near what a double holds exactly"
 )]
-fn fails_more(new: &wire::ArmResults, control: &wire::ArmResults) -> bool {
+fn has_more(
+    new: &wire::ArmResults,
+    control: &wire::ArmResults,
+    n: fn(&wire::ArmResults) -> u64,
+) -> bool {
     let share = new.people as f64 / (new.people + control.people).max(1) as f64;
-    let (n_new, n_all) = (new.failed as f64, (new.failed + control.failed) as f64);
+    let (n_new, n_all) = (n(new) as f64, (n(new) + n(control)) as f64);
     let evidence = FAILURE_RATIOS
         .map(|ratio| (n_new * ratio.ln() - n_all * (share * (ratio - 1.0)).ln_1p()).exp());
     evidence.iter().sum::<f64>() / evidence.len() as f64 >= EVIDENCE_MIN

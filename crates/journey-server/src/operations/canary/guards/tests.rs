@@ -13,6 +13,10 @@ fn arm(people: u64, failed: u64) -> wire::ArmResults {
     }
 }
 
+fn fails_more(new: &wire::ArmResults, control: &wire::ArmResults) -> bool {
+    has_more(new, control, |arm| arm.failed)
+}
+
 #[test]
 fn a_stage_ends_when_it_has_lasted_and_was_tried_and_no_goal_suffers() {
     let bake = TimeSpan::from_hours(1);

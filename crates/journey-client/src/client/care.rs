@@ -1,0 +1,29 @@
+//! Emotions, and the queues of people.
+
+use journey_proto::v1 as wire;
+use journey_proto::v1::care_service_client::CareServiceClient;
+use journey_transport::CallChannel;
+
+use super::{Client, bounded};
+use crate::error::ClientError;
+use crate::limits::DECODED_SIZE_BYTES_MAX;
+
+impl Client {
+    fn care_service(&self) -> CareServiceClient<CallChannel> {
+        CareServiceClient::new(self.channel.clone())
+            .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
+    }
+
+    unary!(
+        /// How a person feels, and why.
+        get_emotion, care_service, IdentifierRequest => CustomerEmotion
+    );
+    unary!(
+        /// Queues with their open tasks.
+        list_queues, care_service, ListQueuesRequest => ListQueuesResponse
+    );
+    unary!(
+        /// Says that a task is done.
+        complete_task, care_service, CompleteTaskRequest => CompleteTaskResponse
+    );
+}

@@ -1,0 +1,144 @@
+//! Emotions, struggles and intents.
+
+use journey_customer::{
+    Care, CareCounts, CareFact, CurvePoint, Emotion, Episode, Evidence, IntentScore, Level,
+    NextMove, Sighting, StepCare, Struggles,
+};
+use journey_model::Detector;
+
+use crate::wire::field::Plain;
+use crate::wire::message::{kinds, message};
+use crate::wire::{Fault, Wire, Writer};
+
+impl Plain for Level {
+    fn put(&self, number: u32, out: &mut Writer<'_>) {
+        self.0.put(number, out);
+    }
+
+    fn take(wire: Wire<'_>) -> Result<Self, Fault> {
+        i64::take(wire).map(Self)
+    }
+
+    fn implied() -> Option<Self> {
+        Some(Self(0))
+    }
+
+    fn is_implied(&self) -> bool {
+        self.0 == 0
+    }
+}
+
+kinds! { CareFact as "Fact" {
+    newtypes {
+        86 => Felt,
+        89 => StrugglesSet,
+    }
+    structs {
+        87 => Sighted as "Sighted" {
+            1 => detector,
+            2 => sighting,
+        },
+        88 => Dwelt as "Dwelt" {
+            1 => page,
+            2 => span,
+        },
+        90 => StruggleTold as "StruggleTold" {
+            1 => has_begun,
+            2 => words,
+        },
+        91 => IntentSet as "IntentSet" {
+            1 => name,
+            2 => intent,
+        },
+        92 => Counted as "CareCounted" {
+            1 => journey,
+            2 => version,
+            3 => counts,
+        },
+    }
+}}
+
+kinds! { Detector as "Detector" {
+    units {
+        1 => RepeatedFailure,
+        2 => RageClicks,
+        3 => ErrorCodes,
+        4 => ChannelHopping,
+        5 => NegativeText,
+        6 => NoProgress,
+        7 => BackAndForth,
+        8 => LongDwell,
+    }
+}}
+
+message! { Emotion as "Emotion" {
+    1 => valence,
+    2 => trust,
+    3 => effort,
+    4 => urgency,
+}}
+
+message! { CurvePoint as "CurvePoint" {
+    1 => at,
+    2 => signal,
+    3 => source,
+    4 => confidence,
+    5 => change,
+    6 => emotion,
+}}
+
+message! { Sighting as "Sighting" {
+    1 => at,
+    2 => about,
+    3 => channel,
+}}
+
+message! { Struggles as "Struggles" {
+    1 => evidence,
+    2 => episodes,
+    3 => contagions,
+    4 => progress_due_at,
+    5 => look_at,
+}}
+
+message! { Evidence as "Evidence" {
+    1 => at,
+    2 => detector,
+    3 => about,
+    4 => weight,
+    5 => journeys,
+}}
+
+message! { Episode as "Episode" {
+    1 => journey,
+    2 => since,
+    3 => next_move,
+}}
+
+message! { IntentScore as "IntentScore" {
+    1 => score,
+    2 => evidence,
+}}
+
+message! { CareCounts as "CareCounts" {
+    1 => steps,
+    2 => next_moves,
+}}
+
+message! { StepCare as "StepCare" {
+    1 => n_signals,
+    2 => sum,
+    3 => n_struggles,
+}}
+
+message! { NextMove as "NextMove" {
+    1 => n_recovered,
+    2 => n_faded,
+}}
+
+message! { Care as "Care" {
+    1 => curve,
+    2 => struggles,
+    3 => sightings,
+    4 => intents,
+}}

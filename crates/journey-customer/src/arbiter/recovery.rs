@@ -1,0 +1,30 @@
+//! Service recovery first: while the customer struggles, only `service` speaks, and not even that where
+//! contagion or the journey itself says so.
+
+use journey_model::limits::DEFER_SPAN_DEFAULT;
+use journey_model::{HoldAction, Plan, SERVICE_PURPOSE};
+use journey_types::{Channel, TimeSpan};
+
+use super::{Hold, Intent, Reason, Verdict};
+use crate::turn::Turn;
+
+pub(super) fn comes_first(turn: &Turn<'_>, intent: &Intent<'_>, _channels: &[Channel]) -> Verdict {
+    hold(turn, intent.plan).map_or(Verdict::Allow, Verdict::Hold)
+}
+
+pub(super) fn hold(turn: &Turn<'_>, plan: &Plan) -> Option<Hold> {
+    let struggles = &turn.state().care.struggles;
+    let until = struggles
+        .look_at?
+        .max(turn.stamp.plus(TimeSpan::from_ms(1)));
+    let restraint = struggles.restraint_of(&plan.journey, turn.context.catalog, turn.stamp);
+    let is_no_service = plan.policy.purpose != SERVICE_PURPOSE && !struggles.episodes.is_empty();
+    let (journey, lasts) = restraint
+        .map(|(_, journey, lasts)| (journey, lasts))
+        .or(is_no_service.then_some((None, DEFER_SPAN_DEFAULT)))?;
+    Some(Hold {
+        until,
+        action: HoldAction::Defer(lasts.max(DEFER_SPAN_DEFAULT)),
+        reason: Reason::Struggle(struggles.words(journey, turn.stamp)),
+    })
+}

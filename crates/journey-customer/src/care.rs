@@ -1,0 +1,272 @@
+//! What a customer is going through: emotion, struggle, hesitation and intent (JOURNEYS section 7).
+//!
+//! Everything here fades. What is stored is a [`Level`] with its instant: `decide` computes, facts carry the
+//! result, and time alone writes nothing.
+
+mod counts;
+mod dwell;
+mod emotion;
+mod fact;
+mod struggle;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt;
+
+use journey_model::{CareField, CareRules, Detector};
+use journey_types::{EventName, TimeSpan, Timestamp, Value};
+
+pub use self::counts::{CareCounts, NextMove, StepCare};
+pub use self::dwell::DwellNorms;
+pub use self::emotion::{CurvePoint, Emotion};
+pub use self::fact::CareFact;
+pub use self::struggle::{Episode, Evidence, Struggles};
+use crate::limits::{INTENT_SCORE_MIN, VISIT_GAP_MAX};
+use crate::measure::{Measure, RECORD_SIZE_BYTES};
+use crate::part::{Empty, MeasureInMemory};
+
+/// The part of a customer's state.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct Care {
+    /// The latest signals, each with the emotion after it; the oldest first.
+    pub curve: VecDeque<CurvePoint>,
+    /// Evidence of struggle, and what has come of it.
+    pub struggles: Struggles,
+    /// The latest events that each detector counts, the oldest first; pages under `back_and_forth`.
+    pub sightings: BTreeMap<Detector, VecDeque<Sighting>>,
+    /// By name.
+    pub intents: BTreeMap<String, IntentScore>,
+}
+
+/// A number from −1 to 1, in ten-thousandths.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub struct Level(pub i64);
+
+/// An event that a detector counts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Sighting {
+    /// When it occurred.
+    pub at: Timestamp,
+    /// The failure, target, topic or page.
+    pub about: String,
+    /// Where channels are counted: on which.
+    pub channel: String,
+}
+
+/// An intent as of its last evidence.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct IntentScore {
+    /// From 0 to 1.
+    pub score: Level,
+    /// The latest events that moved it, the oldest first.
+    pub evidence: VecDeque<(Timestamp, EventName)>,
+}
+
+impl Level {
+    const WHOLE: f64 = 10_000.0;
+
+    /// The nearest one.
+    #[must_use]
+    #[expect(
+        clippy::cast_possible_truncation,
+        reason = "it is whole and small by then"
+    )]
+    pub fn of(number: f64) -> Self {
+        Self((number.clamp(-1.0, 1.0) * Self::WHOLE).round() as i64)
+    }
+
+    /// As a number.
+    #[must_use]
+    pub fn get(self) -> f64 {
+        self.0 as f64 / Self::WHOLE
+    }
+
+    /// What is left of it after a time.
+    #[must_use]
+    pub fn faded(self, age: TimeSpan, half_life: TimeSpan) -> Self {
+        Self::of(self.get() * (-(age.ms().max(0) as f64) / half_life.ms() as f64).exp2())
+    }
+}
+
+impl fmt::Display for Level {
+    /// In hundredths, which is all that people want to know.
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let hundredths = (self.0.abs() + 50) / 100;
+        let sign = if self.0 < 0 && hundredths > 0 {
+            "-"
+        } else {
+            ""
+        };
+        write!(
+            formatter,
+            "{sign}{}.{:02}",
+            hundredths / 100,
+            hundredths % 100
+        )
+    }
+}
+
+impl Care {
+    /// How she feels at an instant.
+    #[must_use]
+    pub fn emotion(&self, now: Timestamp) -> Emotion {
+        self.curve
+            .back()
+            .map(|last| last.emotion.faded(now.since(last.at)))
+            .unwrap_or_default()
+    }
+
+    /// The score of an intent; 0 once it has expired.
+    #[must_use]
+    pub fn intent(&self, name: &str, half_life: TimeSpan, now: Timestamp) -> Level {
+        let faded = self
+            .intents
+            .get(name)
+            .and_then(|it| Some(it.score.faded(now.since(it.evidence.back()?.0), half_life)));
+        faded
+            .filter(|it| it.get() >= INTENT_SCORE_MIN)
+            .unwrap_or_default()
+    }
+
+    /// The pages of the visit that goes on at an instant, the newest first.
+    pub(crate) fn visit(&self, mut next_at: Timestamp) -> impl Iterator<Item = &Sighting> + Clone {
+        let pages = self
+            .sightings
+            .get(&Detector::BackAndForth)
+            .into_iter()
+            .flatten()
+            .rev();
+        pages.take_while(move |page| {
+            std::mem::replace(&mut next_at, page.at).since(page.at) <= VISIT_GAP_MAX
+        })
+    }
+
+    /// What a condition reads at an instant.
+    #[must_use]
+    pub fn read(&self, field: CareField, rules: &CareRules, now: Timestamp) -> Value {
+        let number = |level: Level| Value::Double(level.get());
+        let mut visit = self.visit(now);
+        let page = visit.next();
+        let returns = visit
+            .clone()
+            .filter(|it| Some(&it.about) == page.map(|page| &page.about));
+        let seconds = |earlier: Option<&Sighting>| {
+            Value::Int(
+                page.zip(earlier)
+                    .map_or(0, |(page, it)| page.at.since(it.at).ms() / 1_000),
+            )
+        };
+        match field {
+            CareField::Valence | CareField::Trust | CareField::Effort | CareField::Urgency => {
+                number(self.emotion(now).levels()[field as usize])
+            }
+            CareField::Score => number(self.struggles.score(None, now)),
+            CareField::Reasons => Value::List(
+                self.struggles
+                    .reasons(None, now)
+                    .iter()
+                    .map(|it| Value::text(it.word()))
+                    .collect(),
+            ),
+            CareField::Active => Value::Bool(!self.struggles.episodes.is_empty()),
+            CareField::Journeys => Value::List(
+                self.struggles
+                    .journeys()
+                    .map(|it| Value::text(it.as_str()))
+                    .collect(),
+            ),
+            CareField::Page => Value::text(page.map_or("", |it| &it.about)),
+            CareField::Returns => Value::Int(returns.map(|_| 1).sum()),
+            CareField::Seconds => seconds(returns.last()),
+            CareField::Dwell => seconds(visit.next()),
+            CareField::Intent => Value::Map(
+                rules
+                    .intents
+                    .iter()
+                    .map(|(name, rule)| {
+                        (name.clone(), number(self.intent(name, rule.half_life, now)))
+                    })
+                    .collect(),
+            ),
+        }
+    }
+
+    /// Two halves of a person made one.
+    pub(crate) fn unite(&mut self, other: Self) {
+        emotion::unite(&mut self.curve, other.curve);
+        self.struggles.unite(other.struggles);
+        for (detector, sightings) in other.sightings {
+            let own = self.sightings.entry(detector).or_default();
+            own.extend(sightings);
+            own.make_contiguous().sort_by_key(|it| it.at);
+        }
+        for (name, intent) in other.intents {
+            if self
+                .intents
+                .get(&name)
+                .is_none_or(|own| own.evidence.back() < intent.evidence.back())
+            {
+                self.intents.insert(name, intent);
+            }
+        }
+    }
+}
+
+/// The first instant after `from`, up to `to`, from which on something holds that holds at `to`.
+pub(crate) fn first_instant(
+    mut from: Timestamp,
+    mut to: Timestamp,
+    holds: impl Fn(Timestamp) -> bool,
+) -> Timestamp {
+    while to.since(from).ms() > 1 {
+        let middle = from.plus(TimeSpan::from_ms(to.since(from).ms() / 2));
+        *(if holds(middle) { &mut to } else { &mut from }) = middle;
+    }
+    to
+}
+
+impl Empty for Care {
+    const EMPTY: &'static Self = &Self {
+        curve: VecDeque::new(),
+        struggles: Struggles {
+            evidence: Vec::new(),
+            episodes: Vec::new(),
+            contagions: BTreeMap::new(),
+            progress_due_at: None,
+            look_at: None,
+        },
+        sightings: BTreeMap::new(),
+        intents: BTreeMap::new(),
+    };
+}
+
+impl Measure for Care {
+    fn size_bytes(&self) -> usize {
+        let points = self
+            .curve
+            .iter()
+            .map(|it| it.signal.len() + it.source.as_str().len());
+        let sightings = self
+            .sightings
+            .values()
+            .flatten()
+            .map(|it| it.about.len() + it.channel.len());
+        let intents = self
+            .intents
+            .values()
+            .flat_map(|it| &it.evidence)
+            .map(|(_, event)| event.as_str().len());
+        points
+            .chain(sightings)
+            .chain(intents)
+            .map(|texts| RECORD_SIZE_BYTES + texts)
+            .sum::<usize>()
+            + self.struggles.size_bytes()
+    }
+}
+
+impl MeasureInMemory for Care {
+    fn memory_size_bytes(&self) -> usize {
+        // Lists grow by doubling.
+        3 * self.size_bytes()
+    }
+}

@@ -1,0 +1,68 @@
+//! How people feel at each step of a journey, and what helped those who struggled in it. All of it adds up.
+
+use std::collections::BTreeMap;
+
+use journey_types::StepId;
+
+use crate::frozen::NEXT_MOVES_MAX;
+
+/// Of one version of a journey.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct CareCounts {
+    /// By the step at which the customer stood.
+    pub steps: BTreeMap<StepId, StepCare>,
+    /// Struggles in it that have ended, by the event that came next; `""`: none did.
+    pub next_moves: BTreeMap<String, NextMove>,
+}
+
+/// Of one step.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct StepCare {
+    /// Signals that came there.
+    pub n_signals: u64,
+    /// The sum of the emotions after them.
+    pub sum: super::Emotion,
+    /// Struggles in the journey that began there.
+    pub n_struggles: u64,
+}
+
+/// How struggles ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct NextMove {
+    /// By a goal.
+    pub n_recovered: u64,
+    /// By time.
+    pub n_faded: u64,
+}
+
+impl CareCounts {
+    /// Stands for the next moves beyond those that are told apart.
+    pub const OTHERS: &str = "(others)";
+
+    pub(crate) fn add(&mut self, others: &Self) {
+        for (step, other) in &others.steps {
+            let own = self.steps.entry(step.clone()).or_default();
+            own.n_signals += other.n_signals;
+            own.n_struggles += other.n_struggles;
+            let sums = [
+                &mut own.sum.valence,
+                &mut own.sum.trust,
+                &mut own.sum.effort,
+                &mut own.sum.urgency,
+            ];
+            sums.into_iter()
+                .zip(other.sum.levels())
+                .for_each(|(sum, more)| sum.0 += more.0);
+        }
+        for (event, other) in &others.next_moves {
+            let has_room =
+                self.next_moves.len() < NEXT_MOVES_MAX || self.next_moves.contains_key(event);
+            let own = self
+                .next_moves
+                .entry(if has_room { event } else { Self::OTHERS }.to_owned())
+                .or_default();
+            own.n_recovered += other.n_recovered;
+            own.n_faded += other.n_faded;
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! The facts of care, and what they do to the state.
+
+use std::collections::VecDeque;
+
+use journey_model::Detector;
+use journey_types::{DefinitionVersion, JourneyId, TimeSpan};
+
+use super::{CareCounts, CurvePoint, IntentScore, Sighting, Struggles};
+use crate::frozen::{CURVE_POINTS_MAX, SIGHTINGS_MAX};
+use crate::traces::Change;
+use crate::{Count, CustomerState, Traces};
+
+/// Something was learned of how the customer is doing.
+#[derive(Debug, Clone, PartialEq)]
+pub enum CareFact {
+    /// A signal moved her emotion.
+    Felt(Box<CurvePoint>),
+    /// A detector counts an event.
+    Sighted {
+        /// Which.
+        detector: Detector,
+        /// What it keeps of it.
+        sighting: Sighting,
+    },
+    /// She has left a page.
+    Dwelt {
+        /// Which.
+        page: String,
+        /// After how long.
+        span: TimeSpan,
+    },
+    /// Her struggles are as this says.
+    StrugglesSet(Box<Struggles>),
+    /// Tells people that one began or ended.
+    StruggleTold {
+        /// Which of the two.
+        has_begun: bool,
+        /// Where and why.
+        words: String,
+    },
+    /// An intent moved.
+    IntentSet {
+        /// Which.
+        name: String,
+        /// To what; `None`: it is gone.
+        intent: Option<IntentScore>,
+    },
+    /// What a turn adds to the counts of a journey.
+    Counted {
+        /// Which.
+        journey: JourneyId,
+        /// Of which version.
+        version: DefinitionVersion,
+        /// What.
+        counts: CareCounts,
+    },
+}
+
+impl CareFact {
+    pub(crate) fn traces(&self) -> Traces<'_> {
+        let changing = Traces::new().changing(Change::Care);
+        match self {
+            Self::Felt(point) => changing.carrying(&point.signal),
+            Self::Sighted { sighting, .. } => changing.carrying(&sighting.about),
+            Self::StrugglesSet(struggles) => changing.carrying(struggles),
+            Self::IntentSet { name, .. } => changing.carrying(name),
+            Self::Dwelt { page, .. } => Traces::new().carrying(page),
+            Self::StruggleTold { words, .. } => Traces::new().told().carrying(words),
+            Self::Counted {
+                journey,
+                version,
+                counts,
+            } => Traces::new().counting(journey, *version, Count::Care(counts)),
+        }
+    }
+
+    pub(crate) fn apply(&self, state: &mut CustomerState) {
+        let care = &mut state.care;
+        match self {
+            Self::Felt(point) => keep_latest(&mut care.curve, point, CURVE_POINTS_MAX),
+            Self::Sighted { detector, sighting } => keep_latest(
+                care.sightings.entry(*detector).or_default(),
+                sighting,
+                SIGHTINGS_MAX,
+            ),
+            Self::StrugglesSet(struggles) => care.struggles.clone_from(struggles),
+            Self::IntentSet {
+                name,
+                intent: Some(intent),
+            } => drop(care.intents.insert(name.clone(), intent.clone())),
+            Self::IntentSet { name, intent: None } => drop(care.intents.remove(name)),
+            Self::Dwelt { .. } | Self::StruggleTold { .. } | Self::Counted { .. } => {}
+        }
+    }
+}
+
+fn keep_latest<T: Clone>(list: &mut VecDeque<T>, newest: &T, n_max: usize) {
+    list.drain(..(list.len() + 1).saturating_sub(n_max));
+    list.push_back(newest.clone());
+}

@@ -1,0 +1,34 @@
+//! What is said of emotions and struggles.
+
+use crate::care::CareFact;
+use crate::phrases::{Phrase, Phrases};
+
+pub(super) fn care(fact: &CareFact, out: &mut Phrases) {
+    let words = match fact {
+        CareFact::StruggleTold { has_begun, words } => {
+            return out.say(
+                if *has_begun {
+                    Phrase::StruggleBegan
+                } else {
+                    Phrase::StruggleEnded
+                },
+                &[words.as_str().into()],
+            );
+        }
+        // No timeline keeps the others.
+        CareFact::Felt(point) => format!("feels {} after {}", point.emotion, point.signal),
+        CareFact::Sighted { detector, sighting } => {
+            format!("{} counts {}", detector.word(), sighting.about)
+        }
+        CareFact::Dwelt { page, span } => format!("left {page} after {span}"),
+        CareFact::StrugglesSet(struggles) => {
+            format!("evidence of struggle: {}", struggles.evidence.len())
+        }
+        CareFact::IntentSet { name, intent } => format!(
+            "intent {name} = {}",
+            intent.as_ref().map(|it| it.score).unwrap_or_default()
+        ),
+        CareFact::Counted { journey, .. } => format!("that counts for {journey}"),
+    };
+    out.say(Phrase::Text, &[words.as_str().into()]);
+}

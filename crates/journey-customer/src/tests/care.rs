@@ -1,0 +1,283 @@
+//! What a customer goes through changes what journeys decide.
+
+use super::script::{World, run};
+
+const BANK: &str = "
+policy: house
+purposes: { marketing: { default: granted } }
+contagion: [ { struggle_in: reset, suspend: ['promo/*'], slow: [statement], for: 10h } ]
+---
+journey: reset
+entry: [ { event: reset_asked } ]
+goals: [ { id: done, event: reset_done, exit: true } ]
+steps: { wait: { delay: 9d } }
+---
+content: hi
+variants: [ { channel: push, body: Hi } ]
+";
+
+const FAILS_TWICE: &str = "event reset_asked\n09:20 event reset_failed\n09:30 event reset_failed";
+
+/// A journey that writes an hour after `go`.
+fn writer(id: &str, policy: &str) -> String {
+    format!(
+        "{BANK}---
+journey: {id}
+entry: [ {{ event: go }} ]
+policy: {{ {policy} }}
+steps:
+  wait: {{ delay: 1h, next: say }}
+  say: {{ message: {{ content: hi, channels: [push] }} }}
+"
+    )
+}
+
+/// The day and minute of each line that says this.
+fn times(journal: &str, words: &str) -> String {
+    eprintln!("{journal}");
+    let lines = journal.lines().filter(|line| line.contains(words));
+    lines.map(|line| &line[..11]).collect::<Vec<_>>().join(", ")
+}
+
+/// When a wait for a condition ends that `go` has begun.
+fn met(policy: &str, condition: &str, script: &str) -> String {
+    let yaml = format!(
+        "policy: house
+{policy}
+---
+journey: watch
+entry: [ {{ event: go }} ]
+steps:
+  wait: {{ wait_until: [ {{ when: \"{condition}\", next: met }}, {{ after: 300d, next: end }} ] }}
+  met: {{ delay: 300d }}
+"
+    );
+    times(&run(&yaml, &script.replace("; ", "\n")), "wait -> met")
+}
+
+#[test]
+fn a_struggle_suspends_slows_or_leaves_other_journeys_until_its_goal() {
+    for (id, policy, sent) in [
+        ("promo/loan", "", "01-05 12:30"),
+        ("statement", "", "01-05 12:00"),
+        ("news", "purpose: marketing", "01-05 12:00"),
+        ("tips", "when_struggling_elsewhere: suspend", "01-05 12:30"),
+        ("tips", "when_struggling_elsewhere: slow", "01-05 12:00"),
+        ("receipt", "", "01-05 10:00"),
+    ] {
+        let journal = run(
+            &writer(id, policy),
+            &format!("event go\n{FAILS_TWICE}\n12:00 event reset_done\nadvance 5d"),
+        );
+        assert_eq!(
+            times(
+                &journal,
+                "a struggle began: in reset the same thing failed again"
+            ),
+            "01-05 09:30"
+        );
+        assert_eq!(times(&journal, "a struggle ended: goal"), "01-05 12:00");
+        assert_eq!(times(&journal, "hi granted"), sent, "{id} {policy}");
+        assert_eq!(
+            journal.contains("struggle: in reset"),
+            sent == "01-05 12:00"
+        );
+    }
+}
+
+#[test]
+fn without_a_goal_a_struggle_fades_and_contagion_lasts_as_long_as_it_says() {
+    // 0.75 has become 0.4 after 24 h × log2(0.75 / 0.4) = 21 h 46 min.
+    for (id, policy, sent) in [
+        ("news", "purpose: marketing", "01-06 07:16"),
+        ("statement", "", "01-05 19:30"),
+        ("promo/loan", "", "01-05 20:00"),
+    ] {
+        let journal = run(
+            &writer(id, policy),
+            &format!("event go\n{FAILS_TWICE}\nadvance 5d"),
+        );
+        assert_eq!(times(&journal, "a struggle ended: faded"), "01-06 07:16");
+        assert_eq!(times(&journal, "hi granted"), sent, "{id}");
+    }
+}
+
+#[test]
+fn a_message_that_was_granted_before_the_struggle_is_not_handed_over_in_it() {
+    for (id, policy) in [("news", "purpose: marketing"), ("promo/loan", "")] {
+        let mut world = World::new(&writer(id, policy).replace("1h", "1m"));
+        world.script(&format!("event go\n{FAILS_TWICE}\nclaim"));
+        assert!(!world.has_claimed(), "{}", world.journal());
+        world.script("12:00 event reset_done\nadvance 1s\nclaim");
+        assert!(world.has_claimed(), "{}", world.journal());
+    }
+}
+
+#[test]
+fn the_failure_that_begins_a_struggle_starts_no_sales_pitch() {
+    let yaml = writer("news", "purpose: marketing").replace("delay: 1h, next: say", "wait_until: [ { when: \"history.count('reset_failed') == 2\", next: say }, { after: 9d, next: end } ]");
+    let journal = run(
+        &yaml,
+        &format!("event go\n{FAILS_TWICE}\n12:00 event reset_done"),
+    );
+    assert_eq!(times(&journal, "hi granted"), "01-05 12:00");
+}
+
+#[test]
+fn each_detector_finds_its_evidence_with_the_last_event_and_can_be_switched_off() {
+    for (detector, setting, script) in [
+        (
+            "repeated_failure",
+            "true",
+            "event a_failed; 10:30 event a_failed; event b_failed; 11:00 event a_failed",
+        ),
+        (
+            "rage_clicks",
+            "{ times: 3 }",
+            "event clicked target=a; event clicked target=b; event clicked target=a; 11:00 event clicked target=a; event clicked target=a; event clicked target=a",
+        ),
+        (
+            "error_codes",
+            "true",
+            "event x status=404; event x error=null; event x error_code=0; 11:00 event x status=503",
+        ),
+        (
+            "channel_hopping",
+            "true",
+            "event x topic=bill channel=web; event x topic=bill channel=chat; event x topic=bill channel=web; event x topic=move channel=call; 11:00 event x topic=bill channel=call",
+        ),
+        (
+            "negative_text",
+            "true",
+            "event x sentiment=-0.4; 11:00 event x sentiment=-0.6",
+        ),
+        (
+            "no_progress",
+            "{ from: a, to: b, within: 30m }",
+            "event a; 09:20 event b; 10:30 event a; advance 1d",
+        ),
+        (
+            "back_and_forth",
+            "true",
+            "event a; event b; event a; 10:58 event a; event b; event a; 11:00 event b",
+        ),
+    ] {
+        let (condition, script) = (
+            format!("'{detector}' in struggle.reasons"),
+            format!("event go; {script}"),
+        );
+        let found = |setting: &str| {
+            met(
+                &format!("detectors: {{ {detector}: {setting} }}"),
+                &condition,
+                &script,
+            )
+        };
+        assert_eq!(
+            [found(setting), found("false")],
+            ["01-05 11:00", ""],
+            "{detector}"
+        );
+    }
+}
+
+#[test]
+fn signals_move_an_emotion_and_fading_alone_wakes_a_condition() {
+    let policy = "signals: [ { event: cut_off, value: event.properties.hours / 10.0, weights: { valence: -1, urgency: 1 } } ]";
+    assert_eq!(
+        met(
+            policy,
+            "emotion.valence < -0.5",
+            "event go; event cut_off hours=3; 10:00 event cut_off hours=3"
+        ),
+        "01-05 10:00"
+    );
+    assert_eq!(
+        met(
+            policy,
+            "emotion.urgency < 0.2",
+            "event cut_off hours=8; event go; advance 9d"
+        ),
+        "01-05 21:00"
+    );
+    assert_eq!(
+        met(
+            policy,
+            "emotion.valence > -0.4",
+            "event cut_off hours=8; event go; advance 9d"
+        ),
+        "01-08 09:00"
+    );
+}
+
+#[test]
+fn surveys_and_notes_count_by_their_confidence() {
+    for (condition, event) in [
+        ("emotion.valence == -0.6", "csat score=1"),
+        ("emotion.trust == 0.5", "nps score=10"),
+        ("emotion.effort == 0.6", "ces score=1"),
+        (
+            "emotion.valence == -0.2",
+            "agent_note sentiment=-1 confidence=0.5",
+        ),
+    ] {
+        assert_eq!(
+            met(
+                "detectors: {}",
+                condition,
+                &format!("event go; 10:00 event {event}")
+            ),
+            "01-05 10:00",
+            "{event}"
+        );
+    }
+}
+
+#[test]
+fn hesitation_and_intent_are_read_by_name_and_an_intent_expires() {
+    let policy = "intents: { leave: { events: { terms_read: 0.4, renewed: -1 }, half_life: 1h } }";
+    let pages = "event go; event x page=pay; 09:02 event x page=terms; 09:07 event x page=pay";
+    assert_eq!(
+        met(
+            policy,
+            "hesitation.page == 'pay' && hesitation.returns == 1 && hesitation.seconds == 420 && hesitation.dwell_seconds == 300",
+            pages
+        ),
+        "01-05 09:07"
+    );
+    assert_eq!(
+        met(
+            policy,
+            "intent.leave > 0.55",
+            "event go; event terms_read; event renewed; event terms_read; 10:00 event terms_read"
+        ),
+        "01-05 10:00"
+    );
+    assert_eq!(
+        met(
+            policy,
+            "intent.leave == 0",
+            "event terms_read; event go; advance 1d"
+        ),
+        "01-05 14:19"
+    );
+}
+
+#[test]
+fn nothing_is_kept_of_who_has_no_trouble_nor_where_no_document_asks() {
+    let unasked = BANK.split_once("---").unwrap().1;
+    for (yaml, script) in [
+        (BANK, "event seen page=home\nevent bought"),
+        (
+            unasked,
+            "event a_failed\nevent a_failed\nevent csat score=1",
+        ),
+    ] {
+        let mut world = World::new(yaml);
+        world.script(script);
+        assert_eq!(
+            (&*world.state.care, world.state.next_wake_at()),
+            (&crate::Care::default(), None)
+        );
+    }
+}

@@ -1,0 +1,233 @@
+//! What an event says of how the customer is doing, before any journey hears it.
+
+mod briefing;
+mod detectors;
+mod struggles;
+
+use std::collections::BTreeMap;
+
+use journey_model::{Expression, SENTIMENT};
+use journey_types::{
+    CustomerEvent, IDENTIFY, SourceName, StoredFormat, TimeSpan, Timestamp, Value,
+};
+
+use super::{EvaluationSubject, Incoming, Turn};
+use crate::care::first_instant;
+use crate::limits::{FADING_LOOKS, INTENT_EVIDENCE_MAX, UPSET_BELOW};
+use crate::{
+    CareCounts, CareFact, CurvePoint, Emotion, IngestMode, Instance, IntentScore, Level, StepCare,
+};
+
+/// Surveys that need no signal: the event, the least, the neutral and the greatest `score`, and the weights.
+const SURVEYS: [(&str, [f64; 3], [f64; 4]); 3] = [
+    ("csat", [1.0, 3.0, 5.0], [0.6, 0.2, 0.0, 0.0]),
+    ("nps", [0.0, 7.0, 10.0], [0.3, 0.5, 0.0, 0.0]),
+    // 7 is "very easy".
+    ("ces", [1.0, 4.0, 7.0], [0.2, 0.0, -0.6, 0.0]),
+];
+
+/// What the sentiment of a text weighs.
+const OF_TEXT: [f64; 4] = [0.4, 0.0, 0.0, 0.0];
+
+impl Turn<'_> {
+    fn cares(&self) -> bool {
+        self.context.catalog.policies.care.is_used
+            && self.context.stored_format >= StoredFormat::CARE
+    }
+
+    pub(super) fn take_care(&mut self, incoming: &Incoming) {
+        let event = &incoming.event;
+        // The properties of `identify` are traits.
+        if !self.cares() || event.name.as_str() == IDENTIFY {
+            return;
+        }
+        self.take_signals(event);
+        self.take_intents(event);
+        if incoming.fingerprint.is_some() && incoming.mode == IngestMode::Live {
+            self.take_evidence(event);
+        }
+    }
+
+    /// A declared signal takes the place of what is built in for its event.
+    fn take_signals(&mut self, event: &CustomerEvent) {
+        let declared = self
+            .context
+            .catalog
+            .policies
+            .care
+            .signals
+            .iter()
+            .filter(|it| it.event == event.name);
+        let subject = EvaluationSubject::default().with_event(event);
+        let value_of = |value: &Expression| number(&self.evaluate(value, subject).ok()?);
+        let mut signals: Vec<_> = declared
+            .map(|it| (it.value.as_ref().map_or(Some(1.0), value_of), it.weights))
+            .collect();
+        if signals.is_empty() {
+            let survey = SURVEYS
+                .into_iter()
+                .find(|(name, ..)| *name == event.name.as_str());
+            signals.extend(survey.map(|(_, [least, neutral, greatest], weights)| {
+                let score = property(event, "score").filter(|it| (least..=greatest).contains(it));
+                (
+                    score.map(|it| {
+                        (it - neutral)
+                            / if it < neutral {
+                                neutral - least
+                            } else {
+                                greatest - neutral
+                            }
+                    }),
+                    weights,
+                )
+            }));
+            signals.extend(property(event, SENTIMENT).map(|it| (Some(it), OF_TEXT)));
+        }
+        for (value, weights) in signals {
+            // One that does not read stands in the curve all the same, so that its author sees it.
+            let signal = format!(
+                "{}{}",
+                event.name,
+                value.map_or(" (its value does not read)", |_| "")
+            );
+            let confidence = property(event, "confidence").map_or(1.0, |it| it.clamp(0.0, 1.0));
+            let change = Emotion::of(
+                weights.map(|it| it * value.unwrap_or_default().clamp(-1.0, 1.0) * confidence),
+            );
+            self.feel(
+                (signal, &event.source, confidence),
+                change.faded(self.stamp.since(event.occurred_at)),
+            );
+        }
+    }
+
+    fn feel(&mut self, (signal, source, confidence): (String, &SourceName, f64), change: Emotion) {
+        let emotion = self.state.care.emotion(self.stamp).plus(change);
+        let point = CurvePoint {
+            at: self.stamp,
+            signal,
+            source: source.clone(),
+            confidence: Level::of(confidence),
+            change,
+            emotion,
+        };
+        self.record(CareFact::Felt(Box::new(point)));
+        self.count_at_steps(
+            StepCare {
+                n_signals: 1,
+                sum: emotion,
+                n_struggles: 0,
+            },
+            |_| true,
+        );
+        if change.valence.0 < 0 && emotion.valence.get() < UPSET_BELOW {
+            self.tally.note_upset(&self.state);
+        }
+    }
+
+    /// Counts something once for each step at which the customer stands.
+    fn count_at_steps(&mut self, count: StepCare, is_meant: impl Fn(&Instance) -> bool) {
+        let mut by_version: BTreeMap<_, CareCounts> = BTreeMap::new();
+        for instance in self
+            .state
+            .instances
+            .values()
+            .filter(|it| !it.held_out && is_meant(it))
+        {
+            by_version
+                .entry((instance.journey.clone(), instance.version))
+                .or_default()
+                .steps
+                .insert(instance.step.clone(), count);
+        }
+        for ((journey, version), counts) in by_version {
+            self.record(CareFact::Counted {
+                journey,
+                version,
+                counts,
+            });
+        }
+    }
+
+    fn take_intents(&mut self, event: &CustomerEvent) {
+        for (name, rule) in &self.context.catalog.policies.care.intents {
+            let Some(weight) = rule.events.get(&event.name) else {
+                continue;
+            };
+            let (known, before) = (
+                self.state.care.intents.get(name),
+                self.state.care.intent(name, rule.half_life, self.stamp),
+            );
+            let score = Level::of(
+                before.get()
+                    + Level::of(*weight)
+                        .faded(self.stamp.since(event.occurred_at), rule.half_life)
+                        .get(),
+            );
+            let mut evidence = known
+                .filter(|_| before.0 > 0)
+                .map(|it| it.evidence.clone())
+                .unwrap_or_default();
+            evidence.push_back((self.stamp, event.name.clone()));
+            evidence.drain(..evidence.len().saturating_sub(INTENT_EVIDENCE_MAX));
+            if score.0 > 0 || known.is_some() {
+                self.record(CareFact::IntentSet {
+                    name: name.clone(),
+                    intent: (score.0 > 0).then_some(IntentScore { score, evidence }),
+                });
+            }
+        }
+    }
+
+    /// When fading alone gives a condition its other value. It may be any expression, so it is tried: at spans
+    /// that grow by a tenth, over which nothing fades by more than 0.04, and then in between.
+    pub(super) fn fades_at(
+        &self,
+        condition: &Expression,
+        subject: EvaluationSubject<'_>,
+        holds: bool,
+    ) -> Option<Timestamp> {
+        let (reads, care) = (condition.dependencies(), &self.state.care);
+        // All evidence has left a point on the curve.
+        let may_fade = !care.curve.is_empty()
+            || !care.intents.is_empty()
+            || (reads.hesitation && !care.sightings.is_empty());
+        if !reads.care || !may_fade {
+            return None;
+        }
+        let differs = |at| {
+            let subject = EvaluationSubject {
+                faded_to: Some(at),
+                ..subject
+            };
+            self.read(subject, |scope| condition.holds(scope))
+                .0
+                .unwrap_or(false)
+                != holds
+        };
+        let (mut before, mut span) = (self.stamp, *FADING_LOOKS.start());
+        while FADING_LOOKS.contains(&span) {
+            let at = self.stamp.plus(span);
+            if differs(at) {
+                return Some(first_instant(before, at, differs));
+            }
+            (before, span) = (at, TimeSpan::from_ms(span.ms() * 11 / 10));
+        }
+        None
+    }
+}
+
+fn property(event: &CustomerEvent, name: &str) -> Option<f64> {
+    number(event.properties.get(name)?)
+}
+
+/// Forms send numbers as text.
+fn number(value: &Value) -> Option<f64> {
+    match value {
+        Value::Int(number) => Some(*number as f64),
+        Value::Double(number) => Some(*number),
+        Value::Text(text) => text.trim().parse().ok(),
+        Value::Null | Value::Bool(_) | Value::Time(_) | Value::List(_) | Value::Map(_) => None,
+    }
+    .filter(|it| it.is_finite())
+}

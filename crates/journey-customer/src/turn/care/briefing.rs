@@ -1,0 +1,64 @@
+//! What a person needs to know before calling: what happened, how the customer feels, what was tried.
+
+use journey_model::EMOTIONS;
+use journey_types::Value;
+
+use crate::limits::BRIEFING_LINES_MAX;
+use crate::turn::Turn;
+
+impl Turn<'_> {
+    /// For the input of a task; `None` where no document asks for care. It names events and tells nothing of
+    /// their properties: an author chooses what a worker gets.
+    pub(crate) fn briefing(&self) -> Option<Value> {
+        let care = self.cares().then_some(&self.state.care)?;
+        let (mut happened, mut tried) = (Vec::new(), Vec::new());
+        for it in self.state.happenings(&[]) {
+            match it.kind {
+                "event" if !journey_model::STRUGGLE_EVENTS.contains(&it.field("event")) => {
+                    happened.push(format!("{} {}", it.stamp, it.field("event")))
+                }
+                "sent" => tried.push(format!(
+                    "{} message {} on {}",
+                    it.stamp,
+                    it.field("content"),
+                    it.field("channel")
+                )),
+                "work" if !it.field("work").is_empty() => tried.push(format!(
+                    "{} {} for {}",
+                    it.stamp,
+                    it.field("work"),
+                    it.field("destination")
+                )),
+                _ => {}
+            }
+        }
+        let latest = |lines: Vec<String>| {
+            Value::List(
+                lines[lines.len().saturating_sub(BRIEFING_LINES_MAX)..]
+                    .iter()
+                    .map(Value::text)
+                    .collect(),
+            )
+        };
+        let emotion = care.emotion(self.stamp);
+        let levels = EMOTIONS
+            .into_iter()
+            .zip(emotion.levels())
+            .map(|(name, level)| (name.to_owned(), Value::number(level.get())));
+        let briefing = [
+            ("happened", latest(happened)),
+            (
+                "struggle",
+                Value::Text(care.struggles.words(None, self.stamp)),
+            ),
+            ("feels", Value::Text(emotion.words())),
+            ("emotion", Value::Map(levels.collect())),
+            ("tried", latest(tried)),
+        ];
+        Some(Value::Map(
+            briefing
+                .map(|(name, value)| (name.to_owned(), value))
+                .into(),
+        ))
+    }
+}

@@ -1,0 +1,206 @@
+//! The detectors of struggle. They go by when events occurred: clicks come in batches.
+
+use std::collections::BTreeSet;
+
+use journey_model::{Detector, DetectorRule, Normaliser, SENTIMENT};
+use journey_types::{CustomerEvent, Value};
+
+use super::property;
+use crate::limits::SIGHTING_SIZE_BYTES_MAX;
+use crate::turn::Turn;
+use crate::{CareFact, Sighting};
+
+/// What each failure weighs beyond those that make the first evidence.
+const FURTHER_FAILURE_WEIGHT: f64 = 0.3;
+
+/// A text is evidence below this sentiment.
+const NEGATIVE_BELOW: f64 = -0.5;
+
+/// The detector, what it is about, and its weight.
+pub(super) type Finding = (Detector, String, f64);
+
+impl Turn<'_> {
+    pub(super) fn detect(&mut self, event: &CustomerEvent) -> Vec<Finding> {
+        let rules = &self.context.catalog.policies.care;
+        let name = event.name.as_str();
+        let covers = |detector| {
+            rules
+                .detectors
+                .get(&detector)
+                .is_some_and(|it| it.covers(name))
+        };
+        let has_moved = (rules.reads_hesitation
+            || covers(Detector::BackAndForth)
+            || covers(Detector::LongDwell))
+            && self.sight_page(event);
+        let mut findings = Vec::new();
+        for (detector, rule) in rules.detectors.iter().filter(|(_, it)| it.covers(name)) {
+            let mut weight = rule.weight;
+            let about = match detector {
+                Detector::RepeatedFailure => {
+                    let n = self.sight((*detector, rule), event, name, "").len() + 1;
+                    weight = if n > rule.times {
+                        weight.min(FURTHER_FAILURE_WEIGHT)
+                    } else {
+                        weight
+                    };
+                    (n >= rule.times).then(|| name.to_owned())
+                }
+                Detector::RageClicks => text(event, "target").filter(|it| {
+                    (self.sight((*detector, rule), event, it, "").len() + 1)
+                        .is_multiple_of(rule.times)
+                }),
+                Detector::ChannelHopping => {
+                    text(event, "topic").filter(|it| self.hops(rule, event, it))
+                }
+                Detector::ErrorCodes => has_error(event).then(|| name.to_owned()),
+                Detector::NegativeText => property(event, SENTIMENT)
+                    .filter(|it| *it < NEGATIVE_BELOW)
+                    .map(|_| name.to_owned()),
+                Detector::BackAndForth => has_moved
+                    .then(|| self.goes_back_and_forth(rule, event))
+                    .flatten(),
+                Detector::LongDwell => has_moved.then(|| self.has_dwelt_long(event)).flatten(),
+                Detector::NoProgress => None,
+            };
+            findings.extend(about.map(|about| (*detector, about, weight)));
+        }
+        findings
+    }
+
+    /// Has a detector count an event; gives the channels of those like it in its window.
+    fn sight(
+        &mut self,
+        (detector, rule): (Detector, &DetectorRule),
+        event: &CustomerEvent,
+        about: &str,
+        channel: &str,
+    ) -> Vec<String> {
+        let sighting = Sighting {
+            at: event.occurred_at,
+            about: about.to_owned(),
+            channel: channel.to_owned(),
+        };
+        let is_alike = |it: &&Sighting| {
+            it.about == about && (it.at.unix_ms() - sighting.at.unix_ms()).abs() <= rule.within.ms()
+        };
+        let known = self
+            .state
+            .care
+            .sightings
+            .get(&detector)
+            .into_iter()
+            .flatten();
+        let alike: Vec<String> = known
+            .filter(is_alike)
+            .map(|it| it.channel.clone())
+            .collect();
+        // A long chat must not push out the call before it.
+        if channel.is_empty() || alike.last().is_none_or(|last| last != channel) {
+            self.record(CareFact::Sighted { detector, sighting });
+        }
+        alike
+    }
+
+    fn hops(&mut self, rule: &DetectorRule, event: &CustomerEvent, topic: &str) -> bool {
+        event
+            .channel
+            .clone()
+            .or_else(|| text(event, "channel"))
+            .is_some_and(|channel| {
+                let mut channels = BTreeSet::from_iter(self.sight(
+                    (Detector::ChannelHopping, rule),
+                    event,
+                    topic,
+                    &channel,
+                ));
+                channels.insert(channel) && channels.len() >= rule.times
+            })
+    }
+
+    /// Notes the page of an event, or else its name; answers whether she has gone on to another one.
+    fn sight_page(&mut self, event: &CustomerEvent) -> bool {
+        let page = ["page", "path", "screen", "step"]
+            .into_iter()
+            .find_map(|name| text(event, name));
+        let (about, at) = (
+            page.unwrap_or_else(|| event.name.to_string()),
+            event.occurred_at.min(self.stamp),
+        );
+        let has_moved = self
+            .state
+            .care
+            .visit(at)
+            .next()
+            .is_none_or(|last| last.about != about && last.at <= at);
+        if has_moved {
+            self.record(CareFact::Sighted {
+                detector: Detector::BackAndForth,
+                sighting: Sighting {
+                    at,
+                    about,
+                    channel: String::new(),
+                },
+            });
+        }
+        has_moved
+    }
+
+    /// With each full round from so many on.
+    fn goes_back_and_forth(&self, rule: &DetectorRule, event: &CustomerEvent) -> Option<String> {
+        let at = event.occurred_at.min(self.stamp);
+        let pages: Vec<&String> = self
+            .state
+            .care
+            .visit(at)
+            .take_while(|it| at.since(it.at) <= rule.within)
+            .map(|it| &it.about)
+            .collect();
+        let n = pages
+            .iter()
+            .enumerate()
+            .take_while(|(idx, page)| **page == pages[idx % 2])
+            .count();
+        (n >= 2 * rule.times && n.is_multiple_of(2))
+            .then(|| format!("{} and {}", pages[1], pages[0]))
+    }
+
+    fn has_dwelt_long(&mut self, event: &CustomerEvent) -> Option<String> {
+        let at = event.occurred_at.min(self.stamp);
+        let (page, span) = self
+            .state
+            .care
+            .visit(at)
+            .nth(1)
+            .map(|left| (left.about.clone(), at.since(left.at)))?;
+        self.record(CareFact::Dwelt {
+            page: page.clone(),
+            span,
+        });
+        self.context
+            .dwell_norms
+            .is_long(&self.state.key.workspace, &page, span)
+            .then_some(page)
+    }
+}
+
+/// Of a long one its end, where selectors and paths differ.
+fn text(event: &CustomerEvent, name: &str) -> Option<String> {
+    let text = Normaliser::text_of(event.properties.get(name)?)?;
+    Some(
+        text[text.ceil_char_boundary(text.len().saturating_sub(SIGHTING_SIZE_BYTES_MAX))..]
+            .to_owned(),
+    )
+}
+
+/// Senders say that there is none by null, false, 0 or an empty text.
+fn has_error(event: &CustomerEvent) -> bool {
+    let is_none = |value: &Value| {
+        matches!(value, Value::Null | Value::Bool(false) | Value::Int(0))
+            || value
+                .as_text()
+                .is_some_and(|it| ["", "0", "false"].contains(&it.trim()))
+    };
+    let says = |name| event.properties.get(name).is_some_and(|it| !is_none(it));
+    says("error") || says("error_code") || property(event, "status").is_some_and(|it| it >= 500.0)
+}

@@ -1,0 +1,275 @@
+//! Struggles begin in the turn of their last evidence, and end by a goal or by time.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use journey_model::{Detector, STRUGGLE_EVENTS};
+use journey_types::{CustomerEvent, EventName, JourneyId, SourceName, Timestamp, Value};
+
+use super::detectors::Finding;
+use crate::turn::queue::SOURCE;
+use crate::turn::{Raising, Turn};
+use crate::{
+    CareCounts, CareFact, EffectFact, Emotion, Episode, Evidence, Level, NextMove, StepCare,
+    Struggles,
+};
+
+/// What evidence of weight 1 does to an emotion.
+const OF_EVIDENCE: [f64; 4] = [-0.5, -0.1, 0.8, 0.0];
+
+impl Turn<'_> {
+    pub(super) fn take_evidence(&mut self, event: &CustomerEvent) {
+        let findings = self.detect(event);
+        let at = event.occurred_at.min(self.stamp);
+        let mut struggles = self.state.care.struggles.clone();
+        if let Some(rule) = self
+            .context
+            .catalog
+            .policies
+            .care
+            .detectors
+            .get(&Detector::NoProgress)
+            && let Some((from, to)) = &rule.from_to
+        {
+            let waits_on = struggles.progress_due_at.filter(|_| event.name != *to);
+            struggles.progress_due_at =
+                waits_on.or((event.name == *from).then(|| at.plus(rule.within)));
+        }
+        if findings.is_empty() {
+            for episode in &mut struggles.episodes {
+                episode.next_move.get_or_insert_with(|| event.name.clone());
+            }
+        }
+        for finding in findings {
+            let journeys = self.journeys_of(
+                &event.name,
+                event.properties.get("journey").and_then(Value::as_text),
+            );
+            struggles
+                .evidence
+                .push(self.evidence_of(finding, (at, &event.source), journeys));
+        }
+        if struggles != self.state.care.struggles {
+            self.settle_struggles(struggles, false);
+        }
+    }
+
+    fn evidence_of(
+        &mut self,
+        (detector, about, weight): Finding,
+        (at, source): (Timestamp, &SourceName),
+        journeys: BTreeSet<JourneyId>,
+    ) -> Evidence {
+        // A text has moved the emotion by its sentiment.
+        if detector != Detector::NegativeText {
+            let change = Emotion::of(OF_EVIDENCE.map(|it| it * weight)).faded(self.stamp.since(at));
+            self.feel(
+                (format!("{}: {about}", detector.word()), source, 1.0),
+                change,
+            );
+        }
+        Evidence {
+            at,
+            detector,
+            about,
+            weight: Level::of(weight),
+            journeys,
+        }
+    }
+
+    /// Where an event happens: in the journey that it names, else in those that it may begin, and in running ones
+    /// that name it or whose id its name begins with.
+    fn journeys_of(&self, event: &EventName, named: Option<&str>) -> BTreeSet<JourneyId> {
+        let catalog = self.context.catalog;
+        let running = self.state.instances.values();
+        if let Some(instance) = running
+            .clone()
+            .find(|it| Some(it.journey.as_str()) == named)
+        {
+            return [instance.journey.clone()].into();
+        }
+        let concerned = running.filter(|it| {
+            let id = it.journey.as_str().rsplit('/').next().unwrap_or_default();
+            event
+                .as_str()
+                .strip_prefix(id)
+                .is_some_and(|rest| rest.starts_with('_'))
+                || self
+                    .plan_of(it)
+                    .is_some_and(|plan| plan.names_event(event.as_str()))
+        });
+        concerned
+            .map(|it| &it.journey)
+            .chain(catalog.entries.get(event).into_iter().flatten())
+            .cloned()
+            .collect()
+    }
+
+    /// A journey has reached a goal: what was hard in it is over.
+    pub(in crate::turn) fn recover_in(&mut self, journey: &JourneyId) {
+        let mut struggles = self.state.care.struggles.clone();
+        if struggles
+            .evidence
+            .extract_if(.., |it| it.journeys.contains(journey))
+            .count()
+            > 0
+        {
+            self.settle_struggles(struggles, true);
+        }
+    }
+
+    /// Does what time, or a merge, asks for.
+    pub(crate) fn review_struggles(&mut self) {
+        let mut struggles = self.state.care.struggles.clone();
+        if let Some(at) = struggles.progress_due_at.take_if(|at| *at < self.stamp)
+            && let Some(rule) = self
+                .context
+                .catalog
+                .policies
+                .care
+                .detectors
+                .get(&Detector::NoProgress)
+            && let Some((from, to)) = &rule.from_to
+        {
+            let journeys = &self.journeys_of(from, None) | &self.journeys_of(to, None);
+            let source = SourceName::new(SOURCE).expect("a short text");
+            struggles.evidence.push(self.evidence_of(
+                (Detector::NoProgress, to.to_string(), rule.weight),
+                (at, &source),
+                journeys,
+            ));
+        }
+        self.settle_struggles(struggles, false);
+    }
+
+    fn settle_struggles(&mut self, mut struggles: Struggles, is_by_goal: bool) {
+        let [begun, ended] =
+            struggles.settle(&self.context.catalog.policies.care.contagion, self.stamp);
+        let before = &self.state.care.struggles;
+        if struggles == *before {
+            return;
+        }
+        let may_speak = !ended.is_empty() || struggles.contagions.len() < before.contagions.len();
+        self.record(CareFact::StrugglesSet(Box::new(struggles)));
+        self.count_ended(&ended, is_by_goal);
+        self.announce(&ended, Some(if is_by_goal { "goal" } else { "faded" }));
+        self.announce(&begun, None);
+        if !begun.is_empty() {
+            self.count_at_steps(
+                StepCare {
+                    n_struggles: 1,
+                    ..StepCare::default()
+                },
+                |instance| {
+                    begun
+                        .iter()
+                        .any(|it| it.journey.as_ref() == Some(&instance.journey))
+                },
+            );
+            self.tally.note_upset(&self.state);
+        }
+        self.may_speak_again |= may_speak;
+    }
+
+    /// Has everything ruled on anew that a struggle may have held, once all have heard the event that ended it.
+    pub(in crate::turn) fn speak_again(&mut self) {
+        if !std::mem::take(&mut self.may_speak_again) {
+            return;
+        }
+        self.reconsider_deferred(|_| true);
+        for row in self.state.outbox.clone().values() {
+            if matches!(&row.status, crate::EffectStatus::Held { reason, .. } if reason.starts_with("struggle"))
+            {
+                self.record(EffectFact::Held {
+                    effect: row.effect,
+                    until: self.stamp,
+                    reason: "the struggle has ended".to_owned(),
+                });
+            }
+        }
+    }
+
+    fn count_ended(&mut self, ended: &[Episode], is_by_goal: bool) {
+        for episode in ended {
+            let Some(plan) = episode
+                .journey
+                .as_ref()
+                .and_then(|it| self.context.catalog.newest_plan(it))
+            else {
+                continue;
+            };
+            let next_move = episode
+                .next_move
+                .as_ref()
+                .map(ToString::to_string)
+                .unwrap_or_default();
+            let how = NextMove {
+                n_recovered: is_by_goal.into(),
+                n_faded: (!is_by_goal).into(),
+            };
+            let counts = CareCounts {
+                next_moves: [(next_move, how)].into(),
+                ..CareCounts::default()
+            };
+            self.record(CareFact::Counted {
+                journey: plan.journey.clone(),
+                version: plan.version,
+                counts,
+            });
+        }
+    }
+
+    /// One event for all that began at once, or ended in this way.
+    fn announce(&mut self, episodes: &[Episode], how: Option<&str>) {
+        if episodes.is_empty() {
+            return;
+        }
+        let struggles = &self.state.care.struggles;
+        let journeys: Vec<&JourneyId> = episodes
+            .iter()
+            .filter_map(|it| it.journey.as_ref())
+            .collect();
+        let journey = journeys.first().copied();
+        let reasons = struggles
+            .reasons(journey, self.stamp)
+            .into_iter()
+            .map(|it| Value::text(it.word()));
+        let properties = [
+            (
+                "journey",
+                Value::text(journey.map_or("", JourneyId::as_str)),
+            ),
+            (
+                "journeys",
+                Value::List(journeys.iter().map(|it| Value::text(it.as_str())).collect()),
+            ),
+            (
+                "score",
+                Value::number(struggles.score(journey, self.stamp).get()),
+            ),
+            how.map_or_else(
+                || ("reasons", Value::List(reasons.collect())),
+                |how| ("how", Value::text(how)),
+            ),
+        ];
+        let words = how.map_or_else(|| struggles.words(journey, self.stamp), str::to_owned);
+        self.record(CareFact::StruggleTold {
+            has_begun: how.is_none(),
+            words,
+        });
+        let name =
+            EventName::new(STRUGGLE_EVENTS[usize::from(how.is_some())]).expect("a short name");
+        let properties = BTreeMap::from(properties.map(|(name, value)| (name.to_owned(), value)));
+        if let Err(reason) = self.raise(Raising {
+            depth: self.depth_of_raised(),
+            raised_by: None,
+            name,
+            about: "",
+            properties,
+        }) {
+            self.record(CareFact::StruggleTold {
+                has_begun: how.is_none(),
+                words: format!("no journey hears of it: {reason}"),
+            });
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! The canonical form of what a policy says of care.
+
+use journey_types::Value;
+
+use super::CareRules;
+use crate::canonical::map;
+
+pub(crate) fn canonical(rules: &CareRules) -> Value {
+    let signals = rules.signals.iter().map(|it| {
+        map([
+            ("event", text(&it.event)),
+            ("value", texts(it.value.iter().map(|it| it.source()))),
+            ("weights", texts(it.weights)),
+        ])
+    });
+    let detectors = rules.detectors.iter().map(|(detector, it)| {
+        map([
+            (detector.word(), Value::Bool(it.is_on)),
+            ("events", texts(&it.events)),
+            ("weight", text(it.weight)),
+            ("times", text(it.times)),
+            ("within", text(it.within)),
+            (
+                "from_to",
+                texts(it.from_to.iter().flat_map(|(from, to)| [from, to])),
+            ),
+        ])
+    });
+    let contagion = rules.contagion.iter().map(|it| {
+        map([
+            ("struggle_in", text(&it.struggle_in)),
+            ("above", text(it.above)),
+            ("suspend", texts(&it.suspend)),
+            ("slow", texts(&it.slow)),
+            ("for", text(it.lasts)),
+        ])
+    });
+    let intents = rules.intents.iter().map(|(name, it)| {
+        map([
+            ("intent", text(name)),
+            ("events", texts(it.events.keys())),
+            ("weights", texts(it.events.values())),
+            ("half_life", text(it.half_life)),
+        ])
+    });
+    Value::List(
+        signals
+            .chain(detectors)
+            .chain(contagion)
+            .chain(intents)
+            .collect(),
+    )
+}
+
+fn text(thing: impl ToString) -> Value {
+    Value::Text(thing.to_string())
+}
+
+fn texts(things: impl IntoIterator<Item: ToString>) -> Value {
+    Value::List(things.into_iter().map(text).collect())
+}

@@ -1,0 +1,226 @@
+//! Reads `signals`, `detectors`, `contagion` and `intents` of a policy.
+
+use journey_types::TimeSpan;
+
+use super::{
+    CareRules, Contagion, Detector, DetectorRule, EMOTIONS, IntentRule, STRUGGLE_BEGINS_AT, Signal,
+};
+use crate::expression::{Position, is_name};
+use crate::fields::Fields;
+use crate::limits::{DEFER_SPAN_DEFAULT, DETECTOR_TIMES_MAX, RULES_PER_LIST_MAX};
+use crate::notes::Form;
+use crate::policy::{named, read_key, read_patterns};
+use crate::reading::{ExpressionSite, Reader};
+use crate::yaml::{Entry, Node, NodeValue};
+
+pub(crate) fn read_care(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> CareRules {
+    let parts = ["signals", "detectors", "contagion", "intents"].map(|name| fields.take(name));
+    let [signals, detectors, contagion, intents] = parts;
+    let mut rules = CareRules {
+        is_used: parts.iter().any(Option::is_some),
+        signals: listed(reader, signals, "signals", read_signal),
+        contagion: listed(reader, contagion, "rules of contagion", read_contagion),
+        intents: named(reader, intents, "intents", read_intent),
+        ..CareRules::default()
+    };
+    if let Some(mut fields) =
+        detectors.and_then(|node| Fields::of(node, "`detectors`", reader.problems))
+    {
+        for detector in Detector::ALL {
+            let rule = fields
+                .take(detector.word())
+                .and_then(|node| read_detector(reader, detector, node));
+            rules.detectors.extend(rule.map(|rule| (detector, rule)));
+        }
+        fields.finish(reader.problems);
+    }
+    rules
+}
+
+fn listed<T>(
+    reader: &mut Reader<'_, '_>,
+    node: Option<&Node>,
+    of: &str,
+    read: fn(&mut Reader<'_, '_>, &Node) -> Option<T>,
+) -> Vec<T> {
+    let items = node.map_or(&[][..], |node| reader.items(node, of));
+    if let Some(beyond) = items.get(RULES_PER_LIST_MAX) {
+        reader.problems.error_only(
+            beyond.span.clone(),
+            format!("a policy has at most {RULES_PER_LIST_MAX} {of}"),
+        );
+        return Vec::new();
+    }
+    items.iter().filter_map(|item| read(reader, item)).collect()
+}
+
+/// A number from `min` to 1.
+fn read_share(reader: &mut Reader<'_, '_>, node: &Node, min: f64) -> Option<f64> {
+    reader.problems.note_as(node, || [Form::Number]);
+    let number = if let NodeValue::Int(number) = node.value {
+        number as f64
+    } else if let NodeValue::Double(number) = node.value {
+        number
+    } else {
+        reader.expected(node, "a number");
+        return None;
+    };
+    if !(min..=1.0).contains(&number) {
+        reader.problems.error_only(
+            node.span.clone(),
+            format!("{number} does not lie between {min} and 1"),
+        );
+        return None;
+    }
+    Some(number)
+}
+
+fn read_signal(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Signal> {
+    let mut fields = Fields::of(node, "a signal", reader.problems)?;
+    let event = fields.require("event", reader.problems);
+    let value = fields.take("value");
+    let weights = fields.require("weights", reader.problems);
+    fields.finish(reader.problems);
+    let event = event.and_then(|node| reader.id(node));
+    let site = ExpressionSite::of_event(Position::Signal, event.as_ref());
+    let value = value.and_then(|node| {
+        reader.expression(node, site, "an expression that gives a number from -1 to 1")
+    });
+    let mut fields = Fields::of(weights?, "the `weights` of a signal", reader.problems)?;
+    let weights = EMOTIONS.map(|name| {
+        fields
+            .take(name)
+            .and_then(|node| read_share(reader, node, -1.0))
+            .unwrap_or_default()
+    });
+    fields.finish(reader.problems);
+    Some(Signal {
+        event: event?,
+        value,
+        weights,
+    })
+}
+
+fn read_detector(
+    reader: &mut Reader<'_, '_>,
+    detector: Detector,
+    node: &Node,
+) -> Option<DetectorRule> {
+    let mut rule = DetectorRule {
+        is_on: true,
+        ..detector.standard()
+    };
+    reader.problems.note_as(node, || [Form::Flag]);
+    if let NodeValue::Bool(is_on) = node.value {
+        if is_on && detector == Detector::NoProgress {
+            reader.problems.error(
+                node.span.clone(),
+                "`no_progress` has to know what progress is",
+                "write `{ from: ordered, to: activated, within: 2d }`",
+            );
+        }
+        return Some(DetectorRule { is_on, ..rule });
+    }
+    let mut fields = Fields::of(
+        node,
+        format!("detector `{}`", detector.word()),
+        reader.problems,
+    )?;
+    if detector == Detector::NoProgress {
+        let [from, to] = ["from", "to"].map(|name| {
+            fields
+                .require(name, reader.problems)
+                .and_then(|node| reader.id(node))
+        });
+        rule.from_to = from.zip(to);
+    } else if let Some(events) = fields.take("events") {
+        rule.events = listed(reader, Some(events), "names of events", read_event_pattern);
+    }
+    rule.weight = fields
+        .take("weight")
+        .and_then(|node| read_share(reader, node, 0.01))
+        .unwrap_or(rule.weight);
+    if rule.times > 0
+        && let Some(times) = fields
+            .take("times")
+            .and_then(|node| reader.whole_number(node, 2, DETECTOR_TIMES_MAX))
+    {
+        rule.times = usize::try_from(times).ok()?;
+    }
+    if rule.within > TimeSpan::ZERO {
+        rule.within = fields
+            .take("within")
+            .and_then(|node| reader.positive_duration(node))
+            .unwrap_or(rule.within);
+    }
+    fields.finish(reader.problems);
+    Some(rule)
+}
+
+fn read_event_pattern(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
+    let pattern = reader.line(node)?;
+    if pattern.trim_matches('*').contains('*') {
+        reader.problems.error_only(
+            node.span.clone(),
+            "`*` stands at the beginning or the end of a name: `\"*_failed\"`",
+        );
+    }
+    Some(pattern)
+}
+
+fn read_contagion(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Contagion> {
+    let mut fields = Fields::of(node, "a rule of contagion", reader.problems)?;
+    let journey = fields
+        .require("struggle_in", reader.problems)
+        .and_then(|node| reader.id(node));
+    let above = fields
+        .take("above")
+        .and_then(|node| read_share(reader, node, 0.05));
+    fields.needs_any_of(&["suspend", "slow"]);
+    let [suspend, slow] =
+        ["suspend", "slow"].map(|name| fields.take(name).map(|node| read_patterns(reader, node)));
+    let lasts = fields
+        .take("for")
+        .and_then(|node| reader.positive_duration(node));
+    if suspend.is_none() && slow.is_none() {
+        reader.problems.error(
+            fields.span(),
+            "this rule does nothing",
+            "name journeys in `suspend` or `slow`",
+        );
+    }
+    fields.finish(reader.problems);
+    Some(Contagion {
+        struggle_in: journey?,
+        above: above.unwrap_or(STRUGGLE_BEGINS_AT),
+        suspend: suspend.unwrap_or_default(),
+        slow: slow.unwrap_or_default(),
+        lasts: lasts.unwrap_or(DEFER_SPAN_DEFAULT),
+    })
+}
+
+fn read_intent(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String, IntentRule)> {
+    let name = entry.key.text.clone();
+    if !is_name(&name) {
+        reader.problems.error_only(
+            entry.key.span.clone(),
+            "the name of an intent has letters, digits and `_`",
+        );
+    }
+    let mut fields = Fields::of(&entry.value, format!("intent `{name}`"), reader.problems)?;
+    let events = fields.require("events", reader.problems);
+    let half_life = fields
+        .take("half_life")
+        .and_then(|node| reader.positive_duration(node));
+    fields.finish(reader.problems);
+    let events = named(reader, events, "events", |reader, entry| {
+        read_key(reader, entry).zip(read_share(reader, &entry.value, -1.0))
+    });
+    Some((
+        name,
+        IntentRule {
+            events,
+            half_life: half_life.unwrap_or(TimeSpan::from_days(1)),
+        },
+    ))
+}

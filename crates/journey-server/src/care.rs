@@ -1,0 +1,123 @@
+//! How a customer is doing, and the queues of those who look after her.
+
+mod queues;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_customer::{CustomerState, Emotion};
+use journey_model::{Catalog, EMOTIONS};
+use journey_proto::v1 as wire;
+use journey_proto::v1::care_service_server::CareService;
+use journey_types::Timestamp;
+use journey_wire::timestamp_to_wire;
+use tonic::{Request, Response, Status};
+
+use crate::convert::requested_customer;
+use crate::node::Node;
+use crate::router::Hop;
+
+pub(crate) struct CareApi(pub(crate) Arc<Node>);
+
+#[tonic::async_trait]
+impl CareService for CareApi {
+    async fn get_emotion(
+        &self,
+        request: Request<wire::IdentifierRequest>,
+    ) -> Result<Response<wire::CustomerEmotion>, Status> {
+        let key = requested_customer(&request.get_ref().workspace, &request.get_ref().customer_id)?;
+        Hop::of(request.metadata())?
+            .workspaces
+            .admit(&key.workspace)?;
+        let state = self.0.person(&key).await?.state;
+        Ok(Response::new(care_to_wire(
+            &state,
+            self.0.catalog().within(&key.workspace),
+            self.0.now(),
+        )))
+    }
+
+    async fn list_queues(
+        &self,
+        request: Request<wire::ListQueuesRequest>,
+    ) -> Result<Response<wire::ListQueuesResponse>, Status> {
+        let hop = Hop::of(request.metadata())?;
+        self.0
+            .read(&hop, || queues::list(&self.0, &hop, request.get_ref()))
+            .await
+            .map(Response::new)
+    }
+
+    async fn complete_task(
+        &self,
+        request: Request<wire::CompleteTaskRequest>,
+    ) -> Result<Response<wire::CompleteTaskResponse>, Status> {
+        queues::complete(&self.0, &Hop::of(request.metadata())?, request.get_ref())
+            .await
+            .map(Response::new)
+    }
+}
+
+pub(crate) fn emotion_to_wire(emotion: Emotion) -> BTreeMap<String, f64> {
+    EMOTIONS
+        .into_iter()
+        .zip(emotion.levels())
+        .map(|(name, level)| (name.to_owned(), level.get()))
+        .collect()
+}
+
+pub(crate) fn care_to_wire(
+    state: &CustomerState,
+    catalog: &Catalog,
+    now: Timestamp,
+) -> wire::CustomerEmotion {
+    let (care, rules) = (&state.care, &catalog.policies.care);
+    let curve = care.curve.iter().map(|it| wire::CurvePoint {
+        at: Some(timestamp_to_wire(it.at)),
+        signal: it.signal.clone(),
+        source: it.source.to_string(),
+        confidence: it.confidence.get(),
+        change: emotion_to_wire(it.change),
+        emotion: emotion_to_wire(it.emotion),
+    });
+    let evidence = care
+        .struggles
+        .evidence
+        .iter()
+        .map(|it| wire::StruggleEvidence {
+            at: Some(timestamp_to_wire(it.at)),
+            detector: it.detector.word().to_owned(),
+            about: it.about.clone(),
+            weight: it.weight_at(now),
+            journeys: it.journeys.iter().map(ToString::to_string).collect(),
+        });
+    let intents = care.intents.iter().filter_map(|(name, it)| {
+        Some(wire::CustomerIntent {
+            name: name.clone(),
+            score: care
+                .intent(name, rules.intents.get(name)?.half_life, now)
+                .get(),
+            evidence: it
+                .evidence
+                .iter()
+                .map(|(_, event)| event.to_string())
+                .collect(),
+        })
+    });
+    wire::CustomerEmotion {
+        emotion: emotion_to_wire(care.emotion(now)),
+        feels: care.emotion(now).words(),
+        curve: curve.collect(),
+        struggle_score: care.struggles.score(None, now).get(),
+        struggle: care
+            .struggles
+            .episodes
+            .first()
+            .map(|_| care.struggles.words(None, now))
+            .unwrap_or_default(),
+        evidence: evidence.filter(|it| it.weight > 0.0).collect(),
+        intents: intents.filter(|it| it.score > 0.0).collect(),
+        now: Some(timestamp_to_wire(now)),
+        is_kept: rules.is_used,
+    }
+}

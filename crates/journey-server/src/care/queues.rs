@@ -1,0 +1,315 @@
+//! Open tasks by queue. They lie with their customers, so those with open effects are looked through.
+
+use journey_customer::{
+    Command, CustomerState, EffectStatus, OutboxRow, Outcome, Reply, WorkBody, WorkKind,
+};
+use journey_model::StepKind;
+use journey_partition::{Answer, PartitionHandle};
+use journey_proto::v1 as wire;
+use journey_proto::v1::care_service_client::CareServiceClient;
+use journey_types::limits::VARS_SIZE_BYTES_MAX;
+use journey_types::{Destination, EffectId, Value, WorkspaceId};
+use journey_wire::{read_value, timestamp_from_wire, timestamp_to_wire};
+use tonic::Status;
+
+use crate::convert::workspace_id;
+use crate::customers::internal;
+use crate::error::ServerError;
+use crate::limits::{
+    CUSTOMERS_READ_AT_ONCE, TASK_CLAIM_SPAN, TASK_HOLDERS_LOOKED_AT_MAX, TASK_LINE_SIZE_BYTES_MAX,
+    TASK_LINES_MAX, TASKS_LISTED_MAX,
+};
+use crate::node::Node;
+use crate::router::{Hop, Target, hop_request};
+use crate::set_aside::id_text;
+
+pub(super) async fn list(
+    node: &Node,
+    hop: &Hop,
+    request: &wire::ListQueuesRequest,
+) -> Result<wire::ListQueuesResponse, Status> {
+    let workspace = workspace_id(&request.workspace)
+        .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
+    hop.workspaces.admit(&workspace)?;
+    let mut all = wire::ListQueuesResponse::default();
+    let catalog = node.catalog().serving(&workspace);
+    for step in catalog
+        .journeys
+        .values()
+        .flat_map(|it| it.versions.values())
+        .flat_map(|plan| &plan.steps)
+    {
+        if let StepKind::Task(task) = &step.kind {
+            let named = task
+                .sla
+                .iter()
+                .flat_map(|sla| &sla.escalate)
+                .chain([&task.queue]);
+            all.queues
+                .extend(named.map(|queue| (queue.to_string(), wire::Queue::default())));
+        }
+    }
+    if !request.queue.is_empty() && !all.queues.contains_key(&request.queue) {
+        return Err(ServerError::NotFound {
+            kind: "queue",
+            name: request.queue.clone(),
+            hint: "`journeyctl queue list` shows those of published tasks",
+        }
+        .into());
+    }
+    if all.queues.is_empty() {
+        return Ok(all);
+    }
+    let spread = node.spread(hop).await?;
+    for handle in &spread.here {
+        look_through((node, handle), (&workspace, &request.queue), &mut all).await?;
+    }
+    let call =
+        |channel, request| async { CareServiceClient::new(channel).list_queues(request).await };
+    for there in spread.ask(node, request, call).await? {
+        there
+            .queues
+            .into_iter()
+            .for_each(|(name, queue)| count(&mut all, name, queue));
+        all.tasks.extend(there.tasks);
+        all.is_partial |= there.is_partial;
+    }
+    keep_most_urgent(&mut all.tasks);
+    Ok(all)
+}
+
+async fn look_through(
+    (node, handle): (&Node, &PartitionHandle),
+    (workspace, wanted): (&WorkspaceId, &str),
+    all: &mut wire::ListQueuesResponse,
+) -> Result<(), ServerError> {
+    let mut after = None;
+    for _ in 0..TASK_HOLDERS_LOOKED_AT_MAX
+        .div_ceil(CUSTOMERS_READ_AT_ONCE * node.n_partitions() as usize)
+    {
+        let mut page = handle
+            .open_effects(after.as_ref(), CUSTOMERS_READ_AT_ONCE)
+            .map_err(internal)?;
+        for place in page.iter().filter(|it| it.customer.workspace == *workspace) {
+            let Some(state) = handle.customer(&place.customer).map_err(internal)? else {
+                continue;
+            };
+            for (queue, task) in state
+                .outbox
+                .values()
+                .filter_map(|row| task_of(node, &state, row))
+            {
+                let one = wire::Queue {
+                    open: 1,
+                    overdue: task.overdue.into(),
+                    escalated: task.escalated.into(),
+                    taken: task.taken.into(),
+                };
+                all.tasks.extend((queue == wanted).then_some(task));
+                count(all, queue, one);
+            }
+        }
+        keep_most_urgent(&mut all.tasks);
+        if page.len() < CUSTOMERS_READ_AT_ONCE {
+            return Ok(());
+        }
+        after = page.pop();
+        tokio::task::yield_now().await;
+    }
+    all.is_partial = true;
+    Ok(())
+}
+
+fn count(all: &mut wire::ListQueuesResponse, name: String, more: wire::Queue) {
+    let queue = all.queues.entry(name).or_default();
+    queue.open += more.open;
+    queue.overdue += more.overdue;
+    queue.escalated += more.escalated;
+    queue.taken += more.taken;
+}
+
+fn keep_most_urgent(tasks: &mut Vec<wire::Task>) {
+    tasks.sort_by_key(|it| {
+        (
+            it.due_at.is_none(),
+            it.due_at
+                .or(it.created_at)
+                .as_ref()
+                .map(timestamp_from_wire),
+        )
+    });
+    tasks.truncate(TASKS_LISTED_MAX);
+}
+
+fn task_in(row: &OutboxRow) -> Option<&WorkBody> {
+    row.work().filter(|it| it.kind == WorkKind::Task)
+}
+
+fn task_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> Option<(String, wire::Task)> {
+    let (work, Destination::Queue(queue)) = (task_in(row)?, &row.destination) else {
+        return None;
+    };
+    let (catalog, now) = (node.catalog(), node.now());
+    let step = catalog
+        .plan(&row.journey, row.version)
+        .and_then(|plan| Some(plan.step(plan.step_idx(&row.step)?)));
+    let task = wire::Task {
+        id: id_text(node.origin(), &state.key, row.birth, row.effect),
+        customer_id: state.key.customer.to_string(),
+        journey: row.journey.to_string(),
+        step: step
+            .and_then(|it| it.title.clone())
+            .unwrap_or_else(|| row.step.to_string()),
+        created_at: Some(timestamp_to_wire(row.created_at)),
+        due_at: work.due_at.map(timestamp_to_wire),
+        overdue: work.due_at.is_some_and(|at| at < now),
+        escalated: step
+            .is_some_and(|it| matches!(&it.kind, StepKind::Task(task) if task.queue != *queue)),
+        taken: matches!(row.status, EffectStatus::Claimed { until } if until > now),
+        lines: lines(work),
+    };
+    Some((queue.to_string(), task))
+}
+
+/// What the author gave, then the briefing.
+fn lines(work: &WorkBody) -> Vec<String> {
+    let briefing = work
+        .input
+        .get("briefing")
+        .filter(|it| it.field("feels").is_some());
+    let own = work
+        .input
+        .iter()
+        .filter(|(_, value)| Some(*value) != briefing)
+        .map(|(name, value)| (name.as_str(), value));
+    let told = ["feels", "struggle", "happened", "tried"]
+        .into_iter()
+        .filter_map(|name| Some((name, briefing?.field(name)?)));
+    let items = own.chain(told).flat_map(|(name, value)| {
+        let items = if let Value::List(items) = value {
+            items
+        } else {
+            std::slice::from_ref(value)
+        };
+        items.iter().map(move |it| {
+            (
+                name,
+                it.as_text().map_or_else(
+                    || it.to_string(),
+                    |text| text.replace(char::is_control, " "),
+                ),
+            )
+        })
+    });
+    let lines = items
+        .filter(|(_, text)| !text.is_empty())
+        .map(|(name, text)| {
+            match text.split_at(text.floor_char_boundary(TASK_LINE_SIZE_BYTES_MAX)) {
+                (whole, "") => format!("{name}: {whole}"),
+                (start, _) => format!("{name}: {start}…"),
+            }
+        });
+    lines.take(TASK_LINES_MAX).collect()
+}
+
+pub(super) async fn complete(
+    node: &Node,
+    hop: &Hop,
+    request: &wire::CompleteTaskRequest,
+) -> Result<wire::CompleteTaskResponse, Status> {
+    let id = request
+        .id
+        .parse::<EffectId>()
+        .ok()
+        .filter(|it| it.origin == node.origin());
+    let id = id.ok_or_else(|| {
+        ServerError::invalid(
+            "id",
+            "is no id of a task of this cluster; `journeyctl queue show` tells them",
+        )
+    })?;
+    hop.workspaces.admit(&id.customer.workspace)?;
+    let result = read_value(None, &request.result_json)
+        .map_err(|fault| ServerError::invalid("result_json", fault.to_string()))?;
+    if result.size_bytes() > VARS_SIZE_BYTES_MAX || !result.depth_is_fine() {
+        return Err(ServerError::invalid(
+            "result_json",
+            format!("takes more than {VARS_SIZE_BYTES_MAX} bytes, or nests too deep"),
+        )
+        .into());
+    }
+    let partition = node.partition_of(&id.customer);
+    match node.reader_of(hop, partition).await? {
+        Target::Here(handle) => Ok(complete_here(node, &handle, &id, result).await?),
+        Target::There(leader) => {
+            let call = |channel| async {
+                CareServiceClient::new(channel)
+                    .complete_task(hop_request(request.clone(), &[]))
+                    .await
+            };
+            node.hop(partition, leader, call).await
+        }
+        Target::Nowhere => Err(node.not_leader(partition).into()),
+    }
+}
+
+async fn complete_here(
+    node: &Node,
+    handle: &PartitionHandle,
+    id: &EffectId,
+    result: Value,
+) -> Result<wire::CompleteTaskResponse, ServerError> {
+    let gone = || ServerError::Precondition {
+        reason: "this task is not open any more: it was done, or its journey has gone on"
+            .to_owned(),
+    };
+    let ask = |command| async {
+        let submitted = node.submit(
+            handle.partition(),
+            vec![(id.customer.clone(), command)],
+            None,
+        );
+        match submitted
+            .answers(1, node.answer_max())
+            .await
+            .pop()
+            .ok_or_else(gone)?
+        {
+            Answer::Done { reply, .. } => Ok(reply),
+            Answer::Rejected(rejection) => Err(ServerError::Precondition {
+                reason: rejection.to_string(),
+            }),
+            Answer::Refused(refusal) => Err(ServerError::Unavailable {
+                reason: refusal.to_string(),
+            }),
+        }
+    };
+    let (state, effect) = (
+        handle
+            .customer(&id.customer)
+            .map_err(internal)?
+            .ok_or_else(gone)?,
+        id.key(),
+    );
+    state
+        .outbox
+        .get(&effect)
+        .and_then(|row| task_in(row))
+        .ok_or_else(gone)?;
+    let claim = Command::Claim {
+        effect,
+        until: node.now().plus(TASK_CLAIM_SPAN),
+        worker: "by hand".to_owned(),
+    };
+    let Reply::Claimed { row } = ask(claim).await? else {
+        return Err(gone());
+    };
+    ask(Command::Settle {
+        birth: row.birth,
+        effect,
+        attempt: row.attempt,
+        outcome: Outcome::Completed { result },
+    })
+    .await?;
+    Ok(wire::CompleteTaskResponse {})
+}

@@ -1,0 +1,180 @@
+//! Emotions, struggles and queues on a real node, and over recorded sessions.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write;
+
+use journey_client::wire;
+use journey_types::Value;
+use serde_json::json;
+use tests::wait_until;
+
+use crate::world::{World, accept, event, event_with};
+
+pub(crate) const BANK: &str = include_str!("../../cluster/stories/bank_customer/bank.yaml");
+
+/// Ann fails twice to reset her password.
+pub(crate) async fn struggle(world: &World) -> anyhow::Result<()> {
+    for (id, name) in [("1", "asked"), ("2", "failed"), ("3", "failed")] {
+        accept(
+            &world.client,
+            event("ann", id, &format!("password_reset_{name}")),
+        )
+        .await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_curve_outlives_a_crash_and_an_overdue_task_escalates_and_is_done_once()
+-> anyhow::Result<()> {
+    let mut world = World::with_journeys(&BANK.replace("15m", "1s")).await?;
+    struggle(&world).await?;
+    accept(
+        &world.client,
+        event_with(
+            "ann",
+            "4",
+            "mention",
+            &[("text", Value::text("What a terrible bank"))],
+        ),
+    )
+    .await?;
+    let ann = || wire::IdentifierRequest {
+        customer_id: "ann".to_owned(),
+        ..Default::default()
+    };
+    let curve = world.client.get_emotion(ann()).await?.curve;
+    assert_eq!(
+        curve.iter().map(|it| &it.signal).collect::<Vec<_>>(),
+        ["repeated_failure: password_reset_failed", "mention"]
+    );
+    world.crash().await?;
+    let task = wait_until("the task to escalate", || async {
+        let request = wire::ListQueuesRequest {
+            queue: "managers".to_owned(),
+            ..Default::default()
+        };
+        world.client.list_queues(request).await.ok()?.tasks.pop()
+    })
+    .await?;
+    assert_eq!(world.client.get_emotion(ann()).await?.curve, curve);
+    assert!(
+        task.escalated
+            && task
+                .lines
+                .contains(&"feels: unhappy, having a hard time".to_owned()),
+        "{task:?}"
+    );
+    assert_eq!(world.ctl.run(&["queue", "done", &task.id])?.code, 0);
+    assert!(
+        world
+            .ctl
+            .run(&["queue", "done", &task.id])?
+            .stderr
+            .contains("not open any more")
+    );
+    Ok(())
+}
+
+/// Of customers called `bad-…` and of others, how many come to meet a condition in a simulation.
+async fn found(conditions: &[&str], events: &str) -> anyhow::Result<Vec<[u64; 2]>> {
+    let world = World::start().await?;
+    let mut yaml =
+        "policy: house\ndetectors: { back_and_forth: true, long_dwell: true }\n".to_owned();
+    for (at, condition) in conditions.iter().enumerate() {
+        for side in ["bad", "good"] {
+            writeln!(
+                yaml,
+                "---\njourney: {side}{at}\nentry: [ {{ qualify: \"customer.id.startsWith('{side}') && {condition}\" }} ]\nreentry: {{ again: never }}\nsteps: {{ s: {{ delay: 1s }} }}"
+            )?;
+        }
+    }
+    let report = world.ctl.json(&[
+        "simulate",
+        "--journeys",
+        &world.file("j.yaml", &yaml)?,
+        "--events",
+        &world.file("e.jsonl", events)?,
+    ])?;
+    let entered = |at| {
+        ["bad", "good"].map(|side| {
+            report["journeys"][format!("{side}{at}")]["entered"]
+                .as_u64()
+                .unwrap()
+        })
+    };
+    Ok((0..conditions.len()).map(entered).collect())
+}
+
+fn line(customer: &str, id: usize, name: &str, at: &str) -> String {
+    json!({ "customer_id": customer, "id": id.to_string(), "name": name, "occurred_at": at })
+        .to_string()
+        + "\n"
+}
+
+#[tokio::test]
+async fn a_stay_is_long_once_enough_others_were_quicker() -> anyhow::Result<()> {
+    let stay = |customer: &str, hour: u32, minutes: u32| {
+        line(customer, 1, "form", &format!("2026-01-05T{hour}:00:00Z"))
+            + &line(
+                customer,
+                2,
+                "sent",
+                &format!("2026-01-05T{hour}:{minutes:02}:00Z"),
+            )
+    };
+    let usual: String = (0..250)
+        .map(|n| stay(&format!("good-{n}"), 11, 1))
+        .collect();
+    let events = [
+        stay("good-first", 10, 9),
+        usual,
+        stay("bad", 12, 9),
+        stay("good-at-lunch", 12, 45),
+    ]
+    .concat();
+    assert_eq!(
+        found(&["'long_dwell' in struggle.reasons"], &events).await?,
+        [[1, 0]]
+    );
+    Ok(())
+}
+
+/// Synthetic sessions of the package `retentioneering`. Each is a customer, and one with an error counts as
+/// a struggle. The manual quotes these figures.
+#[tokio::test]
+async fn shop_sessions_with_their_errors_hidden() -> anyhow::Result<()> {
+    let Some(path) = tests::real_data("shop_sessions/sessions.csv.gz") else {
+        return Ok(());
+    };
+    let text = std::io::read_to_string(flate2::read::GzDecoder::new(std::fs::File::open(path)?))?;
+    let rows = text
+        .lines()
+        .skip(1)
+        .map(|line| line.split(',').collect::<Vec<_>>());
+    let (errors, shown): (Vec<_>, Vec<_>) =
+        rows.partition(|row| ["payment_error", "error_page", "checkout_bug"].contains(&row[2]));
+    let bad: BTreeSet<&str> = errors.iter().map(|row| row[1]).collect();
+    let sides: BTreeMap<_, _> = shown
+        .iter()
+        .map(|row| (row[1], if bad.contains(row[1]) { "bad" } else { "good" }))
+        .collect();
+    let lines = shown.iter().enumerate().map(|(id, row)| {
+        line(
+            &format!("{}-{}", sides[row[1]], row[1]),
+            id,
+            row[2],
+            &format!("{}Z", row[3].replace(' ', "T")),
+        )
+    });
+    let found = found(
+        &["struggle.active", "struggle.score > 0"],
+        &lines.collect::<String>(),
+    )
+    .await?;
+    assert_eq!(
+        (sides.len(), bad.len(), found),
+        (1_815, 185, vec![[0, 0], [79, 356]])
+    );
+    Ok(())
+}
