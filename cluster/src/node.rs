@@ -64,7 +64,7 @@ use journey_consensus::{Consensus, GroupHandle};
 use journey_partition::{Clock as _, PartitionHandle};
 use journey_server::{
     AccessMode, IngestLimits, Node, NodeParts, Routes, WorkspaceRates, bind, carry_parcels,
-    erase_from_backups, follow_documents, follow_usage, guard_canaries,
+    erase_from_backups, follow_documents, follow_usage, guard_canaries, share_learned,
 };
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -336,6 +336,7 @@ fn spawn_chores(tasks: &TaskTracker, node: &Arc<Node>) {
     tasks.spawn(follow_documents(Arc::clone(node)));
     tasks.spawn(follow_usage(Arc::clone(node)));
     tasks.spawn(carry_parcels(Arc::clone(node)));
+    tasks.spawn(share_learned(Arc::clone(node)));
     tasks.spawn(erase_from_backups(Arc::clone(node)));
     tasks.spawn(guard_canaries(Arc::clone(node)));
 }

@@ -34,6 +34,18 @@ pub(crate) enum Command {
     /// Launch a journey to all customers of a node, move their waits beside traffic, move
     /// appointments and bring them back.
     Launch(LaunchArguments),
+    /// Ask a node for decisions as fast as it answers, then at half of that, beside running journeys.
+    Decide {
+        /// Customers.
+        #[arg(long, default_value_t = 50_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+        customers: u64,
+        /// Seconds of each phase.
+        #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=600))]
+        seconds: u64,
+        /// Events beside it, each of which begins a journey with a timer.
+        #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+        events_per_second: u32,
+    },
     /// Hold two runs against one another.
     Compare {
         /// What `run -o json` printed.

@@ -2,6 +2,7 @@
 //! moved and brought back. Each begins on a node that has nobody in memory, and proves its sums.
 
 mod customers;
+pub(crate) mod decisions;
 mod estate;
 
 use std::ffi::OsString;

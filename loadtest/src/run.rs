@@ -66,6 +66,16 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
         }
         Command::Run(arguments) => runtime()?.block_on(run_scenario(program_prefix, &arguments)),
         Command::Floor(arguments) => runtime()?.block_on(run_floor(program_prefix, &arguments)),
+        Command::Decide {
+            customers,
+            seconds,
+            events_per_second,
+        } => runtime()?.block_on(launch::decisions::run(
+            program_prefix,
+            customers,
+            seconds,
+            events_per_second,
+        )),
         Command::Launch(arguments) => runtime()?.block_on(launch::run(program_prefix, &arguments)),
         Command::Suite(arguments) => {
             let (table, is_proven) =

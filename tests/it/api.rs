@@ -66,6 +66,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.ClusterService",
             "v1.CustomerService",
             "v1.DeadLetterService",
+            "v1.DecisionService",
             "v1.DiagnosticsService",
             "v1.IdentityService",
             "v1.IngestService",

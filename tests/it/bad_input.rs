@@ -36,7 +36,7 @@ const DOCUMENTS: &[(&str, &[&str])] = &[
     ),
     (
         "journey: j\nentry: [ { event: a } ]\nsteps:\n  s: { decide: { arms: [a, b] } }\n",
-        &["not available yet", "decide"],
+        &["placement", "decide"],
     ),
     (
         "journey: j\nentry: [ { event: a } ]\npolicy: { when_struggling_elsewhere: slwo }\nsteps:\n  s: { delay: 1d }\n",
@@ -56,7 +56,7 @@ const DOCUMENTS: &[(&str, &[&str])] = &[
     ),
     (
         "content: c\nvariants: [ { channel: email, tone: calm, subject: s, body: b } ]\n",
-        &["not available yet", "tone"],
+        &["everybody else", "tone"],
     ),
 ];
 

@@ -141,6 +141,30 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "stories::the_bank_sells_nothing_until_the_password_is_reset",
     ),
     (
+        "journeyctl decision ask",
+        "decisions::all_nodes_learn_together_and_forget_nothing_when_all_are_killed",
+    ),
+    (
+        "journeyctl decision report",
+        "decisions::all_nodes_learn_together_and_forget_nothing_when_all_are_killed",
+    ),
+    (
+        "journeyctl decision evaluate",
+        "decisions::all_nodes_learn_together_and_forget_nothing_when_all_are_killed",
+    ),
+    (
+        "DecisionService/Decide",
+        "decisions::all_nodes_learn_together_and_forget_nothing_when_all_are_killed",
+    ),
+    (
+        "DecisionService/GetLearned",
+        "decisions::all_nodes_learn_together_and_forget_nothing_when_all_are_killed",
+    ),
+    (
+        "DecisionService/GetSums",
+        "decisions::all_nodes_learn_together_and_forget_nothing_when_all_are_killed",
+    ),
+    (
         "journeyctl audit list",
         "security/audit::every_change_has_its_caller_in_a_chain_that_holds",
     ),
@@ -327,6 +351,10 @@ const SHOWN_BY: &[(&str, &str)] = &[
     (
         "AtlasService/GetAtlas",
         "atlas::every_line_says_why_and_its_command_can_be_typed",
+    ),
+    (
+        "loadtest decide",
+        "decisions::the_load_test_asks_both_placements",
     ),
     (
         "loadtest launch",

@@ -42,7 +42,7 @@ fn told(customer: &str, name: &str, properties: &str) -> wire::CustomerEvent {
     }
 }
 
-async fn tell(
+pub(crate) async fn tell(
     client: &Client,
     customer: &str,
     name: &str,
@@ -73,7 +73,7 @@ async fn expect_person(
 }
 
 /// What a command says once it succeeds: these may be repeated, and leaders may be moving.
-async fn said(ctl: &Ctl, arguments: &[&str]) -> anyhow::Result<String> {
+pub(crate) async fn said(ctl: &Ctl, arguments: &[&str]) -> anyhow::Result<String> {
     wait_until(&arguments.join(" "), || async {
         let output = ctl.run(arguments).ok()?;
         eprint!("{}", output.stderr);

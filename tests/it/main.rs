@@ -33,6 +33,7 @@ mod customers;
 mod damage;
 mod data_gaps;
 mod dead_letters;
+mod decisions;
 mod demo;
 mod dev;
 mod divergence;

@@ -106,7 +106,8 @@ impl Page {
                         received_at_ms: fact.stamp.unix_ms(),
                         sequence: fact.sequence.get(),
                         is_history: *mode == IngestMode::History,
-                        is_raised: fingerprint.is_none(),
+                        is_raised: fingerprint.is_none()
+                            || event.source.as_str() == journey_customer::EMITTED_SOURCE,
                         event: encode_event(event),
                     });
                 }

@@ -6,6 +6,7 @@ mod config;
 mod context;
 mod customer;
 mod debug;
+mod decision;
 mod document;
 mod event;
 mod given;
@@ -34,6 +35,7 @@ pub(crate) use self::customer::{
     ConsentArguments, CustomerCommand, IdentityCommand, TimelineArguments,
 };
 pub(crate) use self::debug::{DebugCommand, LogLevelCommand, TopArguments};
+pub(crate) use self::decision::DecisionCommand;
 pub(crate) use self::document::DocumentCommand;
 pub(crate) use self::event::{EventCommand, ExportArguments, ExportFormat, PastInstant};
 pub(crate) use self::given::{Given, Said};
@@ -152,6 +154,9 @@ pub enum Command {
     /// See and complete the tasks of people.
     #[command(subcommand)]
     Queue(QueueCommand),
+    /// Ask for the next best action, and see what was learned.
+    #[command(subcommand)]
+    Decision(DecisionCommand),
     /// Look at customers.
     #[command(subcommand)]
     Customer(CustomerCommand),

@@ -44,7 +44,9 @@ mod segment;
 
 mod schema;
 
+mod decision;
 mod queue;
+mod seen_events;
 mod simulate;
 mod sources;
 mod target;

@@ -56,6 +56,7 @@ macro_rules! unary {
 }
 
 mod care;
+mod decisions;
 mod identity;
 
 impl Client {

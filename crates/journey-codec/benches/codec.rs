@@ -138,6 +138,7 @@ fn turn(state: &CustomerState, name: &str, key: i64) -> Decision {
         worths: &GoalWorths::default(),
         canary_places: &journey_customer::CanaryPlaces::default(),
         dwell_norms: &journey_customer::DwellNorms::default(),
+        learned: &journey_customer::Learned::default(),
         stored_format: StoredFormat::NEWEST,
     };
     let mode = IngestMode::Live;

@@ -50,6 +50,7 @@ message! {
         25 => n_moved_out,
         26 => operations,
         27 => care,
+        28 => learned,
     }
 }
 

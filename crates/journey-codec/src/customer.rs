@@ -220,6 +220,7 @@ pub(crate) fn write_state(state: &CustomerState, out: &mut Writer<'_>) {
         steering: _,
         identity: _,
         care: _,
+        learning: _,
         paused_turn: _,
         timeline: _,
     } = state;

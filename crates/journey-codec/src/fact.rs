@@ -5,6 +5,7 @@ mod care;
 mod contact;
 mod experiments;
 mod identity;
+mod learning;
 mod obstacles;
 mod profile;
 mod standing;
@@ -12,11 +13,11 @@ mod steering;
 mod words;
 
 use journey_customer::{
-    ArmedTimer, CareFact, ContactFact, Departure, EffectFact, EndedJourney, Ending, Enrollment,
-    EntryFact, EntrySource, ExperimentFact, FactBody, FallbackScope, Feed, HistoryFact,
-    IdentityFact, IncidentFact, InstanceEntered, InstanceFact, InstanceRef, MessageGranted,
-    Outcome, ProfileFact, QuarantinedCommand, RaisedEvent, SetAside, StandingFact, SteeringFact,
-    TimerKind, TurnFact, Usage, WaitState, WorkEmitted,
+    ArmedTimer, BranchFact, CareFact, ContactFact, Departure, EffectFact, EndedJourney, Ending,
+    Enrollment, EntryFact, EntrySource, ExperimentFact, FactBody, FallbackScope, Feed, HistoryFact,
+    IdentityFact, IncidentFact, InstanceEntered, InstanceFact, InstanceRef, LearningFact,
+    MessageGranted, Outcome, ProfileFact, QuarantinedCommand, RaisedEvent, SetAside, StandingFact,
+    SteeringFact, TimerKind, TurnFact, Usage, WaitState, WorkEmitted,
 };
 use journey_types::{BirthIndex, Destination};
 
@@ -73,6 +74,8 @@ families! {
     Steering(SteeringFact),
     Identity(IdentityFact),
     Care(CareFact),
+    Branch(BranchFact),
+    Learning(LearningFact),
 }
 
 fn read_born(wire: Wire<'_>) -> Result<FactBody, CodecError> {

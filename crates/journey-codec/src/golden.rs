@@ -12,6 +12,7 @@ mod contact;
 mod experiments;
 mod facts;
 mod identity;
+mod learning;
 mod obstacles;
 mod pauses;
 mod rows;
@@ -250,6 +251,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(added::operations())
         .chain(steering::facts())
         .chain(care::facts())
+        .chain(learning::facts())
         .chain(identity::facts())
         .chain(contact::facts().into_iter().map(|(_, body)| body))
         .collect();

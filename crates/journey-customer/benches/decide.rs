@@ -228,6 +228,7 @@ impl Customer {
             worths: &GoalWorths::default(),
             canary_places: &journey_customer::CanaryPlaces::default(),
             dwell_norms: &journey_customer::DwellNorms::default(),
+            learned: &journey_customer::Learned::default(),
             stored_format: StoredFormat::NEWEST,
         };
         decide(&self.state, command, &context).unwrap()

@@ -47,6 +47,8 @@ pub fn apply(state: &mut CustomerState, fact: &Fact) {
         FactBody::Incident(fact) => fact.apply(state),
         FactBody::Standing(fact) => fact.apply(state),
         FactBody::Steering(fact) => fact.apply(state),
+        FactBody::Branch(fact) => fact.apply(state),
+        FactBody::Learning(fact) => fact.apply(state),
         FactBody::Care(fact) => fact.apply(state),
         FactBody::Identity(fact) => fact.apply(state),
         FactBody::Turn(fact) => fact.apply(state),

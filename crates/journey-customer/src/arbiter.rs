@@ -17,13 +17,14 @@ mod channel;
 mod consent;
 mod exclusive;
 mod hand_over;
+mod moment;
 mod quiet_hours;
 mod recovery;
 mod worth;
 
 use std::sync::Arc;
 
-use journey_model::{HoldAction, MessageStep, Plan, Step};
+use journey_model::{HoldAction, InboundPoint, MessageStep, Plan, SERVICE_PURPOSE, Step};
 use journey_types::{CapId, Channel, EffectKey, Timestamp};
 
 pub(crate) use self::caps::counted_until;
@@ -143,6 +144,12 @@ pub(crate) enum Reason {
     Exclusive(String),
     /// The customer has this struggle.
     Struggle(String),
+    /// Every trait of an `ask` is known, or was asked for.
+    NothingToAsk,
+    /// Its budget is used up.
+    AskedEnough,
+    /// She responds more at another hour.
+    BetterHour,
     /// It waited for this as long as it may.
     DeferredTooLong(Box<Self>),
 }
@@ -157,6 +164,9 @@ impl Reason {
             Self::CapReached(cap) => format!("cap_reached: {cap}"),
             Self::TooManyCounted => "too_many_counted".to_owned(),
             Self::QuietHours => "quiet_hours".to_owned(),
+            Self::NothingToAsk => "nothing_to_ask".to_owned(),
+            Self::AskedEnough => "asked_enough".to_owned(),
+            Self::BetterHour => "better_hour".to_owned(),
             Self::Struggle(words) => format!("struggle: {words}"),
             Self::Exclusive(group) => format!("exclusive: {group}"),
             Self::DeferredTooLong(held_by) => {
@@ -192,10 +202,12 @@ struct Hold {
 type Rule = fn(&Turn<'_>, &Intent<'_>, &[Channel]) -> Verdict;
 
 /// In the order of JOURNEYS section 7.
-const RULES: [Rule; 6] = [
+const RULES: [Rule; 8] = [
     consent::covers_purpose,
     channel::is_available,
+    moment::suits_question,
     recovery::comes_first,
+    moment::is_her_hour,
     caps::leave_room,
     quiet_hours::are_over,
     exclusive::is_first,
@@ -290,6 +302,27 @@ pub(crate) fn objection_to(turn: &Turn<'_>, intent: &Intent<'_>) -> Option<Reaso
         }
     }
     None
+}
+
+/// Rules on what a page or an app is about to show; gives until when it counts for caps. Nothing waits, and there
+/// are no quiet hours: she has come by herself. A repeat has counted already.
+pub(crate) fn rule_on_inbound(
+    turn: &Turn<'_>,
+    inbound: &InboundPoint,
+    is_repeat: bool,
+) -> Result<Option<Timestamp>, Reason> {
+    let (purpose, struggles) = (&inbound.policy.purpose, &turn.state().care.struggles);
+    if turn.state().contact.has_paused() || !consent::is_granted(turn, purpose, &inbound.channel) {
+        return Err(Reason::NoConsent);
+    }
+    if purpose != SERVICE_PURPOSE && !struggles.episodes.is_empty() {
+        return Err(Reason::Struggle(struggles.words(None, turn.stamp)));
+    }
+    if is_repeat {
+        Ok(None)
+    } else {
+        caps::count_inbound(turn, inbound)
+    }
 }
 
 #[cfg(test)]

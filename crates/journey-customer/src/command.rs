@@ -27,6 +27,8 @@ pub enum Command {
     },
     /// A service asks that the customer enters a journey.
     Enroll(Arc<Enrollment>),
+    /// A page or an app asks what to show.
+    Decide(Arc<crate::Question>),
     /// Lets new aggregates count events out of the archive.
     FillAggregates(Arc<EarlierEvents>),
     /// Timers may be due at the turn's stamp; stale ones are found out in `decide`.
@@ -139,6 +141,7 @@ impl Command {
         match self {
             Self::Ingest { .. } => "ingest",
             Self::Enroll(_) => "enroll",
+            Self::Decide(_) => "decide",
             Self::FillAggregates(_) => "fill",
             Self::FireTimers => "timer",
             Self::ContinueTurn => "continue",
@@ -169,6 +172,7 @@ impl Command {
             | Self::ReplayDeadLetter { .. }
             | Self::ReplayQuarantined { .. }
             | Self::RetryParked(_)
+            | Self::Decide(_)
             | Self::FollowControls
             | Self::Discard { .. }
             | Self::Quarantine { .. }
@@ -192,6 +196,7 @@ impl Command {
             | Self::ReplayDeadLetter { .. }
             | Self::ReplayQuarantined { .. }
             | Self::RetryParked(_)
+            | Self::Decide(_)
             | Self::FollowControls
             | Self::Discard { .. }
             | Self::Quarantine { .. }
@@ -252,6 +257,8 @@ pub enum Outcome {
 /// applied.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Reply {
+    /// What to show.
+    Decided(Box<crate::Choice>),
     /// The event took effect.
     Accepted,
     /// The id of the event or enroll call is known: nothing changed.

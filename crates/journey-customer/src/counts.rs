@@ -84,6 +84,8 @@ pub struct JourneyCounts {
     pub operations: BTreeMap<u32, OperationCounts>,
     /// Emotions and struggles, once there were any.
     pub care: Option<crate::CareCounts>,
+    /// What the journey or placement of this name has learned; it stands with no version.
+    pub learned: BTreeMap<crate::ModelKey, crate::Sums>,
 }
 
 /// Counts of one step.
@@ -178,7 +180,9 @@ impl JourneyCounts {
             n_moved_out,
             operations,
             care,
+            learned,
         } = other;
+        crate::Sums::add_all(&mut self.learned, learned);
         care.iter().for_each(|it| self.add_care(it));
         self.n_moved_in += n_moved_in;
         self.n_moved_out += n_moved_out;
@@ -278,10 +282,9 @@ impl JourneyCounts {
                 change,
                 is_first,
             } => self.of_operation(operation, |it| it.count(step, change, is_first)),
-            Count::MovedOut { step, was_parked } => {
-                self.n_moved_out += 1;
-                self.leave(Some(step), was_parked);
-            }
+            Count::MovedOut { step, was_parked } => self.move_out(Some(step), was_parked, false),
+            Count::Joined(step, was_parked) => self.move_out(step, was_parked, true),
+            Count::Trial(trial, sign) => trial.count(&mut self.learned, &customer.workspace, sign),
             Count::MovedIn {
                 step,
                 is_parked,
@@ -319,6 +322,12 @@ impl JourneyCounts {
         places.fold(false, |was_one, obstacles| {
             obstacles.forget(customer) | was_one
         })
+    }
+
+    fn move_out(&mut self, step: Option<&StepId>, was_parked: bool, is_branch: bool) {
+        self.n_moved_out += 1;
+        self.n_beside_ended += u64::from(is_branch);
+        self.leave(step, was_parked);
     }
 
     fn add_care(&mut self, more: &crate::CareCounts) {

@@ -60,6 +60,8 @@ pub struct DecideContext<'a> {
     pub canary_places: &'a CanaryPlaces,
     /// How long others stay on each page.
     pub dwell_norms: &'a crate::DwellNorms,
+    /// What all partitions had learned a moment ago.
+    pub learned: &'a crate::Learned,
     /// Journeys whose schedule has everybody visited now.
     pub waves: &'a [Wave],
     /// What facts may say: one that came with a later stored format is not emitted yet.
@@ -132,6 +134,7 @@ pub fn decide(
         Command::Ingest { .. }
         | Command::Enroll(_)
         | Command::FillAggregates(_)
+        | Command::Decide(_)
         | Command::ReplayQuarantined { .. } => Err(Rejection::StateTooLarge { size_bytes }),
         Command::Receive(parcel) => match matches!(
             parcel.body,
@@ -220,6 +223,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
         Command::ReplayQuarantined { birth, entry } => {
             quarantine::replay_command(turn, *birth, *entry)
         }
+        Command::Decide(question) => Ok(Reply::Decided(Box::new(turn.answer(question)?))),
         Command::RetryParked(parked) => Ok(retry::decide(turn, parked)),
         Command::FollowControls => {
             turn.enter_waves();

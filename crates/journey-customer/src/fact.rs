@@ -23,6 +23,7 @@ use crate::profile::ProfileFact;
 use crate::standing::StandingFact;
 use crate::steering::SteeringFact;
 use crate::traces::Traces;
+use crate::{BranchFact, LearningFact};
 
 /// One fact.
 #[derive(Debug, Clone, PartialEq)]
@@ -67,6 +68,10 @@ pub enum FactBody {
     Identity(IdentityFact),
     /// Something was learned of how the customer is doing.
     Care(CareFact),
+    /// A branch of a `parallel` began or ended.
+    Branch(BranchFact),
+    /// Something was tried, or learned.
+    Learning(LearningFact),
     /// A turn did not end at once.
     Turn(TurnFact),
 }
@@ -87,6 +92,8 @@ impl FactBody {
             Self::Incident(fact) => fact.traces(),
             Self::Standing(fact) => fact.traces(),
             Self::Steering(fact) => fact.traces(),
+            Self::Branch(fact) => fact.traces(),
+            Self::Learning(fact) => fact.traces(),
             Self::Care(fact) => fact.traces(),
             Self::Identity(fact) => fact.traces(),
             Self::Turn(fact) => fact.traces(),
@@ -107,7 +114,8 @@ families! {
     Profile(ProfileFact), History(HistoryFact), Entry(EntryFact), Instance(InstanceFact), Effect(EffectFact),
     Contact(ContactFact), Experiment(ExperimentFact), Incident(IncidentFact), Standing(StandingFact),
     Steering(SteeringFact),
-    Identity(IdentityFact), Care(CareFact), Turn(TurnFact)
+    Identity(IdentityFact), Care(CareFact),
+    Branch(BranchFact), Learning(LearningFact), Turn(TurnFact)
 }
 
 /// Names an instance together with its journey, so that counts per journey and version can be kept

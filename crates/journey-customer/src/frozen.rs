@@ -46,6 +46,12 @@ pub const SIGHTINGS_MAX: usize = 16;
 /// Events that the counts of a journey tell apart as what people did after a struggle.
 pub const NEXT_MOVES_MAX: usize = 64;
 
+/// Closed trials that a customer keeps for an erasure to unlearn. Older ones stay in the sums, which name nobody.
+pub const TAUGHT_TRIALS_MAX: usize = 64;
+
+/// Sums of one placement or journey, over workspaces and shapes; those longest unused go first.
+pub const MODELS_MAX: usize = 1_024;
+
 const _: () = assert!(
     DEDUPE_CHUNK_IDS_MAX.is_multiple_of(DEDUPE_OPEN_IDS_MAX),
     "a chunk is made of full segments"

@@ -2,6 +2,7 @@
 //! `instance/apply.rs`.
 
 mod apply;
+mod branch;
 mod position;
 mod state;
 mod wait;
@@ -14,6 +15,7 @@ use journey_types::{
     Timestamp, Value,
 };
 
+pub use self::branch::BranchFact;
 pub use self::position::PositionRef;
 pub use self::state::{EarlyMatch, HeldBack, Instance, Instances};
 pub use self::wait::{ArmedTimer, TimerKind, WaitState};

@@ -9,7 +9,7 @@
 //!
 //! Start at [`decide()`] and [`apply()`]; a turn runs in `turn/`, each kind of step in `step/`, the
 //! rules between journeys in `arbiter/`. Each topic (`profile`, `history`, `entry`, `instance`,
-//! `effect`, `contact`, `experiment`, `incident`, `standing`, `identity`, `care`, `paused_turn`) has its facts, its
+//! `effect`, `contact`, `experiment`, `incident`, `standing`, `identity`, `care`, `learning`, `paused_turn`) has its facts, its
 //! part of the state and what its facts do to it in one place.
 
 mod command;
@@ -39,6 +39,8 @@ mod steering;
 mod identity;
 
 mod care;
+
+mod learning;
 
 mod paused_turn;
 
@@ -107,8 +109,12 @@ pub use incident::{
     Closing, DeadLetter, IncidentFact, Incidents, Parking, QuarantinedCommand, SetAside,
 };
 pub use instance::{
-    ArmedTimer, Departure, EarlyMatch, Ending, HeldBack, Instance, InstanceEntered, InstanceFact,
-    Instances, PositionRef, TimerKind, WaitState,
+    ArmedTimer, BranchFact, Departure, EarlyMatch, Ending, HeldBack, Instance, InstanceEntered,
+    InstanceFact, Instances, PositionRef, TimerKind, WaitState,
+};
+pub use learning::{
+    ArmStanding, Choice, FATES, Habit, Learned, Learning, LearningFact, Model, ModelKey, Question,
+    RankedArm, Sums, Trial, half_width,
 };
 pub use obstacle::{JourneyPlace, Obstacle, UnmetCondition, words_of_refusal};
 pub use packed_map::PackedMap;
@@ -126,7 +132,7 @@ pub use timeline::{
     happening_kinds,
 };
 pub use traces::Traces;
-pub use turn::{is_behind, preview_operation};
+pub use turn::{EMITTED_SOURCE, is_behind, preview_operation};
 
 #[cfg(test)]
 mod tests;

@@ -178,6 +178,21 @@ pub const FADING_LOOKS: std::ops::RangeInclusive<TimeSpan> =
 /// Events and messages in the briefing of a task: what is read before picking up the phone.
 pub const BRIEFING_LINES_MAX: usize = 10;
 
+/// Trials of one customer that wait for their outcome; one more decision closes the soonest early.
+pub const OPEN_TRIALS_MAX: usize = 64;
+
+/// Features, scores and rewards are cut to this, so that the sums of their products cannot overflow.
+pub const LEARNED_NUMBER_MAX: f64 = 1e6;
+
+/// The least chance of an arm where there is exploration: below it single cases outweigh an evaluation.
+pub const PROPENSITY_MIN: f64 = 0.01;
+
+/// Draws by which Thompson sampling finds each arm's chance of being the best.
+pub const THOMPSON_DRAWS: usize = 32;
+
+/// Habits of one customer: all hours and days, and dozens of channels and topics.
+pub const HABITS_MAX: usize = 96;
+
 const _: () = assert!(
     KEPT_EVENTS_SIZE_BYTES_MAX * 4 <= CUSTOMER_STATE_SIZE_BYTES_MAX,
     "a customer has room for more than what pauses keep"

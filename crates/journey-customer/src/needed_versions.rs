@@ -32,6 +32,7 @@ impl CustomerState {
             identity,
             steering,
             key: _,
+            learning: _,
             care: _,
             birth: _,
             last_sequence: _,

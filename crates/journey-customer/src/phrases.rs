@@ -169,6 +169,9 @@ phrases! {
     TraitsToldBy "" = "traits told by {source}",
     StruggleBegan "struggle" = "a struggle began: {reason}",
     StruggleEnded "struggle" = "a struggle ended: {how}",
+    Forked "branch" = "#{branch} is a branch of #{parent} from {step} on",
+    Joined "branch" = "branch #{branch} ended",
+    Chosen "decision" = "{arm} was chosen for {placement} with a chance of {propensity}: {reason}",
 }
 
 impl Phrase {

@@ -2,6 +2,7 @@
 
 mod care;
 mod contact;
+mod decisions;
 mod effect;
 mod experiment;
 mod identity;
@@ -61,6 +62,8 @@ pub(crate) fn tell(body: &FactBody, out: &mut Phrases) {
         FactBody::Experiment(fact) => experiment(fact, out),
         FactBody::Standing(fact) => standing(fact, out),
         FactBody::Steering(fact) => steering(fact, out),
+        FactBody::Branch(fact) => decisions::branch(fact, out),
+        FactBody::Learning(fact) => decisions::learning(fact, out),
         FactBody::Care(fact) => care::care(fact, out),
         FactBody::Identity(fact) => identity::identity(fact, out),
         FactBody::Incident(fact) => incident(fact, out),

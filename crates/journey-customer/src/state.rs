@@ -15,6 +15,7 @@ use crate::history::History;
 use crate::identity::Identity;
 use crate::incident::Incidents;
 use crate::instance::Instances;
+use crate::learning::Learning;
 use crate::measure::Measure as _;
 use crate::part::{Part, PartSize};
 use crate::paused_turn::PausedTurn;
@@ -67,6 +68,8 @@ pub struct CustomerState {
     pub identity: Part<Identity>,
     /// What the customer is going through.
     pub care: Part<Care>,
+    /// Decisions that wait for their outcome, habits, questions.
+    pub learning: Part<Learning>,
     /// What a turn left over when it reached its budget.
     pub paused_turn: Option<Arc<PausedTurn>>,
     /// The latest things that happened.
@@ -95,13 +98,14 @@ impl CustomerState {
             steering: Part::default(),
             identity: Part::default(),
             care: Part::default(),
+            learning: Part::default(),
             paused_turn: None,
             timeline: Timeline::default(),
         }
     }
 
     /// What its size is made of, but for event ids, which lie in rows of their own.
-    fn parts(&self) -> [&dyn PartSize; 11] {
+    fn parts(&self) -> [&dyn PartSize; 12] {
         // Every field by name, so that a new part cannot be forgotten here.
         let Self {
             profile,
@@ -115,6 +119,7 @@ impl CustomerState {
             steering,
             identity,
             care,
+            learning,
             key: _,
             birth: _,
             last_sequence: _,
@@ -126,7 +131,7 @@ impl CustomerState {
         } = self;
         [
             profile, history, instances, journeys, outbox, contact, incidents, standing, steering,
-            identity, care,
+            identity, care, learning,
         ]
     }
 
@@ -166,6 +171,7 @@ impl CustomerState {
         let digests = self.contact.digests.values().map(|digest| digest.due_at);
         timers
             .chain(digests)
+            .chain(self.learning.open.iter().map(|it| it.closes_at))
             .chain(self.care.struggles.look_at)
             .chain(self.standing.next_look_at())
             .min()

@@ -9,12 +9,14 @@ pub(crate) mod message;
 pub(crate) mod wait_until;
 pub(crate) mod work;
 
+mod decide;
 mod delay;
 mod due;
 mod emit;
 mod experiment;
 mod moved;
 mod split;
+mod start_journey;
 mod update;
 mod value;
 
@@ -34,6 +36,7 @@ pub(crate) type StepFailure = String;
 /// Runs a step from its start. Afterwards the instance has moved, waits, ended, is parked or holds
 /// an intent.
 pub(crate) fn run<'a>(turn: &mut Turn<'a>, position: &Position<'a>) {
+    turn.forecast(position);
     if let Some(only_if) = &position.step.only_if {
         let subject = EvaluationSubject::of(&position.instance, position.plan);
         if !turn.holds(only_if, subject, ConditionPlace::Step(&position.step.id)) {
@@ -42,10 +45,10 @@ pub(crate) fn run<'a>(turn: &mut Turn<'a>, position: &Position<'a>) {
         }
     }
     let done = match &position.step.kind {
-        StepKind::Message(message) => {
-            message::ask(turn, position, message);
-            Ok(())
-        }
+        StepKind::Message(message) => message::ask(turn, position, message),
+        StepKind::Parallel(parallel) => turn.fork(position, parallel),
+        StepKind::StartJourney(start) => start_journey::run(turn, position, start),
+        StepKind::Decide(decide) => decide::run(turn, position, decide),
         StepKind::Call(call) => work::call(turn, position, call),
         StepKind::Task(task) => work::task(turn, position, task),
         StepKind::Delay(delay) => delay::run(turn, position, delay),
@@ -83,5 +86,8 @@ pub(crate) fn can_wake(position: &Position<'_>) -> bool {
     };
     let listens = matches!(&position.step.kind, StepKind::WaitUntil(branches)
         if branches.iter().any(is_woken));
-    listens || !wait.timers.is_empty() || wait.awaited_effect.is_some()
+    listens
+        || matches!(position.step.kind, StepKind::Parallel(_))
+        || !wait.timers.is_empty()
+        || wait.awaited_effect.is_some()
 }

@@ -6,8 +6,10 @@
 )]
 
 mod care;
+mod decisions;
 mod identities;
 mod script;
+mod together;
 
 mod cap_uses;
 mod consent;

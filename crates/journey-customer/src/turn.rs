@@ -13,6 +13,7 @@
 //! Start at [`advance`], which holds the order.
 
 mod advance;
+mod branches;
 mod budget;
 mod canary;
 mod care;
@@ -28,6 +29,7 @@ mod evaluation;
 mod experiments;
 mod identity;
 mod intents;
+mod learning;
 mod listen;
 mod operations;
 mod pause;
@@ -63,6 +65,7 @@ use changes::Changes;
 pub use control::is_behind;
 pub(crate) use evaluation::{ConditionPlace, EvaluationSubject};
 pub use operations::preview_operation;
+pub use queue::EMITTED_SOURCE;
 pub(crate) use queue::{Incoming, RaisedQueue, Raising};
 use scratch::Scratch;
 
@@ -304,6 +307,9 @@ impl<'a> Turn<'a> {
             "its step was left"
         };
         work::recall(self, position.instance.number, reason);
+        if matches!(position.step.kind, StepKind::Parallel(_)) {
+            self.end_branches_of(position.instance.number);
+        }
         let to = match target {
             Target::Step(step_idx) => Some(step_id(position.plan, step_idx)),
             Target::End => None,
@@ -315,10 +321,10 @@ impl<'a> Turn<'a> {
             how,
             to,
         });
-        if is_end {
-            self.end_leaving(&position.instance, None, Ending::Completed);
-        } else {
-            self.make_ready(position.instance.number);
+        match (is_end, position.instance.parent) {
+            (true, Some(parent)) => self.join_parent(&position.instance, parent),
+            (true, None) => self.end_leaving(&position.instance, None, Ending::Completed),
+            (false, _) => self.make_ready(position.instance.number),
         }
     }
 
@@ -335,6 +341,7 @@ impl<'a> Turn<'a> {
 
     /// A step failed: `on_error`; without it a message goes on, any other step parks the instance.
     pub(crate) fn fail(&mut self, position: &Position<'a>, reason: String) {
+        self.note_harm(Some(position.instance.number));
         let is_message = matches!(position.step.kind, StepKind::Message(_));
         let target = position.step.on_error;
         match target.or(is_message.then_some(position.step.next)) {
@@ -357,6 +364,15 @@ impl<'a> Turn<'a> {
 
     /// Ends an instance at the step it is at.
     pub(crate) fn end(&mut self, instance: &Instance, ending: Ending) {
+        // What ends a branch before its time ends all.
+        if let Some(parent) = instance
+            .parent
+            .and_then(|it| self.state.instances.get(&it).cloned())
+        {
+            return self.end(&parent, ending);
+        }
+        self.end_branches_of(instance.number);
+        self.note_ending(instance.number, &ending);
         self.end_leaving(instance, Some(instance.step.clone()), ending);
     }
 

@@ -221,5 +221,14 @@ pub(crate) fn instant_of(local: civil::DateTime, zone: &TimeZone) -> Option<Time
     Some(Timestamp::from_unix_ms(instant.as_millisecond()))
 }
 
+/// The hour on the clock of a zone, and the day of the week, where 1 is Monday.
+#[must_use]
+pub fn local_hour_and_weekday(at: Timestamp, zone: &str) -> Option<(i8, i8)> {
+    let zoned = jiff::Timestamp::from_millisecond(at.unix_ms())
+        .ok()?
+        .to_zoned(find_zone(zone)?);
+    Some((zoned.hour(), zoned.weekday().to_monday_one_offset()))
+}
+
 #[cfg(test)]
 mod tests;

@@ -77,3 +77,11 @@ pub(crate) fn zone_choice(zone: &ZoneChoice) -> Value {
         ZoneChoice::Named(zone) => zone,
     })
 }
+
+pub(crate) fn text(thing: impl ToString) -> Value {
+    Value::Text(thing.to_string())
+}
+
+pub(crate) fn texts(things: impl IntoIterator<Item: ToString>) -> Value {
+    Value::List(things.into_iter().map(text).collect())
+}

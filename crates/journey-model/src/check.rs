@@ -5,6 +5,7 @@ mod context;
 mod event_loops;
 mod policies;
 mod published;
+mod starts;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -167,6 +168,7 @@ pub fn check_within(
     published::refuse_lost_channels(&mut files, published);
     published::refuse_new_needs(&mut files, published);
     conditions::refuse_too_many(&mut files, published);
+    starts::refuse_misfits(&mut files, published);
     event_loops::warn(&mut files, published);
     report(files, published)
 }

@@ -22,6 +22,7 @@ mod limits;
 mod locale;
 mod needs;
 mod tags;
+mod tone;
 mod values;
 mod written;
 
@@ -30,7 +31,7 @@ use std::fmt;
 use std::io;
 use std::sync::Arc;
 
-use journey_types::{Channel, ContentId, ContentVersion, Value};
+use journey_types::{Channel, ContentId, ContentVersion};
 use minijinja::Environment;
 
 use self::bare_reads::{Purpose, bare_reads};
@@ -68,6 +69,10 @@ pub struct Content {
 pub struct Variant {
     /// Whom it is for, such as `en-GB`; `None`: everybody without a variant of their own.
     pub locale: Option<String>,
+    /// For customers who are spoken to in this tone.
+    pub tone: Option<String>,
+    /// For customers whose `lifecycle` is this.
+    pub stage: Option<String>,
     /// MiniJinja sources by field, strict undefined.
     pub fields: BTreeMap<String, String>,
 }
@@ -192,10 +197,8 @@ impl Content {
         channel: &Channel,
         scope: &Scope<'_>,
     ) -> Result<Rendered, EvaluationError> {
-        let locale = scope.customer.traits.get("locale").and_then(Value::as_text);
-        let choice = self.choose(channel, locale);
         // Where there is none, the first variant says that there is none.
-        let position = choice.map_or(0, |choice| choice.position);
+        let position = self.position_for(channel, scope).unwrap_or(0);
         self.render_variant(channel, position, scope)
     }
 

@@ -8,7 +8,7 @@ use journey_types::{Channel, ContentId, ContentVersion, Value};
 use crate::content::{Content, ContentSite, Variant, canonical_locale};
 use crate::diagnostic::may_be_absent;
 use crate::expression::nearest;
-use crate::fields::{Fields, Later};
+use crate::fields::Fields;
 use crate::owners;
 use crate::reading::Reader;
 use crate::yaml::{Entry, Node, NodeValue};
@@ -24,9 +24,6 @@ pub(crate) const TEMPLATE_FIELDS: [&str; 8] = [
     "link",
     "sender",
 ];
-/// Ways to choose a variant that are not delivered.
-const CHOICES_LATER: [Later; 2] = [("tone", OF_ITS_OWN), ("stage", OF_ITS_OWN)];
-const OF_ITS_OWN: &str = "meanwhile write a content of its own, and choose it with a `split`";
 
 /// The templates of a content by channel, place of the variant and field.
 type Templates<'n> = BTreeMap<(Channel, usize, String), &'n Node>;
@@ -51,7 +48,10 @@ pub(crate) fn read_content(reader: &mut Reader<'_, '_>, root: &Node) -> Option<C
         for (field, node) in nodes {
             templates.insert((channel.clone(), listed.len(), field), node);
         }
-        if listed.iter().any(|known| known.locale == variant.locale) {
+        if listed.iter().any(|known| {
+            (&known.locale, &known.tone, &known.stage)
+                == (&variant.locale, &variant.tone, &variant.stage)
+        }) {
             let whom = match &variant.locale {
                 Some(locale) => format!(" and locale `{locale}`"),
                 None => String::new(),
@@ -155,6 +155,21 @@ fn warn_of_missing_defaults(
     by_channel: &BTreeMap<Channel, Vec<Variant>>,
 ) {
     for (channel, variants) in by_channel {
+        let has_plain = |of: &Variant| {
+            variants
+                .iter()
+                .any(|it| it.locale == of.locale && it.tone.is_none() && it.stage.is_none())
+        };
+        if !variants.iter().all(has_plain) {
+            let message = format!(
+                "channel `{channel}` has a variant for a `tone` or `stage`, and none for everybody else"
+            );
+            reader.problems.error(
+                node.span.clone(),
+                message,
+                "add one of the same locale with neither",
+            );
+        }
         let Some(first) = variants.first().and_then(|first| first.locale.as_ref()) else {
             continue;
         };
@@ -174,7 +189,8 @@ fn read_variant<'n>(reader: &mut Reader<'_, '_>, node: &'n Node) -> Option<ReadV
     let mut fields = Fields::of(node, "a variant", reader.problems)?;
     let channel = fields.require("channel", reader.problems);
     let locale = fields.take("locale");
-    fields.refuse_later(&CHOICES_LATER, reader.problems);
+    let [tone, stage] =
+        ["tone", "stage"].map(|name| fields.take(name).and_then(|node| reader.line(node)));
     fields.needs_any_of(&TEMPLATE_FIELDS);
     let templates: Vec<&'n Entry> = TEMPLATE_FIELDS
         .into_iter()
@@ -203,6 +219,8 @@ fn read_variant<'n>(reader: &mut Reader<'_, '_>, node: &'n Node) -> Option<ReadV
     }
     let variant = Variant {
         locale: locale?,
+        tone,
+        stage,
         fields: texts,
     };
     Some((channel?, variant, nodes))
@@ -232,8 +250,16 @@ pub(crate) fn canonical(content: &Content) -> Value {
     };
     let localized = |variant: &Variant| {
         let mut fields = fields_of(variant);
-        if let Some(locale) = &variant.locale {
-            fields.insert("locale".to_owned(), Value::text(locale.as_str()));
+        for (name, value) in [
+            ("locale", &variant.locale),
+            ("tone", &variant.tone),
+            ("stage", &variant.stage),
+        ] {
+            fields.extend(
+                value
+                    .iter()
+                    .map(|it| (name.to_owned(), Value::text(it.as_str()))),
+            );
         }
         Value::Map(fields)
     };

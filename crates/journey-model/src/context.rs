@@ -174,7 +174,7 @@ fn read_fact(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String, Cont
     let kind = fields.require("type", reader.problems);
     let default = fields.require("default", reader.problems);
     fields.finish(reader.problems);
-    let kind = kind.and_then(|node| reader.word(node, &PropertyType::WORDS, &[]))?;
+    let kind = kind.and_then(|node| reader.word(node, &PropertyType::WORDS))?;
     let node = default?;
     reader
         .problems

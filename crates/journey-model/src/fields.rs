@@ -17,9 +17,6 @@ pub(crate) struct Fields<'n> {
     rules: FieldRules,
 }
 
-/// A word of the language that is not delivered yet, and what to write meanwhile.
-pub(crate) type Later = (&'static str, &'static str);
-
 /// Words of other tools and the word of this language for the same thing.
 const FOREIGN_WORDS: [(&str, &str); 12] = [
     ("on", "event"),
@@ -145,20 +142,6 @@ impl<'n> Fields<'n> {
     pub(crate) fn has(&self, name: &str) -> bool {
         let mut left = self.entries.iter().flatten();
         left.any(|entry| entry.key.text == name)
-    }
-
-    /// Refuses fields of the language that are not delivered yet, by name, each with what does the
-    /// job until then.
-    pub(crate) fn refuse_later(&mut self, later: &[Later], problems: &mut Problems<'_>) {
-        for slot in &mut self.entries {
-            let Some(entry) = *slot else { continue };
-            let found = later.iter().find(|(name, _)| *name == entry.key.text);
-            if let Some((name, meanwhile)) = found {
-                let message = format!("`{name}` is not available yet");
-                problems.error(entry.key.span.clone(), message, *meanwhile);
-                *slot = None;
-            }
-        }
     }
 
     /// Reports every field that nobody took.

@@ -101,15 +101,35 @@ fn ways_out_of(step: &Step) -> Vec<(Target, String, bool)> {
             let arms = experiment.all_arms();
             ways.extend(arms.map(|it| (it.next, words::experiment_arm(it, experiment), false)));
         }
+        StepKind::Parallel(it) => ways.extend(
+            it.branches
+                .iter()
+                .map(|idx| (Target::Step(*idx), "branch".to_owned(), false)),
+        ),
+        StepKind::Decide(it) => {
+            ways.extend(
+                it.targets
+                    .iter()
+                    .map(|to| (*to, "if best".to_owned(), false)),
+            );
+            ways.push((it.otherwise, words::ELSE.to_owned(), true));
+        }
         StepKind::Message(message) => refused = message.refused,
         StepKind::Call(_)
         | StepKind::Task(_)
         | StepKind::Delay(_)
         | StepKind::Update(_)
+        | StepKind::StartJourney(_)
         | StepKind::Emit(_) => {}
     }
     if falls_through(&step.kind) {
-        let when = if ways.is_empty() { "" } else { words::ELSE };
+        let when = if ways.is_empty() {
+            ""
+        } else if matches!(step.kind, StepKind::Parallel(_)) {
+            "joined"
+        } else {
+            words::ELSE
+        };
         ways.push((step.next, when.to_owned(), false));
     } else if step.only_if.is_some() {
         ways.push((step.next, "skipped".to_owned(), false));

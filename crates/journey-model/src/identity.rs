@@ -148,7 +148,7 @@ fn read_identifier(reader: &mut Reader<'_, '_>, node: &Node) -> Option<(String, 
     fields.finish(reader.problems);
     let name = name.and_then(|node| reader.line(node));
     let form = form.map_or(Some(Normaliser::Code), |node| {
-        reader.word(node, &Normaliser::WORDS, &[])
+        reader.word(node, &Normaliser::WORDS)
     });
     name.zip(form)
 }

@@ -18,6 +18,7 @@ use journey_types::JourneyId;
 
 use crate::expression::{Entrances, Expression, Position};
 use crate::fields::Fields;
+use crate::learning::read_prediction;
 use crate::limits::STEPS_PER_JOURNEY_MAX;
 use crate::owners;
 use crate::plan::{
@@ -48,6 +49,7 @@ struct Parts<'n> {
     start: Option<&'n Node>,
     steps: Option<&'n Node>,
     migrate: Option<&'n Node>,
+    predict: Option<&'n Node>,
     tests: Option<&'n Node>,
 }
 
@@ -97,6 +99,7 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
         .and_then(|node| migration::read(reader, node, &names));
     let steps = steps?;
     let plan = Plan {
+        prediction: read_prediction(reader, parts.predict, &steps),
         listeners: Listeners::of(&goals, &exits, &steps),
         event_reads: BTreeMap::new(),
         journey: id?,
@@ -139,6 +142,7 @@ fn take_parts<'n>(reader: &mut Reader<'_, '_>, root: &'n Node) -> Option<Parts<'
         start: fields.take("start"),
         steps: fields.take("steps"),
         migrate: fields.take("migrate"),
+        predict: fields.take("predict"),
         tests: fields.take("tests"),
     };
     for (name, part) in [("entry", parts.entry), ("steps", parts.steps)] {

@@ -42,6 +42,8 @@ mod segment;
 mod identity;
 
 mod care;
+
+mod learning;
 mod step;
 
 mod json_schema;
@@ -68,8 +70,8 @@ mod scope;
 pub mod limits;
 
 pub use calendar::{
-    DEFAULT_ZONE, DailyTime, WeekdaySet, Window, ZONE_TRAITS, ZoneChoice, is_zone, resolve_zone,
-    unknown_zone_of_traits, until_local, zone_of_traits,
+    DEFAULT_ZONE, DailyTime, WeekdaySet, Window, ZONE_TRAITS, ZoneChoice, is_zone,
+    local_hour_and_weekday, resolve_zone, unknown_zone_of_traits, until_local, zone_of_traits,
 };
 pub use canary::{Canary, CanarySettings, CanarySize};
 pub use care::{
@@ -97,6 +99,10 @@ pub use expression::{
 pub use graph::{GraphStep, JourneyGraph, Transition};
 pub use identity::{Agreement, Candidate, IdentityDocument, IdentityRules, Matcher, Normaliser};
 pub use json_schema::json_schema;
+pub use learning::{
+    DECISION_CLOSED, DECISION_OUTCOME, DecideStep, DecisionPoint, Features, InboundPoint, Learn,
+    LearnedField, LearningRules, PredictionRule, shape_of,
+};
 pub use line_problem::LineProblem;
 pub use map_document::{
     CustomerListReader, MapDocument, MapReader, RowEnd, RowPlace, line_size_bytes, n_line_ends,
@@ -107,12 +113,12 @@ pub use operation::{
 };
 pub use owners::Owners;
 pub use plan::{
-    Again, Assignment, CallStep, Delay, EmbeddedTest, EmitStep, EntryRule, EntryTrigger,
+    Again, Ask, Assignment, CallStep, Delay, EmbeddedTest, EmitStep, EntryRule, EntryTrigger,
     EventListeners, EventMatch, EventReads, ExitRule, ExitTrigger, Expectation, Experiment,
     ExperimentArm, Given, GivenKind, Goal, HOLDOUT_WHOLE, JourneyPolicy, Listeners, MatchKey,
-    MessageAwait, MessageStep, Migration, MigrationChoice, OnConflict, Place, Plan, Reentry,
-    SharedPlan, SplitArm, Step, StepIdx, StepKind, StepTimeout, Target, TaskSla, TaskStep,
-    TimerRule, ValueSource, WaitBranch, WaitSince, WaitTrigger,
+    MessageAwait, MessageStep, Migration, MigrationChoice, OnConflict, ParallelStep, Place, Plan,
+    Recipient, Reentry, SharedPlan, SplitArm, StartStep, Step, StepIdx, StepKind, StepTimeout,
+    Target, TaskSla, TaskStep, TimerRule, ValueSource, WaitBranch, WaitSince, WaitTrigger,
 };
 pub use policy::{
     Cap, CapScope, ChannelRule, Coverage, ExclusiveGroup, HoldAction, JourneyPattern, Policies,

@@ -63,3 +63,15 @@ pub const MATCH_BLOCK_MAX: usize = 50;
 
 /// How many events a detector may count up to: a customer remembers twice as many for each.
 pub const DETECTOR_TIMES_MAX: i64 = 8;
+
+/// Questions that the budget of an `ask` may allow: more is a form.
+pub const ASK_BUDGET_MAX: i64 = 100;
+
+/// Arms of a decision: each keeps a chance of one in a hundred, and most is left for the best.
+pub const DECISION_ARMS_MAX: usize = 40;
+
+/// Features of a decision or prediction: its sums grow with their square.
+pub const FEATURES_MAX: usize = 16;
+
+/// The share of decisions that may go to any arm by chance.
+pub const EXPLORE_MAX: f64 = 0.5;

@@ -3,6 +3,7 @@
 //!
 //! A plan is made once per published version and never changes.
 
+mod cooperation;
 mod embedded_test;
 mod event_reads;
 mod experiment;
@@ -21,6 +22,7 @@ use journey_types::{
     StepId, TimeSpan, Timestamp, Value,
 };
 
+pub use self::cooperation::{Ask, ParallelStep, Recipient, StartStep};
 pub use self::embedded_test::{EmbeddedTest, Expectation, Given, GivenKind};
 pub use self::event_reads::EventReads;
 pub use self::experiment::{Experiment, ExperimentArm};
@@ -30,6 +32,7 @@ pub use self::migration::{Migration, MigrationChoice, TimerRule};
 use crate::calendar::{DailyTime, WeekdaySet, Window, ZoneChoice};
 use crate::care::Restraint;
 use crate::expression::{Entrances, Expression};
+use crate::learning::{DecideStep, PredictionRule};
 use crate::policy::QuietHours;
 use crate::schedule::Schedule;
 
@@ -66,6 +69,8 @@ pub struct Plan {
     pub steps: Vec<Step>,
     /// How those inside earlier versions move to it, where its author says so.
     pub migration: Option<Migration>,
+    /// What `prediction` goes by, if the journey says so or reads it.
+    pub prediction: Option<PredictionRule>,
     /// Which of its goals, exits and waits listen to which events.
     pub listeners: Listeners,
     /// What is read of the events that end its waits, by step. Known in a catalog only, for
@@ -377,6 +382,12 @@ pub enum StepKind {
     Update(Vec<Assignment>),
     /// Raises an event of this customer in the same turn.
     Emit(EmitStep),
+    /// Goes into the arm that is best for the customer.
+    Decide(Box<DecideStep>),
+    /// Lets the customer enter another journey.
+    StartJourney(StartStep),
+    /// Goes several ways at once.
+    Parallel(ParallelStep),
 }
 
 /// A `message` step.
@@ -392,6 +403,10 @@ pub struct MessageStep {
     pub refused: Option<Target>,
     /// Whether it goes out also when its instance exits before it did: a receipt.
     pub keep: bool,
+    /// Whether channel and hour go by the customer's habits.
+    pub is_placed_best: bool,
+    /// What it asks for, where it was written as `ask`.
+    pub ask: Option<Ask>,
 }
 
 /// A `call` step.
@@ -554,6 +569,8 @@ pub enum ValueSource {
 /// An `emit` step: the event is this customer's own, in the same turn.
 #[derive(Debug, Clone)]
 pub struct EmitStep {
+    /// Who hears it.
+    pub to: Recipient,
     /// Its name.
     pub event: EventName,
     /// Its properties in listed order.

@@ -16,6 +16,7 @@ use journey_types::{CapId, Channel, ContentId, JourneyId, PolicyId, Rate, TimeSp
 use crate::calendar::{DailyTime, ZoneChoice};
 use crate::care::CareRules;
 use crate::expression::Expression;
+use crate::learning::LearningRules;
 use crate::plan::MessageStep;
 
 pub(crate) use canonical::{canonical, of_hours};
@@ -49,6 +50,8 @@ pub struct Policies {
     pub exclusive: BTreeMap<String, ExclusiveGroup>,
     /// What is said of emotions and struggles.
     pub care: CareRules,
+    /// Placements.
+    pub learning: LearningRules,
 }
 
 /// What is said of a purpose.
@@ -229,6 +232,7 @@ impl Policies {
         self.quiet_hours.extend(other.quiet_hours);
         self.exclusive.extend(other.exclusive);
         self.care.add(other.care);
+        self.learning.placements.extend(other.learning.placements);
     }
 
     /// Whether a purpose is granted by whoever has not answered.

@@ -6,7 +6,7 @@ mod times;
 use std::collections::BTreeSet;
 use std::str::FromStr;
 
-use journey_types::{EventName, InvalidId};
+use journey_types::{EventName, InvalidId, JourneyId};
 
 use crate::expression::{Doubt, Entrances};
 use crate::known::Known;
@@ -152,6 +152,22 @@ impl<'a, 's> Reader<'a, 's> {
         }
     }
 
+    /// The id of a journey that is published, or about to be.
+    pub(crate) fn journey(&mut self, node: &Node) -> Option<JourneyId> {
+        let id: JourneyId = self.id(node)?;
+        let Some(known) = self.known.journeys.as_ref().filter(|it| !it.contains(&id)) else {
+            return Some(id);
+        };
+        let near = crate::expression::nearest(id.as_str(), known.iter().map(JourneyId::as_str));
+        let near = near.map(|meant| format!("did you mean `{meant}`?"));
+        self.problems.error_with(
+            node.span.clone(),
+            format!("there is no journey `{id}`"),
+            near,
+        );
+        None
+    }
+
     /// The items of a list of 1 to 100.
     pub(crate) fn items<'n>(&mut self, node: &'n Node, of: &str) -> &'n [Node] {
         self.problems
@@ -184,12 +200,7 @@ impl<'a, 's> Reader<'a, 's> {
     }
 
     /// One of several words.
-    pub(crate) fn word<T: Copy>(
-        &mut self,
-        node: &Node,
-        words: &[(&'static str, T)],
-        later: &[&str],
-    ) -> Option<T> {
+    pub(crate) fn word<T: Copy>(&mut self, node: &Node, words: &[(&'static str, T)]) -> Option<T> {
         let known: Vec<&'static str> = words.iter().map(|(word, _)| *word).collect();
         self.problems.note_as(node, || [Form::Word(known.clone())]);
         let expected = crate::expression::one_of(known.iter().copied());
@@ -209,12 +220,7 @@ impl<'a, 's> Reader<'a, 's> {
         if let Some((_, found)) = words.iter().find(|(word, _)| *word == text) {
             return Some(*found);
         }
-        if later.contains(&text) {
-            let message = format!("`{text}` is not available yet");
-            self.problems
-                .error(node.span.clone(), message, format!("available: {expected}"));
-            return None;
-        }
+
         let suggestion =
             crate::expression::nearest(text, known).map(|meant| format!("did you mean `{meant}`?"));
         self.expected_word(node, &expected, suggestion);

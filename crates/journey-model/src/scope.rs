@@ -1,6 +1,7 @@
 //! What an expression can see while it is evaluated: borrowed views, filled by the customer actor.
 
 use crate::care::CareField;
+use crate::learning::LearnedField;
 
 use std::collections::BTreeMap;
 
@@ -92,6 +93,11 @@ pub trait DerivedReader {
     /// `messages`, which only the content of a digest has: what it gathers.
     fn messages(&self) -> &[Value] {
         &[]
+    }
+
+    /// What was learned of the customer.
+    fn learned(&self, _field: LearnedField) -> Option<&Value> {
+        None
     }
 
     /// How the customer is doing.

@@ -3,14 +3,19 @@
 //! Each kind is a file here, with how it is read and what the model asks of it; a new kind is a new
 //! file and a line in [`read_kind`] and [`authored`].
 
+mod ask;
+mod await_journey;
 mod call;
+mod decide;
 mod delay;
 mod emit;
 mod experiment;
 mod input;
 mod message;
 mod names;
+mod parallel;
 mod split;
+mod start_journey;
 mod task;
 mod update;
 mod wait_until;
@@ -20,7 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_types::Value;
 
 use crate::expression::{Position, one_of};
-use crate::fields::{Fields, Later};
+use crate::fields::Fields;
 use crate::plan::{Step, StepKind, StepTimeout, Target};
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::{Entry, Node};
@@ -29,7 +34,7 @@ pub(crate) use message::read_content;
 pub(crate) use names::StepNames;
 
 /// The kinds that are delivered.
-const KINDS: [&str; 9] = [
+const KINDS: [&str; 15] = [
     "message",
     "call",
     "task",
@@ -39,33 +44,12 @@ const KINDS: [&str; 9] = [
     "experiment",
     "update",
     "emit",
-];
-/// The kinds of the language that are not.
-const KINDS_LATER: [Later; 6] = [
-    (
-        "decide",
-        "meanwhile let a worker choose with a `call`, and `split` on its answer",
-    ),
-    (
-        "ask",
-        "meanwhile send a `message` with a link to a form whose answers come as an event `identify`",
-    ),
-    (
-        "start_journey",
-        "meanwhile `emit` an event by which the other journey enters",
-    ),
-    (
-        "signal_journey",
-        "meanwhile `emit` an event for which the other journey waits",
-    ),
-    (
-        "await_journey",
-        "meanwhile let the other journey `emit` an event at its end, and `wait_until` it comes",
-    ),
-    (
-        "parallel",
-        "meanwhile make each branch a journey, and `emit` an event by which they enter",
-    ),
+    "decide",
+    "ask",
+    "start_journey",
+    "signal_journey",
+    "await_journey",
+    "parallel",
 ];
 
 /// What a step needs to know of its journey.
@@ -112,7 +96,9 @@ pub(crate) fn read_step(
     });
     let kind_entry = take_kind(reader, &mut fields);
     let refused = match &kind_entry {
-        Some(kind) if kind.key.text == "message" => target(reader, &mut fields, "refused"),
+        Some(kind) if matches!(kind.key.text.as_str(), "message" | "ask") => {
+            target(reader, &mut fields, "refused")
+        }
         _ => None,
     };
     fields.finish(reader.problems);
@@ -155,7 +141,7 @@ pub(crate) fn variables_of(steps: &Node) -> BTreeSet<String> {
     for step in steps.entries() {
         for field in step.value.entries() {
             match field.key.text.as_str() {
-                "call" | "task" | "wait_until" => {
+                "call" | "task" | "wait_until" | "ask" | "decide" => {
                     variables.insert(step.key.text.clone());
                 }
                 "update" => {
@@ -171,16 +157,13 @@ pub(crate) fn variables_of(steps: &Node) -> BTreeSet<String> {
 }
 
 fn take_kind<'n>(reader: &mut Reader<'_, '_>, fields: &mut Fields<'n>) -> Option<&'n Entry> {
-    let later = KINDS_LATER.into_iter().map(|(kind, _)| kind);
-    let later: Vec<&str> = later.filter(|kind| fields.has(kind)).collect();
-    fields.refuse_later(&KINDS_LATER, reader.problems);
     fields.alternatives(&KINDS);
     let mut kinds: Vec<&Entry> = KINDS
         .into_iter()
         .filter_map(|kind| fields.take_entry(kind))
         .collect();
-    if kinds.len() + later.len() > 1 {
-        let names = kinds.iter().map(|kind| kind.key.text.as_str()).chain(later);
+    if kinds.len() > 1 {
+        let names = kinds.iter().map(|kind| kind.key.text.as_str());
         let message = format!(
             "{} has several kinds: {}",
             fields.what(),
@@ -190,7 +173,7 @@ fn take_kind<'n>(reader: &mut Reader<'_, '_>, fields: &mut Fields<'n>) -> Option
         reader.problems.error(fields.span(), message, advice);
         return None;
     }
-    if kinds.is_empty() && later.is_empty() {
+    if kinds.is_empty() {
         let misspelt = KINDS.into_iter().any(|kind| fields.has_near_to(kind));
         if !misspelt {
             let message = format!("{} says not what it does", fields.what());
@@ -234,6 +217,12 @@ fn read_kind(
         "experiment" => experiment::read(reader, node, context).map(StepKind::Experiment),
         "update" => update::read(reader, node).map(StepKind::Update),
         "emit" => emit::read(reader, node).map(StepKind::Emit),
+        "decide" => decide::read(reader, node, context).map(|it| StepKind::Decide(Box::new(it))),
+        "ask" => ask::read(reader, node, context).map(StepKind::Message),
+        "start_journey" => start_journey::read(reader, node).map(StepKind::StartJourney),
+        "signal_journey" => emit::read_signal(reader, node).map(StepKind::Emit),
+        "await_journey" => await_journey::read(reader, node, context).map(StepKind::WaitUntil),
+        "parallel" => parallel::read(reader, node, context).map(StepKind::Parallel),
         other => unreachable!("`{other}` is not among the kinds"),
     }
 }
@@ -278,6 +267,9 @@ fn authored(kind: &StepKind) -> &dyn Authored {
         StepKind::Experiment(experiment) => experiment,
         StepKind::Update(assignments) => assignments,
         StepKind::Emit(emit) => emit,
+        StepKind::Decide(decide) => &**decide,
+        StepKind::StartJourney(start) => start,
+        StepKind::Parallel(parallel) => parallel,
     }
 }
 

@@ -182,6 +182,7 @@ fn turn(state: &CustomerState, name: &str) -> (CustomerState, Vec<journey_custom
         worths: &GoalWorths::default(),
         canary_places: &journey_customer::CanaryPlaces::default(),
         dwell_norms: &journey_customer::DwellNorms::default(),
+        learned: &journey_customer::Learned::default(),
         stored_format: StoredFormat::NEWEST,
     };
     let (event, mode) = (event(name, state.key.clone(), 0), IngestMode::Live);

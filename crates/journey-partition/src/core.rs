@@ -48,7 +48,7 @@ use std::time::Instant;
 
 use journey_customer::{
     CanaryPlaces, Command, CustomerState, DecideContext, Decision, DeliverySettings, DwellNorms,
-    GoalWorths, Rejection,
+    GoalWorths, Learned, Rejection,
 };
 use journey_model::Catalog;
 use journey_types::{ClusterKey, CustomerKey, Lsn, StoredFormat, TimeSpan, Timestamp};
@@ -129,6 +129,7 @@ pub struct PartitionCore {
     /// What is left in canaries, as of the turns that are decided.
     canary_places: CanaryPlaces,
     dwell_norms: DwellNorms,
+    learned: Arc<Learned>,
     workers: Workers,
     sweep: Sweep,
     replies: Replies,
@@ -191,6 +192,7 @@ impl PartitionCore {
             worths_until: Timestamp::EPOCH,
             canary_places: CanaryPlaces::default(),
             dwell_norms: DwellNorms::default(),
+            learned: Arc::default(),
             workers: Workers::default(),
             sweep: Sweep::default(),
             replies: Replies::default(),
@@ -251,6 +253,7 @@ impl PartitionCore {
             Input::StepDown => self.is_stepping_down = true,
             Input::LeadOn => self.is_stepping_down = false,
             Input::CatalogOffered(catalog) => self.offer_catalog(catalog),
+            Input::Learned(learned) => self.learned = learned,
             Input::WorkspacesFull(full) => self.full_workspaces = full,
             Input::Submit {
                 ticket,

@@ -13,14 +13,15 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_codec::{JournalEntry, Record};
 use journey_customer::{
-    Command, CustomerState, DeliverySettings, EffectBody, Fact, IngestMode, Outcome, Parcel,
-    ParcelBody,
+    Command, CustomerState, DeliverySettings, EffectBody, Fact, IngestMode, Learned, Outcome,
+    Parcel, ParcelBody,
 };
 use journey_model::{Catalog, SENTIMENT};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{Engine, MemoryEngine};
 use journey_types::{
-    ClusterKey, CustomerEvent, CustomerKey, PartitionId, StepId, Timestamp, Value, WorkspaceId,
+    ClusterKey, CustomerEvent, CustomerKey, PartitionId, StepId, TimeSpan, Timestamp, Value,
+    WorkspaceId,
 };
 use parking_lot::Mutex;
 
@@ -99,6 +100,8 @@ pub struct SoloPartition {
     served: BTreeSet<WorkspaceId>,
     credit: WorkerCredit,
     n_tickets: u64,
+    /// When the core is told next what was learned.
+    learns_at: Timestamp,
     catalog: Arc<Catalog>,
     /// Customers with parcels.
     senders: BTreeSet<CustomerKey>,
@@ -173,6 +176,7 @@ impl SoloPartition {
             served: BTreeSet::new(),
             credit: WorkerCredit::new(),
             n_tickets: 0,
+            learns_at: Timestamp::EPOCH,
             catalog: Arc::default(),
             senders: BTreeSet::new(),
         };
@@ -301,6 +305,13 @@ impl SoloPartition {
     }
 
     fn run(&mut self, input: Input) -> Result<(), PartitionError> {
+        // As a node does, but only every minute of virtual time.
+        if self.learns_at <= self.now {
+            self.learns_at = self.now.plus(TimeSpan::from_secs(60));
+            let sums = self.replica.lock().learned_sums();
+            self.inbox
+                .extend((!sums.is_empty()).then(|| Input::Learned(Arc::new(Learned::of(sums)))));
+        }
         self.inbox.push_back(input);
         loop {
             let Some(input) = self.inbox.pop_front() else {

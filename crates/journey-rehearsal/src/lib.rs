@@ -15,6 +15,7 @@
 mod compile;
 mod error;
 
+mod off_policy;
 mod preview;
 mod sent_message;
 
@@ -31,6 +32,7 @@ pub use embedded_tests::{Verdict, run_tests};
 pub use error::RehearsalError;
 pub use findings::{Entry, Findings, Obstacle};
 pub use journey_partition::IsOver;
+pub use off_policy::{Estimate, Evaluation, OffPolicy};
 pub use preview::{Preview, PreviewReader, previews};
 pub use sent_message::SentMessage;
 pub use simulation::{

@@ -81,10 +81,10 @@ impl PreviewReader {
     fn previews(&self, content: &Content, catalog: &Catalog) -> Vec<Preview> {
         let sender = sender_of(catalog, content);
         let entry = self.entry(sender);
-        let locale = self.traits.get("locale").and_then(Value::as_text);
+
         let mut previews = Vec::new();
         for (channel, variants) in &content.variants {
-            let chosen = content.choose(channel, locale);
+            let chosen = content.position_for(channel, &self.scope(&self.traits, &entry, sender));
             for (position, variant) in variants.iter().enumerate() {
                 let mut traits = self.traits.clone();
                 if let Some(locale) = &variant.locale {
@@ -100,12 +100,12 @@ impl PreviewReader {
                     Ok(rendered) => (Some(rendered), None),
                     Err(error) => (None, Some(error.reason)),
                 };
-                let chosen = chosen.as_ref();
+
                 previews.push(Preview {
                     content: content.id.to_string(),
                     channel: channel.to_string(),
                     locale: variant.locale.clone(),
-                    is_chosen: chosen.is_some_and(|choice| choice.position == position),
+                    is_chosen: chosen == Some(position),
                     rendered,
                     error,
                 });
@@ -206,7 +206,7 @@ fn key_of(plan: &Plan, scope: &Scope<'_>) -> Option<String> {
 }
 
 /// Contents read neither history nor journeys.
-struct Nothing;
+pub(crate) struct Nothing;
 
 impl HistoryReader for Nothing {
     fn count(&self, _aggregate: AggregateId, _window: Option<TimeSpan>) -> u64 {

@@ -192,6 +192,7 @@ fn result_of(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wi
                 | Reply::Settled
                 | Reply::Replayed { .. }
                 | Reply::Retried { .. }
+                | Reply::Decided(_)
                 | Reply::Discarded
                 | Reply::Quarantined { .. }
                 | Reply::Parked

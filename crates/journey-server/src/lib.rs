@@ -40,6 +40,8 @@ mod hosted;
 mod identity;
 
 mod care;
+
+mod decisions;
 mod ingest;
 mod ingest_admission;
 mod ingest_budget;
@@ -87,6 +89,7 @@ pub use connections::{Connection, ConnectionFigures, Connections, CountCalls, In
 pub use console_links::ConsoleLinks;
 pub use convert::{EventFault, event_from_wire};
 pub use customers::CustomerApi;
+pub use decisions::share_learned;
 pub use diagnostics::{Diagnostics, DiagnosticsApi};
 pub use error::{ServerError, Violation};
 pub use hosted::{Handles, HostedPartitions};

@@ -285,3 +285,12 @@ pub const TASK_LINE_SIZE_BYTES_MAX: usize = 500;
 
 /// How long a task is claimed that is completed by hand: its outcome follows at once.
 pub const TASK_CLAIM_SPAN: TimeSpan = TimeSpan::from_secs(10);
+
+/// The context of a decision, which its customer keeps until the window closes.
+pub const DECISION_CONTEXT_SIZE_BYTES_MAX: usize = 2 * 1024;
+
+/// How often a node adds up what all partitions have learned: short beside any window.
+pub const LEARNED_SHARED_EVERY: Duration = Duration::from_secs(1);
+
+/// The sums of one node: some 30,000 arms with all features.
+pub const LEARNED_SIZE_BYTES_MAX: usize = 64 * 1024 * 1024;

@@ -14,6 +14,7 @@ use journey_proto::v1::care_service_server::CareServiceServer;
 use journey_proto::v1::cluster_service_server::ClusterServiceServer;
 use journey_proto::v1::customer_service_server::CustomerServiceServer;
 use journey_proto::v1::dead_letter_service_server::DeadLetterServiceServer;
+use journey_proto::v1::decision_service_server::DecisionServiceServer;
 use journey_proto::v1::diagnostics_service_server::DiagnosticsServiceServer;
 use journey_proto::v1::identity_service_server::IdentityServiceServer;
 use journey_proto::v1::ingest_service_server::IngestServiceServer;
@@ -40,6 +41,7 @@ use crate::care::CareApi;
 use crate::cluster::ClusterApi;
 use crate::connections::{CountCalls, Incoming};
 use crate::customers::CustomerApi;
+use crate::decisions::DecisionApi;
 use crate::diagnostics::DiagnosticsApi;
 use crate::identity::{IdentityApi, OwnViewApi};
 use crate::ingest::IngestApi;
@@ -201,6 +203,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         DiagnosticsServiceServer::<DiagnosticsApi>::NAME,
         WorkspaceServiceServer::<WorkspaceApi>::NAME,
         OperationServiceServer::<OperationApi>::NAME,
+        DecisionServiceServer::<DecisionApi>::NAME,
         CareServiceServer::<CareApi>::NAME,
         IdentityServiceServer::<IdentityApi>::NAME,
         OwnViewServiceServer::<OwnViewApi>::NAME,
@@ -213,6 +216,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
 fn services(node: &Arc<Node>) -> Routes {
     let node = || Arc::clone(node);
     Routes::default()
+        .add_service(DecisionServiceServer::new(DecisionApi(node())))
         .add_service(CareServiceServer::new(CareApi(node())))
         .add_service(
             IngestServiceServer::new(IngestApi::new(node()))

@@ -37,6 +37,21 @@ pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Ca
             }
         }
     }
+    let branches = state
+        .instances
+        .values()
+        .filter(|it| it.parent == Some(instance.number))
+        .map(|it| format!("branch #{}", it.number));
+    if let Some(StepKind::Parallel(parallel)) = step
+        .map(|step| &step.kind)
+        .filter(|_| instance.parked.is_none())
+    {
+        reasons.push(branches.collect::<Vec<_>>().join(if parallel.joins_first {
+            " or "
+        } else {
+            " and "
+        }));
+    }
     if let Some(effect) = instance.wait.awaited_effect {
         let mut reason = match step.map(|step| &step.kind) {
             Some(StepKind::Call(call)) => format!("answer of {} to call {effect}", call.to),

@@ -31,6 +31,9 @@ impl StoredFormat {
 
     /// From here on customers have emotions and struggles.
     pub const CARE: Self = Self(3);
+
+    /// From here on instances have branches, and customers teach decisions, predictions and habits.
+    pub const DECISIONS: Self = Self(3);
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(3);
 

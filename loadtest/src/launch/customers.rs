@@ -130,6 +130,6 @@ fn event(customer: u64, id: &str, name: &str) -> wire::CustomerEvent {
     }
 }
 
-fn customer_id(number: u64) -> String {
+pub(super) fn customer_id(number: u64) -> String {
     format!("customer-{number}")
 }

@@ -6,7 +6,8 @@ use std::collections::{BinaryHeap, VecDeque};
 use std::time::Duration;
 
 use journey_client::{Client, ClientError, timestamp_to_wire, wire, wire_to_timestamp};
-use journey_types::Timestamp;
+use journey_types::{CustomerEvent, EventId, EventName, SourceName, Timestamp};
+use journey_wire::{customer_of, read_map};
 use tokio::time::{Instant, sleep};
 
 use crate::arguments::PastInstant;
@@ -183,5 +184,21 @@ pub(super) fn completeness(since: Option<Timestamp>) -> String {
     match since {
         Some(since) => format!("the archive is complete for events received since {since}"),
         None => "the archive is complete since the cluster was founded".to_owned(),
+    }
+}
+
+impl Received {
+    pub(crate) fn into_event(self) -> anyhow::Result<CustomerEvent> {
+        let sent = self.event;
+        Ok(CustomerEvent {
+            customer: customer_of(&sent)?,
+            source: SourceName::new(&sent.source)?,
+            id: EventId::new(&sent.id)?,
+            name: EventName::new(&sent.name)?,
+            occurred_at: self.occurred_at,
+            channel: Some(sent.channel).filter(|it| !it.is_empty()),
+            device: Some(sent.device).filter(|it| !it.is_empty()),
+            properties: read_map(sent.properties, &sent.properties_json)?,
+        })
     }
 }

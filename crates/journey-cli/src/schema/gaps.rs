@@ -16,7 +16,8 @@ use crate::simulate::live;
 const TRAITS: &str = "customer.traits.";
 
 /// What the engine raises itself.
-const RAISED: [&str; 5] = [
+const RAISED: [&str; 6] = [
+    "decision_closed",
     "struggle_began",
     "struggle_ended",
     "segment_entered",

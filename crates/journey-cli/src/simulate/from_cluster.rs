@@ -1,12 +1,10 @@
 //! What a simulation takes from a cluster: the documents that are live, and archived events.
 
 use anyhow::Context as _;
-use journey_client::{read_map, wire};
+use journey_client::wire;
 use journey_customer::IngestMode;
 use journey_model::{DocumentKind, PublishedDocument};
 use journey_rehearsal::{Compiled, RecordedEvents};
-use journey_types::{CustomerEvent, EventId, EventName, SourceName};
-use journey_wire::customer_of;
 
 use crate::arguments::PastInstant;
 use crate::document::documents;
@@ -56,22 +54,11 @@ pub(super) async fn archived(
     let mut reader = ArchiveReader::open(nodes, workspace, selection).await?;
     let mut events = RecordedEvents::named("archive");
     while let Some(received) = reader.next().await? {
-        let sent = received.event;
-        let event = CustomerEvent {
-            customer: customer_of(&sent)?,
-            source: SourceName::new(&sent.source)?,
-            id: EventId::new(&sent.id)?,
-            name: EventName::new(&sent.name)?,
-            occurred_at: received.occurred_at,
-            channel: Some(sent.channel).filter(|it| !it.is_empty()),
-            device: Some(sent.device).filter(|it| !it.is_empty()),
-            properties: read_map(sent.properties, &sent.properties_json)?,
-        };
         let mode = match received.is_history {
             true => IngestMode::History,
             false => IngestMode::Live,
         };
-        events.push(event, mode)?;
+        events.push(received.into_event()?, mode)?;
     }
     let n_events = counted(reader.n_events(), "event");
     remark(format_args!(

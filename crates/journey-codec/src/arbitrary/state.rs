@@ -131,6 +131,7 @@ fn instance(key: CustomerKey) -> BoxedStrategy<Arc<Instance>> {
                     moved_by,
                     held_back,
                     held_out,
+                    parent: held_out.then_some(of.number),
                 })
             },
         )
@@ -551,8 +552,9 @@ pub(crate) fn counts() -> BoxedStrategy<JourneyCounts> {
                     n_held_out_ended: others_still.4,
                     n_moved_in: others_still.4 / 2,
                     n_moved_out: others_still.4 / 3,
-                    care: None,
+
                     operations: super::steering::operation_counts(others_still.4),
+                    ..JourneyCounts::default()
                 }
             },
         )

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_customer::{
     Care, Contact, CustomerState, DedupeChunk, Deletion, Empty, History, Identity, Instance,
-    Instances, Interest, Journeys, Outbox, Part, PausedTurn, Profile, Standing, Steering,
+    Instances, Interest, Journeys, Learning, Outbox, Part, PausedTurn, Profile, Standing, Steering,
 };
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 
@@ -128,6 +128,7 @@ parts! {
         15 => Steering "steering" = steering,
         16 => Identity "identity" = identity,
         17 => Care "care" = care,
+        18 => Learning "learning" = learning,
     }
     many {
         7 => Instance(InstanceNumber) "instance" = instances,
@@ -300,7 +301,7 @@ macro_rules! messages {
     )*};
 }
 messages!(
-    Profile, Journeys, Contact, Standing, Steering, Identity, Care
+    Profile, Journeys, Contact, Standing, Steering, Identity, Care, Learning
 );
 
 /// Parts that are maps, which are the one field of their message.

@@ -45,6 +45,7 @@ fn through_generated(part: Option<PartId>, bytes: &[u8]) -> Bytes {
         Some(PartId::Standing) => again::<durable::Standing>(bytes),
         Some(PartId::Identity) => again::<durable::Identity>(bytes),
         Some(PartId::Care) => again::<durable::Care>(bytes),
+        Some(PartId::Learning) => again::<durable::Learning>(bytes),
         Some(PartId::Steering) => again::<durable::Steering>(bytes),
         Some(PartId::Instance(_)) => again::<durable::Instance>(bytes),
         Some(PartId::DedupeChunk(_)) => again::<durable::IdChunk>(bytes),

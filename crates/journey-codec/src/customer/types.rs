@@ -31,6 +31,7 @@ message! {
         19 => held_back,
         20 => held_out,
         21 => moved_by,
+        22 => parent,
     }
 }
 

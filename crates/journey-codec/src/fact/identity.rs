@@ -185,6 +185,7 @@ message! { Holdings as "Holdings" {
     8 => steering,
     9 => merges,
     10 => care,
+    11 => learning,
 }}
 
 message! { Transfer as "Transfer" {
@@ -229,6 +230,7 @@ kinds! { ParcelBody as "ParcelBody" {
         4 => Event as "ForwardedEvent" {
             1 => event,
             2 => mode,
+            3 => depth,
         },
         5 => Enroll as "ForwardedEnrollment" {
             1 => member,

@@ -17,7 +17,7 @@ use journey_types::{
 
 use super::facts::{entered, granted};
 use super::rows::running;
-use super::{at, batch_of, care, id, identity, instance, steering, turn_of};
+use super::{at, batch_of, care, id, identity, instance, learning, steering, turn_of};
 use crate::journal::{BackupMarked, CatalogAdopted, JournalEntry, Record};
 use crate::wire::Writer;
 use crate::wire::message::Message;
@@ -231,6 +231,9 @@ fn asked_of_everybody() -> Vec<(&'static str, Bytes)> {
         ("identity", identity::part()),
         ("care_facts", encode_entry(&turn_of(care::facts()))),
         ("care", care::part()),
+        ("learning_facts", encode_entry(&turn_of(learning::facts()))),
+        ("learning", learning::part()),
+        ("learned", learning::counts()),
     ]
 }
 

@@ -103,6 +103,7 @@ fn bodies() -> [ParcelBody; 15] {
             transfer: Some(transfer(holdings())),
         },
         ParcelBody::Event {
+            depth: 0,
             event: event(),
             mode: IngestMode::History,
         },

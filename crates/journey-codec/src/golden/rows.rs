@@ -61,6 +61,7 @@ pub(super) fn running() -> Instance {
         paused_total: TimeSpan::ZERO,
         held_back: None,
         held_out: false,
+        parent: None,
     }
 }
 

@@ -7,7 +7,7 @@
 mod uses;
 
 use journey_model::limits::DEFER_SPAN_DEFAULT;
-use journey_model::{Cap, CapScope, Catalog, HoldAction, JourneyPolicy};
+use journey_model::{Cap, CapScope, Catalog, HoldAction, InboundPoint, JourneyPolicy};
 use journey_types::{CapId, Channel, JourneyId, TimeSpan, Timestamp};
 
 use super::{Hold, Intent, Reason, Verdict};
@@ -215,4 +215,29 @@ pub(crate) fn counted_until(turn: &Turn<'_>, row: &OutboxRow) -> Option<Timestam
     let caps = catalog.policies.caps.iter();
     let caps = caps.filter(|(id, cap)| covers(id, cap, ask, &plan.policy));
     caps.map(|(_, cap)| turn.stamp.plus(cap.per)).max()
+}
+
+/// Until when a decision counts, if caps cover it and leave room.
+pub(super) fn count_inbound(
+    turn: &Turn<'_>,
+    inbound: &InboundPoint,
+) -> Result<Option<Timestamp>, Reason> {
+    let look = Look {
+        catalog: turn.context.catalog,
+        state: turn.state(),
+        at: turn.stamp,
+    };
+    let ask = Ask {
+        journey: &inbound.point.placement,
+        purpose: &inbound.policy.purpose,
+        channel: &inbound.channel,
+    };
+    hold(look, &inbound.policy, ask, &counted(look)).map_or(Ok(()), |hold| Err(hold.reason))?;
+    let caps = look
+        .catalog
+        .policies
+        .caps
+        .iter()
+        .filter(|(id, cap)| covers(id, cap, ask, &inbound.policy));
+    Ok(caps.map(|(_, cap)| turn.stamp.plus(cap.per)).max())
 }

@@ -18,6 +18,10 @@ pub(super) fn is_available(turn: &Turn<'_>, intent: &Intent<'_>, channels: &[Cha
         has_variant && !intent.failed_channels.contains(*channel) && is_usable(turn, channel)
     };
     let mut left: Vec<Channel> = channels.iter().filter(is_left).cloned().collect();
+    if intent.message.is_placed_best {
+        let rate = |it: &Channel| turn.state().learning.response_rate(it.as_str(), turn.stamp);
+        left.sort_by(|one, other| rate(other).total_cmp(&rate(one)));
+    }
     // Stable: the others stay in listed order.
     left.sort_by_key(|channel| preferred != Some(channel.as_str()));
     if left.is_empty() {
@@ -32,6 +36,8 @@ pub(super) fn why(turn: &Turn<'_>, intent: &Intent<'_>, chosen: &Channel) -> Str
     let preferred = turn.state().profile.traits.get("preferred_channel");
     let how = if preferred.and_then(Value::as_text) == Some(chosen.as_str()) {
         "preferred"
+    } else if intent.message.is_placed_best {
+        "likeliest to get a response"
     } else {
         "first available"
     };

@@ -125,6 +125,7 @@ fn ruling(
         worths: &GoalWorths::default(),
         canary_places: &crate::CanaryPlaces::default(),
         dwell_norms: &crate::DwellNorms::default(),
+        learned: &crate::Learned::default(),
         stored_format: StoredFormat::NEWEST,
     };
     rule(&Turn::open(&state, &context), &intent)

@@ -134,6 +134,10 @@ pub enum Count<'f> {
     Transferred(TransferCount<'f>),
     /// How a customer inside felt, or how her struggle ended.
     Care(&'f crate::CareCounts),
+    /// A branch ended: at which step, if at one, and whether it was parked.
+    Joined(Option<&'f StepId>, bool),
+    /// A trial of a customer is learned from (1) or unlearned (−1).
+    Trial(&'f crate::Trial, i8),
 }
 
 /// The body of [`Count::Transferred`].

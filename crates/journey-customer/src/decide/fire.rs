@@ -23,6 +23,7 @@ pub(super) fn decide(turn: &mut Turn<'_>) -> Reply {
         if turn.state().care.struggles.look_at == Some(due_at) {
             turn.review_struggles();
         }
+        turn.close_trials(due_at);
         turn.hold_back_longer(due_at);
         turn.review_standing_due(due_at);
         turn.send_digests(due_at);

@@ -63,6 +63,7 @@ fn fingerprint_of(
         | Command::ReplayDeadLetter { .. }
         | Command::FillAggregates(_)
         | Command::RetryParked(_)
+        | Command::Decide(_)
         | Command::FollowControls
         | Command::Discard { .. }
         | Command::Quarantine { .. }

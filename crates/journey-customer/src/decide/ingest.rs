@@ -22,14 +22,14 @@ pub(super) fn decide(
         event.customer,
         turn.state().key
     );
-    take(turn, (event, event), mode)
+    take(turn, (event, event), (mode, 0))
 }
 
 /// The same for an event as this customer has it, and as it was sent: to one of its identifiers.
 pub(super) fn take(
     turn: &mut Turn<'_>,
     (event, sent): (&Arc<CustomerEvent>, &Arc<CustomerEvent>),
-    mode: IngestMode,
+    (mode, depth): (IngestMode, u8),
 ) -> Result<Reply, Rejection> {
     turn.refuse_erased(event.occurred_at)?;
     let fingerprint = Fingerprint::of(turn.context.cluster_key, &event.source, &event.id);
@@ -48,6 +48,7 @@ pub(super) fn take(
             ParcelBody::Event {
                 event: Arc::clone(event),
                 mode,
+                depth,
             },
         )?;
         turn.record(IdentityFact::IdsRemembered {
@@ -63,7 +64,7 @@ pub(super) fn take(
         fingerprint: Some(fingerprint),
         mode,
         raised_by: None,
-        depth: 0,
+        depth,
     });
     Ok(Reply::Accepted)
 }

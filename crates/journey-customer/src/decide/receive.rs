@@ -58,13 +58,15 @@ fn open(turn: &mut Turn<'_>, body: &ParcelBody) -> Result<(), Rejection> {
             link,
             transfer,
         } => turn.take_member((member, via, *link), transfer.as_deref()),
-        ParcelBody::Event { event, mode } => {
+        ParcelBody::Event { event, mode, depth } => {
             let member = &event.customer.customer;
             let own = Arc::new(CustomerEvent {
                 customer: turn.state().key.clone(),
                 ..CustomerEvent::clone(event)
             });
-            let taken = turn.speaking_for(member, |turn| ingest::take(turn, (&own, event), *mode));
+            let taken = turn.speaking_for(member, |turn| {
+                ingest::take(turn, (&own, event), (*mode, *depth))
+            });
             return unless_for_good(taken);
         }
         ParcelBody::Enroll { member, enrollment } => {

@@ -40,6 +40,7 @@ fn decide_for(state: &CustomerState, command: &Command) -> Result<(usize, Reply)
         worths: &GoalWorths::default(),
         canary_places: &crate::CanaryPlaces::default(),
         dwell_norms: &crate::DwellNorms::default(),
+        learned: &crate::Learned::default(),
         stored_format: StoredFormat::NEWEST,
     };
     let decision = decide(state, command, &context)?;

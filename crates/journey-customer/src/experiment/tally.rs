@@ -60,6 +60,9 @@ impl Tally {
         let Some(memory) = state.journeys.memories.get(journey) else {
             return;
         };
+        let number = std::iter::successors(Some(number), |it| state.instances.get(it)?.parent)
+            .last()
+            .unwrap_or(number);
         let parts = memory.participations.iter();
         for (experiment, part) in parts.filter(|(_, part)| part.instance == number) {
             if matches!(outcome, Outcome::Failure)
@@ -166,6 +169,8 @@ fn outcome_of<'f>(
         | FactBody::Steering(_)
         | FactBody::Identity(_)
         | FactBody::Care(_)
+        | FactBody::Branch(_)
+        | FactBody::Learning(_)
         | FactBody::Turn(_) => None,
     }
 }

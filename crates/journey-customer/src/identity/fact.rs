@@ -258,6 +258,7 @@ fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
         steering,
         merges,
         care,
+        learning,
         dead_letters: _,
     } = holdings;
     state.profile = profile.into();
@@ -270,6 +271,7 @@ fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
         .collect::<Instances>()
         .into();
     state.care = care.into();
+    state.learning = learning.into();
     state.outbox = outbox.into();
     state.steering = steering.into();
     state.identity.merges = merges;

@@ -13,7 +13,8 @@ use super::{Member, Merges, Share};
 use crate::limits::SHARE_KEPT_FOR;
 use crate::measure::Measure;
 use crate::{
-    Care, Contact, CustomerState, Ending, History, Instance, Journeys, Outbox, Profile, Steering,
+    Care, Contact, CustomerState, Ending, History, Instance, Journeys, Learning, Outbox, Profile,
+    Steering,
 };
 
 /// The parts of a state that go with the person.
@@ -39,6 +40,8 @@ pub struct Holdings {
     pub merges: Merges,
     /// What she is going through. A split leaves it with the person, where it fades.
     pub care: Care,
+    /// Her trials and habits. A split takes the trials of its instances.
+    pub learning: Learning,
 }
 
 impl Holdings {
@@ -54,6 +57,7 @@ impl Holdings {
             steering,
             identity,
             care,
+            learning,
             key: _,
             birth: _,
             last_sequence: _,
@@ -76,6 +80,7 @@ impl Holdings {
             steering: Steering::clone(steering),
             merges: identity.merges.clone(),
             care: Care::clone(care),
+            learning: Learning::clone(learning),
         }
     }
 
@@ -198,10 +203,24 @@ impl Holdings {
     }
 
     fn move_instances(&mut self, numbers: &BTreeSet<InstanceNumber>, to: &mut Self) {
+        let mut numbers = numbers.clone();
+        // A branch comes behind its parent, and goes where that goes.
+        for it in &self.instances {
+            match it.parent {
+                Some(parent) if numbers.contains(&parent) => numbers.extend([it.number]),
+                Some(_) => numbers.retain(|number| *number != it.number),
+                None => {}
+            }
+        }
         let goes = |number: &InstanceNumber| numbers.contains(number);
         to.instances = self
             .instances
             .extract_if(.., |it| goes(&it.number))
+            .collect();
+        to.learning.open = self
+            .learning
+            .open
+            .extract_if(.., |it| it.instance.as_ref().is_some_and(goes))
             .collect();
         to.outbox = self
             .outbox
@@ -243,7 +262,7 @@ impl Holdings {
             let mut inside: Vec<_> = self
                 .instances
                 .iter_mut()
-                .filter(|it| it.journey == journey)
+                .filter(|it| it.journey == journey && it.parent.is_none())
                 .collect();
             if inside.iter().all(|it| it.is_beside)
                 && let Some(first) = inside.first_mut()
@@ -351,6 +370,7 @@ impl Measure for Holdings {
             &self.steering,
             &self.merges,
             &self.care,
+            &self.learning,
         ];
         parts.iter().map(|part| part.size_bytes()).sum()
     }

@@ -58,6 +58,8 @@ pub enum ParcelBody {
         event: Arc<CustomerEvent>,
         /// Live or history.
         mode: IngestMode,
+        /// How many events have led to it.
+        depth: u8,
     },
     /// An enroll call that names a member.
     Enroll {

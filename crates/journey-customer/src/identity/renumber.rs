@@ -42,6 +42,10 @@ impl Holdings {
     fn renumber_instances(&mut self, mut new: impl FnMut(InstanceNumber) -> InstanceNumber) {
         for instance in self.instances.iter_mut().map(Arc::make_mut) {
             instance.number = new(instance.number);
+            instance.parent = instance.parent.map(&mut new);
+        }
+        for trial in self.learning.open.iter_mut().map(Arc::make_mut) {
+            trial.instance = trial.instance.map(&mut new);
         }
         for row in self.outbox.values_mut().map(Arc::make_mut) {
             row.position.instance = new(row.position.instance);

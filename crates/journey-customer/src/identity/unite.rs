@@ -23,6 +23,7 @@ impl Holdings {
             outbox,
             steering,
             care,
+            learning,
             dead_letters: _,
             merges: _,
         } = other;
@@ -39,6 +40,7 @@ impl Holdings {
             self.instances.push(instance);
         }
         self.care.unite(care);
+        self.learning.unite(learning);
         self.outbox.extend(outbox);
         self.steering.pauses.extend(steering.pauses);
         self.steering.starts.extend(steering.starts);

@@ -187,6 +187,7 @@ fn enter(state: &mut CustomerState, entered: &InstanceEntered) {
         n_endings: entered.n_endings,
         paused_total: entered.paused_total,
         held_back: None,
+        parent: None,
         held_out: held_out_until.is_some(),
     };
     state.instances.insert(entered.instance, Arc::new(instance));
@@ -211,13 +212,18 @@ fn step_move(
     instance.parked = None;
     instance.delayed_by = TimeSpan::ZERO;
     instance.moved_by.clear();
-    if let Departure::Branch(taken) = how {
-        let is_taken = |early: &EarlyMatch| early.step == *from && early.branch_idx == *taken;
-        instance.early_matches.retain(|matched| !is_taken(matched));
-    }
     if let Some(to) = to {
         instance.step = to.clone();
         instance.step_entered_at = stamp;
+    }
+    if let Departure::Branch(taken) = how {
+        let is_taken = |early: &EarlyMatch| early.step == *from && early.branch_idx == *taken;
+        // Those who wait for a branch have seen the event too, and would hand it to the next round.
+        let mut next = Some(number);
+        while let Some(instance) = next.map(|number| of(state, number)) {
+            instance.early_matches.retain(|matched| !is_taken(matched));
+            next = instance.parent;
+        }
     }
 }
 

@@ -62,6 +62,8 @@ pub struct Instance {
     /// Whether the journey does nothing for it, to see what it does for the others: only its exits and
     /// goals work.
     pub held_out: bool,
+    /// Of a branch: the instance that waits for it at a `parallel`.
+    pub parent: Option<InstanceNumber>,
 }
 
 /// A branch whose event came before its wait.

@@ -6,7 +6,7 @@ use super::{JourneyPlace, Obstacle};
 use crate::frozen::WINDOW_EVENTS_MAX;
 
 /// What the codes of refusals say to people.
-const REFUSALS: [(&str, &str); 22] = [
+const REFUSALS: [(&str, &str); 26] = [
     (
         "another_workspace",
         "the journey is for customers of another workspace",
@@ -29,6 +29,13 @@ const REFUSALS: [(&str, &str); 22] = [
     ),
     ("exclusive", "another journey of this group was speaking"),
     ("struggle", "help with something else came first"),
+    (
+        "nothing_to_ask",
+        "everything was known, or asked for before",
+    ),
+    ("asked_enough", "the customer was asked enough lately"),
+    ("better_hour", "the customer responds more at another hour"),
+    ("nothing_to_choose", "no arm could be offered"),
     ("exit_rule", "what ends the journey held already"),
     (
         "key_invalid",

@@ -1,8 +1,9 @@
-//! `emit`: raises an event of this customer in the same turn.
+//! `emit`: raises an event of this customer in the same turn, or sends one to another.
 
 use std::collections::BTreeMap;
 
-use journey_model::EmitStep;
+use journey_model::{EmitStep, Recipient};
+use journey_types::CustomerId;
 use journey_types::limits::EMIT_DEPTH_MAX;
 
 use super::{StepFailure, value};
@@ -26,13 +27,27 @@ pub(super) fn run<'a>(
             "events raise events more than {EMIT_DEPTH_MAX} deep"
         ));
     }
-    turn.raise(Raising {
+    let raising = Raising {
         depth,
         raised_by: Some(position.instance_ref()),
         name: emit.event.clone(),
         about: "",
         properties,
-    })?;
+    };
+    match &emit.to {
+        Recipient::Own => turn.raise(raising)?,
+        Recipient::Journey(journey) => turn.signal(journey, raising)?,
+        Recipient::Customer(id) => {
+            let value = turn
+                .evaluate(id, EvaluationSubject::of(&position.instance, position.plan))
+                .map_err(|error| error.reason)?;
+            let to = crate::key::of_value(value).and_then(|it| CustomerId::new(it).ok());
+            turn.emit_to(
+                &to.ok_or_else(|| format!("`{}` gives no id of a customer", id.source()))?,
+                raising,
+            )?;
+        }
+    }
     turn.go(position, Departure::Done, position.step.next);
     Ok(())
 }

@@ -15,6 +15,6 @@ pub(super) fn run<'a>(turn: &mut Turn<'a>, position: &Position<'a>, experiment: 
         phase: experiment.phase,
         arm: arm.name.clone(),
     };
-    turn.record_draw(position.instance_ref(), drawn);
+    turn.record_draw(turn.root_ref(position.instance_ref()), drawn);
     turn.go(position, Departure::Branch(arm_idx), arm.next);
 }

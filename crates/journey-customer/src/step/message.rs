@@ -26,8 +26,22 @@ pub(crate) use withdrawal::{
 const MESSAGE_DELIVERED: &str = "message_delivered";
 
 /// Hands an intent to the arbiter; the instance stands at the step until the ruling.
-pub(super) fn ask<'a>(turn: &mut Turn<'a>, position: &Position<'a>, message: &'a MessageStep) {
+pub(super) fn ask<'a>(
+    turn: &mut Turn<'a>,
+    position: &Position<'a>,
+    message: &'a MessageStep,
+) -> Result<(), super::StepFailure> {
     let instance = &position.instance;
+    let mut vars = instance.vars.clone();
+    if let Some(ask) = &message.ask {
+        turn.must_be_finalized()?;
+        let (name, question) = (
+            position.step.id.as_str(),
+            Value::text(turn.state().next_question(ask).unwrap_or_default()),
+        );
+        vars.insert(name.to_owned(), question.clone());
+        turn.write_variable(instance.number, name, Some(question));
+    }
     turn.intend(Intent {
         instance: position.instance_ref(),
         plan: position.plan,
@@ -37,7 +51,7 @@ pub(super) fn ask<'a>(turn: &mut Turn<'a>, position: &Position<'a>, message: &'a
             key: instance.key.clone(),
             entry: instance.entry.clone(),
             entered_at: instance.entered_at,
-            vars: instance.vars.clone(),
+            vars,
         }),
         failed_channels: Vec::new(),
         origin: IntentOrigin::Step {
@@ -46,6 +60,7 @@ pub(super) fn ask<'a>(turn: &mut Turn<'a>, position: &Position<'a>, message: &'a
         gathered: None,
         depth: turn.depth(),
     });
+    Ok(())
 }
 
 /// The arbiter refused: `refused`, else `next`. A refused fallback is the end of the intent.

@@ -7,7 +7,7 @@ use journey_types::Value;
 use journey_types::limits::VARS_SIZE_BYTES_MAX;
 
 use super::{StepFailure, own_variables, value};
-use crate::instance::{Departure, InstanceFact};
+use crate::instance::Departure;
 use crate::limits::{INTEREST_WEIGHT_MAX, INTERESTS_MAX};
 use crate::measure::Measure as _;
 use crate::profile::{Interest, ProfileFact};
@@ -121,11 +121,7 @@ fn write(turn: &mut Turn<'_>, position: &Position<'_>, place: &Place, value: Val
         Place::Var(name) => {
             let value = Some(value).filter(|value| *value != Value::Null);
             if position.instance.vars.get(name) != value.as_ref() {
-                turn.record(InstanceFact::VarChanged {
-                    instance: position.instance.number,
-                    name: name.clone(),
-                    value,
-                });
+                turn.write_variable(position.instance.number, name, value);
             }
         }
         Place::Interest(name) => {

@@ -6,7 +6,7 @@ use journey_model::{WaitBranch, WaitTrigger};
 use journey_types::{StepId, Timestamp, Value};
 
 use super::{StepFailure, due};
-use crate::instance::{ArmedTimer, Departure, EarlyMatch, Instance, InstanceFact, TimerKind};
+use crate::instance::{ArmedTimer, Departure, EarlyMatch, Instance, TimerKind};
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
 /// Takes the first branch that holds already, else waits on all of them.
@@ -83,11 +83,7 @@ pub(crate) fn keep_event(turn: &mut Turn<'_>, position: &Position<'_>, event: Op
     let instance = turn.state().instances.get(&number);
     let held = instance.and_then(|instance| instance.vars.get(step.as_str()));
     if held != event.as_ref() {
-        turn.record(InstanceFact::VarChanged {
-            instance: number,
-            name: step.to_string(),
-            value: event,
-        });
+        turn.write_variable(number, step.as_str(), event);
     }
 }
 

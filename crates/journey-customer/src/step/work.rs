@@ -11,7 +11,7 @@ use journey_types::{Destination, EffectKey, InstanceNumber, Timestamp, Value};
 use super::message::awaiting;
 use super::{StepFailure, own_variables, value};
 use crate::effect::{EffectFact, WorkEmitted, WorkKind};
-use crate::instance::{ArmedTimer, Departure, InstanceFact, TimerKind};
+use crate::instance::{ArmedTimer, Departure, TimerKind};
 use crate::limits::INPUT_SIZE_BYTES_MAX;
 use crate::measure::Measure as _;
 use crate::turn::{EvaluationSubject, Position, Turn};
@@ -83,7 +83,7 @@ fn emit<'a>(turn: &mut Turn<'a>, position: &Position<'a>, asked: Asked) {
     turn.wait_on(position, sla.into_iter().collect(), Some(effect.into()));
 }
 
-fn read_input(
+pub(super) fn read_input(
     turn: &Turn<'_>,
     position: &Position<'_>,
     sources: &[(String, ValueSource)],
@@ -150,11 +150,7 @@ pub(crate) fn complete(turn: &mut Turn<'_>, effect: EffectKey, result: &Value) {
     }
     let value = Some(result.clone()).filter(|value| *value != Value::Null);
     if position.instance.vars.get(name) != value.as_ref() {
-        turn.record(InstanceFact::VarChanged {
-            instance: position.instance.number,
-            name: name.to_owned(),
-            value,
-        });
+        turn.write_variable(position.instance.number, name, value);
     }
     turn.go(&position, Departure::Done, position.step.next);
 }

@@ -33,8 +33,7 @@ steps:
 }
 
 /// The day and minute of each line that says this.
-fn times(journal: &str, words: &str) -> String {
-    eprintln!("{journal}");
+pub(super) fn times(journal: &str, words: &str) -> String {
     let lines = journal.lines().filter(|line| line.contains(words));
     lines.map(|line| &line[..11]).collect::<Vec<_>>().join(", ")
 }

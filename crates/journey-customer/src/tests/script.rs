@@ -72,6 +72,7 @@ pub(super) struct World {
     pub(super) state: CustomerState,
     pub(super) facts: Vec<Fact>,
     pub(super) now: Timestamp,
+    pub(super) learned: Arc<crate::Learned>,
     lines: Vec<String>,
     last_taken_in: Option<Command>,
     last_claim: Option<(EffectKey, u32)>,
@@ -115,6 +116,7 @@ impl World {
             documents: Vec::new(),
             state: CustomerState::new(key),
             facts: Vec::new(),
+            learned: Arc::default(),
             now: Timestamp::parse("2026-01-05T09:00:00Z").unwrap(),
             lines: Vec::new(),
             last_taken_in: None,
@@ -566,6 +568,7 @@ impl World {
             worths: &GoalWorths::default(),
             canary_places: &crate::CanaryPlaces::default(),
             dwell_norms: &crate::DwellNorms::default(),
+            learned: &self.learned,
             stored_format: StoredFormat::NEWEST,
         };
         decide(&self.state, command, &context)
@@ -576,6 +579,7 @@ impl World {
             Reply::Accepted
             | Reply::Fired { .. }
             | Reply::Continued
+            | Reply::Decided(_)
             | Reply::Claimed { .. }
             | Reply::Recorded
             | Reply::Withdrawn { .. } => {}

@@ -70,9 +70,21 @@ impl Turn<'_> {
         if let Some(raised_by) = &incoming.raised_by {
             self.charge(raised_by.number, size_before);
         }
+        if let Some(journey) = incoming.signalled() {
+            let meant = self
+                .state
+                .instances
+                .values()
+                .filter(|it| it.journey.as_str() == journey);
+            for number in meant.map(|it| it.number).collect::<Vec<_>>() {
+                self.match_event(number, &incoming.event);
+            }
+            return;
+        }
         self.merge_identified(&incoming.event);
         self.record_contact(&incoming.event);
         self.take_care(incoming);
+        self.learn_from(&incoming.event);
         match incoming.mode {
             // Wakes nothing, so what it changed is not looked at either.
             IngestMode::History => {

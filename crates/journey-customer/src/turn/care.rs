@@ -122,6 +122,7 @@ impl Turn<'_> {
         );
         if change.valence.0 < 0 && emotion.valence.get() < UPSET_BELOW {
             self.tally.note_upset(&self.state);
+            self.note_harm(None);
         }
     }
 
@@ -222,7 +223,7 @@ fn property(event: &CustomerEvent, name: &str) -> Option<f64> {
 }
 
 /// Forms send numbers as text.
-fn number(value: &Value) -> Option<f64> {
+pub(super) fn number(value: &Value) -> Option<f64> {
     match value {
         Value::Int(number) => Some(*number as f64),
         Value::Double(number) => Some(*number),

@@ -192,11 +192,12 @@ impl<'a> Turn<'a> {
             timers,
         });
         self.keep_date(instance);
+        let first_new = self.state.next_instance;
         if runs_step {
             self.ready.insert(number.into(), 0);
             self.advance();
         }
-        self.take_in_kept(number);
+        self.take_in_kept(number, first_new);
         self.look_at_conditions(number);
     }
 
@@ -212,7 +213,8 @@ impl<'a> Turn<'a> {
     }
 
     /// Exits and goals have seen these events when they came.
-    fn take_in_kept(&mut self, number: InstanceNumber) {
+    /// Branches from `first_new` on were not there to keep them, and hear them too.
+    fn take_in_kept(&mut self, number: InstanceNumber, first_new: InstanceNumber) {
         while !self.is_spent() {
             let instance = self.state.instances.get(&number);
             let held_back = instance.and_then(|instance| instance.held_back.as_deref());
@@ -222,8 +224,16 @@ impl<'a> Turn<'a> {
             };
             self.start_from_outside();
             self.record(InstanceFact::KeptEventTaken { instance: number });
+            let branches = self.all_branches_of(number);
             if !self.wake_waiting(&position, &event) {
                 self.remember_early_match(&position, &event);
+            }
+            for branch in branches.into_iter().filter(|it| *it >= first_new) {
+                if let Some(at) = self.position(branch)
+                    && !self.wake_waiting(&at, &event)
+                {
+                    self.remember_early_match(&at, &event);
+                }
             }
             self.advance();
         }

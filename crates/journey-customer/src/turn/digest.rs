@@ -28,7 +28,7 @@ impl<'a> Turn<'a> {
         let messages = match &intent.gathered {
             Some(gathered) => gathered.messages.clone(),
             None => vec![Arc::new(GatheredMessage {
-                instance: intent.instance.clone(),
+                instance: self.root_ref(intent.instance.clone()),
                 step: intent.step.id.clone(),
                 scope: Arc::clone(&intent.scope),
                 depth: intent.depth,

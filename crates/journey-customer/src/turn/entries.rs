@@ -43,7 +43,7 @@ impl<'a> Turn<'a> {
         };
         let entry = &EntrySource::Event(Arc::clone(event));
         for journey in journeys {
-            self.enter_if_let(journey, entry);
+            self.enter_if_let(journey, entry, None);
         }
     }
 
@@ -106,19 +106,27 @@ impl<'a> Turn<'a> {
     pub(super) fn enter_by_itself(&mut self, journey: &JourneyId, entry: &EntrySource) {
         let depth = self.depth;
         self.depth = self.depth_of_raised();
-        self.enter_if_let(journey, entry);
+        self.enter_if_let(journey, entry, None);
+        self.depth = depth;
+    }
+
+    /// A step asks for the entry, maybe with a key of its own.
+    pub(crate) fn start(&mut self, enrollment: Enrollment, key: Option<String>) {
+        let (depth, journey) = (self.depth, enrollment.journey.clone());
+        self.depth = self.depth_of_raised();
+        self.enter_if_let(&journey, &EntrySource::Enrolled(Arc::new(enrollment)), key);
         self.depth = depth;
     }
 
     /// The entry into one journey, where its rules let the customer in.
-    fn enter_if_let(&mut self, journey: &JourneyId, entry: &EntrySource) {
+    fn enter_if_let(&mut self, journey: &JourneyId, entry: &EntrySource, key: Option<String>) {
         let Some(plan) = self.plan_to_enter(journey) else {
             return;
         };
         if !self.rule_matches(plan, entry) {
             return;
         }
-        match self.key_of(plan, entry) {
+        match key.map_or_else(|| self.key_of(plan, entry), |key| Ok(Some(key))) {
             Ok(key) => {
                 // Whoever waits longer comes first.
                 self.admit_queued_of(journey, key.as_deref().unwrap_or_default());
@@ -339,7 +347,9 @@ impl<'a> Turn<'a> {
     /// Running instances of the journey with that key, over all versions, oldest first.
     fn running_with(&self, plan: &Plan, key: Option<&str>) -> Vec<InstanceNumber> {
         let is_one = |instance: &&Arc<Instance>| {
-            instance.journey == plan.journey && instance.key.as_deref() == key
+            instance.journey == plan.journey
+                && instance.key.as_deref() == key
+                && instance.parent.is_none()
         };
         let running = self.state.instances.values().filter(is_one);
         running.map(|instance| instance.number).collect()

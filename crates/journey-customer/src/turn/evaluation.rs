@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use journey_model::{
     CareField, CustomerScope, DerivedReader, EvaluationError, Expression, HistoryReader,
-    InstanceScope, JourneysReader, Plan, Scope, resolve_zone, unknown_zone_of_traits,
+    InstanceScope, JourneysReader, LearnedField, Plan, Scope, resolve_zone, unknown_zone_of_traits,
     zone_of_traits,
 };
 use journey_types::{AggregateId, CustomerEvent, JourneyId, StepId, TimeSpan, Timestamp, Value};
@@ -201,7 +201,8 @@ impl Turn<'_> {
             interests: OnceCell::new(),
             facts_of_world: OnceCell::new(),
             care: OnceCell::new(),
-            care_at: subject.faded_to.unwrap_or(self.stamp),
+            subject: &subject,
+            learned: Default::default(),
         };
         let scope = Scope {
             event: subject.event,
@@ -369,7 +370,9 @@ struct DerivedView<'a> {
     interests: OnceCell<BTreeMap<String, Value>>,
     facts_of_world: OnceCell<BTreeMap<String, Value>>,
     care: OnceCell<Box<[OnceCell<Value>; CareField::PATHS.len()]>>,
-    care_at: Timestamp,
+    subject: &'a EvaluationSubject<'a>,
+    /// `prediction` and `habits`.
+    learned: [OnceCell<Option<BTreeMap<String, Value>>>; 2],
 }
 
 impl DerivedReader for DerivedView<'_> {
@@ -389,10 +392,24 @@ impl DerivedReader for DerivedView<'_> {
             self.turn.state.care.read(
                 field,
                 &self.turn.context.catalog.policies.care,
-                self.care_at,
+                self.subject.faded_to.unwrap_or(self.turn.stamp),
             )
         };
         Some(self.care.get_or_init(Box::default)[field as usize].get_or_init(read))
+    }
+
+    fn learned(&self, field: LearnedField) -> Option<&Value> {
+        let read = || {
+            if field.is_habit() {
+                Some(self.turn.habits())
+            } else {
+                self.turn.prediction(*self.subject)
+            }
+        };
+        self.learned[usize::from(field.is_habit())]
+            .get_or_init(read)
+            .as_ref()?
+            .get(field.name())
     }
 
     fn messages(&self) -> &[Value] {
@@ -432,7 +449,7 @@ impl JourneysReader for JourneysView<'_> {
     fn active(&self, journey: &JourneyId) -> u64 {
         let running = self.state.instances.values();
         running
-            .filter(|i| i.journey == *journey && !i.held_out)
+            .filter(|i| i.journey == *journey && !i.held_out && i.parent.is_none())
             .map(|_| 1)
             .sum()
     }

@@ -138,7 +138,7 @@ impl<'a> Turn<'a> {
             IntentOrigin::Fallback { of } => message::awaiting(self, of),
             IntentOrigin::Digest => None,
         };
-        let number = intent.instance.number;
+        let number = self.root_of(intent.instance.number);
         if let Some(position) = position.as_ref().filter(|_| intent.holds_its_instance())
             && let Err(reason) = self.allow_message(intent)
         {
@@ -146,6 +146,7 @@ impl<'a> Turn<'a> {
             return;
         }
         let address = address_on(self, &granted.channel);
+        self.note_granted(intent, &granted.channel);
         let size_before = self.budget.size_bytes();
         // A step that goes on with the grant has no time by which the message must be out.
         let send_by = match intent.message.awaits {
@@ -195,7 +196,7 @@ impl<'a> Turn<'a> {
                 "endless loop: messages that fail lead to new ones more than {EMIT_DEPTH_MAX} deep"
             ));
         }
-        let number = intent.instance.number;
+        let number = self.root_of(intent.instance.number);
         self.budget.spend_message_of(number, &intent.step.id)
     }
 

@@ -153,6 +153,7 @@ impl<'a> Turn<'a> {
 
     fn reach(&mut self, instance: InstanceRef, goal: &Goal) {
         let journey = instance.journey.clone();
+        self.note_goal(instance.number, goal);
         self.record(InstanceFact::GoalReached {
             instance,
             goal: goal.id.clone(),

@@ -3,9 +3,12 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use journey_types::{CustomerEvent, EventId, EventName, Fingerprint, SourceName, Value};
+use journey_types::{
+    CustomerEvent, CustomerId, EventId, EventName, Fingerprint, JourneyId, SourceName, Value,
+};
 
 use super::Turn;
+use crate::ParcelBody;
 use crate::command::IngestMode;
 use crate::fact::InstanceRef;
 use crate::limits::{RAISED_EVENTS_MAX, RAISED_EVENTS_SIZE_BYTES_MAX};
@@ -59,12 +62,76 @@ const SMALL_EVENT_SIZE_BYTES_MAX: usize = 1024;
 /// The source of events that are raised in a turn.
 pub(super) const SOURCE: &str = "journey";
 
+/// The source of an event that a journey of another customer has emitted.
+pub const EMITTED_SOURCE: &str = "journeyd.emit";
+
+/// The channel of a signal is this and its journey.
+const SIGNAL_CHANNEL: &str = "journey:";
+
+impl Incoming {
+    /// The journey that alone hears it.
+    pub(super) fn signalled(&self) -> Option<&str> {
+        self.raised_by
+            .as_ref()
+            .and(self.event.channel.as_ref())?
+            .strip_prefix(SIGNAL_CHANNEL)
+    }
+}
+
 impl Turn<'_> {
     /// Puts an event behind those that wait, stamped now.
     ///
     /// # Errors
     /// Why it cannot be raised: too many wait, or it is too large.
     pub(crate) fn raise(&mut self, raising: Raising<'_>) -> Result<(), String> {
+        let raised = self.event_of(raising)?;
+        self.raised.push(raised)
+    }
+
+    /// Raises an event that only one journey hears.
+    pub(crate) fn signal(
+        &mut self,
+        journey: &JourneyId,
+        raising: Raising<'_>,
+    ) -> Result<(), String> {
+        let mut raised = self.event_of(raising)?;
+        Arc::make_mut(&mut raised.event).channel = Some(format!("{SIGNAL_CHANNEL}{journey}"));
+        self.raised.push(raised)
+    }
+
+    /// Sends an event to a customer, who takes it once.
+    pub(crate) fn emit_to(&mut self, to: &CustomerId, raising: Raising<'_>) -> Result<(), String> {
+        let own = &self.state.key;
+        if *to == own.customer {
+            return self.raise(raising);
+        }
+        self.must_be_finalized()?;
+        let RaisedEvent { event, depth, .. } = self.event_of(raising)?;
+        let (sender, _) = self.last_received(own.customer.as_str());
+        let id = EventId::new(format!(
+            "{sender:x}-{}-{}",
+            self.state.birth, self.state.last_sequence
+        ))
+        .expect("three numbers");
+        let source = SourceName::new(EMITTED_SOURCE).expect("a short text");
+        let event = Arc::new(CustomerEvent {
+            customer: own.beside(to),
+            source,
+            id,
+            ..Arc::unwrap_or_clone(event)
+        });
+        let sent = self.forward(
+            to,
+            ParcelBody::Event {
+                event,
+                mode: IngestMode::Live,
+                depth,
+            },
+        );
+        sent.map_err(|_| "too many events are on their way to other customers".to_owned())
+    }
+
+    fn event_of(&self, raising: Raising<'_>) -> Result<RaisedEvent, String> {
         let Raising {
             depth,
             raised_by,
@@ -92,7 +159,7 @@ impl Turn<'_> {
         event
             .validate(self.stamp)
             .map_err(|refused| refused.to_string())?;
-        self.raised.push(RaisedEvent {
+        Ok(RaisedEvent {
             depth,
             event: Arc::new(event),
             raised_by,

@@ -127,6 +127,8 @@ impl Target for Template {
         let body = String::from_utf8_lossy(input).into_owned();
         let channel: Channel = "email".parse().expect("a valid name");
         let variant = Variant {
+            tone: None,
+            stage: None,
             locale: None,
             fields: BTreeMap::from([("body".to_owned(), body.clone())]),
         };

@@ -3,7 +3,7 @@
 use journey_types::Value;
 
 use super::CareRules;
-use crate::canonical::map;
+use crate::canonical::{map, text, texts};
 
 pub(crate) fn canonical(rules: &CareRules) -> Value {
     let signals = rules.signals.iter().map(|it| {
@@ -50,12 +50,4 @@ pub(crate) fn canonical(rules: &CareRules) -> Value {
             .chain(intents)
             .collect(),
     )
-}
-
-fn text(thing: impl ToString) -> Value {
-    Value::Text(thing.to_string())
-}
-
-fn texts(things: impl IntoIterator<Item: ToString>) -> Value {
-    Value::List(things.into_iter().map(text).collect())
 }

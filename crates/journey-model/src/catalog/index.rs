@@ -72,6 +72,8 @@ impl Catalog {
                     awaits: MessageAwait::Granted,
                     refused: None,
                     keep: false,
+                    is_placed_best: false,
+                    ask: None,
                 }
             });
         }
@@ -80,6 +82,16 @@ impl Catalog {
     /// Fills `entries`, `conditions` and `aggregates` from the plans and segments.
     fn index_conditions(&mut self, workspace: Option<&WorkspaceId>) {
         let mut specs = AggregateSpecs::default();
+        let learning = &mut self.policies.learning;
+        for expression in learning
+            .placements
+            .values()
+            .flat_map(|it| it.point.expressions())
+        {
+            specs.add_all(expression.aggregates());
+            self.policies.care.note_expression(expression);
+            learning.uses_habits |= expression.dependencies().habits;
+        }
         for segment in self.segments.values() {
             let id = segment.id.as_str();
             if !self.owners.serves(DocumentKind::Segment, id, workspace) {
@@ -98,6 +110,7 @@ impl Catalog {
             for plan in versions.versions.values() {
                 specs.add_all(aggregates_of(plan));
                 self.policies.care.note_plan(plan);
+                self.policies.learning.uses_habits |= plan.uses_habits();
             }
             let Some(newest) = newest_of(versions) else {
                 continue;

@@ -98,6 +98,11 @@ impl<'p> Graph<'p> {
                 }
                 let woken = if let StepKind::Emit(emit) = &step.kind {
                     self.woken_by(&emit.event)
+                } else if let StepKind::StartJourney(start) = &step.kind {
+                    let started = self.plans.iter().position(|it| it.journey == start.journey);
+                    Vec::from_iter(
+                        started.and_then(|at| self.vertex(at, Target::Step(self.plans[at].start))),
+                    )
                 } else {
                     Vec::new()
                 };

@@ -166,6 +166,13 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
         .chain(groups)
         .chain(
             rules
+                .learning
+                .placements
+                .keys()
+                .map(|it| ("placement", it.to_string())),
+        )
+        .chain(
+            rules
                 .care
                 .detectors
                 .keys()

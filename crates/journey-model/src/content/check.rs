@@ -48,8 +48,20 @@ pub(super) struct Finding {
     pub(super) suggestion: Option<String>,
 }
 
-const ROOTS: [(&str, &[&str]); 8] = [
-    ("customer", &["id", "traits", "locale", "zone", "lifecycle"]),
+const ROOTS: [(&str, &[&str]); 9] = [
+    (
+        "customer",
+        &[
+            "id",
+            "traits",
+            "locale",
+            "zone",
+            "lifecycle",
+            "consent",
+            "segments",
+            "interests",
+        ],
+    ),
     (
         "entry",
         &[
@@ -68,6 +80,7 @@ const ROOTS: [(&str, &[&str]); 8] = [
     ("vars", &[]),
     ("messages", &[]),
     ("local", &["hour", "minute", "weekday", "date"]),
+    ("context", &[]),
     ("now", &[]),
 ];
 
@@ -168,8 +181,10 @@ fn check_path(
             reads.variables.extend(below.map(str::to_owned));
         }
         "local" => reads.local = true,
+        "context" => reads.derived = true,
         "customer" => {
             reads.customer = true;
+            reads.derived |= matches!(field, Some("consent" | "segments" | "interests"));
             let name = match field {
                 None => Some("*"),
                 Some("traits") => Some(parts.next().unwrap_or("*")),
@@ -191,13 +206,7 @@ fn check_path(
         _ => {}
     }
     let field = field?;
-    if root == "customer" && ["segments", "interests", "consent"].contains(&field) {
-        return Some(finding(
-            place(&[root, field]),
-            format!("`customer.{field}` is not available yet"),
-        ));
-    }
-    if ["vars", "input", "messages"].contains(&root) || fields.contains(&field) {
+    if ["vars", "input", "messages", "context"].contains(&root) || fields.contains(&field) {
         return None;
     }
     let near = nearest(field, fields.iter().copied()).map(str::to_owned);
@@ -243,13 +252,16 @@ fn unknown_root(path: &str, tags: &[Tag<'_>]) -> Finding {
                 suggestion,
             }
         }
-        ("history" | "journeys" | "emotion" | "struggle" | "hesitation" | "intent", _) => finding(
+        (
+            "history" | "journeys" | "emotion" | "struggle" | "hesitation" | "intent"
+            | "prediction" | "habits",
+            _,
+        ) => finding(
             range,
             format!(
                 "`{root}` is not available in content: write what you need into `vars` with an `update` step"
             ),
         ),
-        ("context" | "prediction", _) => finding(range, format!("`{root}` is not available yet")),
         (_, fields) => {
             let message = format!("unknown variable `{root}`: there are {}", one_of(known));
             // A name of one letter is the variable of a loop that is not there.

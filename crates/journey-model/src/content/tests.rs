@@ -25,6 +25,8 @@ fn compile(
         .iter()
         .map(|(name, source)| ((*name).to_owned(), (*source).to_owned()));
     let variant = Variant {
+        tone: None,
+        stage: None,
         locale: None,
         fields: fields.collect(),
     };
@@ -197,10 +199,6 @@ fn unknown_variables_fail_at_publish_with_a_suggestion() {
         (
             "{{ emotion.valence }}",
             "1: emotion: `emotion` is not available in content: write what you need into `vars` with an `update` step\n",
-        ),
-        (
-            "{{ customer.segments }}",
-            "1: segments: `customer.segments` is not available yet\n",
         ),
         (
             "{{ history }}",

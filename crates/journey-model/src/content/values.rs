@@ -9,7 +9,7 @@ use super::bare_reads::BareRead;
 use super::needs::Needs;
 use super::written::{LOCALE, ZONE};
 use crate::expression::{EvaluationError, zoned};
-use crate::scope::{CustomerScope, InstanceScope, Scope};
+use crate::scope::{InstanceScope, Scope};
 
 /// What the templates of one variant name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -28,6 +28,8 @@ pub(super) struct Reads {
     /// Paths below `vars`: `visit.properties.total`.
     pub(super) variables: BTreeSet<String>,
     pub(super) local: bool,
+    /// `context`, or what is derived of the customer.
+    pub(super) derived: bool,
     pub(super) customer: bool,
     /// Top-level traits; `*` for all.
     pub(super) traits: BTreeSet<String>,
@@ -44,7 +46,10 @@ pub(super) fn context(reads: &Reads, scope: &Scope<'_>) -> Result<TemplateValue,
         roots.insert(LOCALE, TemplateValue::from(locale));
     }
     if reads.customer {
-        roots.insert("customer", customer(reads, &scope.customer));
+        roots.insert("customer", customer(reads, scope));
+    }
+    if reads.derived {
+        roots.insert("context", map(scope.derived.context().iter(), reads));
     }
     if reads.entry
         && let Some(entry) = scope.entry
@@ -84,7 +89,8 @@ pub(super) fn context(reads: &Reads, scope: &Scope<'_>) -> Result<TemplateValue,
     Ok(TemplateValue::from_pairs(roots))
 }
 
-fn customer(reads: &Reads, customer: &CustomerScope<'_>) -> TemplateValue {
+fn customer(reads: &Reads, scope: &Scope<'_>) -> TemplateValue {
+    let (customer, derived) = (&scope.customer, scope.derived);
     let reads_all = reads.traits.contains("*");
     let traits = customer
         .traits
@@ -95,6 +101,18 @@ fn customer(reads: &Reads, customer: &CustomerScope<'_>) -> TemplateValue {
         ("zone", TemplateValue::from(customer.zone)),
         ("traits", map(traits, reads)),
     ]);
+    if reads.derived {
+        fields.insert("consent", map(derived.consent().iter(), reads));
+        fields.insert("interests", map(derived.interests().iter(), reads));
+        fields.insert(
+            "segments",
+            derived
+                .segments()
+                .iter()
+                .map(|it| converted(it, reads))
+                .collect(),
+        );
+    }
     if let Some(lifecycle) = customer.lifecycle {
         fields.insert("lifecycle", TemplateValue::from(lifecycle));
     }

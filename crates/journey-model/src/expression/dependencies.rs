@@ -39,6 +39,10 @@ pub struct Dependencies {
     pub care: bool,
     /// `hesitation`.
     pub hesitation: bool,
+    /// `prediction`.
+    pub prediction: bool,
+    /// `habits`.
+    pub habits: bool,
     /// Facts of the world that it reads; `*` when it reads them all.
     pub context: BTreeSet<String>,
     /// Whether time alone can change the value: through a window of a `history` call, an interest
@@ -181,6 +185,8 @@ impl Dependencies {
                 (self.care, self.ages) = (true, true);
                 self.hesitation |= field.path().starts_with("hesitation");
             }
+            Place::Learned(field) if field.is_habit() => self.habits = true,
+            Place::Learned(_) => self.prediction = true,
             Place::Now => self.time = true,
             // The customer's clock also changes with the customer's zone.
             Place::LocalHour | Place::LocalMinute | Place::LocalWeekday | Place::LocalDate => {

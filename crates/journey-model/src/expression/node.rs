@@ -6,6 +6,7 @@
 //! against it where both should agree.
 
 use crate::care::CareField;
+use crate::learning::LearnedField;
 
 use journey_types::{AggregateId, JourneyId, TimeSpan, Value};
 use regex::Regex;
@@ -121,6 +122,7 @@ pub(crate) enum Place {
     CustomerSegments,
     CustomerInterests,
     Care(CareField),
+    Learned(LearnedField),
     Context,
     Now,
     LocalHour,
@@ -336,6 +338,7 @@ impl Place {
             Self::CustomerInterests => "customer.interests",
             Self::Context => "context",
             Self::Care(field) => field.path(),
+            Self::Learned(field) => field.path(),
             Self::Now => "now",
             Self::LocalHour => "local.hour",
             Self::LocalMinute => "local.minute",

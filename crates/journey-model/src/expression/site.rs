@@ -40,6 +40,8 @@ pub enum Position {
     Address,
     /// The `value` of a signal.
     Signal,
+    /// A policy that is evaluated on the decision log.
+    LoggedPolicy,
 }
 
 /// The ways into a journey: what its instances can look back on.
@@ -98,10 +100,12 @@ pub(crate) enum Root {
     Struggle,
     Hesitation,
     Intent,
+    Prediction,
+    Habits,
 }
 
 impl Root {
-    pub(crate) const ALL: [Self; 15] = [
+    pub(crate) const ALL: [Self; 17] = [
         Self::Event,
         Self::Entry,
         Self::Input,
@@ -117,6 +121,8 @@ impl Root {
         Self::Struggle,
         Self::Hesitation,
         Self::Intent,
+        Self::Prediction,
+        Self::Habits,
     ];
 
     pub(crate) const fn name(self) -> &'static str {
@@ -136,6 +142,8 @@ impl Root {
             Self::Struggle => "struggle",
             Self::Hesitation => "hesitation",
             Self::Intent => "intent",
+            Self::Prediction => "prediction",
+            Self::Habits => "habits",
         }
     }
 
@@ -169,6 +177,9 @@ impl<'a> Site<'a> {
 
     /// Why a name may not be used here; `None` when it may.
     pub(crate) fn refusal(&self, root: Root) -> Option<&'static str> {
+        if let Some(reason) = refusal_of_learned(self.position, root) {
+            return Some(reason);
+        }
         let Entrances { event, api } = self.entrances;
         match (self.position, root) {
             (Position::Key, _) => refusal_in_key(self.entrances, root),
@@ -188,6 +199,7 @@ impl<'a> Site<'a> {
                 | Position::ScheduleWhere
                 | Position::Qualify
                 | Position::Segment
+                | Position::LoggedPolicy
                 | Position::Signal
                 | Position::Address,
                 _,
@@ -236,7 +248,11 @@ const fn refusal(position: Position, root: Root) -> Option<&'static str> {
         | (Position::EntryWhere | Position::MatchKey | Position::HistoryFilter, Root::Event) => {
             None
         }
-        (Position::Address, Root::Customer) | (Position::Signal, Root::Event) => None,
+        (Position::Address, Root::Customer)
+        | (Position::Signal | Position::LoggedPolicy, Root::Event) => None,
+        (Position::LoggedPolicy, _) => Some(
+            "the log has only `event`, with `features`, `context` and `offered` among its properties",
+        ),
         (Position::Signal, _) => Some("the `value` of a signal sees `event` alone"),
         (Position::Address, _) => Some("an address is read off the customer alone"),
         (Position::MatchKey, _) => {
@@ -295,5 +311,20 @@ const fn refusal(position: Position, root: Root) -> Option<&'static str> {
             | Position::Step,
             _,
         ) => None,
+    }
+}
+
+/// What is learned wakes no condition.
+const fn refusal_of_learned(position: Position, root: Root) -> Option<&'static str> {
+    match (position, root) {
+        (Position::Step, Root::Prediction) => None,
+        (_, Root::Prediction) => {
+            Some("it is made when a step runs: ask for it in a `split`, an `only_if` or a `decide`")
+        }
+        (
+            Position::Segment | Position::Qualify | Position::WaitWhen | Position::ExitWhen,
+            Root::Habits,
+        ) => Some("habits wake nothing: ask for them in a `where`, a `split` or a `decide`"),
+        _ => None,
     }
 }

@@ -6,7 +6,7 @@ use crate::calendar::{WeekdaySet, Window, ZoneChoice};
 use crate::expression::Expression;
 use crate::plan::{
     Assignment, Delay, EntryRule, EntryTrigger, EventMatch, ExitRule, ExitTrigger, Experiment,
-    ExperimentArm, Goal, MessageAwait, MessageStep, SplitArm, Step, StepKind, TaskStep,
+    ExperimentArm, Goal, MessageAwait, MessageStep, Recipient, SplitArm, Step, StepKind, TaskStep,
     ValueSource, WaitTrigger,
 };
 
@@ -78,7 +78,15 @@ pub(super) fn step(step: &Step) -> String {
             let assignments: Vec<String> = assignments.iter().map(assignment).collect();
             assignments.join(", ")
         }
-        StepKind::Emit(emit) => format!("event {}", emit.event),
+        StepKind::Emit(emit) => match &emit.to {
+            Recipient::Own => format!("event {}", emit.event),
+            Recipient::Customer(id) => format!("event {} for customer {}", emit.event, id.source()),
+            Recipient::Journey(journey) => format!("event {} for journey {journey}", emit.event),
+        },
+        StepKind::Decide(it) => format!("choose for {}", it.point.placement),
+        StepKind::StartJourney(it) => format!("start {}", it.journey),
+        StepKind::Parallel(it) if it.joins_first => "go all ways until one ends".to_owned(),
+        StepKind::Parallel(_) => "go all ways at once".to_owned(),
     };
     match &step.only_if {
         None => text,

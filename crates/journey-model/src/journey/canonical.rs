@@ -50,5 +50,10 @@ pub(crate) fn canonical(plan: &Plan) -> Value {
     if let Some(rules) = &plan.migration {
         fields.insert("migrate".to_owned(), migration::canonical(rules, &names));
     }
+    fields.extend(
+        plan.prediction
+            .iter()
+            .map(|it| ("predict".to_owned(), it.canonical())),
+    );
     Value::Map(fields)
 }

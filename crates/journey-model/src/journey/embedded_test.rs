@@ -274,7 +274,7 @@ fn read_expect(reader: &mut Reader<'_, '_>, node: &Node, names: &StepNames) -> O
         })
     });
     let expect = Expectation {
-        state: state.and_then(|node| reader.word(node, &STATES, &[])),
+        state: state.and_then(|node| reader.word(node, &STATES)),
         outcome: outcome.and_then(|node| reader.line(node)),
         step: step.and_then(|node| read_step(reader, node, names)),
         entered: entered.and_then(|node| reader.whole_number(node, 0, 1_000)),

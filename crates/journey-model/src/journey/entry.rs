@@ -5,9 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use journey_types::{EventName, JourneyId, Value};
+use journey_types::{EventName, Value};
 
-use crate::expression::{Expression, Position, nearest, required_by};
+use crate::expression::{Expression, Position, required_by};
 use crate::fields::Fields;
 use crate::plan::{EntryRule, EntryTrigger};
 use crate::reading::{ExpressionSite, Reader};
@@ -16,8 +16,6 @@ use crate::yaml::Node;
 
 /// What `api` may be.
 const API: [(&str, ()); 1] = [("enroll", ())];
-/// Ways by the API that are not delivered.
-const API_LATER: [&str; 1] = ["launch"];
 
 pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EntryRule> {
     let mut fields = Fields::of(node, "an entry", reader.problems)?;
@@ -96,7 +94,7 @@ fn read_api(
     (of_event, condition): (Option<&Node>, Option<&Node>),
     span: Range<usize>,
 ) -> Option<EntryRule> {
-    let way = reader.word(api, &API, &API_LATER);
+    let way = reader.word(api, &API);
     if of_event.is_some() {
         let message = "an entry by `api` has no `event` and no `max_age`";
         let advice = "make it two entries: `[ { event: … }, { api: enroll } ]`";
@@ -142,17 +140,7 @@ fn read_after_journey(
     journey: &Node,
     outcomes: Option<&Node>,
 ) -> Option<EntryRule> {
-    let id: Option<JourneyId> = reader.id(journey);
-    if let (Some(id), Some(known)) = (&id, &reader.known.journeys)
-        && !known.contains(id)
-    {
-        let near = nearest(id.as_str(), known.iter().map(JourneyId::as_str));
-        let near = near.map(|meant| format!("did you mean `{meant}`?"));
-        let message = format!("there is no journey `{id}`");
-        reader
-            .problems
-            .error_with(journey.span.clone(), message, near);
-    }
+    let id = reader.journey(journey);
     let outcomes = outcomes.map_or(&[][..], |node| reader.items(node, "outcomes"));
     let outcomes: Option<Vec<String>> = outcomes.iter().map(|node| reader.line(node)).collect();
     Some(EntryRule {

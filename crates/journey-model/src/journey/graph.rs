@@ -1,7 +1,7 @@
 //! Checks over all steps together: which are never reached, and which go round without a wait.
 
 use crate::cycles::cycles;
-use crate::plan::{Step, StepIdx, Target};
+use crate::plan::{Step, StepIdx, StepKind, Target};
 use crate::reading::Reader;
 use crate::step::{Rest, StepNames, Way, rest_of, ways_out_of};
 
@@ -14,6 +14,17 @@ pub(super) fn check(
 ) {
     let reached = reached_from(steps, usize::from(start.0));
     for (step_idx, step) in steps.iter().enumerate() {
+        if let StepKind::Parallel(parallel) = &step.kind
+            && u16::try_from(step_idx)
+                .is_ok_and(|own| StepIdx(own).is_reached_from(&parallel.branches, steps))
+        {
+            let message = format!("a branch of `{}` leads back to it", step.id);
+            reader.problems.error(
+                names.span(step_idx),
+                message,
+                "end the branch with `next: join`, and go round behind the `parallel`",
+            );
+        }
         if !reached[step_idx] {
             let message = format!("no way leads to step `{}`", step.id);
             let advice = "lead a `next` to it, or leave it out";

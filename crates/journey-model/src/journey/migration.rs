@@ -29,18 +29,16 @@ pub(super) fn read(
     names: &StepNames,
 ) -> Option<Migration> {
     let mut fields = Fields::of(node, "`migrate`", reader.problems)?;
-    let from = fields
-        .take("from")
-        .and_then(|it| reader.word(it, &FROM, &[]));
+    let from = fields.take("from").and_then(|it| reader.word(it, &FROM));
     let map = fields
         .take("map")
         .and_then(|it| read_map(reader, it, names));
     let timers = fields
         .take("timers")
-        .and_then(|it| reader.word(it, &TIMERS, &[]));
+        .and_then(|it| reader.word(it, &TIMERS));
     let unknown = fields
         .take("unknown")
-        .and_then(|it| reader.word(it, &CHOICES, &[]));
+        .and_then(|it| reader.word(it, &CHOICES));
     fields.finish(reader.problems);
     Some(Migration {
         is_from_previous: from.unwrap_or_default(),

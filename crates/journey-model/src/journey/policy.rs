@@ -56,7 +56,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<JourneyPo
     let quiet_hours = quiet_hours.map(|node| read_quiet_hours(reader, node));
     Some(JourneyPolicy {
         when_struggling_elsewhere: restraint
-            .and_then(|node| reader.word(node, &Restraint::WORDS, &[]))
+            .and_then(|node| reader.word(node, &Restraint::WORDS))
             .unwrap_or(Restraint::Continue),
         purpose: purpose.unwrap_or(Some(standard.purpose))?,
         priority: priority.unwrap_or(Some(standard.priority))?,

@@ -30,9 +30,7 @@ pub(super) fn read(
 ) -> Option<Reentry> {
     let mut fields = Fields::of(node, "`reentry`", reader.problems)?;
     let default = Reentry::DEFAULT;
-    let again = fields
-        .take("again")
-        .map(|node| reader.word(node, &AGAIN, &[]));
+    let again = fields.take("again").map(|node| reader.word(node, &AGAIN));
     let concurrent = fields.take("concurrent").map(|node| {
         let number = reader.whole_number(node, 1, CONCURRENT_MAX)?;
         u32::try_from(number).ok()
@@ -40,7 +38,7 @@ pub(super) fn read(
     let min_gap = fields.take("min_gap").map(|node| reader.duration(node));
     let on_conflict = fields
         .take("on_conflict")
-        .map(|node| reader.word(node, &ON_CONFLICT, &[]));
+        .map(|node| reader.word(node, &ON_CONFLICT));
     fields.finish(reader.problems);
     let reentry = Reentry {
         again: again.unwrap_or(Some(default.again))?,

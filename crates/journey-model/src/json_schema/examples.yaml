@@ -129,6 +129,8 @@ steps:
       await: delivered
       # Whether it goes out even if an exit or a goal ends the instance before.
       keep: true
+      # Takes the channel and the hour at which the customer responds most.
+      placement: best
     # Where a message that may not go out leads; `next` unless set.
     refused: visit
     # Where a failure leads.
@@ -261,6 +263,100 @@ steps:
       properties:
         # An expression, or a value as it is.
         orders: customer.traits.orders
+      # The id of the customer whose event it is; this one unless set.
+      to: '"household-" + customer.id'
+    next: both
+  both:
+    # Goes several ways at once; each ends with `next: join`.
+    parallel:
+      # The first step of each.
+      branches: [best, begin]
+      # Goes on when all have ended, or the first.
+      join: all
+  best:
+    # Goes into the arm that is best for the customer.
+    decide:
+      # The name under which it learns.
+      placement: after_order
+      # Where to go when nothing is chosen; `next` unless set.
+      else: join
+      # What there is to choose from; reports hold the others against the first.
+      arms: [question, nudge]
+      # What each arm is worth where nothing is learned.
+      score:
+        # An expression, or a number; 0 unless set.
+        question: 1
+      # To whom each arm may be offered.
+      when:
+        # A condition; everybody unless set.
+        nudge: customer.id != "test"
+      # Nothing is chosen where this condition does not hold.
+      guard: emotion.valence > -0.5
+      # Ranks by `score`, or learns from outcomes.
+      learn: none
+      # What learning goes by.
+      features:
+        # An expression that gives a number, true or false.
+        orders: history.count("order_placed")
+      # The share that goes to any arm by chance; 5% of a learner's unless set.
+      explore: 5%
+      # How long an outcome counts; 1d unless set.
+      window: 1h
+      # An event that counts as an outcome of 1.
+      reward: order_placed
+  question:
+    # Asks for one missing trait, which `vars.<step>` names, and for none twice.
+    ask:
+      # The most wanted first.
+      traits: [first_name]
+      # What is said.
+      content: receipt
+      # Where.
+      channels: [email]
+      # How many questions a customer gets; one a week unless set.
+      budget:
+        # So many.
+        max: 1
+        # Within this time.
+        per: 7d
+  nudge:
+    # Raises an event that only the running instances of one journey hear.
+    signal_journey:
+      # Which.
+      journey: shop/lapsed
+      # The name of the event.
+      event: came_back
+      # What it carries.
+      properties:
+        # An expression, or a value as it is.
+        orders: 1
+  begin:
+    # Lets the customer enter a journey that has an entry `api: enroll`.
+    start_journey:
+      # Which.
+      journey: shop/gift
+      # Its key; what its own `key` makes of the input unless set.
+      key: instance.key
+      # Its `input`.
+      input:
+        # An expression, or a value as it is.
+        order_id: instance.key
+    next: begun
+  begun:
+    # Waits until a journey has ended.
+    await_journey:
+      # Which.
+      journey: shop/gift
+      # How; completed or by a goal unless set.
+      outcomes: [completed]
+# What `prediction` goes by.
+predict:
+  # How far it looks ahead; 7d unless set.
+  within: 7d
+  # What it knows of a customer beside the step.
+  features:
+    # An expression that gives a number, true or false.
+    effort: emotion.effort
 # What should happen to one customer: `journeyctl journey test` tries it.
 tests:
   # What the test shows.
@@ -480,6 +576,38 @@ quiet_hours:
   for: 1d
   # Purposes for which they do not hold.
   except: [service]
+# Choices that a page or an app asks for.
+placements:
+  # A placement, by its name.
+  home/banner:
+    # What the customer has to have agreed to; `service` unless set.
+    purpose: service
+    # For consent and caps; `web` unless set.
+    channel: web
+    # What there is to choose from; reports hold the others against the first.
+    arms: [sale, news]
+    # What each arm is worth where nothing is learned.
+    score:
+      # An expression, or a number; 0 unless set.
+      sale: 1
+    # To whom each arm may be offered.
+    when:
+      # A condition; everybody unless set.
+      news: customer.id != "test"
+    # Nothing is chosen where this condition does not hold.
+    guard: emotion.valence > -0.5
+    # Ranks by `score`, or learns from outcomes.
+    learn: none
+    # What learning goes by.
+    features:
+      # An expression that gives a number, true or false.
+      orders: history.count("order_placed")
+    # The share that goes to any arm by chance; 5% of a learner's unless set.
+    explore: 5%
+    # How long an outcome counts; 1d unless set.
+    window: 1h
+    # An event that counts as an outcome of 1.
+    reward: order_placed
 # Events that say how somebody feels.
 signals:
   # The name of the event.
@@ -691,3 +819,23 @@ occurred_at: { column: 1 }
 name: visited
 id: "{row}"
 channel: shop
+
+---
+journey: shop/gift
+entry:
+  - api: enroll
+key: input.order_id
+steps:
+  rest:
+    delay: 1d
+---
+content: welcome
+variants:
+  - channel: push
+    body: Welcome
+  - channel: push
+    # For customers whose trait `tone` is this; `calm` also for those who struggle.
+    tone: calm
+    # For customers whose `lifecycle` is this.
+    stage: new
+    body: Take your time

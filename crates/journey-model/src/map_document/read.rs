@@ -77,7 +77,7 @@ fn read_format(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Format> {
     fields.finish(reader.problems);
     let delimiter = delimiter.and_then(|node| read_delimiter(reader, node));
     let header = header.and_then(|node| reader.flag(node));
-    let decimal = decimal.map(|node| reader.word(node, &DecimalMark::WORDS, &[]));
+    let decimal = decimal.map(|node| reader.word(node, &DecimalMark::WORDS));
     let encoding = encoding.map(|node| read_encoding(reader, node));
     Some(Format {
         delimiter: delimiter?,
@@ -290,7 +290,7 @@ impl ColumnReader<'_, '_, '_> {
         let column = self.column(&mut fields);
         let kind = match fields.take("type") {
             None => Some(PropertyType::Text),
-            Some(node) => self.reader.word(node, &PropertyType::WORDS, &[]),
+            Some(node) => self.reader.word(node, &PropertyType::WORDS),
         };
         let format = if kind == Some(PropertyType::Time) {
             self.time_format(&mut fields)

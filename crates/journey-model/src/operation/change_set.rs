@@ -109,7 +109,7 @@ fn read_change(reader: &mut Reader<'_, '_>, node: &Node) -> Option<DirectiveText
         }
         "pause" => {
             let (timers, words) = (fields.take("timers"), [("hold", false), ("run", true)]);
-            let timers = timers.map_or(Some(false), |node| reader.word(node, &words, &[]));
+            let timers = timers.map_or(Some(false), |node| reader.word(node, &words));
             timers.map(|timers_run| Verb::Pause { timers_run })
         }
         "stop" => {

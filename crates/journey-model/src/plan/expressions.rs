@@ -1,8 +1,8 @@
 //! Every expression of a plan, wherever it stands.
 
 use super::{
-    CallStep, Delay, EmitStep, EventMatch, ExitTrigger, MatchKey, Plan, Step, StepKind, TaskStep,
-    ValueSource, WaitTrigger,
+    CallStep, Delay, EmitStep, EventMatch, ExitTrigger, MatchKey, Plan, Recipient, StartStep, Step,
+    StepKind, TaskStep, ValueSource, WaitTrigger,
 };
 use crate::expression::Expression;
 
@@ -12,6 +12,7 @@ impl Plan {
     pub fn expressions(&self) -> Vec<&Expression> {
         let mut found: Vec<&Expression> = Vec::new();
         found.extend(&self.key);
+        found.extend(self.prediction.iter().flat_map(|it| it.features.values()));
         for rule in &self.entry {
             found.extend(&rule.condition);
         }
@@ -46,8 +47,18 @@ fn of_value_source<'p>(source: &'p ValueSource, found: &mut Vec<&'p Expression>)
 
 fn of_step<'p>(step: &'p Step, found: &mut Vec<&'p Expression>) {
     found.extend(&step.only_if);
+    if let StepKind::Emit(EmitStep {
+        to: Recipient::Customer(it),
+        ..
+    })
+    | StepKind::StartJourney(StartStep { key: Some(it), .. }) = &step.kind
+    {
+        found.push(it);
+    }
     match &step.kind {
+        StepKind::Decide(decide) => found.extend(decide.point.expressions()),
         StepKind::Message(_)
+        | StepKind::Parallel(_)
         | StepKind::Experiment(_)
         | StepKind::Delay(Delay::For { .. } | Delay::UntilLocal { .. }) => {}
         StepKind::Delay(Delay::Until { at, .. }) => found.push(at),
@@ -70,11 +81,22 @@ fn of_step<'p>(step: &'p Step, found: &mut Vec<&'p Expression>) {
         StepKind::Emit(EmitStep {
             properties: given, ..
         })
+        | StepKind::StartJourney(StartStep { input: given, .. })
         | StepKind::Call(CallStep { input: given, .. })
         | StepKind::Task(TaskStep { input: given, .. }) => {
             for (_, source) in given {
                 of_value_source(source, found);
             }
         }
+    }
+}
+
+impl Step {
+    /// Whether one of its expressions names `prediction`.
+    #[must_use]
+    pub fn reads_prediction(&self) -> bool {
+        let mut found = Vec::new();
+        of_step(self, &mut found);
+        found.iter().any(|it| it.dependencies().prediction)
     }
 }

@@ -19,11 +19,14 @@ impl Plan {
             let step = self.step(step_idx);
             match &step.kind {
                 StepKind::WaitUntil(_) => waits.push(step_idx),
+                StepKind::Parallel(parallel) => ahead.extend(&parallel.branches),
                 StepKind::Call(_) | StepKind::Task(_) | StepKind::Delay(_) => {}
                 StepKind::Message(_)
                 | StepKind::Split(_)
                 | StepKind::Experiment(_)
                 | StepKind::Update(_)
+                | StepKind::Decide(_)
+                | StepKind::StartJourney(_)
                 | StepKind::Emit(_) => ahead.extend(next_of(step)),
             }
         }

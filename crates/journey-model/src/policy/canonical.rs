@@ -24,6 +24,15 @@ pub(crate) fn canonical(policy: &PolicyDocument) -> Value {
     if let (Value::Map(fields), true) = (&mut value, rules.care.is_used) {
         fields.insert("care".to_owned(), crate::care::canonical(&rules.care));
     }
+    if let Value::Map(fields) = &mut value {
+        fields.extend(
+            rules
+                .learning
+                .placements
+                .iter()
+                .map(|(name, it)| (format!("placement {name}"), it.canonical())),
+        );
+    }
     value
 }
 

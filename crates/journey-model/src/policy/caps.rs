@@ -26,7 +26,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(CapId,
     let per = fields.require("per", reader.problems);
     let coverage = read_coverage(reader, &mut fields);
     let scope = fields.take("scope");
-    let scope = scope.map(|node| reader.word(node, &SCOPES, &[]));
+    let scope = scope.map(|node| reader.word(node, &SCOPES));
     let action = read_cap_action(reader, &mut fields);
     let content = fields.take_entry("content");
     let opt_in = fields.take("opt_in").map(|node| reader.flag(node));

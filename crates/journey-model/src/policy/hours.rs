@@ -72,7 +72,7 @@ fn read_one_of(
 ) -> Option<HoldAction> {
     let then = fields.take("then");
     let span = fields.take_entry("for");
-    let then = then.map_or(Some(Then::Defer), |node| reader.word(node, actions, &[]));
+    let then = then.map_or(Some(Then::Defer), |node| reader.word(node, actions));
     let longest = span.map(|entry| reader.positive_duration(&entry.value));
     match (then?, span) {
         (Then::Defer, _) => Some(HoldAction::Defer(

@@ -13,6 +13,7 @@ use super::{
 use crate::care::read_care;
 use crate::expression::Position;
 use crate::fields::Fields;
+use crate::learning::{LearningRules, read_inbound};
 use crate::limits::{PURPOSE_SIZE_BYTES_MAX, RULES_PER_LIST_MAX};
 use crate::owners;
 use crate::reading::{ExpressionSite, Reader};
@@ -35,6 +36,7 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
     let caps = fields.take("caps");
     let quiet_hours = fields.take("quiet_hours");
     let exclusive = fields.take("exclusive");
+    let placements = fields.take("placements");
     let care = read_care(reader, &mut fields);
     owners::check(reader, &mut fields);
     fields.finish(reader.problems);
@@ -49,6 +51,10 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
             .collect(),
         exclusive: named(reader, exclusive, "exclusive", read_group),
         care,
+        learning: LearningRules {
+            placements: named(reader, placements, "placements", read_inbound),
+            uses_habits: false,
+        },
     };
     (reader.problems.n_errors() == n_errors).then_some(PolicyDocument { id: id?, rules })
 }
@@ -83,7 +89,7 @@ fn read_purpose_rule(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Stri
     let default = fields.require("default", reader.problems);
     let channels = fields.take("channels");
     fields.finish(reader.problems);
-    let is_granted = default.and_then(|node| reader.word(node, &DEFAULTS, &[]));
+    let is_granted = default.and_then(|node| reader.word(node, &DEFAULTS));
     let channels = channels.map_or_else(Vec::new, |node| {
         let items = reader.items(node, "channels").iter();
         items.filter_map(|item| reader.id(item)).collect()
@@ -112,7 +118,7 @@ fn read_channel(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(Channel, 
     let causes = suppress_on.map_or_else(Vec::new, |node| {
         let items = reader.items(node, "reasons to suppress an address").iter();
         items
-            .filter_map(|item| reader.word(item, &CAUSES, &[]))
+            .filter_map(|item| reader.word(item, &CAUSES))
             .collect()
     });
     let rule = ChannelRule {

@@ -61,15 +61,15 @@ fn read_types(
     let mut types = BTreeMap::new();
     for Entry { key, value } in fields.rest() {
         if matches!(value.value, crate::yaml::NodeValue::Map(_)) {
-            let message = format!("a type inside `{}` is not available yet", key.text);
+            let message = format!("a schema declares no types inside `{}`", key.text);
             let suggestion = "leave the property out of the schema's event, or send it flat";
             reader
                 .problems
                 .error(value.span.clone(), message, suggestion);
             continue;
         }
-        let types_later = ["list", "map", "object", "duration"];
-        if let Some(kind) = reader.word(value, &PropertyType::WORDS, &types_later) {
+
+        if let Some(kind) = reader.word(value, &PropertyType::WORDS) {
             types.insert(key.text.clone(), kind);
         }
     }

@@ -8,23 +8,41 @@ use journey_types::{EventName, Value};
 use super::{Authored, StepNames};
 use crate::canonical::value_source;
 use crate::expression::{Position, nearest};
-use crate::fields::{Fields, Later};
-use crate::plan::{EmitStep, ValueSource};
+use crate::fields::Fields;
+use crate::plan::{EmitStep, Recipient, ValueSource};
 use crate::reading::{ExpressionSite, Reader};
 use crate::schema::fits;
 use crate::yaml::{Entry, Node};
 
-const TO_LATER: Later = (
-    "to",
-    "meanwhile let a worker send the other customer's event, with a `call`",
-);
-
 pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EmitStep> {
-    let n_errors = reader.problems.n_errors();
     let mut fields = Fields::of(node, "an `emit`", reader.problems)?;
+    let site = ExpressionSite::at(Position::Step);
+    let to = fields.take("to").map_or(Some(Recipient::Own), |node| {
+        reader
+            .expression(node, site, "an expression that gives the id of a customer")
+            .map(Recipient::Customer)
+    });
+    read_event(reader, fields, to)
+}
+
+/// `signal_journey`: the same for one journey alone.
+pub(super) fn read_signal(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EmitStep> {
+    let mut fields = Fields::of(node, "a `signal_journey`", reader.problems)?;
+    let journey = fields
+        .require("journey", reader.problems)
+        .and_then(|node| reader.journey(node));
+    read_event(reader, fields, journey.map(Recipient::Journey))
+}
+
+fn read_event(
+    reader: &mut Reader<'_, '_>,
+    mut fields: Fields<'_>,
+    to: Option<Recipient>,
+) -> Option<EmitStep> {
+    let n_errors = reader.problems.n_errors();
     let event = fields.require("event", reader.problems);
     let properties = fields.take("properties");
-    fields.refuse_later(&[TO_LATER], reader.problems);
+
     fields.finish(reader.problems);
     let event: Option<EventName> = event.and_then(|node| reader.id(node));
     let properties = match properties {
@@ -33,6 +51,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EmitStep>
     };
     (reader.problems.n_errors() == n_errors).then_some(())?;
     Some(EmitStep {
+        to: to?,
         event: event?,
         properties,
     })
@@ -96,15 +115,25 @@ fn canonical(emit: &EmitStep) -> Value {
         .iter()
         .map(|(name, source)| (name.clone(), value_source(source)))
         .collect();
-    Value::Map(BTreeMap::from([
+    let mut fields = BTreeMap::from([
         ("event".to_owned(), Value::text(emit.event.as_str())),
         ("properties".to_owned(), Value::Map(properties)),
-    ]))
+    ]);
+    fields.extend(match &emit.to {
+        Recipient::Own => None,
+        Recipient::Customer(id) => Some(("to".to_owned(), Value::text(id.source()))),
+        Recipient::Journey(id) => Some(("journey".to_owned(), Value::text(id.as_str()))),
+    });
+    Value::Map(fields)
 }
 
 impl Authored for EmitStep {
     fn name(&self) -> &'static str {
-        "emit"
+        if matches!(self.to, Recipient::Journey(_)) {
+            "signal_journey"
+        } else {
+            "emit"
+        }
     }
 
     fn canonical(&self, _names: &StepNames) -> Value {

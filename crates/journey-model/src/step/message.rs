@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use journey_types::{Channel, ContentId, Value};
 
 use super::{Authored, KindContext, Rest, StepNames};
+use crate::canonical::texts;
 use crate::content::{BareRead, Needs, lacks};
 use crate::expression::{Doubt, nearest, one_of};
 use crate::fields::Fields;
@@ -29,6 +30,9 @@ pub(super) fn read(
     let channels = fields.require("channels", reader.problems);
     let awaits = fields.take("await");
     let keep = fields.take("keep");
+    let best = fields
+        .take("placement")
+        .and_then(|node| reader.word(node, &[("best", ())]));
     if let Some(misplaced) = fields.take_misplaced("refused") {
         let message = "`refused` stands beside `message`, not inside it";
         let advice = "move it to the step, next to `next`";
@@ -38,7 +42,7 @@ pub(super) fn read(
     fields.finish(reader.problems);
     let awaits = match awaits {
         None => Some(MessageAwait::Granted),
-        Some(node) => reader.word(node, &AWAITS, &[]),
+        Some(node) => reader.word(node, &AWAITS),
     };
     let keep = keep.map_or(Some(false), |node| reader.flag(node));
     let content = content.and_then(|node| read_content(reader, node));
@@ -48,6 +52,8 @@ pub(super) fn read(
         channels: channels.filter(|channels| !channels.is_empty())?,
         awaits: awaits?,
         keep: keep?,
+        is_placed_best: best.is_some(),
+        ask: None,
         refused: context.refused,
     })
 }
@@ -70,7 +76,7 @@ pub(crate) fn read_content(reader: &mut Reader<'_, '_>, node: &Node) -> Option<C
     Some(id)
 }
 
-fn read_channels(
+pub(super) fn read_channels(
     reader: &mut Reader<'_, '_>,
     node: &Node,
     content: Option<&ContentId>,
@@ -192,12 +198,22 @@ fn canonical(message: &MessageStep) -> Value {
     if message.keep {
         fields.insert("keep".to_owned(), Value::Bool(true));
     }
+    if message.is_placed_best {
+        fields.insert("placement".to_owned(), Value::text("best"));
+    }
+    if let Some(ask) = &message.ask {
+        fields.insert("traits".to_owned(), texts(&ask.traits));
+        fields.insert(
+            "budget".to_owned(),
+            Value::Text(format!("{} per {}", ask.max, ask.per)),
+        );
+    }
     Value::Map(fields)
 }
 
 impl Authored for MessageStep {
     fn name(&self) -> &'static str {
-        "message"
+        if self.ask.is_some() { "ask" } else { "message" }
     }
 
     fn canonical(&self, _names: &StepNames) -> Value {

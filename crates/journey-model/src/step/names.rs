@@ -16,6 +16,8 @@ pub(crate) struct StepNames {
     by_name: BTreeMap<String, StepIdx>,
     ids: Vec<Option<StepId>>,
     spans: Vec<Range<usize>>,
+    /// Whether `join` is built in: the end of a branch.
+    has_parallel: bool,
 }
 
 const END: &str = "end";
@@ -25,7 +27,14 @@ const STEP: &str = "the id of a step, as text,";
 impl StepNames {
     /// The names of the steps in listed order; those that are no ids are reported.
     pub(crate) fn of(entries: &[&Entry], reader: &mut Reader<'_, '_>) -> Self {
-        let mut names = Self::default();
+        let has_parallel = entries
+            .iter()
+            .flat_map(|it| it.value.entries())
+            .any(|it| it.key.text == "parallel");
+        let mut names = Self {
+            has_parallel,
+            ..Self::default()
+        };
         for (position, Entry { key, .. }) in entries.iter().enumerate() {
             let Ok(step_idx) = u16::try_from(position).map(StepIdx) else {
                 break;
@@ -91,7 +100,9 @@ impl StepNames {
 
     /// A step, or the built-in `end`.
     pub(crate) fn target(&self, reader: &mut Reader<'_, '_>, node: &Node) -> Option<Target> {
-        if reader.text(node, STEP)? == END {
+        let text = reader.text(node, STEP)?;
+        if text == END || (text == "join" && self.has_parallel && !self.by_name.contains_key(text))
+        {
             return Some(Target::End);
         }
         self.step_idx(reader, node).map(Target::Step)

@@ -59,8 +59,11 @@ fn read_place(reader: &mut Reader<'_, '_>, key: &Key) -> Option<Place> {
             None
         }
         "consent" | "segments" => {
-            let message = format!("`{root}` in an `update` is not available yet");
-            let advice = format!("meanwhile keep it as a trait, such as `traits.{root}`");
+            let message = format!("an `update` cannot write `{root}`");
+            let advice = match root {
+                "consent" => "`emit` the event `consent` with `purpose` and `granted`",
+                _ => "write a trait, and let the `when` of the segment ask for it",
+            };
             reader.problems.error(key.span.clone(), message, advice);
             None
         }

@@ -96,7 +96,7 @@ fn read_event(
     let matching = read_event_match(reader, fields, context.step.is_keyed);
     let since = match fields.take("since") {
         None => Some(WaitSince::Wait),
-        Some(node) => reader.word(node, &SINCE, &[]),
+        Some(node) => reader.word(node, &SINCE),
     };
     Some(WaitTrigger::Event {
         matching: matching?,

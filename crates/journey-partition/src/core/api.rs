@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Instant;
 
 use bytes::Bytes;
-use journey_customer::{Command, OutboxRow, Rejection, Reply};
+use journey_customer::{Command, Learned, OutboxRow, Rejection, Reply};
 use journey_model::Catalog;
 use journey_types::{
     BackupMark, BirthIndex, CustomerKey, Destination, Lsn, Sequence, TimeSpan, Timestamp,
@@ -59,6 +59,8 @@ pub enum Input {
     LeadOn,
     /// The node's copy of the published documents came this far.
     CatalogOffered(Arc<Catalog>),
+    /// What all partitions have learned by now.
+    Learned(Arc<Learned>),
     /// These workspaces take no new customers, each with the reason.
     WorkspacesFull(FullWorkspaces),
     /// Commands of one request, answered together.

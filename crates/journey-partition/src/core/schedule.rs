@@ -302,7 +302,10 @@ impl PartitionCore {
 
     /// Why nobody is born by the command, who would be one customer too many.
     fn refusal_of_new(&self, idx: ActiveIdx, command: &Command) -> Option<Refusal> {
-        if !matches!(command, Command::Ingest { .. } | Command::Enroll(_)) {
+        if !matches!(
+            command,
+            Command::Ingest { .. } | Command::Enroll(_) | Command::Decide(_)
+        ) {
             return None;
         }
         let active = self.customers.get(idx);

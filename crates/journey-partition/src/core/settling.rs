@@ -132,6 +132,7 @@ impl PartitionCore {
             | Reply::Settled
             | Reply::Replayed { .. }
             | Reply::Retried { .. }
+            | Reply::Decided(_)
             | Reply::Discarded
             | Reply::Quarantined { .. }
             | Reply::Parked

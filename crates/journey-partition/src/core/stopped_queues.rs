@@ -155,6 +155,7 @@ impl PartitionCore {
             | Command::ReplayQuarantined { .. }
             | Command::FillAggregates(_)
             | Command::RetryParked(_)
+            | Command::Decide(_)
             | Command::Discard { .. }
             | Command::Quarantine { .. }
             | Command::Park { .. }

@@ -88,6 +88,7 @@ impl PartitionCore {
             worths: &self.worths,
             canary_places: &self.canary_places,
             dwell_norms: &self.dwell_norms,
+            learned: &self.learned,
             stored_format: self.stored_format,
         };
         self.counters.n_turns += 1;
@@ -284,6 +285,7 @@ impl PartitionCore {
             | Reply::Settled
             | Reply::Replayed { .. }
             | Reply::Retried { .. }
+            | Reply::Decided(_)
             | Reply::Discarded
             | Reply::Quarantined { .. }
             | Reply::Parked

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{Fact, JourneyCounts};
+use journey_customer::{Fact, JourneyCounts, ModelKey, Sums};
 use journey_types::{CustomerKey, DefinitionVersion, JourneyId, Lsn, StoredFormat};
 
 /// A version of a journey.
@@ -130,5 +130,18 @@ impl Counts {
                 self.changed.remove(key);
             }
         }
+    }
+}
+
+impl super::Replica {
+    /// What its customers have taught, by placement or journey.
+    pub(crate) fn learned_sums(&self) -> Vec<(JourneyId, ModelKey, Sums)> {
+        let all = self.counts().iter().flat_map(|((subject, _), counts)| {
+            counts
+                .learned
+                .iter()
+                .map(|(key, sums)| (subject.clone(), key.clone(), sums.clone()))
+        });
+        all.collect()
     }
 }

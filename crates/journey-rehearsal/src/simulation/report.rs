@@ -164,7 +164,11 @@ pub(super) fn report(
     finish: Finish,
 ) -> SimulationReport {
     let mut by_journey = nothing_yet(catalog);
-    for ((journey, _), counts) in counts {
+    // A placement is no journey.
+    for ((journey, _), counts) in counts
+        .iter()
+        .filter(|((id, _), _)| catalog.journeys.contains_key(id))
+    {
         by_journey.entry(journey.clone()).or_default().add(counts);
     }
     let journeys = by_journey.iter().map(|(journey, counts)| {

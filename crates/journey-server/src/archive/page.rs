@@ -64,7 +64,10 @@ impl Query {
     /// What journeys raised is left out: whoever replays the rest raises it again.
     fn means(&self, archived: &ArchivedEvent) -> bool {
         let event = &archived.event;
-        !archived.is_raised
+        // The decision log is there for who asks for it by name.
+        let is_log =
+            event.name.as_str() == journey_model::DECISION_CLOSED && !self.names.is_empty();
+        (!archived.is_raised || is_log)
             && event.customer.workspace == self.workspace
             && self.received.contains(&archived.received_at)
             && (self.names.is_empty() || self.names.contains(&event.name))

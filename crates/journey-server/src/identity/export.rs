@@ -46,7 +46,13 @@ pub(super) async fn export(
         node.now(),
     ))
     .map_err(internal)?;
+    let habits = state
+        .learning
+        .habits
+        .iter()
+        .map(|(name, it)| (name.clone(), Value::number(it.responses)));
     fields.extend([
+        ("habits", Value::Map(habits.collect())),
         ("care", read_json(&care).map_err(internal)?),
         ("format", text(FORMAT)),
         ("exported_at", text(node.now())),

@@ -250,6 +250,7 @@ impl<'t> Trial<'t> {
             worths: &GoalWorths::default(),
             canary_places: &CanaryPlaces::default(),
             dwell_norms: &journey_customer::DwellNorms::default(),
+            learned: &journey_customer::Learned::default(),
             stored_format: StoredFormat::NEWEST,
         };
         self.n_customers += 1;

@@ -142,10 +142,7 @@ impl Difference {
 
 /// Half of the way from bound to bound for the mean of so many, which vary so much each.
 fn half_width(people: f64, variance: f64, error_chance: f64) -> f64 {
-    let log = -2.0 * error_chance.ln();
-    let rho2 = (log + log.ln() + 1.0) / TIGHTEST_AT;
-    let k = people * rho2 + 1.0;
-    (2.0 * variance * k / (people.powi(2) * rho2) * (k.sqrt() / error_chance).ln()).sqrt()
+    journey_customer::half_width(people, variance, (error_chance, TIGHTEST_AT))
 }
 
 /// The number of customers from which on something holds that comes with more of them.

@@ -122,6 +122,7 @@ impl People {
             worths: &GoalWorths::default(),
             canary_places: &CanaryPlaces::default(),
             dwell_norms: &crate::DwellNorms::default(),
+            learned: &crate::Learned::default(),
             stored_format: StoredFormat::NEWEST,
         };
         let state = self

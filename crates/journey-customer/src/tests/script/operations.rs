@@ -101,7 +101,12 @@ impl World {
 
     /// Whatever operations do, the facts alone say who is where.
     pub(super) fn assert_positions_are_counted(&self) {
-        if self.catalog.operations.is_empty() {
+        if self.catalog.operations.is_empty()
+            && !self
+                .facts
+                .iter()
+                .any(|it| matches!(it.body, crate::FactBody::Branch(_)))
+        {
             return;
         }
         for ((journey, version), counts) in self.counts() {

@@ -166,6 +166,7 @@ impl Turn<'_> {
                 },
             );
             self.tally.note_upset(&self.state);
+            self.note_harm(None);
         }
         self.may_speak_again |= may_speak;
     }

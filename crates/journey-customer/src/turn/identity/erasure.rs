@@ -42,6 +42,7 @@ impl Turn<'_> {
                 message,
             });
         }
+        self.unlearn();
         self.discard_set_aside();
         let members = self.state.identity.merges.members.clone();
         self.set_holdings(Holdings::default(), self.state.next_instance);

@@ -156,7 +156,8 @@ impl Turn<'_> {
             .collect::<Vec<_>>();
         self.note_conditions(|_, id| unmet.contains(&id));
         for instance in &come {
-            if self.is_one_too_many(instance)
+            if instance.parent.is_none()
+                && self.is_one_too_many(instance)
                 && let Some(now) = self.state.instances.get(&instance.number).cloned()
             {
                 self.end(&now, Ending::Exited(Ending::MERGED.to_owned()));
@@ -177,7 +178,9 @@ impl Turn<'_> {
             .filter(|it| it.number < instance.number);
         let n_alike = before
             .clone()
-            .filter(|it| it.journey == instance.journey && it.key == instance.key)
+            .filter(|it| {
+                it.journey == instance.journey && it.key == instance.key && it.parent.is_none()
+            })
             .count();
         before.count() >= INSTANCES_PER_CUSTOMER_MAX
             || plan.is_some_and(|it| n_alike >= it.reentry.concurrent as usize)

@@ -17,7 +17,11 @@ const MIGRATED: &str = "migrated";
 
 impl<'a> Turn<'a> {
     pub(super) fn skip(&mut self, operation: &Operation, at: &Position<'a>, to: &StepId) {
-        if let Some(to) = at.plan.step_idx(to).filter(|_| at.step.id != *to) {
+        if let Some(to) = at
+            .plan
+            .step_idx(to)
+            .filter(|idx| at.step.id != *to && self.may_skip(at, *idx))
+        {
             self.touch(operation, &at.instance, InstanceChange::Skipped);
             self.save(operation, &at.instance, None);
             self.run_at(at, at.plan, at.plan.step(to));
@@ -32,7 +36,9 @@ impl<'a> Turn<'a> {
     ) {
         let instance = &at.instance;
         // Later than that the version may be retired while somebody moves to it.
-        let is_asked = instance.version < to && self.stamp <= operation.revertible_until();
+        let is_asked = instance.parent.is_none()
+            && instance.version < to
+            && self.stamp <= operation.revertible_until();
         let Some(plan) = self
             .context
             .catalog
@@ -73,7 +79,10 @@ impl<'a> Turn<'a> {
         let choice = plan.migration_choice(&at.step.id);
         // No event would find an instance that lacks the key of its version.
         let fits = choice == MigrationChoice::Exit || plan.key.is_some() == at.plan.key.is_some();
-        if is_meant && fits {
+        // Its branches would have to move as one.
+        let is_forked =
+            matches!(choice, MigrationChoice::Migrate(_)) && self.is_forked(&at.instance);
+        if is_meant && fits && !is_forked {
             choice
         } else {
             MigrationChoice::Keep
@@ -193,6 +202,7 @@ impl<'a> Turn<'a> {
 
     /// Takes the instance from its step, with what it was about to do there.
     pub(super) fn leave(&mut self, instance: &Instance) {
+        self.end_branches_of(instance.number);
         self.stop(instance.number);
         self.intents
             .retain(|it| !it.holds_its_instance() || it.instance.number != instance.number);

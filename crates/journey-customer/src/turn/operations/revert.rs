@@ -32,6 +32,7 @@ impl<'a> Turn<'a> {
         exited: Option<String>,
     ) {
         if self.state.bounded_size_bytes() + instance.size_bytes() > SAVING_CUSTOMER_SIZE_BYTES_MAX
+            || self.is_forked(instance)
         {
             return self.touch(operation, instance, InstanceChange::NotRevertible);
         }

@@ -9,6 +9,8 @@ fn chosen(locales: &[Option<&str>], wanted: Option<&str>) -> (usize, LocaleFit) 
     let variants: Vec<Variant> = locales
         .iter()
         .map(|locale| Variant {
+            tone: None,
+            stage: None,
             locale: locale.map(str::to_owned),
             fields: BTreeMap::new(),
         })

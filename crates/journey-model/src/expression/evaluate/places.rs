@@ -61,6 +61,7 @@ impl<'a> Evaluation<'a> {
             Place::CustomerConsent => Operand::Map(self.scope.derived.consent()),
             Place::CustomerInterests => Operand::Map(self.scope.derived.interests()),
             Place::Care(field) => return Ok(self.scope.derived.care(field).map(Operand::of)),
+            Place::Learned(field) => return Ok(self.scope.derived.learned(field).map(Operand::of)),
             Place::Context => Operand::Map(self.scope.derived.context()),
             Place::CustomerSegments => Operand::List(self.scope.derived.segments()),
             Place::Now => Operand::Time(self.scope.now.unix_ms()),

@@ -9,9 +9,8 @@ use crate::expression::node::{EventField, Node, Place, SelectMode};
 use crate::expression::parse::quoted;
 use crate::expression::problem::{nearest, one_of};
 use crate::expression::site::Root;
+use crate::learning::LearnedField;
 
-/// Names of JOURNEYS section 5 that a later version delivers.
-const LATER_ROOTS: [&str; 1] = ["prediction"];
 const CUSTOMER_FIELDS: [&str; 8] = [
     "id",
     "traits",
@@ -51,7 +50,7 @@ impl Lowering<'_> {
                 range,
                 "`journeys` is no value: call `journeys.active('id')`, `state` or `outcome`",
             ),
-            Root::Event | Root::Entry | Root::Instance | Root::Customer | Root::Local | Root::Emotion | Root::Struggle | Root::Hesitation => {
+            Root::Event | Root::Entry | Root::Instance | Root::Customer | Root::Local | Root::Emotion | Root::Struggle | Root::Prediction | Root::Habits | Root::Hesitation => {
                 let fields = one_of(fields_of(root));
                 self.refuse(range, format!("`{name}` is no value by itself: name a field, {fields}"))
             }
@@ -155,6 +154,8 @@ impl Lowering<'_> {
             | Root::Struggle
             | Root::Hesitation
             | Root::Intent
+            | Root::Prediction
+            | Root::Habits
             | Root::Local => None,
         }
     }
@@ -224,9 +225,7 @@ impl Lowering<'_> {
         if let Some(name) = name.strip_prefix('.') {
             return self.refuse(range, format!("write `{name}` without the leading dot"));
         }
-        if LATER_ROOTS.contains(&name) {
-            return self.refuse(range, format!("`{name}` is not available yet"));
-        }
+
         let roots: Vec<&str> = self.site.roots().map(Root::name).collect();
         let known = roots.iter().copied();
         let near = nearest(
@@ -283,6 +282,9 @@ fn fields_of(root: Root) -> Vec<&'static str> {
         Root::Instance => INSTANCE_FIELDS.to_vec(),
         Root::Customer => CUSTOMER_FIELDS.to_vec(),
         Root::Local => LOCAL_FIELDS.to_vec(),
+        Root::Prediction | Root::Habits => LearnedField::of(root.name())
+            .map(LearnedField::name)
+            .collect(),
         Root::Emotion | Root::Struggle | Root::Hesitation | Root::Intent => {
             CareField::of(root.name()).map(|(name, _)| name).collect()
         }
@@ -316,6 +318,9 @@ fn place_of(root: Root, field: &str) -> Option<Place> {
         (Root::Local, "minute") => Some(Place::LocalMinute),
         (Root::Local, "weekday") => Some(Place::LocalWeekday),
         (Root::Local, "date") => Some(Place::LocalDate),
+        (Root::Prediction | Root::Habits, _) => LearnedField::of(root.name())
+            .find(|it| it.name() == field)
+            .map(Place::Learned),
         _ => CareField::of(root.name())
             .find(|(name, _)| *name == field)
             .map(|(_, it)| Place::Care(it)),

@@ -57,7 +57,7 @@ fn unknown_names_come_with_what_was_meant() {
         (
             "gold",
             &[
-                "gold: unknown name `gold`: here are `event`, `entry`, `input`, `instance`, `vars`, `customer`, `history`, `journeys`, `context`, `now`, `local`, `emotion`, `struggle`, `hesitation` or `intent`; literal text is quoted => 'gold'",
+                "gold: unknown name `gold`: here are `event`, `entry`, `input`, `instance`, `vars`, `customer`, `history`, `journeys`, `context`, `now`, `local`, `emotion`, `struggle`, `hesitation`, `intent` or `habits`; literal text is quoted => 'gold'",
             ],
         ),
         ("custmer.traits.x", &["=> customer"]),
@@ -89,14 +89,7 @@ fn unknown_names_come_with_what_was_meant() {
 
 #[test]
 fn names_of_later_versions_are_refused_by_name() {
-    tells(&[
-        (
-            "prediction.goal > 0.5",
-            &["`prediction` is not available yet"],
-        ),
-        ("prediction.churn", &["`prediction` is not available yet"]),
-        ("[?event.?device]", &["not available yet"]),
-    ]);
+    tells(&[("[?event.?device]", &["not available yet"])]);
 }
 
 #[test]

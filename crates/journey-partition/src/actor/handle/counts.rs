@@ -1,14 +1,28 @@
 //! What a partition has counted of its journeys.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use journey_customer::{JourneyCounts, JourneyPlace, Obstacles, OperationCounts};
+use journey_customer::{
+    JourneyCounts, JourneyPlace, Learned, ModelKey, Obstacles, OperationCounts, Sums,
+};
 use journey_types::{DefinitionVersion, JourneyId};
 
 use super::PartitionHandle;
 use crate::actor::instance_figures::InstanceFigures;
 
 impl PartitionHandle {
+    /// What its customers have taught, by placement or journey.
+    #[must_use]
+    pub fn learned_sums(&self) -> Vec<(JourneyId, ModelKey, Sums)> {
+        self.shared.options.replica.lock().learned_sums()
+    }
+
+    /// It decides by this from now on.
+    pub fn offer_learned(&self, learned: Arc<Learned>) {
+        self.input(crate::Input::Learned(learned));
+    }
+
     /// Counts of a journey; version 0 means every version.
     #[must_use]
     pub fn counts(&self, journey: &JourneyId, version: u32) -> Vec<JourneyCounts> {
@@ -50,7 +64,12 @@ impl PartitionHandle {
     pub fn instances_if_free(&self) -> Option<BTreeMap<JourneyId, InstanceFigures>> {
         let replica = self.shared.options.replica.try_lock()?;
         let mut figures: BTreeMap<JourneyId, InstanceFigures> = BTreeMap::new();
-        for ((journey, _), counts) in replica.counts() {
+        // A placement is no journey.
+        for ((journey, _), counts) in replica
+            .counts()
+            .iter()
+            .filter(|(_, it)| it.entered > 0 || it.learned.is_empty())
+        {
             match figures.get_mut(journey) {
                 Some(figures) => figures.add(&InstanceFigures::of(counts)),
                 None => drop(figures.insert(journey.clone(), InstanceFigures::of(counts))),

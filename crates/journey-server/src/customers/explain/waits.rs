@@ -28,7 +28,10 @@ pub(super) fn sentences(explained: &Explained<'_>, instance: &Instance) -> Vec<S
             "Held out{key} since {since}{until}: the journey does nothing, to see what it does for others."
         )];
     }
-    let mut sentences = vec![format!("Inside{key} since {since}, {by}.")];
+    let mut sentences = vec![instance.parent.map_or_else(
+        || format!("Inside{key} since {since}, {by}."),
+        |_| "One branch:".to_owned(),
+    )];
     let plan = explained.catalog.plan(&instance.journey, instance.version);
     let step = plan.and_then(|plan| Some(plan.step(plan.step_idx(&instance.step)?)));
     let (Some(plan), Some(step)) = (plan, step) else {
@@ -94,6 +97,19 @@ fn next_of(step: &Step, instance: &Instance) -> Vec<(String, Target)> {
             next.extend(when.map(|when| (when, branch.next)));
         }
     }
+    if let StepKind::Parallel(it) = &step.kind {
+        next.push((
+            format!(
+                "when {} has ended",
+                if it.joins_first {
+                    "the first branch"
+                } else {
+                    "every branch"
+                }
+            ),
+            step.next,
+        ));
+    }
     if let Some(effect) = instance.wait.awaited_effect {
         let what = match &step.kind {
             StepKind::Call(call) => format!("when {} has answered", call.to),
@@ -104,6 +120,9 @@ fn next_of(step: &Step, instance: &Instance) -> Vec<(String, Target)> {
             | StepKind::Split(_)
             | StepKind::Experiment(_)
             | StepKind::Update(_)
+            | StepKind::Decide(_)
+            | StepKind::StartJourney(_)
+            | StepKind::Parallel(_)
             | StepKind::Emit(_) => format!("when message {effect} has got there"),
         };
         next.push((what, step.next));
@@ -129,7 +148,9 @@ fn described(plan: &Plan, target: Target) -> String {
         StepKind::Task(task) => format!("a task of queue {}", task.queue),
         StepKind::Delay(_) => "a delay".to_owned(),
         StepKind::WaitUntil(_) => "a wait".to_owned(),
-        StepKind::Split(_) => "a decision".to_owned(),
+        StepKind::StartJourney(start) => format!("the start of {}", start.journey),
+        StepKind::Parallel(_) => "several branches".to_owned(),
+        StepKind::Decide(_) | StepKind::Split(_) => "a decision".to_owned(),
         StepKind::Experiment(_) => "an experiment".to_owned(),
         StepKind::Update(_) => "an update of what is known".to_owned(),
         StepKind::Emit(emit) => format!("event `{}`", emit.event),

@@ -205,7 +205,13 @@ fn steps_from(plan: &Plan, mut target: Target) -> Vec<&Step> {
     steps.retain(|it| {
         !matches!(
             it.kind,
-            StepKind::Split(_) | StepKind::Experiment(_) | StepKind::Update(_) | StepKind::Emit(_)
+            StepKind::Split(_)
+                | StepKind::Experiment(_)
+                | StepKind::Update(_)
+                | StepKind::Emit(_)
+                | StepKind::Decide(_)
+                | StepKind::StartJourney(_)
+                | StepKind::Parallel(_)
         )
     });
     steps

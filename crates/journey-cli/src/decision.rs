@@ -1,0 +1,183 @@
+//! `journeyctl decision`: ask, report, evaluate.
+
+use std::process::ExitCode;
+
+use anyhow::{Context, anyhow};
+use journey_client::wire;
+use journey_model::DECISION_CLOSED;
+use journey_rehearsal::{Evaluation, OffPolicy};
+use journey_types::Value;
+
+use crate::arguments::DecisionCommand;
+use crate::nodes::Nodes;
+use crate::output::{Output, remark};
+use crate::seen_events::each_seen;
+
+/// With fewer effective decisions, or a coverage outside of this, an estimate is not to be trusted.
+const TRUSTED: (f64, std::ops::Range<f64>) = (100.0, 0.8..1.25);
+
+pub(crate) async fn run(
+    command: DecisionCommand,
+    nodes: &Nodes,
+    workspace: &str,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    match command {
+        DecisionCommand::Ask {
+            customer,
+            placement,
+            input,
+        } => {
+            let request = wire::DecideRequest {
+                workspace: workspace.to_owned(),
+                customer_id: customer,
+                placement,
+                context: None,
+                context_json: input.unwrap_or_default(),
+            };
+            print_choice(&nodes.connect().await?.decide(request).await?, output)?;
+        }
+        DecisionCommand::Report { name } => print_learned(
+            &nodes
+                .connect()
+                .await?
+                .get_learned(wire::GetLearnedRequest {
+                    workspace: workspace.to_owned(),
+                    name,
+                })
+                .await?,
+            output,
+        )?,
+        DecisionCommand::Evaluate {
+            placement,
+            policy,
+            seen,
+        } => {
+            let mut sums =
+                OffPolicy::new(&policy).map_err(|reason| anyhow!("--policy: {reason}"))?;
+            let n_bad = each_seen(
+                (&seen, Some(DECISION_CLOSED)),
+                (nodes, workspace),
+                |event| match event.properties.get("placement").and_then(Value::as_text)
+                    == Some(&placement)
+                {
+                    true => sums.add(&event).map_err(|reason| {
+                        anyhow!("the decision in event `{}`: {reason}", event.id)
+                    }),
+                    false => Ok(()),
+                },
+            )
+            .await?;
+            print_evaluation(&sums.evaluation().with_context(|| format!("no event `{DECISION_CLOSED}` of `{placement}` has an arm that this policy would choose"))?, output)?;
+            return Ok(ExitCode::from(u8::from(n_bad > 0)));
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn print_choice(choice: &wire::DecideResponse, output: Output) -> anyhow::Result<()> {
+    if output.is_json() {
+        return output.json(choice);
+    }
+    match choice.arms.first() {
+        None => output.text("show nothing")?,
+        Some(first) => {
+            let id = if choice.decision_id.is_empty() {
+                String::new()
+            } else {
+                format!(" (decision {})", choice.decision_id)
+            };
+            output.text(&format!("show {}{id}", first.arm))?;
+            output.table(
+                &["arm", "chance", "why"],
+                choice
+                    .arms
+                    .iter()
+                    .map(|it| {
+                        vec![
+                            it.arm.clone(),
+                            format!("{:.2}", it.propensity),
+                            it.reason.clone(),
+                        ]
+                    })
+                    .collect(),
+            )?;
+        }
+    }
+    choice.remarks.iter().try_for_each(|it| output.text(it))
+}
+
+fn print_learned(learned: &wire::GetLearnedResponse, output: Output) -> anyhow::Result<()> {
+    if output.is_json() {
+        return output.json(learned);
+    }
+    let arms = learned.arms.iter().map(|it| {
+        let bounds = it
+            .low
+            .zip(it.high)
+            .map_or("too few cases".to_owned(), |(low, high)| {
+                format!("{low:.4} to {high:.4}")
+            });
+        vec![
+            it.arm.clone(),
+            it.cases.to_string(),
+            it.harmed.to_string(),
+            format!("{:.4}", it.value),
+            bounds,
+            it.verdict.clone(),
+        ]
+    });
+    if !learned.arms.is_empty() {
+        output.table(
+            &["arm", "cases", "harmed", "reward", "bounds", "verdict"],
+            arms.collect(),
+        )?;
+    }
+    let tenths = learned.calibration.iter().map(|it| {
+        vec![
+            it.fate.clone(),
+            it.cases.to_string(),
+            format!("{:.2}", it.foreseen),
+            format!("{:.2}", it.met),
+        ]
+    });
+    match (learned.calibration.is_empty(), learned.arms.is_empty()) {
+        (false, _) => output.table(
+            &["prediction", "cases", "foreseen", "came true"],
+            tenths.collect(),
+        ),
+        (true, true) => output.text("the time of no prediction has passed yet"),
+        (true, false) => Ok(()),
+    }
+}
+
+fn print_evaluation(found: &Evaluation, output: Output) -> anyhow::Result<()> {
+    if found.effective_decisions < TRUSTED.0 || !TRUSTED.1.contains(&found.coverage) {
+        remark(
+            "the log has tried too little of what this policy does: let the placement `explore` for longer",
+        );
+    }
+    if output.is_json() {
+        return output.json(found);
+    }
+    output.text(&format!(
+        "{} decisions, which count as {:.0} of this policy",
+        found.decisions, found.effective_decisions
+    ))?;
+    let rows = [
+        ("as logged", &found.logged),
+        ("this policy, weighted", &found.weighted),
+        ("this policy, self-normalised", &found.normalised),
+    ];
+    output.table(
+        &["estimate", "reward", "95 % interval"],
+        rows.map(|(name, it)| {
+            vec![
+                name.to_owned(),
+                format!("{:.4}", it.value),
+                format!("{:.4} to {:.4}", it.low, it.high),
+            ]
+        })
+        .into(),
+    )
+}

@@ -1,0 +1,25 @@
+//! Decisions, and what was learned.
+
+use journey_proto::v1 as wire;
+use journey_proto::v1::decision_service_client::DecisionServiceClient;
+use journey_transport::CallChannel;
+
+use super::{Client, bounded};
+use crate::error::ClientError;
+use crate::limits::DECODED_SIZE_BYTES_MAX;
+
+impl Client {
+    fn decision_service(&self) -> DecisionServiceClient<CallChannel> {
+        DecisionServiceClient::new(self.channel.clone())
+            .max_decoding_message_size(DECODED_SIZE_BYTES_MAX)
+    }
+
+    unary!(
+        /// What to show now.
+        decide, decision_service, DecideRequest => DecideResponse
+    );
+    unary!(
+        /// How arms have done, and how true predictions have come.
+        get_learned, decision_service, GetLearnedRequest => GetLearnedResponse
+    );
+}

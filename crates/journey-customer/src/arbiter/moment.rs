@@ -1,0 +1,78 @@
+//! The right moment: a question is asked once, within its budget and in no struggle; `placement: best` waits for
+//! the hour at which the customer responds.
+
+use journey_model::limits::DEFER_SPAN_DEFAULT;
+use journey_model::{DailyTime, HoldAction, WeekdaySet, local_hour_and_weekday, until_local};
+use journey_types::{Channel, TimeSpan, Timestamp, Value};
+
+use super::{Hold, Intent, IntentOrigin, Reason, Verdict};
+use crate::turn::Turn;
+
+impl Intent<'_> {
+    /// The trait that it asks for, unless it only takes the place of a message that failed.
+    pub(crate) fn question(&self) -> Option<&str> {
+        self.message
+            .ask
+            .as_ref()
+            .filter(|_| !matches!(self.origin, IntentOrigin::Fallback { .. }))?;
+        self.scope.vars.get(self.step.id.as_str())?.as_text()
+    }
+}
+
+pub(super) fn suits_question(
+    turn: &Turn<'_>,
+    intent: &Intent<'_>,
+    _channels: &[Channel],
+) -> Verdict {
+    let Some((ask, question)) = intent.message.ask.as_ref().zip(intent.question()) else {
+        return Verdict::Allow;
+    };
+    let (state, struggles) = (turn.state(), &turn.state().care.struggles);
+    if state.next_question(ask) != Some(question) {
+        return Verdict::Refuse(Reason::NothingToAsk);
+    }
+    if state
+        .learning
+        .asked
+        .values()
+        .filter(|at| turn.stamp.since(**at) < ask.per)
+        .count()
+        >= ask.max
+    {
+        return Verdict::Refuse(Reason::AskedEnough);
+    }
+    let until = struggles.look_at.filter(|_| !struggles.episodes.is_empty());
+    until.map_or(Verdict::Allow, |until| {
+        hold(
+            until.max(turn.stamp.plus(TimeSpan::from_ms(1))),
+            Reason::Struggle(struggles.words(None, turn.stamp)),
+        )
+    })
+}
+
+/// Only for the first such hour: what holds it then does not make it wait another day.
+pub(super) fn is_her_hour(turn: &Turn<'_>, intent: &Intent<'_>, _channels: &[Channel]) -> Verdict {
+    let (true, IntentOrigin::Step { since }) = (intent.message.is_placed_best, intent.origin)
+    else {
+        return Verdict::Allow;
+    };
+    let (zone, habits) = (turn.zone(None), turn.habits());
+    let Some(Value::Int(hour @ 0..=23)) = habits.get("hour") else {
+        return Verdict::Allow;
+    };
+    let came_in_it =
+        local_hour_and_weekday(since, zone).is_some_and(|(then, _)| i64::from(then) == *hour);
+    let until = DailyTime::parse(&format!("{hour:02}:00"))
+        .map(|time| until_local(since, time, WeekdaySet::ALL, zone));
+    until
+        .filter(|it| *it > turn.stamp && !came_in_it)
+        .map_or(Verdict::Allow, |until| hold(until, Reason::BetterHour))
+}
+
+fn hold(until: Timestamp, reason: Reason) -> Verdict {
+    Verdict::Hold(Hold {
+        until,
+        action: HoldAction::Defer(DEFER_SPAN_DEFAULT),
+        reason,
+    })
+}

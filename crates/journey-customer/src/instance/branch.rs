@@ -1,0 +1,88 @@
+//! A branch of a `parallel` is an instance of its own beside the one that waits for it, so timers, pauses and
+//! merges know nothing of branches. Goals, messages and experiments belong to the root.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_types::{InstanceNumber, StepId, TimeSpan};
+
+use super::{Instance, WaitState};
+use crate::steering::forget_ended;
+use crate::{Count, CustomerState, InstanceRef, Traces};
+
+/// A branch begins or ends.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum BranchFact {
+    /// It begins as a copy of its parent.
+    Forked {
+        /// The new one.
+        branch: InstanceRef,
+        /// Who waits for it.
+        parent: InstanceNumber,
+        /// Where it begins.
+        step: StepId,
+    },
+    /// It is gone.
+    Joined {
+        /// Which.
+        branch: InstanceRef,
+        /// Where it stood, unless it has come to its end.
+        left: Option<StepId>,
+        /// Whether it was parked there.
+        was_parked: bool,
+    },
+}
+
+impl BranchFact {
+    pub(crate) fn traces(&self) -> Traces<'_> {
+        match self {
+            Self::Forked { branch, step, .. } => Traces::of(
+                branch,
+                Count::MovedIn {
+                    step,
+                    is_parked: false,
+                    joins_another: true,
+                },
+            ),
+            Self::Joined {
+                branch,
+                left,
+                was_parked,
+            } => Traces::of(branch, Count::Joined(left.as_ref(), *was_parked)),
+        }
+    }
+
+    pub(crate) fn apply(&self, state: &mut CustomerState) {
+        match self {
+            Self::Forked {
+                branch,
+                parent,
+                step,
+            } => {
+                let copied = state
+                    .instances
+                    .get(parent)
+                    .expect("only who runs has branches");
+                let instance = Instance {
+                    number: branch.number,
+                    parent: Some(*parent),
+                    step: step.clone(),
+                    step_entered_at: state.stamp,
+                    delayed_by: TimeSpan::ZERO,
+                    moved_by: BTreeMap::new(),
+                    wait: WaitState::default(),
+                    open_goals: BTreeMap::new(),
+                    is_beside: true,
+                    held_back: None,
+                    ..Instance::clone(copied)
+                };
+                state.next_instance = branch.number.next();
+                state.instances.insert(branch.number, Arc::new(instance));
+            }
+            Self::Joined { branch, .. } => {
+                state.instances.remove(&branch.number);
+                forget_ended(state, branch.number);
+            }
+        }
+    }
+}

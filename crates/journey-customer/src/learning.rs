@@ -1,0 +1,146 @@
+//! What is learned of one customer, and from all of them (JOURNEYS section 16).
+//!
+//! ```text
+//!   a decision or forecast ─► trial, open with its customer ─► window closes ─► sums of the partition
+//!          ▲                                                                          │
+//!          └────────────── models ◄── every node adds up those of all partitions ◄────┘
+//! ```
+
+mod choice;
+mod fact;
+mod habits;
+mod model;
+mod sums;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use journey_model::Ask;
+use journey_types::{EventName, InstanceNumber, JourneyId, Timestamp, Value};
+
+pub(crate) use self::choice::rank;
+pub use self::choice::{Choice, Question, RankedArm};
+pub use self::fact::LearningFact;
+pub use self::habits::Habit;
+pub use self::model::{ArmStanding, Learned, Model, half_width};
+pub use self::sums::{ModelKey, Sums};
+use crate::CustomerState;
+use crate::measure::{Measure, RECORD_SIZE_BYTES};
+use crate::part::{Empty, MeasureInMemory};
+
+/// What may become of an instance within the time of a prediction; one of them does.
+pub const FATES: [&str; 3] = ["goal", "leave", "give_up"];
+
+/// The part of a customer's state.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct Learning {
+    /// Trials whose window has not closed, the oldest first.
+    pub open: Vec<Arc<Trial>>,
+    /// The latest that were learned from: an erasure takes them out again.
+    pub taught: VecDeque<Arc<Trial>>,
+    /// By kind and value, such as `channel:email`.
+    pub habits: BTreeMap<String, Habit>,
+    /// When she was asked for each trait.
+    pub asked: BTreeMap<String, Timestamp>,
+}
+
+/// A decision or a forecast, and what has come of it.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Trial {
+    /// Outcomes name it.
+    pub id: String,
+    /// The placement; of a forecast the journey.
+    pub subject: JourneyId,
+    /// What was chosen; of a forecast the step.
+    pub arm: String,
+    /// See [`journey_model::shape_of`].
+    pub shape: u64,
+    /// In the order of their names.
+    pub features: Vec<f64>,
+    /// With which chance the arm was chosen.
+    pub propensity: f64,
+    /// Of a forecast: the chance of each of the [`FATES`].
+    pub foreseen: Vec<f64>,
+    /// For the decision log.
+    pub inputs: BTreeMap<String, Value>,
+    /// The instance whose goals count.
+    pub instance: Option<InstanceNumber>,
+    /// An event that counts in their place.
+    pub rewarded_by: Option<EventName>,
+    /// Until when.
+    pub closes_at: Timestamp,
+    /// What has come of it, once something has.
+    pub reward: Option<f64>,
+    /// Whether she was upset or something failed; of a forecast, whether she left.
+    pub is_harmed: bool,
+}
+
+impl Trial {
+    pub(crate) const fn is_forecast(&self) -> bool {
+        !self.foreseen.is_empty()
+    }
+}
+
+impl Learning {
+    pub(crate) fn unite(&mut self, other: Self) {
+        self.open.extend(other.open);
+        self.taught.extend(other.taught);
+        self.asked.extend(other.asked);
+        other
+            .habits
+            .into_iter()
+            .for_each(|(name, habit)| self.add_habit(name, habit));
+    }
+}
+
+impl CustomerState {
+    /// The trait that an `ask` would ask for now.
+    pub(crate) fn next_question<'a>(&self, ask: &'a Ask) -> Option<&'a str> {
+        let is_missing = |name: &String| {
+            self.profile
+                .traits
+                .get(name)
+                .is_none_or(|it| *it == Value::Null || it.as_text() == Some(""))
+        };
+        ask.traits
+            .iter()
+            .find(|it| is_missing(it) && !self.learning.asked.contains_key(*it))
+            .map(String::as_str)
+    }
+}
+
+impl Empty for Learning {
+    const EMPTY: &'static Self = &Self {
+        open: Vec::new(),
+        taught: VecDeque::new(),
+        habits: BTreeMap::new(),
+        asked: BTreeMap::new(),
+    };
+}
+
+impl Measure for Trial {
+    fn size_bytes(&self) -> usize {
+        2 * RECORD_SIZE_BYTES
+            + self.arm.len()
+            + size_of_val(&*self.features)
+            + self.inputs.size_bytes()
+    }
+}
+
+impl Measure for Learning {
+    fn size_bytes(&self) -> usize {
+        let names = self
+            .habits
+            .keys()
+            .chain(self.asked.keys())
+            .map(|it| RECORD_SIZE_BYTES + it.len());
+        self.open.size_bytes() + self.taught.size_bytes() + names.sum::<usize>()
+    }
+}
+
+impl MeasureInMemory for Learning {
+    fn memory_size_bytes(&self) -> usize {
+        // Small maps take whole nodes.
+        4 * self.size_bytes()
+    }
+}

@@ -1,0 +1,151 @@
+//! Ranks arms. First every arm gets its chance, then one is drawn by these: so the propensity that is logged is exact.
+
+use std::collections::BTreeMap;
+
+use journey_model::{DecisionPoint, Learn};
+use journey_types::{CustomerId, JourneyId, Value};
+
+use super::ArmStanding;
+use crate::limits::{PROPENSITY_MIN, THOMPSON_DRAWS};
+
+/// Standard errors that `linucb` adds to what it expects.
+const OPTIMISM: f64 = 2.0;
+
+/// What a page or an app asks.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Question {
+    /// For where.
+    pub placement: JourneyId,
+    /// Expressions read it as `input`.
+    pub context: BTreeMap<String, Value>,
+}
+
+/// The answer.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct Choice {
+    /// Under which the outcome comes back; empty where nothing is remembered.
+    pub id: String,
+    /// The chosen one, then the others from the best on.
+    pub arms: Vec<RankedArm>,
+    /// Why arms are left out, and what could not be read.
+    pub remarks: Vec<String>,
+    /// The person whom to ask instead, of an identifier that was merged.
+    pub merged_into: Option<CustomerId>,
+}
+
+/// An arm that may be offered.
+#[derive(Debug, Clone, PartialEq)]
+pub struct RankedArm {
+    /// Its name.
+    pub arm: String,
+    /// Its score, or the reward that is expected.
+    pub score: f64,
+    /// The standard error of what is expected.
+    pub uncertainty: f64,
+    /// Its chance of being chosen.
+    pub propensity: f64,
+    /// For people.
+    pub reason: String,
+}
+
+/// Ranks those that may be offered, each with its score.
+pub(crate) fn rank(
+    point: &DecisionPoint,
+    mut offered: Vec<(&str, f64, ArmStanding<'_>)>,
+    features: &[f64],
+    seed: u64,
+) -> Vec<RankedArm> {
+    offered.sort_by(|one, other| other.1.total_cmp(&one.1));
+    let arms = offered.into_iter().map(|(arm, score, standing)| {
+        let (expected, error) = standing.model.estimate(features);
+        let error = error * standing.spread;
+        let (score, uncertainty, reason) = match point.learn {
+            Learn::None => (score, 0.0, format!("its score is {score}")),
+            Learn::Thompson | Learn::Linucb => (
+                expected,
+                error,
+                format!(
+                    "{expected:.3} ± {:.3} is expected after {} cases",
+                    2.0 * error,
+                    standing.model.cases()
+                ),
+            ),
+        };
+        RankedArm {
+            arm: arm.to_owned(),
+            score,
+            uncertainty,
+            propensity: 0.0,
+            reason,
+        }
+    });
+    let mut arms: Vec<RankedArm> = arms.collect();
+    if arms.is_empty() {
+        return arms;
+    }
+    arms.sort_by(|one, other| other.score.total_cmp(&one.score));
+    let mut chance = Chance(seed);
+    let votes = votes(point.learn, &arms, &mut chance);
+    let (n_arms, n_votes) = (arms.len() as f64, votes.iter().sum::<f64>());
+    let least = if point.explore > 0.0 {
+        (point.explore / n_arms).max(PROPENSITY_MIN)
+    } else {
+        0.0
+    };
+    for (arm, votes) in arms.iter_mut().zip(votes) {
+        arm.propensity = least + (1.0 - least * n_arms) * votes / n_votes;
+    }
+    let mut left = chance.uniform();
+    let chosen = arms
+        .iter()
+        .position(|it| {
+            left -= it.propensity;
+            left < 0.0
+        })
+        .unwrap_or(0);
+    if arms[chosen].score < arms[0].score {
+        arms[chosen].reason.push_str("; it is tried to learn more");
+    }
+    arms[..=chosen].rotate_right(1);
+    arms
+}
+
+fn votes(learn: Learn, arms: &[RankedArm], chance: &mut Chance) -> Vec<f64> {
+    let mut votes = vec![0.0; arms.len()];
+    let mut worths = votes.clone();
+    // Equals share: while no window has closed, all arms are.
+    let mut vote = |errors: &mut dyn FnMut() -> f64| {
+        worths
+            .iter_mut()
+            .zip(arms)
+            .for_each(|(worth, it)| *worth = it.score + errors() * it.uncertainty);
+        let most = worths.iter().copied().fold(f64::MIN, f64::max);
+        votes
+            .iter_mut()
+            .zip(&worths)
+            .for_each(|(votes, worth)| *votes += f64::from(*worth >= most));
+    };
+    match learn {
+        Learn::None => votes[0] = 1.0,
+        Learn::Linucb => vote(&mut || OPTIMISM),
+        Learn::Thompson => (0..THOMPSON_DRAWS).for_each(|_| vote(&mut || chance.normal())),
+    }
+    votes
+}
+
+/// The generator SplitMix64: the same draws from a seed on every machine.
+struct Chance(u64);
+
+impl Chance {
+    fn uniform(&mut self) -> f64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        ((mixed ^ (mixed >> 31)) >> 11) as f64 / (1_u64 << 53) as f64
+    }
+
+    /// Near enough: three uniform draws have a variance of a quarter.
+    fn normal(&mut self) -> f64 {
+        2.0 * (self.uniform() + self.uniform() + self.uniform() - 1.5)
+    }
+}

@@ -1,0 +1,104 @@
+//! The facts of learning, and what they do to the state.
+
+use std::sync::Arc;
+
+use journey_types::DefinitionVersion;
+
+use super::{Habit, Trial};
+use crate::frozen::TAUGHT_TRIALS_MAX;
+use crate::{Count, CustomerState, Traces};
+
+/// Something is tried, or learned.
+#[derive(Debug, Clone, PartialEq)]
+pub enum LearningFact {
+    /// A decision or forecast was made.
+    Opened {
+        /// Which.
+        trial: Arc<Trial>,
+        /// Why this arm, for people.
+        reason: String,
+    },
+    /// Something has come of an open one.
+    Marked {
+        /// Which.
+        id: String,
+        /// Its reward from now on.
+        reward: Option<f64>,
+        /// Whether it has harmed.
+        is_harmed: bool,
+    },
+    /// Its window has closed, and it counts.
+    Closed(Arc<Trial>),
+    /// It counts no more.
+    Unlearned(Arc<Trial>),
+    /// A habit is as this says.
+    HabitSet {
+        /// Which.
+        name: String,
+        /// `None`: it is forgotten.
+        habit: Option<Habit>,
+    },
+    /// She was asked for this trait.
+    Asked(String),
+}
+
+impl LearningFact {
+    pub(crate) fn traces(&self) -> Traces<'_> {
+        let counting = |trial, sign| {
+            let trial: &Trial = trial;
+            Traces::new().carrying(trial).counting(
+                &trial.subject,
+                DefinitionVersion::new(0),
+                Count::Trial(trial, sign),
+            )
+        };
+        match self {
+            Self::Opened { trial, .. } if trial.is_forecast() => Traces::new().carrying(trial),
+            Self::Opened { trial, reason } => trial
+                .instance
+                .map_or(Traces::new().told(), |it| Traces::new().told_of(it))
+                .carrying(trial)
+                .and_carrying(reason),
+            Self::Closed(trial) => counting(&**trial, 1),
+            Self::Unlearned(trial) => counting(&**trial, -1),
+            Self::Marked { id: name, .. } | Self::HabitSet { name, .. } | Self::Asked(name) => {
+                Traces::new().carrying(name)
+            }
+        }
+    }
+
+    pub(crate) fn apply(&self, state: &mut CustomerState) {
+        let learning = &mut *state.learning;
+        match self {
+            Self::Opened { trial, .. } => learning.open.push(Arc::clone(trial)),
+            Self::Marked {
+                id,
+                reward,
+                is_harmed,
+            } => {
+                for trial in learning
+                    .open
+                    .iter_mut()
+                    .filter(|it| it.id == *id)
+                    .map(Arc::make_mut)
+                {
+                    (trial.reward, trial.is_harmed) = (*reward, *is_harmed);
+                }
+            }
+            Self::Closed(trial) => {
+                learning.open.retain(|it| it.id != trial.id);
+                learning.taught.push_back(Arc::clone(trial));
+                learning
+                    .taught
+                    .drain(..learning.taught.len().saturating_sub(TAUGHT_TRIALS_MAX));
+            }
+            Self::Unlearned(trial) => learning.taught.retain(|it| it.id != trial.id),
+            Self::HabitSet {
+                name,
+                habit: Some(habit),
+            } => learning.habits.extend([(name.clone(), *habit)]),
+            Self::HabitSet { name, habit: None } => learning.habits.retain(|it, _| it != name),
+            Self::Asked(name) => learning.asked.extend([(name.clone(), state.stamp)]),
+        }
+    }
+}

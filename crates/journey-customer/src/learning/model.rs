@@ -1,0 +1,241 @@
+//! What is read off sums: ridge regression with its uncertainty, and bounds that hold at every look.
+
+use std::collections::BTreeMap;
+
+use journey_model::{DecisionPoint, shape_of};
+use journey_types::{JourneyId, WorkspaceId};
+
+use super::sums::Term;
+use super::{ModelKey, Sums};
+
+/// The chance that some bound of a placement is ever wrong.
+const ERROR_CHANCE: f64 = 0.05;
+
+/// After how many cases the bounds of an arm are tightest for their number.
+const TIGHTEST_AT: f64 = 1_000.0;
+
+/// With fewer cases, or fewer expected outcomes among them, chance is not yet spread evenly to both sides.
+const CASES_MIN: f64 = 30.0;
+const OUTCOMES_MIN: f64 = 10.0;
+
+/// The models of all placements and journeys.
+#[derive(Debug, Default)]
+pub struct Learned(BTreeMap<(JourneyId, ModelKey), Model>);
+
+/// Of one arm or fate.
+#[derive(Debug, Default)]
+pub struct Model {
+    terms: Vec<f64>,
+    /// The rows of `L`, where `L·Lᵀ = Σx·xᵀ + I`.
+    factor: Vec<Vec<f64>>,
+    /// `L⁻¹·Σr·x`.
+    solved: Vec<f64>,
+}
+
+/// How an arm has done.
+#[derive(Debug)]
+pub struct ArmStanding<'l> {
+    /// Its sums.
+    pub model: &'l Model,
+    /// How far single rewards of the placement lie from their mean.
+    pub spread: f64,
+    /// Its mean reward, had everybody got it to whom it could be offered.
+    pub value: f64,
+    /// Around that, once there are cases enough.
+    pub bounds: Option<(f64, f64)>,
+    /// Whether it harms more often than the others, beyond chance.
+    pub is_retired: bool,
+}
+
+/// Half of the way from bound to bound for the mean of so many, which vary so much each: the normal-mixture
+/// confidence sequence of Waudby-Smith and others, which may be read after every case.
+#[must_use]
+pub fn half_width(cases: f64, variance: f64, (error_chance, tightest_at): (f64, f64)) -> f64 {
+    let log = -2.0 * error_chance.ln();
+    let rho2 = (log + log.ln() + 1.0) / tightest_at;
+    let k = cases * rho2 + 1.0;
+    (2.0 * variance * k / (cases.powi(2) * rho2) * (k.sqrt() / error_chance).ln()).sqrt()
+}
+
+impl Learned {
+    /// Of the sums of all partitions.
+    pub fn of(parts: impl IntoIterator<Item = (JourneyId, ModelKey, Sums)>) -> Self {
+        let mut all: BTreeMap<_, Sums> = BTreeMap::new();
+        for (subject, key, sums) in parts {
+            all.entry((subject, key)).or_default().add(&sums);
+        }
+        Self(
+            all.into_iter()
+                .map(|(key, sums)| (key, Model::of(&sums)))
+                .filter(|(_, it)| it.cases() > 0.0)
+                .collect(),
+        )
+    }
+
+    /// An empty one where nothing is learned.
+    #[must_use]
+    pub fn model(
+        &self,
+        (workspace, subject, shape): (&WorkspaceId, &JourneyId, u64),
+        name: &str,
+    ) -> &Model {
+        static EMPTY: Model = Model {
+            terms: Vec::new(),
+            factor: Vec::new(),
+            solved: Vec::new(),
+        };
+        self.0
+            .get(&(
+                subject.clone(),
+                ModelKey {
+                    workspace: workspace.clone(),
+                    shape,
+                    name: name.to_owned(),
+                },
+            ))
+            .unwrap_or(&EMPTY)
+    }
+
+    /// Of each arm, in listed order.
+    #[must_use]
+    pub fn standings(
+        &self,
+        workspace: &WorkspaceId,
+        point: &DecisionPoint,
+    ) -> Vec<ArmStanding<'_>> {
+        let of = (
+            workspace,
+            &point.placement,
+            shape_of(&point.features, point.window),
+        );
+        let models: Vec<&Model> = point.arms.iter().map(|arm| self.model(of, arm)).collect();
+        let [n, rewarded, harmed, r, rr] =
+            [Term::Cases, Term::Rewarded, Term::Harmed, Term::R, Term::Rr]
+                .map(|term| models.iter().map(|it| it.get(term)).sum::<f64>());
+        // With one toss of a coin, so that it is never 0.
+        let variance = ((rr - r * r / n.max(1.0)).max(0.0) + 0.25) / (n + 1.0);
+        let level = (ERROR_CHANCE / models.len() as f64, TIGHTEST_AT);
+        let standings = models.into_iter().map(|model| {
+            let [w, wr, ww, wwr, wwrr] =
+                [Term::W, Term::Wr, Term::Ww, Term::Wwr, Term::Wwrr].map(|term| model.get(term));
+            let (value, n_effective) = (wr / w.max(1.0), w * w / ww.max(1.0));
+            let own_variance = (wwrr - 2.0 * value * wwr) / ww + value * value;
+            let has_bounds = n_effective >= CASES_MIN && n_effective * rewarded / n >= OUTCOMES_MIN;
+            let half =
+                has_bounds.then(|| half_width(n_effective, own_variance.max(variance), level));
+            let (n_own, n_others) = (model.cases(), n - model.cases());
+            // Without chance an arm for those in trouble would be taken for its cause.
+            let is_retired = point.explore > 0.0
+                && model.harmed() >= OUTCOMES_MIN
+                && n_own.min(n_others) >= CASES_MIN
+                && {
+                    let (share, excess) = (
+                        harmed / n,
+                        model.harmed() / n_own - (harmed - model.harmed()) / n_others,
+                    );
+                    excess > half_width(n_own * n_others / n, share * (1.0 - share), level)
+                };
+            ArmStanding {
+                model,
+                spread: variance.sqrt(),
+                value,
+                bounds: half.map(|it| (value - it, value + it)),
+                is_retired,
+            }
+        });
+        standings.collect()
+    }
+}
+
+impl Model {
+    fn of(sums: &Sums) -> Self {
+        let terms = sums.numbers();
+        let rest = terms.get(Term::COUNT..).unwrap_or_default();
+        let size = (1..)
+            .take_while(|size| size * (size + 3) / 2 <= rest.len())
+            .count();
+        let mut model = Self::default();
+        for at in 0..size {
+            let products = &rest[size + at * (at + 1) / 2..];
+            let mut row = model.solve(products);
+            // The ridge keeps it at 1 and more, but for rounding.
+            row.push((products[at] + 1.0 - dot(&row, &row)).max(1.0).sqrt());
+            model.factor.push(row);
+        }
+        Self {
+            solved: model.solve(rest),
+            terms,
+            ..model
+        }
+    }
+
+    /// `L⁻¹·vector`.
+    fn solve(&self, vector: &[f64]) -> Vec<f64> {
+        let mut solved = Vec::with_capacity(self.factor.len() + 1);
+        for (row, value) in self.factor.iter().zip(vector) {
+            solved.push((value - dot(row, &solved)) / row[solved.len()]);
+        }
+        solved
+    }
+
+    fn get(&self, term: Term) -> f64 {
+        self.terms.get(term as usize).copied().unwrap_or_default()
+    }
+
+    /// Trials that it has learned from.
+    #[must_use]
+    pub fn cases(&self) -> f64 {
+        self.get(Term::Cases)
+    }
+
+    /// Those of them that harmed.
+    #[must_use]
+    pub fn harmed(&self) -> f64 {
+        self.get(Term::Harmed)
+    }
+
+    /// Of a model that checks forecasts: the mean chance that was foreseen, and the share that came true.
+    #[must_use]
+    pub fn foreseen_and_met(&self) -> Option<(f64, f64)> {
+        // Behind the two of `r·x`, and `1·1`.
+        Some((
+            self.terms.get(Term::COUNT + 3)? / self.cases(),
+            self.get(Term::R) / self.cases(),
+        ))
+    }
+
+    /// The reward to be expected, and its standard error where single rewards spread by 1.
+    pub(crate) fn estimate(&self, features: &[f64]) -> (f64, f64) {
+        let x = [&[1.0], features].concat();
+        let x = if self.factor.is_empty() {
+            x
+        } else {
+            self.solve(&x)
+        };
+        (dot(&x, &self.solved), dot(&x, &x).sqrt())
+    }
+
+    /// The chance of a fate, and its bounds: Wilson's, for as many cases as are like this one.
+    pub(crate) fn chance(&self, features: &[f64]) -> [f64; 3] {
+        if self.cases() < CASES_MIN {
+            return [(self.get(Term::R) + 1.0) / (self.cases() + 3.0), 0.0, 1.0];
+        }
+        let (chance, error) = self.estimate(features);
+        let (chance, k) = (
+            if chance > 0.0 { chance.min(1.0) } else { 0.0 },
+            (1.96 * error).powi(2),
+        );
+        let half = (k * chance * (1.0 - chance) + k * k / 4.0).sqrt();
+        [
+            chance,
+            (chance + k / 2.0 - half) / (1.0 + k),
+            (chance + k / 2.0 + half) / (1.0 + k),
+        ]
+    }
+}
+
+fn dot(one: &[f64], other: &[f64]) -> f64 {
+    one.iter()
+        .zip(other)
+        .fold(0.0, |sum, (one, other)| sum + one * other)
+}

@@ -1,0 +1,58 @@
+//! What is said of branches and of learning.
+
+use crate::phrases::{Phrase, Phrases};
+use crate::{BranchFact, LearningFact};
+
+pub(super) fn branch(fact: &BranchFact, out: &mut Phrases) {
+    match fact {
+        BranchFact::Forked {
+            branch,
+            parent,
+            step,
+        } => out.say(
+            Phrase::Forked,
+            &[
+                &branch.number.to_string(),
+                &parent.to_string(),
+                step.as_str(),
+            ]
+            .map(Into::into),
+        ),
+        BranchFact::Joined { branch, .. } => {
+            out.say(Phrase::Joined, &[branch.number.to_string().as_str().into()])
+        }
+    }
+}
+
+pub(super) fn learning(fact: &LearningFact, out: &mut Phrases) {
+    let words = match fact {
+        LearningFact::Opened { trial, reason } if !trial.is_forecast() => {
+            let propensity = format!("{:.2}", trial.propensity);
+            return out.say(
+                Phrase::Chosen,
+                &[
+                    trial.arm.as_str(),
+                    trial.subject.as_str(),
+                    &propensity,
+                    reason,
+                ]
+                .map(Into::into),
+            );
+        }
+        // No timeline keeps the others.
+        LearningFact::Opened { trial, .. } => format!("a forecast at {}", trial.arm),
+        LearningFact::Marked { .. } => "a trial has an outcome".to_owned(),
+        LearningFact::Closed(trial) => format!(
+            "{} learns: {} brought {}",
+            trial.subject,
+            trial.arm,
+            trial.reward.unwrap_or_default()
+        ),
+        LearningFact::Unlearned(trial) => {
+            format!("{} unlearns a case of {}", trial.subject, trial.arm)
+        }
+        LearningFact::HabitSet { name, .. } => format!("that counts for the habit {name}"),
+        LearningFact::Asked(name) => format!("asked for {name}"),
+    };
+    out.say(Phrase::Text, &[words.as_str().into()]);
+}

@@ -1,0 +1,44 @@
+//! `start_journey`: the customer enters another journey in the same turn, under that one's rules.
+
+use journey_model::StartStep;
+use journey_types::EnrollmentId;
+use journey_types::limits::EMIT_DEPTH_MAX;
+
+use super::{StepFailure, work};
+use crate::turn::{EvaluationSubject, Position, Turn};
+use crate::{Departure, Enrollment, key};
+
+pub(super) fn run<'a>(
+    turn: &mut Turn<'a>,
+    position: &Position<'a>,
+    start: &StartStep,
+) -> Result<(), StepFailure> {
+    let plan = turn
+        .plan_to_enter(&start.journey)
+        .ok_or_else(|| format!("no journey `{}` is published", start.journey))?;
+    start.misfit(plan).map_or(Ok(()), Err)?;
+    if usize::from(turn.depth_of_raised()) > EMIT_DEPTH_MAX {
+        return Err(format!(
+            "journeys start journeys more than {EMIT_DEPTH_MAX} deep"
+        ));
+    }
+    let key = start.key.as_ref().map(|it| {
+        let value = turn
+            .evaluate(it, EvaluationSubject::of(&position.instance, position.plan))
+            .map_err(|error| error.reason)?;
+        key::of_value(value).ok_or_else(|| format!("`{}` gives no key", it.source()))
+    });
+    let key = key.transpose()?;
+    let id = EnrollmentId::new(format!("started-{}", turn.state().last_sequence))
+        .expect("a word and a number");
+    let enrollment = Enrollment {
+        journey: start.journey.clone(),
+        id,
+        input: work::read_input(turn, position, &start.input)?,
+    };
+    enrollment.validate()?;
+    // First, since the entry may restart this very journey.
+    turn.go(position, Departure::Done, position.step.next);
+    turn.start(enrollment, key);
+    Ok(())
+}

@@ -1,0 +1,142 @@
+//! `parallel`: branches begin together, share their variables, and end with who waits for them.
+
+use std::sync::Arc;
+
+use journey_model::{ParallelStep, StepIdx, StepKind};
+use journey_types::limits::INSTANCES_PER_CUSTOMER_MAX;
+use journey_types::{InstanceNumber, StepId, Value};
+
+use super::{Position, Turn};
+use crate::step::{StepFailure, work};
+use crate::{BranchFact, Departure, Instance, InstanceFact, InstanceRef};
+
+impl<'a> Turn<'a> {
+    pub(crate) fn fork(
+        &mut self,
+        at: &Position<'a>,
+        parallel: &ParallelStep,
+    ) -> Result<(), StepFailure> {
+        self.must_be_finalized()?;
+        let parent = at.instance.number;
+        self.end_branches_of(parent);
+        if self.state.instances.len() + parallel.branches.len() > INSTANCES_PER_CUSTOMER_MAX {
+            return Err(format!(
+                "with its branches the customer would have more than {INSTANCES_PER_CUSTOMER_MAX} instances"
+            ));
+        }
+        for idx in &parallel.branches {
+            let number = self.state.next_instance;
+            self.record(BranchFact::Forked {
+                branch: InstanceRef {
+                    number,
+                    ..at.instance_ref()
+                },
+                parent,
+                step: at.plan.step(*idx).id.clone(),
+            });
+            self.make_ready(number);
+        }
+        self.wait_on(at, Vec::new(), None);
+        Ok(())
+    }
+
+    /// A branch has come to its end.
+    pub(super) fn join_parent(&mut self, branch: &Instance, parent: InstanceNumber) {
+        self.end_branch(branch, None);
+        if let Some(at) = self.position(parent)
+            && let StepKind::Parallel(parallel) = &at.step.kind
+            && (parallel.joins_first || self.branches_of(parent).is_empty())
+        {
+            self.go(&at, Departure::Done, at.step.next);
+        }
+    }
+
+    pub(super) fn end_branches_of(&mut self, parent: InstanceNumber) {
+        for branch in self.branches_of(parent) {
+            self.end_branches_of(branch.number);
+            self.end_branch(&branch, Some(branch.step.clone()));
+        }
+    }
+
+    fn end_branch(&mut self, branch: &Instance, left: Option<StepId>) {
+        self.stop(branch.number);
+        work::recall(self, branch.number, "its branch ended");
+        self.record(BranchFact::Joined {
+            branch: branch.to_ref(),
+            left,
+            was_parked: branch.parked.is_some(),
+        });
+    }
+
+    fn branches_of(&self, parent: InstanceNumber) -> Vec<Arc<Instance>> {
+        self.state
+            .instances
+            .values()
+            .filter(|it| it.parent == Some(parent))
+            .cloned()
+            .collect()
+    }
+
+    /// Whether it is a branch, or has some.
+    pub(super) fn is_forked(&self, instance: &Instance) -> bool {
+        instance.parent.is_some() || !self.branches_of(instance.number).is_empty()
+    }
+
+    /// The instance that entered, of which this may be a branch.
+    pub(crate) fn root_of(&self, number: InstanceNumber) -> InstanceNumber {
+        self.state
+            .instances
+            .get(&number)
+            .and_then(|it| it.parent)
+            .map_or(number, |parent| self.root_of(parent))
+    }
+
+    pub(crate) fn root_ref(&self, instance: InstanceRef) -> InstanceRef {
+        InstanceRef {
+            number: self.root_of(instance.number),
+            ..instance
+        }
+    }
+
+    /// The branches below an instance, however deep.
+    pub(super) fn all_branches_of(&self, number: InstanceNumber) -> Vec<InstanceNumber> {
+        let own = self.branches_of(number).into_iter();
+        own.flat_map(|it| {
+            [it.number]
+                .into_iter()
+                .chain(self.all_branches_of(it.number))
+        })
+        .collect()
+    }
+
+    /// Writes a variable for an instance and all that are forked with it.
+    pub(crate) fn write_variable(
+        &mut self,
+        number: InstanceNumber,
+        name: &str,
+        value: Option<Value>,
+    ) {
+        let root = self.root_of(number);
+        for instance in self.all_branches_of(root) {
+            self.record(InstanceFact::VarChanged {
+                instance,
+                name: name.to_owned(),
+                value: value.clone(),
+            });
+        }
+        self.record(InstanceFact::VarChanged {
+            instance: root,
+            name: name.to_owned(),
+            value,
+        });
+    }
+
+    /// A branch skips only ahead on its own way, and who waits for branches not into one.
+    pub(super) fn may_skip(&self, at: &Position<'a>, to: StepIdx) -> bool {
+        let is_behind = |starts: &[StepIdx]| to.is_reached_from(starts, &at.plan.steps);
+        let is_in_branch =
+            matches!(&at.step.kind, StepKind::Parallel(it) if is_behind(&it.branches));
+        !is_in_branch
+            && (at.instance.parent.is_none() || is_behind(at.plan.step_idx(&at.step.id).as_slice()))
+    }
+}

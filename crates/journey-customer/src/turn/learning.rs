@@ -1,0 +1,212 @@
+//! Trials in a turn: outcomes mark them, and when their window closes they count.
+
+mod decisions;
+mod forecasts;
+mod habits;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_model::{DECISION_CLOSED, DECISION_OUTCOME, Features, Goal};
+use journey_types::{
+    CustomerEvent, EventName, InstanceNumber, StoredFormat, Timestamp, Value, draw,
+};
+
+use super::care::number;
+use super::{EvaluationSubject, Raising, Turn};
+use crate::limits::{LEARNED_NUMBER_MAX, OPEN_TRIALS_MAX};
+use crate::{Ending, LearningFact, Trial};
+
+impl Turn<'_> {
+    pub(crate) fn must_be_finalized(&self) -> Result<(), String> {
+        match self.context.stored_format >= StoredFormat::DECISIONS {
+            true => Ok(()),
+            false => {
+                Err("it needs a newer stored format: see `journeyctl upgrade status`".to_owned())
+            }
+        }
+    }
+
+    /// The id of the next trial, and its seed.
+    fn next_trial(&self) -> u64 {
+        let (key, moment) = (
+            &self.state.key,
+            format!("{} {}", self.state.last_sequence, self.stamp.unix_ms()),
+        );
+        draw([key.workspace.as_str(), key.customer.as_str(), &moment])
+    }
+
+    /// One that does not read is 0, and `tell` hears why.
+    fn read_features(
+        &self,
+        features: &Features,
+        subject: EvaluationSubject<'_>,
+        mut tell: impl FnMut(String),
+    ) -> Vec<f64> {
+        let read = features.iter().map(|(name, it)| {
+            let value = self
+                .evaluate(it, subject)
+                .map_err(|error| error.reason)
+                .and_then(|it| amount(&it));
+            value.unwrap_or_else(|reason| {
+                tell(format!("feature `{name}` counts as 0: {reason}"));
+                0.0
+            })
+        });
+        read.collect()
+    }
+
+    fn open_trial(&mut self, trial: Trial, reason: String) {
+        let open = &self.state.learning.open;
+        if let Some(soonest) = open
+            .iter()
+            .min_by_key(|it| it.closes_at)
+            .filter(|_| open.len() >= OPEN_TRIALS_MAX)
+            .cloned()
+        {
+            self.close_trial(&soonest);
+        }
+        self.record(LearningFact::Opened {
+            trial: Arc::new(trial),
+            reason,
+        });
+    }
+
+    pub(super) fn learn_from(&mut self, event: &CustomerEvent) {
+        self.note_response(event);
+        if self.state.learning.open.is_empty() {
+            return;
+        }
+        self.mark(
+            |it| it.rewarded_by.as_ref() == Some(&event.name),
+            Some(1.0),
+            false,
+        );
+        if event.name.as_str() == DECISION_OUTCOME {
+            let said = |name: &str| event.properties.get(name);
+            let has_failed = said("failed") == Some(&Value::Bool(true));
+            let reward = said("value").map_or((!has_failed).then_some(1.0), |it| amount(it).ok());
+            self.mark(
+                |it| said("decision_id").and_then(Value::as_text) == Some(&it.id),
+                reward,
+                has_failed,
+            );
+        }
+    }
+
+    pub(super) fn note_goal(&mut self, instance: InstanceNumber, goal: &Goal) {
+        let value = goal
+            .value
+            .as_ref()
+            .and_then(|it| amount(it).ok())
+            .unwrap_or(1.0);
+        self.mark(
+            |it| it.instance == Some(instance) && it.rewarded_by.is_none(),
+            Some(value),
+            false,
+        );
+    }
+
+    /// A step of an instance has failed; without one, the customer is upset.
+    pub(super) fn note_harm(&mut self, instance: Option<InstanceNumber>) {
+        let root = instance.map(|it| self.root_of(it));
+        self.mark(
+            |it| !it.is_forecast() && (root.is_none() || it.instance == root),
+            None,
+            true,
+        );
+    }
+
+    pub(super) fn note_ending(&mut self, instance: InstanceNumber, ending: &Ending) {
+        self.mark(
+            |it| it.is_forecast() && it.instance == Some(instance),
+            None,
+            matches!(ending, Ending::Exited(_)),
+        );
+    }
+
+    /// Of several rewards the greatest counts, so a second click adds nothing.
+    fn mark(&mut self, is_meant: impl Fn(&Trial) -> bool, reward: Option<f64>, is_harmed: bool) {
+        let meant = self
+            .state
+            .learning
+            .open
+            .iter()
+            .filter(|it| self.stamp <= it.closes_at && is_meant(it));
+        for trial in meant
+            .filter(|it| reward > it.reward || (is_harmed && !it.is_harmed))
+            .cloned()
+            .collect::<Vec<_>>()
+        {
+            let reward = if reward > trial.reward {
+                reward
+            } else {
+                trial.reward
+            };
+            self.record(LearningFact::Marked {
+                id: trial.id.clone(),
+                reward,
+                is_harmed: is_harmed || trial.is_harmed,
+            });
+        }
+    }
+
+    pub(crate) fn close_trials(&mut self, due_at: Timestamp) {
+        for trial in self
+            .state
+            .learning
+            .open
+            .clone()
+            .iter()
+            .filter(|it| it.closes_at == due_at)
+        {
+            self.close_trial(trial);
+        }
+    }
+
+    fn close_trial(&mut self, trial: &Trial) {
+        self.record(LearningFact::Closed(Arc::new(Trial {
+            inputs: BTreeMap::new(),
+            ..trial.clone()
+        })));
+        if trial.is_forecast() {
+            return;
+        }
+        let mut properties = trial.inputs.clone();
+        let outcome = [
+            ("decision_id", Value::text(&trial.id)),
+            ("placement", Value::text(trial.subject.as_str())),
+            ("arm", Value::text(&trial.arm)),
+            ("propensity", Value::number(trial.propensity)),
+            ("reward", Value::number(trial.reward.unwrap_or_default())),
+            ("harmed", Value::Bool(trial.is_harmed)),
+        ];
+        properties.extend(outcome.map(|(name, value)| (name.to_owned(), value)));
+        let name = EventName::new(DECISION_CLOSED).expect("a short name");
+        // Only a turn that floods itself has no room for it. The trial has counted all the same.
+        drop(self.raise(Raising {
+            depth: self.depth_of_raised(),
+            raised_by: None,
+            name,
+            about: "",
+            properties,
+        }));
+    }
+
+    pub(super) fn unlearn(&mut self) {
+        for trial in self.state.learning.taught.clone() {
+            self.record(LearningFact::Unlearned(trial));
+        }
+    }
+}
+
+fn amount(value: &Value) -> Result<f64, String> {
+    let amount = if let Value::Bool(it) = value {
+        Some(f64::from(*it))
+    } else {
+        number(value)
+    };
+    amount
+        .map(|it| it.clamp(-LEARNED_NUMBER_MAX, LEARNED_NUMBER_MAX))
+        .ok_or_else(|| format!("{} is no number", value.kind()))
+}

@@ -1,0 +1,274 @@
+//! What documents say of decisions and predictions (JOURNEYS section 16).
+
+mod read;
+
+use std::collections::BTreeMap;
+
+use journey_types::{Channel, EventName, JourneyId, TimeSpan, Value, draw};
+
+pub(crate) use self::read::{read_inbound, read_point, read_prediction};
+use crate::canonical::{map, text, texts, value_source};
+use crate::{Catalog, Expression, JourneyPolicy, Plan, StepKind, Target, ValueSource};
+
+/// The event by which the outcome of a decision comes back.
+pub const DECISION_OUTCOME: &str = "decision_outcome";
+
+/// The event that is raised when the window of a decision closes: a line of the decision log.
+pub const DECISION_CLOSED: &str = "decision_closed";
+
+/// Numbers about the customer that a model goes by.
+pub type Features = BTreeMap<String, Expression>;
+
+/// How arms are ranked.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Learn {
+    /// By their score.
+    None,
+    /// Each is chosen as often as it may be the best.
+    Thompson,
+    /// By the most that each may be worth.
+    Linucb,
+}
+
+/// A choice among arms.
+#[derive(Debug, Clone)]
+pub struct DecisionPoint {
+    /// What it learns is counted under this name, as for a journey.
+    pub placement: JourneyId,
+    /// In listed order; the first is the control.
+    pub arms: Vec<String>,
+    /// By arm; 0 where there is none.
+    pub score: BTreeMap<String, ValueSource>,
+    /// By arm: to whom it may be offered.
+    pub when: BTreeMap<String, Expression>,
+    /// Nothing is chosen where this does not hold.
+    pub guard: Option<Expression>,
+    /// How arms are ranked.
+    pub learn: Learn,
+    /// What learning goes by.
+    pub features: Features,
+    /// The share that goes to any arm by chance.
+    pub explore: f64,
+    /// How long an outcome counts.
+    pub window: TimeSpan,
+    /// An event that is an outcome of 1.
+    pub reward: Option<EventName>,
+}
+
+/// `decide`.
+#[derive(Debug, Clone)]
+pub struct DecideStep {
+    /// The choice.
+    pub point: DecisionPoint,
+    /// Where each arm leads.
+    pub targets: Vec<Target>,
+    /// Where it goes when nothing is chosen.
+    pub otherwise: Target,
+}
+
+/// A placement of a policy: a choice that a page or an app asks for.
+#[derive(Debug, Clone)]
+pub struct InboundPoint {
+    /// The choice.
+    pub point: DecisionPoint,
+    /// Its purpose, as the arbiter takes it.
+    pub policy: JourneyPolicy,
+    /// For consent and caps.
+    pub channel: Channel,
+}
+
+/// `predict` of a journey.
+#[derive(Debug, Clone)]
+pub struct PredictionRule {
+    /// How far ahead.
+    pub within: TimeSpan,
+    /// By what, beside the step.
+    pub features: Features,
+}
+
+/// Of one policy, or of all documents together.
+#[derive(Debug, Clone, Default)]
+pub struct LearningRules {
+    /// By name.
+    pub placements: BTreeMap<JourneyId, InboundPoint>,
+    /// Whether any goes by habits: else none are kept.
+    pub uses_habits: bool,
+}
+
+/// A field of `prediction` or `habits`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct LearnedField(u8);
+
+impl LearnedField {
+    const PATHS: [&str; 14] = [
+        "prediction.goal",
+        "prediction.goal_low",
+        "prediction.goal_high",
+        "prediction.leave",
+        "prediction.leave_low",
+        "prediction.leave_high",
+        "prediction.give_up",
+        "prediction.give_up_low",
+        "prediction.give_up_high",
+        "prediction.cases",
+        "habits.channel",
+        "habits.hour",
+        "habits.weekday",
+        "habits.topic",
+    ];
+
+    pub(crate) const fn path(self) -> &'static str {
+        Self::PATHS[self.0 as usize]
+    }
+
+    /// Without its root.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        self.path().split_once('.').map_or("", |(_, name)| name)
+    }
+
+    /// Whether it is of `habits`.
+    #[must_use]
+    pub fn is_habit(self) -> bool {
+        self.path().starts_with("habits")
+    }
+
+    pub(crate) fn of(root: &str) -> impl Iterator<Item = Self> {
+        (0..)
+            .map(Self)
+            .take(Self::PATHS.len())
+            .filter(move |it| it.path().starts_with(root))
+    }
+}
+
+/// Tells sums apart that must not be added: of other features, or over another time.
+#[must_use]
+pub fn shape_of(features: &Features, window: TimeSpan) -> u64 {
+    draw(features.values().map(Expression::source)).wrapping_add_signed(window.ms())
+}
+
+impl Learn {
+    const WORDS: [(&str, Self); 3] = [
+        ("none", Self::None),
+        ("thompson", Self::Thompson),
+        ("linucb", Self::Linucb),
+    ];
+}
+
+impl DecisionPoint {
+    /// Whether its decisions have to be remembered for their outcome.
+    #[must_use]
+    pub fn is_logged(&self) -> bool {
+        self.explore > 0.0 || self.reward.is_some()
+    }
+
+    pub(crate) fn expressions(&self) -> impl Iterator<Item = &Expression> {
+        let scores = self.score.values().filter_map(|it| {
+            if let ValueSource::Expression(it) = it {
+                Some(it)
+            } else {
+                None
+            }
+        });
+        scores
+            .chain(self.when.values())
+            .chain(&self.guard)
+            .chain(self.features.values())
+    }
+
+    pub(crate) fn canonical(&self) -> Value {
+        map([
+            ("placement", text(&self.placement)),
+            ("arms", texts(&self.arms)),
+            (
+                "score",
+                Value::Map(
+                    self.score
+                        .iter()
+                        .map(|(arm, it)| (arm.clone(), value_source(it)))
+                        .collect(),
+                ),
+            ),
+            ("when", sources(&self.when)),
+            ("guard", texts(self.guard.iter().map(Expression::source))),
+            ("learn", text(Learn::WORDS[self.learn as usize].0)),
+            ("features", sources(&self.features)),
+            ("explore", text(self.explore)),
+            ("window", text(self.window)),
+            ("reward", texts(&self.reward)),
+        ])
+    }
+}
+
+impl InboundPoint {
+    pub(crate) fn canonical(&self) -> Value {
+        map([
+            ("by", self.point.canonical()),
+            ("purpose", text(&self.policy.purpose)),
+            ("channel", text(&self.channel)),
+        ])
+    }
+}
+
+impl PredictionRule {
+    pub(crate) fn canonical(&self) -> Value {
+        map([
+            ("within", text(self.within)),
+            ("features", sources(&self.features)),
+        ])
+    }
+}
+
+fn sources(expressions: &Features) -> Value {
+    Value::Map(
+        expressions
+            .iter()
+            .map(|(name, it)| (name.clone(), text(it.source())))
+            .collect(),
+    )
+}
+
+impl Plan {
+    fn decision_points(&self) -> impl Iterator<Item = &DecisionPoint> {
+        self.steps.iter().filter_map(|step| {
+            if let StepKind::Decide(it) = &step.kind {
+                Some(&it.point)
+            } else {
+                None
+            }
+        })
+    }
+
+    pub(crate) fn uses_habits(&self) -> bool {
+        self.steps
+            .iter()
+            .any(|step| matches!(&step.kind, StepKind::Message(it) if it.is_placed_best))
+            || self.expressions().iter().any(|it| it.dependencies().habits)
+    }
+}
+
+impl Catalog {
+    /// Those of policies, then those of journeys, newer versions first.
+    pub fn decision_points(&self) -> impl Iterator<Item = &DecisionPoint> {
+        let plans = self
+            .journeys
+            .values()
+            .flat_map(|it| it.versions.values().rev());
+        self.policies
+            .learning
+            .placements
+            .values()
+            .map(|it| &it.point)
+            .chain(plans.flat_map(|plan| plan.decision_points()))
+    }
+
+    /// Whether anything decides or predicts, in any workspace.
+    #[must_use]
+    pub fn learns(&self) -> bool {
+        let mut plans = self.journeys.values().flat_map(|it| it.versions.values());
+        self.policy_documents
+            .values()
+            .any(|it| !it.rules.learning.placements.is_empty())
+            || plans.any(|it| it.prediction.is_some() || it.decision_points().next().is_some())
+    }
+}

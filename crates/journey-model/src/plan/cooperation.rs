@@ -1,0 +1,88 @@
+//! Steps by which journeys work with one another, with themselves, and with the customer.
+
+use std::collections::BTreeSet;
+
+use journey_types::{JourneyId, TimeSpan};
+
+use super::{Step, StepIdx, Target, ValueSource};
+use crate::Expression;
+use crate::step::ways_out_of;
+
+/// Who hears an event that a step raises.
+#[derive(Debug, Clone)]
+pub enum Recipient {
+    /// All journeys of the customer.
+    Own,
+    /// The customer with this id.
+    Customer(Expression),
+    /// The running instances of one journey.
+    Journey(JourneyId),
+}
+
+/// `start_journey`.
+#[derive(Debug, Clone)]
+pub struct StartStep {
+    /// Which.
+    pub journey: JourneyId,
+    /// In place of what its own `key` makes of the input.
+    pub key: Option<Expression>,
+    /// Its `input`.
+    pub input: Vec<(String, ValueSource)>,
+}
+
+/// `parallel`.
+#[derive(Debug, Clone)]
+pub struct ParallelStep {
+    /// The first step of each branch.
+    pub branches: Vec<StepIdx>,
+    /// Whether the first that ends ends the others.
+    pub joins_first: bool,
+}
+
+/// A message that asks for the first of some traits that is missing and was never asked for.
+#[derive(Debug, Clone)]
+pub struct Ask {
+    /// The most wanted first.
+    pub traits: Vec<String>,
+    /// How many questions, of all journeys together, she gets at most.
+    pub max: usize,
+    /// Within which time.
+    pub per: TimeSpan,
+}
+
+impl StepIdx {
+    /// Whether it is one of some steps, or a way leads from them to it.
+    #[must_use]
+    pub fn is_reached_from(self, starts: &[Self], steps: &[Step]) -> bool {
+        let (mut seen, mut ahead) = (BTreeSet::new(), starts.to_vec());
+        while let Some(idx) = ahead.pop() {
+            if seen.insert(idx) {
+                let ways = ways_out_of(&steps[usize::from(idx.0)]).into_iter();
+                ahead.extend(ways.filter_map(|(to, _)| {
+                    if let Target::Step(to) = to {
+                        Some(to)
+                    } else {
+                        None
+                    }
+                }));
+            }
+        }
+        seen.contains(&self)
+    }
+}
+
+impl StartStep {
+    /// Why it cannot start this version of its journey, if so.
+    #[must_use]
+    pub fn misfit(&self, plan: &super::Plan) -> Option<String> {
+        let lack = match plan.api_entries().next() {
+            None => "no entry `api: enroll`",
+            Some(_) if self.key.is_some() && plan.key.is_none() => "no `key`",
+            Some(_) => return None,
+        };
+        Some(format!(
+            "journey `{}` cannot be started so: it has {lack}",
+            self.journey
+        ))
+    }
+}

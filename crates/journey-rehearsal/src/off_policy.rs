@@ -1,0 +1,160 @@
+//! What another way of choosing would have brought, from decisions that were logged with their propensity.
+
+use std::collections::BTreeMap;
+
+use journey_model::{CustomerScope, DEFAULT_ZONE, Derived, Expression, Position, Scope, Site};
+use journey_types::{CustomerEvent, Value};
+use serde::Serialize;
+
+use crate::preview::Nothing;
+
+/// Sums over a decision log.
+#[derive(Debug)]
+pub struct OffPolicy {
+    policy: Expression,
+    /// Of `1, r, r², w, w·r, w², w²·r, w²·r²`, where `w` is the new chance of the logged arm by its old one.
+    sums: [f64; 8],
+}
+
+/// A mean reward with its 95 % interval.
+#[derive(Debug, Serialize)]
+pub struct Estimate {
+    /// The mean.
+    pub value: f64,
+    /// Its lower bound.
+    pub low: f64,
+    /// Its upper bound.
+    pub high: f64,
+}
+
+/// What came of it.
+#[derive(Debug, Serialize)]
+pub struct Evaluation {
+    /// Decisions of the log.
+    pub decisions: f64,
+    /// As how many decisions of the new policy they count.
+    pub effective_decisions: f64,
+    /// Near 1 where the log has tried all that the new policy does.
+    pub coverage: f64,
+    /// What they brought.
+    pub logged: Estimate,
+    /// By inverse propensity weighting.
+    pub weighted: Estimate,
+    /// The same, self-normalised: steadier, and a little biased.
+    pub normalised: Estimate,
+}
+
+impl OffPolicy {
+    /// The policy is an expression over the logged `event`. It gives an arm, a list of arms that share evenly, or the
+    /// chance with which it would have chosen the logged arm.
+    ///
+    /// # Errors
+    /// What is wrong with it.
+    pub fn new(policy: &str) -> Result<Self, String> {
+        let policy = Expression::compile(policy, &Site::at(Position::LoggedPolicy));
+        let policy = policy.map_err(|problems| {
+            problems
+                .iter()
+                .map(|it| it.message.as_str())
+                .collect::<Vec<_>>()
+                .join("; ")
+        })?;
+        Ok(Self {
+            policy,
+            sums: [0.0; 8],
+        })
+    }
+
+    /// Takes one decision: an event with `arm`, `propensity` and `reward`.
+    ///
+    /// # Errors
+    /// When it lacks one of these, or the policy has no answer to it.
+    pub fn add(&mut self, event: &CustomerEvent) -> Result<(), String> {
+        let said = |name: &str| {
+            event
+                .properties
+                .get(name)
+                .ok_or_else(|| format!("it has no `{name}`"))
+        };
+        let propensity = number(said("propensity")?)
+            .filter(|it| *it > 0.0 && *it <= 1.0)
+            .ok_or("its `propensity` is no number above 0, up to 1")?;
+        let (arm, r) = (
+            said("arm")?,
+            number(said("reward")?).ok_or("its `reward` is no number")?,
+        );
+        arm.as_text().ok_or("its `arm` is no text")?;
+        let customer = CustomerScope {
+            id: &event.customer.customer,
+            traits: &BTreeMap::new(),
+            lifecycle: None,
+            zone: DEFAULT_ZONE,
+        };
+        let scope = Scope {
+            event: Some(event),
+            entry: None,
+            input: None,
+            instance: None,
+            vars: None,
+            customer,
+            history: &Nothing,
+            journeys: &Nothing,
+            derived: Derived::nothing(),
+            now: event.occurred_at,
+        };
+        let chosen = self.policy.evaluate(&scope).map_err(|error| error.reason)?;
+        let chance = if let Value::List(arms) = &chosen {
+            arms.iter().filter(|it| *it == arm).count() as f64 / arms.len().max(1) as f64
+        } else if chosen.as_text().is_some() {
+            f64::from(chosen == *arm)
+        } else {
+            number(&chosen)
+                .filter(|it| (0.0..=1.0).contains(it))
+                .ok_or("the policy gives neither an arm, nor a list of arms, nor a chance")?
+        };
+        let w = chance / propensity;
+        let terms = [1.0, r, r * r, w, w * r, w * w, w * w * r, w * w * r * r];
+        self.sums
+            .iter_mut()
+            .zip(terms)
+            .for_each(|(sum, more)| *sum += more);
+        Ok(())
+    }
+
+    /// `None` where no decision of the log is one that the policy could have made.
+    #[must_use]
+    pub fn evaluation(&self) -> Option<Evaluation> {
+        let [n, r, rr, w, wr, ww, wwr, wwrr] = self.sums;
+        let around = |value: f64, variance: f64| {
+            let half = 1.96 * variance.max(0.0).sqrt();
+            Estimate {
+                value,
+                low: value - half,
+                high: value + half,
+            }
+        };
+        let mean = |sum: f64, squares: f64| around(sum / n, (squares / n - (sum / n).powi(2)) / n);
+        let value = wr / w;
+        (w > 0.0).then(|| Evaluation {
+            decisions: n,
+            effective_decisions: w * w / ww,
+            coverage: w / n,
+            logged: mean(r, rr),
+            weighted: mean(wr, wwrr),
+            normalised: around(
+                value,
+                (wwrr - 2.0 * value * wwr + value * value * ww) / (w * w),
+            ),
+        })
+    }
+}
+
+fn number(value: &Value) -> Option<f64> {
+    if let Value::Int(it) = value {
+        Some(*it as f64)
+    } else if let Value::Double(it) = value {
+        Some(*it)
+    } else {
+        None
+    }
+}

@@ -1,0 +1,165 @@
+//! `Decide`: one turn of the customer, wherever she lives.
+
+mod learned;
+
+use std::sync::Arc;
+
+use journey_customer::{Choice, Command, Question, Rejection, Reply};
+use journey_partition::Answer;
+use journey_proto::v1 as wire;
+use journey_proto::v1::decision_service_client::DecisionServiceClient;
+use journey_proto::v1::decision_service_server::DecisionService;
+use journey_types::{CustomerKey, StoredFormat, Value};
+use journey_wire::read_map;
+use tonic::{Request, Response, Status};
+
+pub use self::learned::share_learned;
+use crate::convert::requested_customer;
+use crate::error::ServerError;
+use crate::limits::DECISION_CONTEXT_SIZE_BYTES_MAX;
+use crate::node::Node;
+use crate::router::{Hop, Target, hop_request};
+
+pub(crate) struct DecisionApi(pub(crate) Arc<Node>);
+
+#[tonic::async_trait]
+impl DecisionService for DecisionApi {
+    async fn decide(
+        &self,
+        request: Request<wire::DecideRequest>,
+    ) -> Result<Response<wire::DecideResponse>, Status> {
+        let (hop, mut request) = (Hop::of(request.metadata())?, request.into_inner());
+        // Ends: every link leads to a stronger identifier.
+        loop {
+            let answer = self.0.read(&hop, || ask(&self.0, &hop, &request)).await?;
+            if hop.is_hop || answer.merged_into.is_empty() {
+                return Ok(Response::new(answer));
+            }
+            request.customer_id = answer.merged_into;
+        }
+    }
+
+    async fn get_learned(
+        &self,
+        request: Request<wire::GetLearnedRequest>,
+    ) -> Result<Response<wire::GetLearnedResponse>, Status> {
+        let hop = Hop::of(request.metadata())?;
+        self.0
+            .read(&hop, || learned::report(&self.0, &hop, request.get_ref()))
+            .await
+            .map(Response::new)
+    }
+
+    async fn get_sums(
+        &self,
+        request: Request<wire::GetSumsRequest>,
+    ) -> Result<Response<wire::GetSumsResponse>, Status> {
+        Ok(Response::new(learned::sums_of(
+            &self.0.spread(&Hop::of(request.metadata())?).await?.here,
+        )))
+    }
+}
+
+async fn ask(
+    node: &Node,
+    hop: &Hop,
+    request: &wire::DecideRequest,
+) -> Result<wire::DecideResponse, Status> {
+    let key = requested_customer(&request.workspace, &request.customer_id)?;
+    hop.workspaces.admit(&key.workspace)?;
+    let command = Command::Decide(Arc::new(question_of(node, &key, request)?));
+    let partition = node.partition_of(&key);
+    match node.reader_of(hop, partition).await? {
+        Target::Here(_) => match node
+            .submit(partition, vec![(key, command)], None)
+            .answers(1, node.answer_max())
+            .await
+            .pop()
+        {
+            Some(Answer::Done {
+                reply: Reply::Decided(choice),
+                ..
+            }) => Ok(to_wire(*choice)),
+            Some(Answer::Rejected(Rejection::NotNow { reason })) => Err(ServerError::Unavailable {
+                reason: reason.to_owned(),
+            }
+            .into()),
+            Some(Answer::Rejected(rejection)) => Err(ServerError::Precondition {
+                reason: rejection.to_string(),
+            }
+            .into()),
+            Some(Answer::Refused(refusal)) => Err(ServerError::Unavailable {
+                reason: refusal.to_string(),
+            }
+            .into()),
+            Some(Answer::Done { .. }) | None => Err(ServerError::Precondition {
+                reason: "this customer is parked; see `journeyctl quarantine list`".to_owned(),
+            }
+            .into()),
+        },
+        Target::There(leader) => {
+            let call = |channel| async {
+                DecisionServiceClient::new(channel)
+                    .decide(hop_request(request.clone(), &[]))
+                    .await
+            };
+            node.hop(partition, leader, call).await
+        }
+        Target::Nowhere => Err(node.not_leader(partition).into()),
+    }
+}
+
+fn question_of(
+    node: &Node,
+    key: &CustomerKey,
+    request: &wire::DecideRequest,
+) -> Result<Question, ServerError> {
+    node.must_store(StoredFormat::DECISIONS)?;
+    let catalog = node.catalog();
+    let placement = request
+        .placement
+        .parse()
+        .ok()
+        .filter(|it: &journey_types::JourneyId| {
+            catalog
+                .within(&key.workspace)
+                .policies
+                .learning
+                .placements
+                .contains_key(it)
+        });
+    let placement = placement.ok_or_else(|| ServerError::NotFound {
+        kind: "placement",
+        name: request.placement.clone(),
+        hint: "publish a policy that has it among its `placements`",
+    })?;
+    let context = read_map(request.context.clone(), &request.context_json)
+        .map_err(|fault| ServerError::invalid("context", fault.to_string()))?;
+    let whole = Value::Map(context.clone());
+    if whole.size_bytes() > DECISION_CONTEXT_SIZE_BYTES_MAX || !whole.depth_is_fine() {
+        return Err(ServerError::invalid(
+            "context",
+            format!("takes more than {DECISION_CONTEXT_SIZE_BYTES_MAX} bytes, or nests too deep"),
+        ));
+    }
+    Ok(Question { placement, context })
+}
+
+fn to_wire(choice: Choice) -> wire::DecideResponse {
+    let arms = choice.arms.into_iter().map(|it| wire::RankedArm {
+        arm: it.arm,
+        score: it.score,
+        uncertainty: it.uncertainty,
+        propensity: it.propensity,
+        reason: it.reason,
+    });
+    wire::DecideResponse {
+        decision_id: choice.id,
+        arms: arms.collect(),
+        remarks: choice.remarks,
+        merged_into: choice
+            .merged_into
+            .map(|it| it.to_string())
+            .unwrap_or_default(),
+    }
+}

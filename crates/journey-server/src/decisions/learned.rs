@@ -1,0 +1,172 @@
+//! What all partitions have learned: for each of them to decide by, and for people.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_codec::{decode_counts, encode_counts};
+use journey_customer::{FATES, JourneyCounts, Learned};
+use journey_model::{DecisionPoint, shape_of};
+use journey_partition::PartitionHandle;
+use journey_proto::v1 as wire;
+use journey_proto::v1::decision_service_client::DecisionServiceClient;
+use journey_types::{JourneyId, WorkspaceId};
+use tonic::Status;
+
+use crate::convert::workspace_id;
+use crate::customers::internal;
+use crate::error::ServerError;
+use crate::limits::{LEARNED_SHARED_EVERY, LEARNED_SIZE_BYTES_MAX};
+use crate::node::Node;
+use crate::router::Hop;
+
+/// Until the node stops. While some partition does not answer, the others decide by what they knew.
+pub async fn share_learned(node: Arc<Node>) {
+    let sharing = async {
+        loop {
+            if node.catalog().learns()
+                && let Ok(learned) = gather(&node).await.map(Arc::new)
+            {
+                node.partitions()
+                    .values()
+                    .for_each(|it| it.offer_learned(Arc::clone(&learned)));
+            }
+            tokio::time::sleep(LEARNED_SHARED_EVERY).await;
+        }
+    };
+    node.stopping().run_until_cancelled(sharing).await;
+}
+
+pub(super) fn sums_of(partitions: &[PartitionHandle]) -> wire::GetSumsResponse {
+    let mut all: BTreeMap<JourneyId, JourneyCounts> = BTreeMap::new();
+    for (subject, key, sums) in partitions.iter().flat_map(PartitionHandle::learned_sums) {
+        all.entry(subject)
+            .or_default()
+            .learned
+            .entry(key)
+            .or_default()
+            .add(&sums);
+    }
+    wire::GetSumsResponse {
+        counts: all
+            .iter()
+            .map(|(subject, it)| (subject.to_string(), encode_counts(it)))
+            .collect(),
+    }
+}
+
+async fn gather(node: &Node) -> Result<Learned, Status> {
+    let spread = node.spread(&Hop::default()).await?;
+    let mut parts: Vec<_> = spread
+        .here
+        .iter()
+        .flat_map(PartitionHandle::learned_sums)
+        .collect();
+    let call = |channel, request| async {
+        DecisionServiceClient::new(channel)
+            .max_decoding_message_size(LEARNED_SIZE_BYTES_MAX)
+            .get_sums(request)
+            .await
+    };
+    for (subject, counts) in spread
+        .ask(node, &wire::GetSumsRequest {}, call)
+        .await?
+        .into_iter()
+        .flat_map(|it| it.counts)
+    {
+        let subject = JourneyId::new(subject).map_err(internal)?;
+        parts.extend(
+            decode_counts(&counts)
+                .map_err(internal)?
+                .learned
+                .into_iter()
+                .map(|(key, sums)| (subject.clone(), key, sums)),
+        );
+    }
+    Ok(Learned::of(parts))
+}
+
+pub(super) async fn report(
+    node: &Node,
+    hop: &Hop,
+    request: &wire::GetLearnedRequest,
+) -> Result<wire::GetLearnedResponse, Status> {
+    let workspace = workspace_id(&request.workspace)
+        .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
+    hop.workspaces.admit(&workspace)?;
+    let learned = gather(node).await?;
+    let catalog = node.catalog().within(&workspace).serving(&workspace);
+    let point = catalog
+        .decision_points()
+        .find(|it| it.placement.as_str() == request.name);
+    let plan = request
+        .name
+        .parse()
+        .ok()
+        .and_then(|id| catalog.newest_plan(&id));
+    let predicted = plan.and_then(|plan| {
+        plan.prediction
+            .as_ref()
+            .map(|it| (&workspace, &plan.journey, shape_of(&it.features, it.within)))
+    });
+    if point.is_none() && predicted.is_none() {
+        return Err(ServerError::NotFound {
+            kind: "placement",
+            name: request.name.clone(),
+            hint: "name one of a policy or a `decide`, or a journey that predicts",
+        }
+        .into());
+    }
+    let tenths = FATES
+        .into_iter()
+        .flat_map(|fate| (0..10).map(move |tenth| (fate, tenth)));
+    let calibration = tenths.filter_map(|(fate, tenth)| {
+        let model = learned.model(predicted?, &format!("{fate} foreseen {tenth}"));
+        model
+            .foreseen_and_met()
+            .map(|(foreseen, met)| wire::Calibration {
+                fate: fate.to_owned(),
+                cases: model.cases(),
+                foreseen,
+                met,
+            })
+    });
+    Ok(wire::GetLearnedResponse {
+        arms: point
+            .map(|it| arms_of(&learned, &workspace, it))
+            .unwrap_or_default(),
+        calibration: calibration.collect(),
+    })
+}
+
+fn arms_of(
+    learned: &Learned,
+    workspace: &WorkspaceId,
+    point: &DecisionPoint,
+) -> Vec<wire::LearnedArm> {
+    let standings = learned.standings(workspace, point);
+    let arms = point.arms.iter().zip(&standings).map(|(arm, it)| {
+        // Without chance the arms go to different people, and say nothing of one another.
+        let verdict = match it
+            .bounds
+            .zip(standings[0].bounds)
+            .filter(|_| point.explore > 0.0)
+        {
+            _ if it.is_retired => "retired",
+            _ if *arm == point.arms[0] => "control",
+            Some(((low, _), (_, high))) if low > high => "better",
+            Some(((_, high), (low, _))) if high < low => "worse",
+            _ => "undecided",
+        };
+        let (low, high) = it.bounds.unzip();
+        wire::LearnedArm {
+            arm: arm.clone(),
+            cases: it.model.cases(),
+            harmed: it.model.harmed(),
+            value: it.value,
+            low,
+            high,
+            verdict: verdict.to_owned(),
+        }
+    });
+    arms.collect()
+}
