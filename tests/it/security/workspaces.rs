@@ -94,6 +94,29 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         "CustomerService/ListInstances" list_instances ListInstancesRequest
         "CustomerService/GetTimeline" get_timeline GetTimelineRequest
         "CustomerService/ExplainCustomer" explain_customer ExplainCustomerRequest
+        "CareService/GetEmotion" get_emotion IdentifierRequest
+        "DecisionService/Decide" decide DecideRequest
+        "IdentityService/CreateLink" create_link CreateLinkRequest
+        "IdentityService/Erase" erase IdentifierRequest
+        "IdentityService/Export" export IdentifierRequest
+        "IdentityService/Import" import ImportRequest
+        "IdentityService/Merge" merge MergeRequest
+        "IdentityService/Readmit" readmit IdentifierRequest
+        "IdentityService/Split" split IdentifierRequest
+    }
+    macro_rules! of_workspace {
+        ($($name:literal $call:ident $request:ident)*) => {
+            $(let request = wire::$request {
+                workspace: workspace.clone(),
+                ..Default::default()
+            };
+            refused.expect($name, shop.$call(request).await);)*
+        };
+    }
+    of_workspace! {
+        "CareService/ListQueues" list_queues ListQueuesRequest
+        "CustomerService/ListCustomers" list_customers ListCustomersRequest
+        "DecisionService/GetLearned" get_learned GetLearnedRequest
     }
     let request = wire::DescribeArchiveRequest {
         workspace: workspace.clone(),
@@ -106,12 +129,6 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
     };
     let answer = shop.release_customer(request).await;
     refused.expect("QuarantineService/ReleaseCustomer", answer);
-    let request = wire::ListCustomersRequest {
-        workspace: workspace.clone(),
-        ..Default::default()
-    };
-    let answer = shop.list_customers(request).await;
-    refused.expect("CustomerService/ListCustomers", answer);
 
     let filter = Some(wire::SetAsideFilter {
         workspace: workspace.clone(),
@@ -150,6 +167,12 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         .get_quarantined(wire::GetQuarantinedRequest { id })
         .await;
     refused.expect("QuarantineService/GetQuarantined", answer);
+    let request = wire::CompleteTaskRequest {
+        id: effect_id.clone(),
+        ..Default::default()
+    };
+    let answer = shop.complete_task(request).await;
+    refused.expect("CareService/CompleteTask", answer);
     let request = wire::ConfirmRequest {
         effect_id: effect_id.clone(),
         attempt: effect.attempt,
