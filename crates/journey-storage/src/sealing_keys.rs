@@ -90,6 +90,9 @@ pub struct SealingKeys {
     keys: RwLock<Keys>,
     /// To the newest entry of each group's log; empty whenever keys have changed.
     log_paths: Mutex<BTreeMap<u32, KeyPath>>,
+    /// Those of buckets in use, since the way down to one costs more than sealing a row; empty
+    /// whenever keys have changed.
+    bucket_secrets: RwLock<BucketSecrets>,
     /// Held while keys change, so that readers wait for no disk.
     changing: Mutex<()>,
 }
@@ -106,6 +109,15 @@ struct Keys {
 impl std::fmt::Debug for Keys {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter.write_str("Keys(…)")
+    }
+}
+
+#[derive(Default)]
+struct BucketSecrets(BTreeMap<Bucket, Secret>);
+
+impl std::fmt::Debug for BucketSecrets {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str("BucketSecrets(…)")
     }
 }
 
@@ -145,6 +157,7 @@ impl SealingKeys {
             path,
             keys: RwLock::new(keys),
             log_paths: Mutex::default(),
+            bucket_secrets: RwLock::default(),
             changing: Mutex::new(()),
         }
     }
@@ -171,11 +184,15 @@ impl SealingKeys {
 
     /// The key under which the rows of that hash are sealed now.
     pub(crate) fn row(&self, bucket: Bucket, hash: &AddressHash) -> SealingKey {
-        let secret = self.keys.read().customers.key(bucket.0);
-        row_key(
-            &secret.expect("the secret of a bucket is replaced, never taken away"),
-            hash,
-        )
+        let keys = self.keys.read();
+        let known = self.bucket_secrets.read().0.get(&bucket).copied();
+        let secret = known.unwrap_or_else(|| {
+            let secret = keys.customers.key(bucket.0);
+            let secret = secret.expect("the secret of a bucket is replaced, never taken away");
+            self.bucket_secrets.write().0.insert(bucket, secret);
+            secret
+        });
+        row_key(&secret, hash)
     }
 
     /// The key that they had before, while they are being sealed anew.
@@ -263,6 +280,7 @@ impl SealingKeys {
         *current = keys;
         // While nobody reads: a path may lead to what was forgotten just now.
         self.log_paths.lock().clear();
+        self.bucket_secrets.write().0.clear();
         Ok(())
     }
 }
