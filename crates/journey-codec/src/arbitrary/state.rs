@@ -266,6 +266,7 @@ fn outbox_row(key: CustomerKey) -> BoxedStrategy<Arc<OutboxRow>> {
                     attempts_returned,
                     returned_in_a_row,
                     withdrawn,
+                    launch: (attempt % 2 == 1).then_some(attempt),
                 })
             },
         )

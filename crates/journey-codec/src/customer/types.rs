@@ -107,6 +107,7 @@ message! {
         23 => returned_in_a_row,
         24 => withdrawn,
         25 => emitter,
+        26 => launch,
     }
 }
 

@@ -73,6 +73,7 @@ kinds! {
             10 => Restarted,
             11 => Restored,
             12 => NotRevertible,
+            13 => Withdrawn,
         }
     }
 }

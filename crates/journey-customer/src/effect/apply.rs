@@ -60,6 +60,8 @@ impl EffectFact {
 /// Puts a granted message into the outbox under the sequence of its own fact.
 fn grant(state: &mut CustomerState, granted: &MessageGranted) {
     let effect = state.last_sequence.into();
+    let sender = state.instances.get(&granted.position.instance);
+    let launch = sender.and_then(|instance| instance.entry.launch());
     let row = OutboxRow {
         effect,
         birth: state.birth,
@@ -91,6 +93,7 @@ fn grant(state: &mut CustomerState, granted: &MessageGranted) {
         attempts_returned: 0,
         returned_in_a_row: 0,
         withdrawn: None,
+        launch,
     };
     state.outbox.insert(effect, Arc::new(row));
 }
@@ -122,6 +125,7 @@ fn emit(state: &mut CustomerState, emitted: &WorkEmitted) {
         attempts_returned: 0,
         returned_in_a_row: 0,
         withdrawn: None,
+        launch: None,
     };
     state.outbox.insert(effect, Arc::new(row));
 }

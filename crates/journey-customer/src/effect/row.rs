@@ -60,6 +60,9 @@ pub struct OutboxRow {
     /// Why nothing is tried after the attempt under way, if it was withdrawn while that was with a
     /// worker.
     pub withdrawn: Option<String>,
+    /// The operation that launched its instance, if it is a message of one: a revert must find it
+    /// after the instance has ended.
+    pub launch: Option<u32>,
 }
 
 impl OutboxRow {

@@ -31,6 +31,8 @@ pub enum InstanceChange {
     Restored,
     /// Beside that: its customer is too large to keep how it was, so no revert puts it back.
     NotRevertible,
+    /// It had ended, and what it had still waiting for a worker is withdrawn.
+    Withdrawn,
 }
 
 impl InstanceChange {
@@ -50,6 +52,7 @@ impl InstanceChange {
             Self::Restarted => "restarted",
             Self::Restored => "restored",
             Self::NotRevertible => "not_revertible",
+            Self::Withdrawn => "withdrawn",
         }
     }
 }

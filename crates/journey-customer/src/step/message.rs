@@ -19,7 +19,7 @@ use crate::turn::{Position, Turn};
 
 pub(crate) use fallback::{fall_back, lose};
 pub(crate) use withdrawal::{
-    complete_withdrawal, redirect, refuse_granted, withdraw, withdraw_all,
+    complete_withdrawal, redirect, refuse_granted, withdraw, withdraw_all, withdraw_those,
 };
 
 /// The event by which a channel tells later that a message arrived.

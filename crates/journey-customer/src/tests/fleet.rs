@@ -179,6 +179,47 @@ fn a_paced_launch_waits_with_a_pause_and_ends_with_a_cancel() {
 }
 
 #[test]
+fn a_reverted_launch_withdraws_its_waiting_messages_and_no_others() {
+    let mut world = World::new(NEWS);
+    world.script("event seen\n ask { launch: news, everybody: true }\n visit\n event asked");
+    assert!(world.state.instances.is_empty());
+    let of_event = *world.state.outbox.keys().nth(1).unwrap();
+    world.script("revert 1\n visit");
+    assert_eq!(Vec::from_iter(world.state.outbox.keys()), [&of_event]);
+    let counts = world.counts().into_values().next().unwrap();
+    let place = ("tell".parse().unwrap(), crate::InstanceChange::Withdrawn);
+    assert_eq!(counts.operations[&2].instances, [(place, 1)].into());
+}
+
+#[test]
+fn a_reverted_skip_withdraws_the_message_that_it_led_to_and_no_earlier_one() {
+    let mut world = World::new(&format!(
+        "{NEWS}---
+journey: reading
+entry: [ {{ event: due }} ]
+steps:
+  ask: {{ message: {{ content: hi, channels: [push] }}, next: wait }}
+  wait: {{ delay: 7d, next: help }}
+  help: {{ message: {{ content: hi, channels: [push] }}, next: rest }}
+  rest: {{ delay: 7d }}"
+    ));
+    let waiting = |world: &World| -> Vec<String> {
+        world
+            .state
+            .outbox
+            .values()
+            .map(|row| row.step.to_string())
+            .collect()
+    };
+    world.script(
+        "event due\n advance 1h\n ask { accelerate: reading, step: wait, skip_to: help }\n visit",
+    );
+    assert_eq!(waiting(&world), ["ask", "help"]);
+    world.script("revert 1\n visit");
+    assert_eq!(waiting(&world), ["ask"]);
+}
+
+#[test]
 fn a_skip_runs_the_step_at_once() {
     let mut world = booked();
     world.script(&format!(

@@ -32,23 +32,35 @@ pub(crate) fn withdraw_all(turn: &mut Turn<'_>, instance: &Instance, ending: &En
     }) {
         turn.record(ContactFact::GatheredWithdrawn { instance: number });
     }
-    let ending = ending_text(ending);
+    let since = format!("#{number} ended: {}", ending_text(ending));
+    withdraw_those(turn, |row| row.position.instance == number, &since);
+}
+
+/// Withdraws the messages that are meant, but for those that are to be kept; answers them.
+pub(crate) fn withdraw_those(
+    turn: &mut Turn<'_>,
+    is_meant: impl Fn(&OutboxRow) -> bool,
+    since: &str,
+) -> Vec<OutboxRow> {
     let letters = turn.state().incidents.dead_letters.values();
     let letters = letters.map(|letter| (&letter.row, true));
     let rows = turn.state().outbox.values().map(Arc::as_ref);
     let rows = rows.map(|row| (row, row.is_with_worker(turn.stamp)));
-    let of_instance = rows
+    let meant = rows
         .chain(letters)
-        .filter(|(row, _)| row.position.instance == number && may_withdraw(turn, row));
-    let withdrawn = of_instance.filter_map(|(row, stays)| {
+        .filter(|(row, _)| is_meant(row) && may_withdraw(turn, row));
+    let withdrawn = meant.filter_map(|(row, stays)| {
         let content = &row.message()?.content;
         let destination = &row.destination;
-        let reason = format!("message {content} on {destination}, since #{number} ended: {ending}");
+        let reason = format!("message {content} on {destination}, since {since}");
         Some((row.clone(), reason, stays))
     });
+    let mut rows = Vec::new();
     for (row, reason, stays) in withdrawn.collect::<Vec<_>>() {
         withdraw(turn, &row, reason, stays);
+        rows.push(row);
     }
+    rows
 }
 
 /// Takes an effect back; one that `stays` may go out still, by the worker that has it in hand. Where

@@ -16,6 +16,16 @@ use crate::instance::Instance;
 use crate::steering::{InstanceChange, SteeringFact};
 use crate::turn::{EvaluationSubject, Turn};
 
+impl EntrySource {
+    /// The number of the operation that it names as its launch.
+    pub(crate) fn launch(&self) -> Option<u32> {
+        let Self::Enrolled(enrollment) = self else {
+            return None;
+        };
+        Operation::of_enrollment(enrollment.id.as_str())
+    }
+}
+
 impl<'a> Turn<'a> {
     pub(super) fn launch(&mut self, operation: &Operation, directive: &Directive) {
         let journey = directive.journey.clone();
@@ -47,11 +57,7 @@ impl<'a> Turn<'a> {
         journey: &JourneyId,
         entry: &EntrySource,
     ) -> Option<(&'a Operation, TimeSpan)> {
-        let EntrySource::Enrolled(enrollment) = entry else {
-            return None;
-        };
-        let number = Operation::of_enrollment(enrollment.id.as_str())?;
-        let operation = self.context.catalog.operations.get(&number)?;
+        let operation = self.context.catalog.operations.get(&entry.launch()?)?;
         operation.verbs_of(journey).find_map(|verb| {
             let Verb::Launch { over, .. } = verb else {
                 return None;

@@ -3,15 +3,18 @@
 //! What time has done since is undone with it. What the customer or a worker has done since is not:
 //! whoever has paid is not put back to where they are reminded to.
 
+use std::collections::BTreeSet;
+
 use journey_model::{Operation, StepKind, WaitTrigger};
 use journey_types::{CustomerEvent, InstanceNumber, JourneyId, TimeSpan};
 
+use crate::effect::OutboxRow;
 use crate::fact::InstanceRef;
 use crate::instance::{Departure, Ending, Instance};
 use crate::limits::{REVERT_FOLLOWED_WITHIN, SAVING_CUSTOMER_SIZE_BYTES_MAX};
 use crate::measure::Measure as _;
 use crate::steering::{InstanceChange, Restoration, Savepoint, SteeringFact};
-use crate::step::{can_wake, work};
+use crate::step::{can_wake, message, work};
 use crate::turn::{Position, Turn};
 
 /// Why an instance ended whose launch was taken back.
@@ -76,7 +79,45 @@ impl<'a> Turn<'a> {
                 });
             }
         }
+        self.withdraw_launched(of, operation, journey);
         self.lift_pauses(operation, journey, |_, by| by == of);
+    }
+
+    /// A journey of one message is over as soon as it begins, long before a channel has taken the
+    /// messages of a large launch.
+    fn withdraw_launched(&mut self, of: u32, operation: &Operation, journey: &JourneyId) {
+        let is_meant = |row: &OutboxRow| {
+            row.launch == Some(of) && row.journey == *journey && row.withdrawn.is_none()
+        };
+        let since = format!("operation {of} was reverted");
+        let mut counted = BTreeSet::new();
+        for row in message::withdraw_those(self, is_meant, &since) {
+            let (number, journey, version) = (row.position.instance, row.journey, row.version);
+            if counted.insert(number) {
+                let instance = InstanceRef {
+                    number,
+                    journey,
+                    version,
+                };
+                self.touch_at(operation, (instance, row.step), InstanceChange::Withdrawn);
+            }
+        }
+    }
+
+    /// What an instance has said since it was saved and no worker has taken yet is not said at all: it
+    /// comes to that step again in its own time.
+    fn withdraw_since(&mut self, of: u32, saved: &Instance) {
+        let Some(reverted) = self.context.catalog.operations.get(&of) else {
+            return;
+        };
+        let is_meant = |row: &OutboxRow| {
+            row.position.instance == saved.number
+                && row.created_at >= reverted.said.at
+                && row.created_at > saved.step_entered_at
+                && row.withdrawn.is_none()
+                && saved.wait.awaited_effect != Some(row.effect)
+        };
+        message::withdraw_those(self, is_meant, &format!("operation {of} was reverted"));
     }
 
     fn restore(&mut self, of: u32, operation: &Operation, savepoint: &Savepoint) {
@@ -121,6 +162,7 @@ impl<'a> Turn<'a> {
             n_endings: self.control(&saved.journey).map_or(0, |it| it.n_endings),
             reached: reached.cloned().collect(),
         })));
+        self.withdraw_since(of, saved);
         self.catch_up_on_moves(of, operation, saved, now.as_ref());
         let is_recalled = saved.wait.awaited_effect.is_some_and(|effect| {
             awaited != Some(effect) && !self.state.outbox.contains_key(&effect)
