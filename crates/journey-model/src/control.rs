@@ -89,15 +89,20 @@ impl JourneyControl {
     pub fn resume(&self, at: Timestamp) -> Option<Self> {
         self.refusal()?;
         let mut resumed = self.clone();
-        resumed.lift(|_| true, at);
+        resumed.lift(at);
         Some(resumed)
     }
 
-    /// Ends its pause and its stop, where they were said so.
-    pub fn lift(&mut self, is_lifted: impl Fn(&Instruction) -> bool, at: Timestamp) {
+    /// Ends its pause and its stop.
+    pub fn lift(&mut self, at: Timestamp) {
         // Nobody waits for the end of a stop.
-        self.stopped.take_if(|stop| is_lifted(stop));
-        if let Some(pause) = self.paused.as_ref().filter(|pause| is_lifted(pause)) {
+        self.stopped = None;
+        self.end_pause(at);
+    }
+
+    /// Ends its pause, if it has one.
+    pub fn end_pause(&mut self, at: Timestamp) {
+        if let Some(pause) = &self.paused {
             // A clock that went back makes no pause of less than nothing.
             let at = at.max(pause.at);
             self.paused_total = at.since(self.clock_at(at));

@@ -4,6 +4,7 @@
 //! Each customer follows first thing in the next turn. An operation is a document of the metadata, as
 //! JSON that no author writes.
 
+mod askers;
 mod change_set;
 mod directive;
 mod draft;
@@ -37,7 +38,7 @@ pub struct Operation {
     pub directives: Vec<Directive>,
     /// The pauses and stops that it lifted: a revert says them again.
     pub lifted: Vec<Directive>,
-    /// Earlier operations whose pause of a journey it lifts for everybody, whoever they are by now.
+    /// Earlier operations whose pause or stop of a journey it lifts for everybody, whoever they are by now.
     pub lifts: Vec<(u32, String)>,
     /// [`JourneyControl::clock_at`](crate::JourneyControl::clock_at) of each journey when it was asked:
     /// customers follow later, and must all come to the same length of a pause.

@@ -73,6 +73,85 @@ fn the_filter_of_a_pause_resumes_also_who_does_not_meet_it_any_more() {
 }
 
 #[test]
+fn the_resume_of_one_filter_leaves_the_other_filters_of_its_change_set() {
+    let of_b = "where: 'instance.key == \"b\"'";
+    let mut world = booked();
+    world.script(&format!(
+        "ask {{ pause: visit, {OF_A} }}, {{ pause: visit, {of_b} }}"
+    ));
+    world.script(&format!(
+        "ask {{ resume: visit, {OF_A} }}\n visit\n advance 30d"
+    ));
+    assert_eq!(keys(&world), "b");
+    world.script(&format!(
+        "ask {{ resume: visit, {of_b} }}\n visit\n advance 30d"
+    ));
+    assert_eq!(keys(&world), "");
+}
+
+#[test]
+fn what_two_operations_ask_lasts_until_both_are_reverted() {
+    for verb in ["pause", "stop"] {
+        for (first, second) in [(1, 2), (2, 1)] {
+            let mut world = World::new(VISITS);
+            world.script(&format!(
+                "ask {{ {verb}: visit }}\n advance 1h\n ask {{ {verb}: visit }}"
+            ));
+            world.script(&format!(
+                "revert {first}\n event booked id=a\n revert {second}\n event booked id=b"
+            ));
+            assert_eq!(keys(&world), "b", "{verb}, {first} first");
+        }
+    }
+}
+
+#[test]
+fn a_pause_that_came_back_with_the_revert_of_a_resume_ends_with_its_own_revert() {
+    for (paused, resumed) in [
+        ("", ""),
+        (", step: wait", ""),
+        (", step: wait", ", step: wait"),
+        (", step: wait", ", where: 'true'"),
+    ] {
+        let mut world = booked();
+        world.script(&format!(
+            "ask {{ pause: visit{paused} }}\n advance 1h\n ask {{ resume: visit{resumed} }}"
+        ));
+        world.script("advance 1h\n revert 2\n visit\n advance 30d");
+        assert_eq!(keys(&world), "ab");
+        world.script("revert 1\n visit\n advance 30d");
+        assert_eq!(keys(&world), "", "{paused} / {resumed}");
+    }
+}
+
+#[test]
+fn the_revert_of_a_pause_that_is_over_leaves_a_later_one() {
+    let mut world = booked();
+    world.script("ask { pause: visit }\n ask { resume: visit }\n advance 1h");
+    world.script(
+        "ask { pause: visit }\n ask { resume: visit }\n revert 4\n revert 1\n visit\n advance 30d",
+    );
+    assert_eq!(keys(&world), "ab");
+    world.script("revert 3\n visit\n advance 30d");
+    assert_eq!(keys(&world), "");
+}
+
+#[test]
+fn a_second_pause_with_another_rule_for_timers_is_refused() {
+    let mut world = booked();
+    world.script("ask { pause: visit }\n ask { pause: visit, timers: run }");
+    assert!(
+        world
+            .journal()
+            .contains("paused already, with its timers held")
+    );
+    world.script("ask { resume: visit }, { pause: visit, timers: run }\n visit\n advance 30d");
+    assert_eq!(keys(&world), "ab");
+    world.script("ask { resume: visit }\n visit\n advance 1s");
+    assert_eq!(keys(&world), "");
+}
+
+#[test]
 fn a_message_is_held_back_before_anybody_visits_though_its_instance_has_ended() {
     let mut world = World::new(NEWS);
     world.script(

@@ -133,7 +133,6 @@ impl<'c> OperationDraft<'c> {
             return Ok(());
         }
         let reverted = self.revertible(number)?;
-        let now = self.operation.said.at;
         for directive in &reverted.directives {
             if let Verb::Publish {
                 version, replaces, ..
@@ -145,10 +144,7 @@ impl<'c> OperationDraft<'c> {
         let journeys: BTreeSet<_> = reverted.directives.iter().map(|it| &it.journey).collect();
         for journey in journeys {
             self.push(Directive::of_all(journey.clone(), Verb::Revert(number)));
-            self.control(journey).lift(|it| *it == reverted.said, now);
-            self.control(journey)
-                .filters
-                .retain(|(of, _)| *of != number);
+            self.lift_what_stands_for(number, journey);
         }
         reverted
             .lifted
@@ -213,17 +209,71 @@ impl<'c> OperationDraft<'c> {
         plan.map(|plan| plan.version).unwrap_or_default()
     }
 
+    /// The pause and the stop of the journey as a whole, each with the operations that it stands for.
+    fn restrictions(&mut self, journey: &JourneyId) -> Vec<(Directive, Vec<u32>)> {
+        let catalog = self.catalog;
+        let control = self.control(journey);
+        let pause = Verb::Pause {
+            timers_run: control.timers_run,
+        };
+        let stop = Verb::Stop {
+            ends_running: false,
+        };
+        let both = [(&control.paused, pause), (&control.stopped, stop)].into_iter();
+        let standing = both.filter_map(|(since, verb)| {
+            let asked = Directive::of_all(journey.clone(), verb);
+            let askers = catalog.askers(&asked, since.as_ref()?);
+            Some((asked, askers))
+        });
+        standing.collect()
+    }
+
+    /// Ends the pauses and stops that nobody asks for any more once that operation is reverted.
+    fn lift_what_stands_for(&mut self, reverted: u32, journey: &JourneyId) {
+        let (catalog, now) = (self.catalog, self.operation.said.at);
+        for (asked, askers) in self.restrictions(journey) {
+            let is_taken_back = |it: &u32| catalog.is_taken_back(*it, &asked, reverted);
+            if askers.is_empty() || !askers.iter().all(is_taken_back) {
+                continue;
+            }
+            if matches!(asked.verb, Verb::Pause { .. }) {
+                self.control(journey).end_pause(now);
+            } else {
+                self.control(journey).stopped = None;
+            }
+        }
+        let filters = &mut self.control(journey).filters;
+        let lifted = filters.extract_if(.., |(of, it)| catalog.is_taken_back(*of, it, reverted));
+        let said_again: Vec<_> = lifted.filter(|(of, _)| *of != reverted).collect();
+        drop_lone_exceptions(filters);
+        for (number, lifted) in said_again {
+            self.operation.lifts.push((number, journey.to_string()));
+            self.operation.lifted.push(lifted);
+        }
+    }
+
     /// A pause or a stop.
     fn restrict(&mut self, directive: &Directive) -> Result<(), String> {
         if !directive.is_of_all() {
             return self.add_filter(directive);
         }
-        let said = self.operation.said.clone();
-        let control = self.control(&directive.journey);
+        let (said, journey) = (self.operation.said.clone(), &directive.journey);
+        let is_said_again = self.operation.reverts().is_some();
+        let control = self.control(journey);
         let changed = if let Verb::Stop { ends_running } = directive.verb {
             control.stop(ends_running, said)
         } else {
             let timers_run = directive.verb == Verb::Pause { timers_run: true };
+            if control.paused.is_some() && control.timers_run != timers_run && !is_said_again {
+                let timers = if control.timers_run {
+                    "running"
+                } else {
+                    "held"
+                };
+                return Err(format!(
+                    "journey `{journey}` is paused already, with its timers {timers}; to change that, resume and pause it in one change-set"
+                ));
+            }
             let paused = control.pause(said);
             paused.map(|paused| JourneyControl {
                 timers_run,
@@ -256,33 +306,20 @@ impl<'c> OperationDraft<'c> {
     /// filter it makes an exception.
     fn resume(&mut self, directive: &Directive) -> Result<(), String> {
         let (journey, now) = (&directive.journey, self.operation.said.at);
+        let of_all = self.restrictions(journey);
         let control = self.control(journey);
         if let Some(refusal) = control.refusal().filter(|_| !directive.is_of_all()) {
             return Err(format!(
                 "journey `{journey}` is {refusal} as a whole; resume all of it, and pause those who are to wait in the same change-set"
             ));
         }
-        let pause = Verb::Pause {
-            timers_run: control.timers_run,
-        };
-        let stop = Verb::Stop {
-            ends_running: false,
-        };
-        let of_all = [(&control.paused, pause), (&control.stopped, stop.clone())];
-        let of_all = of_all.map(|(said, verb)| said.as_ref().map(|_| verb));
-        control.lift(|_| true, now);
+        control.lift(now);
         let is_lifted = |(_, it): &mut (u32, Directive)| {
             directive.is_of_all() || (it.verb != Verb::Resume && it.has_filter_of(directive))
         };
         let lifted: Vec<_> = control.filters.extract_if(.., is_lifted).collect();
-        // Exceptions go with the last thing that they were made from.
-        if control
-            .filters
-            .iter()
-            .all(|(_, it)| it.verb == Verb::Resume)
-        {
-            control.filters.clear();
-        } else if lifted.is_empty() {
+        drop_lone_exceptions(&mut control.filters);
+        if lifted.is_empty() && !control.filters.is_empty() {
             let standing = control.filters.iter().map(|(_, it)| it);
             let pauses = standing.filter(|it| matches!(it.verb, Verb::Pause { .. }));
             let pauses: Vec<Directive> = pauses.cloned().collect();
@@ -290,15 +327,17 @@ impl<'c> OperationDraft<'c> {
             self.add_filter(directive)?;
         }
         for (number, mut lifted) in lifted {
-            if matches!(lifted.verb, Verb::Stop { .. }) {
-                lifted.verb = stop.clone();
+            if let Verb::Stop { ends_running } = &mut lifted.verb {
+                *ends_running = false;
             }
             self.operation.lifts.push((number, journey.to_string()));
             self.operation.lifted.push(lifted);
         }
-        let of_all = of_all.into_iter().flatten();
-        let of_all = of_all.map(|verb| Directive::of_all(journey.clone(), verb));
-        self.operation.lifted.extend(of_all);
+        for (lifted, askers) in of_all {
+            let askers = askers.into_iter().map(|it| (it, journey.to_string()));
+            self.operation.lifts.extend(askers);
+            self.operation.lifted.push(lifted);
+        }
         Ok(())
     }
 
@@ -366,5 +405,12 @@ impl<'c> OperationDraft<'c> {
         self.control(journey).canary = None;
         self.republished.push((journey.clone(), replaces));
         Ok(())
+    }
+}
+
+/// Exceptions go with the last thing that they were made from.
+fn drop_lone_exceptions(filters: &mut Vec<(u32, Directive)>) {
+    if filters.iter().all(|(_, it)| it.verb == Verb::Resume) {
+        filters.clear();
     }
 }

@@ -48,11 +48,6 @@ impl Turn<'_> {
             return;
         }
         let journey = &directive.journey;
-        let lifts = operation
-            .lifts
-            .iter()
-            .filter(|(_, of)| of == journey.as_str());
-        let lifts: Vec<u32> = lifts.map(|(number, _)| *number).collect();
         if directive.is_of_all() {
             self.lift_pauses(operation, journey, |_, _| true);
         } else if operation
@@ -60,11 +55,30 @@ impl Turn<'_> {
             .iter()
             .any(|it| it.has_filter_of(directive))
         {
-            self.lift_pauses(operation, journey, |_, by| lifts.contains(&by));
+            self.lift_named_pauses(operation, journey);
         } else {
             let meant = self.meant_with_senders(directive);
             self.lift_pauses(operation, journey, |instance, _| {
                 meant.contains_key(&instance)
+            });
+        }
+    }
+
+    /// Lifts the pauses that an operation names, but for whom another filter of the same operation means.
+    pub(super) fn lift_named_pauses(&mut self, operation: &Operation, journey: &JourneyId) {
+        if self.state.steering.pauses.is_empty() {
+            return;
+        }
+        let catalog = self.context.catalog;
+        let lifts = operation.lifts.iter();
+        for (number, _) in lifts.filter(|(_, of)| of == journey.as_str()) {
+            let left = catalog.pauses_left(*number, journey, operation.number);
+            let stay = left
+                .into_iter()
+                .flat_map(|it| self.meant_with_senders(it).into_keys());
+            let stay: BTreeSet<InstanceNumber> = stay.collect();
+            self.lift_pauses(operation, journey, |instance, by| {
+                by == *number && !stay.contains(&instance)
             });
         }
     }

@@ -81,6 +81,7 @@ impl<'a> Turn<'a> {
         }
         self.withdraw_launched(of, operation, journey);
         self.lift_pauses(operation, journey, |_, by| by == of);
+        self.lift_named_pauses(operation, journey);
     }
 
     /// A journey of one message is over as soon as it begins, long before a channel has taken the
