@@ -158,7 +158,7 @@ pub enum JourneyCommand {
         #[command(flatten)]
         inside: InsideArguments,
         /// How much later everybody's wait ends, such as `+60d`; `-2d` is earlier. Or when it ends, such as
-        /// `2026-03-01T09:00:00Z`.
+        /// `2027-03-01T09:00:00Z`; a day alone means its midnight in UTC.
         #[arg(long, value_name = "TIME", value_parser = Verb::parse_reschedule, allow_hyphen_values = true)]
         to: Verb,
     },

@@ -67,6 +67,19 @@ fn an_end_that_moves_into_the_past_comes_at_once() {
 }
 
 #[test]
+fn a_day_is_a_date_and_one_that_has_passed_is_refused() {
+    let mut world = World::new(VISITS);
+    world.script("event booked id=a\n ask { reschedule: visit, to: 2026-03-01 }");
+    world.script("ask { reschedule: visit, to: 2025-03-01 }\n visit");
+    assert!(
+        world
+            .journal()
+            .contains("refused: 2025-03-01T00:00:00Z has passed")
+    );
+    assert_eq!(ends(&world)[0].to_string(), "2026-03-01T00:00:00Z");
+}
+
+#[test]
 fn whoever_was_there_and_is_meant_is_launched_once() {
     let launch = "ask { launch: help, where: customer.traits.region == \"north\" }";
     let north = "event identify region=north";

@@ -77,6 +77,12 @@ impl<'c> OperationDraft<'c> {
             Verb::Publish { .. } => {
                 return Err("a version is published with its files, by `PublishEdit`".to_owned());
             }
+            // A slip in the year would end every wait at once, and what that sends stays sent.
+            Verb::WaitUntil(at) if at < self.operation.said.at => {
+                return Err(format!(
+                    "{at} has passed, so every wait would end now; if that is meant, ask `accelerate` to `0s`"
+                ));
+            }
             Verb::WaitLonger(_)
             | Verb::WaitUntil(_)
             | Verb::WaitAtMost(_)

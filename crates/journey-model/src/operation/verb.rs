@@ -64,7 +64,7 @@ pub enum Verb {
 }
 
 impl Verb {
-    /// `+60d`, `-2d` or an instant, as `reschedule` takes it.
+    /// `+60d`, `-2d`, an instant or a day, which begins at midnight UTC, as `reschedule` takes it.
     ///
     /// # Errors
     /// What to write instead.
@@ -76,8 +76,9 @@ impl Verb {
             let by = TimeSpan::parse(earlier)?;
             return Ok(Self::WaitLonger(TimeSpan::from_ms(-by.ms())));
         }
-        Timestamp::parse(text).map(Self::WaitUntil).ok_or_else(|| {
-            "write `+60d`, `-2d`, or an instant such as `2026-03-01T09:00:00Z`".to_owned()
+        let at = Timestamp::parse(text).or_else(|| Timestamp::parse(&format!("{text}T00:00:00Z")));
+        at.map(Self::WaitUntil).ok_or_else(|| {
+            "write `+60d`, `-2d`, a day such as `2027-03-01`, or an instant with its zone such as `2027-03-01T09:00:00Z`".to_owned()
         })
     }
 
