@@ -157,7 +157,8 @@ async fn waits_move_and_come_back_exactly() -> anyhow::Result<()> {
     })
     .await?;
 
-    let cancelled = run("op cancel 4")?.stdout;
+    run("journey launch affordability --everybody --over 1d --now")?;
+    let cancelled = run("op cancel 5")?.stdout;
     assert!(cancelled.contains("state      cancelled"), "{cancelled}");
     assert!(run("op describe 2")?.stdout.contains("at step rest"));
     for (words, told) in [
@@ -177,6 +178,7 @@ async fn waits_move_and_come_back_exactly() -> anyhow::Result<()> {
         ("op revert 99", "there is no operation `99`"),
         ("op revert 2", "reverted already, by operation 3"),
         ("op cancel 3", "cannot end halfway"),
+        ("op cancel 4", "nothing is left to cancel"),
         ("journey promote closed", "has no canary"),
         ("journey stop closed --step rest", "does not go with"),
     ] {

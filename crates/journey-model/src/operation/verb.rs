@@ -118,6 +118,12 @@ impl Verb {
         )
     }
 
+    /// Whether it goes on after everybody was visited: a launch at a pace, or to a list.
+    #[must_use]
+    pub const fn lasts(&self) -> bool {
+        matches!(self, Self::Launch { over, is_by_list } if *is_by_list || over.ms() > 0)
+    }
+
     /// Whether a revert needs what is kept for a limited time: a version, or instances as they were.
     #[must_use]
     pub const fn expires(&self) -> bool {

@@ -127,6 +127,9 @@ pub(super) async fn cancel(
     number: u32,
     by: &str,
 ) -> Result<(), ServerError> {
+    let is_followed = progress(node, number)
+        .await
+        .is_some_and(|it| it.partitions_behind == 0);
     let written = control::write(node, |_, catalog| {
         let operation = theirs(catalog, workspaces, number)?;
         if operation.directives.iter().any(|it| it.verb.controls()) {
@@ -141,6 +144,12 @@ pub(super) async fn cancel(
         }
         if operation.cancelled.is_some() {
             return Ok(Vec::new());
+        }
+        if is_followed && !operation.directives.iter().any(|it| it.verb.lasts()) {
+            let reason = format!(
+                "every customer has followed operation {number}, so nothing is left to cancel; `journeyctl op revert {number}` takes it back"
+            );
+            return Err(ServerError::Precondition { reason });
         }
         let cancelled = Some(Instruction::new(node.now(), by));
         Ok(vec![document_of(&Operation {
@@ -159,16 +168,20 @@ pub(crate) async fn make_room(node: &Node) -> Result<(), ServerError> {
     let Some(oldest) = catalog.operations.keys().next().filter(|_| is_full) else {
         return Ok(());
     };
-    let listed =
-        tokio::time::timeout(SURVEY_ANSWER_MAX, list(node, &Hop::default(), *oldest)).await;
-    let mut listed = listed.into_iter().flatten().flatten();
-    if listed.all(|it| it.partitions_behind == 0 || it.cancelled_at.is_some()) {
+    let listed = progress(node, *oldest).await;
+    if listed.is_none_or(|it| it.partitions_behind == 0 || it.cancelled_at.is_some()) {
         return Ok(());
     }
     let reason = format!(
         "operation {oldest} is under way still, and {OPERATIONS_KEPT_MAX} are remembered: wait for it with `journeyctl op wait {oldest}`"
     );
     Err(ServerError::Precondition { reason })
+}
+
+/// How far an operation has come; `None` where some partition does not say so in time.
+async fn progress(node: &Node, number: u32) -> Option<wire::Operation> {
+    let listed = tokio::time::timeout(SURVEY_ANSWER_MAX, list(node, &Hop::default(), number)).await;
+    listed.ok()?.ok()?.pop()
 }
 
 /// What is written for a draft. Until the cluster stores operations, a journey is paused and stopped by
