@@ -88,7 +88,11 @@ fn line(
     let goal = goal.unwrap_or_default();
     let steps = counts.steps.iter().filter(|(_, step)| step.now > 0);
     let fullest = steps.max_by_key(|(_, step)| step.now);
-    let state = estate.halt(plan).map_or("running", |(word, _)| word);
+    let running = match estate.halted_in_part_by(plan).is_empty() {
+        true => "running",
+        false => "running in part",
+    };
+    let state = estate.halt(plan).map_or(running, |(word, _)| word);
     wire::AtlasJourney {
         id: plan.journey.to_string(),
         title: plan.title.clone().unwrap_or_default(),

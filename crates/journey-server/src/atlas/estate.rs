@@ -1,12 +1,12 @@
 //! What the atlas is made of, as far as the caller may know of it.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::future::try_join_all;
 use journey_customer::CustomerState;
-use journey_model::{Catalog, Instruction, Plan};
+use journey_model::{Catalog, Instruction, Plan, Verb};
 use journey_proto::v1 as wire;
 use journey_proto::v1::arm_comparison::Verdict;
 use journey_proto::v1::atlas_service_client::AtlasServiceClient;
@@ -72,6 +72,14 @@ impl Estate {
         let control = self.catalog.controls.get(&plan.journey)?;
         let paused = control.paused.as_ref().map(|said| ("paused", said));
         paused.or_else(|| control.stopped.as_ref().map(|said| ("stopped", said)))
+    }
+
+    /// The operations that have paused or stopped it for some.
+    pub(super) fn halted_in_part_by(&self, plan: &Plan) -> BTreeSet<u32> {
+        let control = self.catalog.controls.get(&plan.journey);
+        let filters = control.into_iter().flat_map(|it| &it.filters);
+        let halts = filters.filter(|(_, it)| it.verb != Verb::Resume);
+        halts.map(|(number, _)| *number).collect()
     }
 
     async fn worse_than_holdout(

@@ -19,6 +19,7 @@ pub(super) fn pause_or_restart(estate: &Estate) -> Vec<AtlasAdvice> {
             false => harmful(estate, plan, counts).or_else(|| failing(plan, counts)),
         };
         let halt = halt.or_else(|| halted(estate, plan, counts));
+        let halt = halt.or_else(|| halted_in_part(estate, plan, counts));
         halt.into_iter().chain(parked(plan, counts))
     }))
 }
@@ -97,6 +98,20 @@ fn halted(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Option<AtlasA
     let n_people = n_held + n_refused;
     let is_missed = n_people > 0 && !estate.harmful.contains_key(&plan.journey);
     is_missed.then(|| advice(("resume", ""), plan, n_people, reason))
+}
+
+/// A filter that is forgotten holds people for ever. How many it holds only its operation has counted.
+fn halted_in_part(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
+    let numbers = estate.halted_in_part_by(plan);
+    let numbers: Vec<String> = numbers.iter().map(|it| format!("operation {it}")).collect();
+    let refused = ["paused", "stopped"].map(|state| counts.refused.get(state));
+    let n_refused = refused.into_iter().flatten().sum();
+    let reason = format!(
+        "paused or stopped for some, by {}; {n_refused} turned away",
+        numbers.join(", ")
+    );
+    let is_missed = !numbers.is_empty() && !estate.harmful.contains_key(&plan.journey);
+    is_missed.then(|| advice(("resume", ""), plan, n_refused, reason))
 }
 
 fn parked(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {

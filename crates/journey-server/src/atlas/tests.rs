@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_model::{Catalog, Source, check};
+use journey_model::{Catalog, Directive, JourneyControl, Source, Verb, check};
 use journey_proto::v1::{AtlasAdvice, JourneyCounts, ObstacleCount, Segment, StepCounts};
 use journey_types::{CatalogRevision, JourneyId};
 
@@ -72,6 +72,31 @@ fn what_does_harm_is_to_be_paused_and_not_accelerated() {
     estate.harmful.insert(reading, "fewer read".to_owned());
     assert_eq!(journeys(rankings::pause_or_restart(&estate)), ["reading"]);
     assert_eq!(journeys(rankings::accelerate(&estate)), ["help"]);
+}
+
+#[test]
+fn a_pause_of_some_is_not_overlooked() {
+    let mut estate = estate([20, 0, 0]);
+    let reading = JourneyId::new("reading").unwrap();
+    let pause = Directive {
+        step: "wait".parse().ok(),
+        ..Directive::of_all(reading.clone(), Verb::Pause { timers_run: false })
+    };
+    let control = JourneyControl {
+        filters: vec![(4, pause)],
+        ..Default::default()
+    };
+    Arc::make_mut(&mut Arc::make_mut(&mut estate.catalog).controls).insert(reading, control);
+    let reason = "paused or stopped for some, by operation 4; 0 turned away";
+    assert_eq!(rankings::pause_or_restart(&estate)[0].reason, reason);
+    let relations = Relations::of(&estate);
+    let states = estate
+        .journeys()
+        .map(|it| super::line(&estate, &relations, it).state);
+    assert_eq!(
+        Vec::from_iter(states),
+        ["running", "running in part", "running"]
+    );
 }
 
 #[test]
