@@ -180,6 +180,7 @@ async fn waits_move_and_come_back_exactly() -> anyhow::Result<()> {
         ("op cancel 3", "cannot end halfway"),
         ("op cancel 4", "nothing is left to cancel"),
         ("journey promote closed", "has no canary"),
+        ("event export --to /nowhere/a.csv", "JSON Lines or Parquet"),
         ("journey stop closed --step rest", "does not go with"),
     ] {
         let refused = run(words)?;
@@ -212,6 +213,8 @@ async fn a_list_is_launched_at_a_pace_and_a_pause_is_an_operation_too() -> anyho
         &world,
         "journey pause affordability --where customer.id=='ann'",
     )?;
+    let told = "revert operation 3\n  affordability: pause, with 1 person inside\n";
+    assert_eq!(said(&world, "op revert 3 --dry-run")?, told);
     said(&world, "op revert 3 --now")?;
     assert!(said(&world, "journey list")?.contains("running in part"));
     assert!(said(&world, "customer explain ann")?.contains("pause by operation 4"));

@@ -54,6 +54,11 @@ async fn export(
     output: Output,
 ) -> anyhow::Result<()> {
     let to = arguments.to.as_deref().filter(|to| *to != Path::new("-"));
+    let is_table = |to: &Path| ["csv", "tsv", "xlsx"].iter().any(|it| ends_in(to, it));
+    anyhow::ensure!(
+        arguments.format.is_some() || !to.is_some_and(is_table),
+        "events are exported as JSON Lines or Parquet; name a file that ends in .jsonl, .jsonl.gz or .parquet"
+    );
     let format = arguments.format.unwrap_or(match to {
         Some(to) if ends_in(to, "parquet") => ExportFormat::Parquet,
         Some(_) | None => ExportFormat::Jsonl,

@@ -20,7 +20,7 @@ use journey_types::DefinitionVersion;
 use serde_json::json;
 
 use self::control::ControlAction;
-pub(crate) use self::control::{confirm, people_text, standing};
+pub(crate) use self::control::{confirm, held, people_text, standing};
 use crate::arguments::{InsideArguments, JourneyCommand, PublishArguments};
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, instant};
@@ -387,7 +387,7 @@ async fn show(
     }
     let journey = response.journey.unwrap_or_default();
     // As a comment: what is printed can be published again.
-    let held = control::held(&journey.paused, &journey.stopped);
+    let held = held(&journey.paused, &journey.stopped);
     let held = held
         .iter()
         .chain(&journey.filters)

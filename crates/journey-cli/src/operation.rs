@@ -3,6 +3,7 @@
 
 mod printed;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -16,7 +17,7 @@ pub(crate) use self::printed::changes_table;
 use self::printed::{describe, list, progress};
 use crate::arguments::{CareArguments, OperationCommand};
 use crate::asking::{CHANGE_MAX, LOOK_MAX, ask};
-use crate::journey::{confirm, people_text, standing};
+use crate::journey::{confirm, held, people_text, standing};
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, remark};
 use crate::sources;
@@ -54,6 +55,9 @@ pub(crate) async fn run(
             };
             carry_out(&[revert], &care, nodes, output).await?;
             tell_what_stays(number, nodes).await?;
+            if !care.dry_run {
+                tell_what_holds(number, nodes).await?;
+            }
         }
         OperationCommand::Apply { file, care } => return apply(file, care, nodes, output).await,
     }
@@ -145,7 +149,7 @@ pub(crate) async fn begin(
             (false, _) => remark(intention),
         }
         if !care.yes {
-            confirm("begin this operation")?;
+            confirm("begin the operation")?;
         }
     }
     let request = &wire::StartOperationRequest {
@@ -188,35 +192,57 @@ async fn intention(
     effect: &wire::OperationEffect,
     nodes: &Nodes,
 ) -> anyhow::Result<String> {
-    let mut lines = Vec::new();
+    let mut asked: Vec<(&str, DirectiveText)> = Vec::new();
     for directive in directives {
+        asked.push(("", directive.clone()));
+        if let Verb::Revert(number) = directive.verb {
+            let reverted = directives_of(number, nodes).await?;
+            asked.extend(reverted.into_iter().map(|it| ("  ", it)));
+        }
+    }
+    let (mut lines, mut is_counted) = (Vec::new(), effect.people > 0);
+    for (indent, directive) in asked {
         let is_of_all = directive.step.is_none() && directive.condition.is_none();
         if is_of_all && matches!(directive.verb, Verb::Pause { .. } | Verb::Resume) {
             let inside = people_text(standing(&directive.journey, nodes).await?.people);
-            lines.push(format!("{directive}, with {inside} inside"));
+            lines.push(format!("{indent}{directive}, with {inside} inside"));
         } else {
-            lines.push(directive.to_string());
-        }
-        if let Verb::Revert(number) = directive.verb {
-            lines.extend(
-                directives_of(number, nodes)
-                    .await?
-                    .iter()
-                    .map(|it| format!("  {it}")),
+            // Beside these, "0 people" would read as if nothing happened.
+            is_counted |= !matches!(
+                directive.verb,
+                Verb::Revert(_)
+                    | Verb::Publish { .. }
+                    | Verb::Stop {
+                        ends_running: false
+                    }
             );
+            lines.push(format!("{indent}{directive}"));
         }
     }
     lines.extend(changes_table(effect));
-    lines.push(format!(
-        "would change instances of {}",
-        people_text(effect.people)
-    ));
+    let people = people_text(effect.people);
+    lines.extend(is_counted.then(|| format!("would change instances of {people}")));
     Ok(lines.join("\n"))
+}
+
+/// The journeys that a revert does not let go on, since another operation holds them too.
+async fn tell_what_holds(reverted: u32, nodes: &Nodes) -> anyhow::Result<()> {
+    let mut halts = directives_of(reverted, nodes).await?;
+    halts.retain(|it| matches!(it.verb, Verb::Pause { .. } | Verb::Stop { .. }));
+    for journey in BTreeSet::from_iter(halts.into_iter().map(|it| it.journey)) {
+        let control = standing(&journey, nodes).await?;
+        if let Some(held) = held(&control.paused, &control.stopped) {
+            remark(format!(
+                "journey {journey} stays {held}, which was also asked otherwise; `journeyctl journey resume {journey}` ends that"
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// What the versions have sent that a revert takes back, and who is on them still.
 async fn tell_what_stays(reverted: u32, nodes: &Nodes) -> anyhow::Result<()> {
-    let mut versions = std::collections::BTreeSet::new();
+    let mut versions = BTreeSet::new();
     for DirectiveText { journey, verb, .. } in directives_of(reverted, nodes).await? {
         if let Verb::Publish { version, .. } | Verb::Migrate(version) = verb {
             versions.insert((journey, version.get()));

@@ -133,6 +133,7 @@ pub struct InsideArguments {
 
 /// `journeyctl journey launch …`
 #[derive(Debug, Args)]
+#[command(group = clap::ArgGroup::new("whom").required(true).multiple(true).args(["condition", "segment", "file", "everybody"]))]
 pub struct LaunchArguments {
     /// The journey; it has an entry `api: enroll`.
     pub journey: String,
@@ -140,8 +141,7 @@ pub struct LaunchArguments {
     #[arg(
         long = "where",
         value_name = "CONDITION",
-        value_parser = NonEmptyStringValueParser::new(),
-        required_unless_present_any = ["segment", "everybody", "file"]
+        value_parser = NonEmptyStringValueParser::new()
     )]
     pub condition: Option<String>,
     /// Whoever is in this segment.
@@ -201,7 +201,7 @@ pub struct PublishArguments {
     #[arg(long, value_name = "ID", group = "edit", value_parser = NonEmptyStringValueParser::new())]
     pub plan: Option<String>,
     /// Only a share of the customers (`5%`) or a number of them (`500`) enter the new version at first. It
-    /// is widened by itself, or taken back when more steps fail or fewer reach a goal.
+    /// is widened by itself, or taken back when more steps fail, more are upset or fewer reach a goal.
     #[arg(long, value_name = "SIZE", group = "edit")]
     pub canary: Option<CanarySize>,
     /// How long each stage of the canary lasts at least; an hour by default. Give goals their time.

@@ -11,9 +11,11 @@ use crate::output::{Output, table_text};
 /// What is said where nothing is compared.
 const NOTHING: &str =
     "this journey compares nothing: it has no step `experiment`, and no `policy: { holdout: 5% }`";
+/// What is said of a canary without figures.
+const NOBODY: &str = "nobody has entered since the canary began";
 
 pub(super) async fn run(id: String, nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
-    let request = wire::GetJourneyResultsRequest { id };
+    let request = wire::GetJourneyResultsRequest { id: id.clone() };
     let client = nodes.connect().await?;
     let response = client.get_journey_results(request).await?;
     if output.is_json() {
@@ -22,7 +24,14 @@ pub(super) async fn run(id: String, nodes: &Nodes, output: Output) -> anyhow::Re
     }
     let experiments = response.experiments.iter().map(text);
     let text = experiments.collect::<Vec<_>>().join("\n");
-    output.text(if text.is_empty() { NOTHING } else { &text })?;
+    if text.is_empty() {
+        let request = wire::GetJourneyRequest { id, version: 0 };
+        let journey = client.get_journey(request).await?.journey;
+        let has_canary = journey.is_some_and(|it| !it.canary.is_empty());
+        output.text(if has_canary { NOBODY } else { NOTHING })?;
+    } else {
+        output.text(&text)?;
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -41,7 +50,7 @@ fn text(results: &wire::ExperimentResults) -> String {
     let has_values = results.arms.iter().any(|arm| arm.value_squares > 0.0);
     let mut headings = vec!["arm", "people", "messages"];
     let is_canary = results.step == Canary::EXPERIMENT;
-    headings.extend(is_canary.then_some("failed"));
+    headings.extend(["failed", "upset"].into_iter().filter(|_| is_canary));
     headings.extend(goals.iter().map(|goal| goal.as_str()));
     headings.extend(has_values.then_some("value"));
     let rows = results.arms.iter().map(|arm| {
@@ -50,7 +59,9 @@ fn text(results: &wire::ExperimentResults) -> String {
             arm.people.to_string(),
             arm.messages.to_string(),
         ];
-        row.extend(is_canary.then(|| arm.failed.to_string()));
+        if is_canary {
+            row.extend([arm.failed, arm.upset].map(|n| n.to_string()));
+        }
         row.extend(goals.iter().map(|goal| {
             let reached = arm.goals.get(*goal).copied().unwrap_or(0);
             format!("{reached}{}", rate(reached, arm.people))

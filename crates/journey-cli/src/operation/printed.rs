@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_client::wire;
+use journey_model::{DirectiveText, Verb};
 use journey_wire::directive_from_wire;
 
 use crate::journey::people_text;
@@ -67,9 +68,14 @@ fn asked(operation: &wire::Operation) -> Vec<String> {
         .cloned()
         .map(directive_from_wire);
     let unknown = |_| "something that this journeyctl does not know".to_owned();
-    directives
-        .map(|it| it.map_or_else(unknown, |it| it.to_string()))
-        .collect()
+    let told = |it: DirectiveText| match matches!(it.verb, Verb::Revert(_)) {
+        // It is stored once for each of its journeys.
+        true => it.verb.to_string(),
+        false => it.to_string(),
+    };
+    let mut asked: Vec<String> = directives.map(|it| it.map_or_else(unknown, told)).collect();
+    asked.dedup_by(|one, other| one == other && one.starts_with("revert operation "));
+    asked
 }
 
 pub(super) fn list(operations: &[wire::Operation], output: Output) -> anyhow::Result<()> {
