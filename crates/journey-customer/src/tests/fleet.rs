@@ -125,6 +125,18 @@ fn a_pause_that_came_back_with_the_revert_of_a_resume_ends_with_its_own_revert()
 }
 
 #[test]
+fn a_pause_that_is_reverted_does_not_come_back_with_the_revert_of_its_resume() {
+    for filter in ["", ", step: wait"] {
+        let mut world = booked();
+        world.script(&format!(
+            "ask {{ pause: visit{filter} }}\n ask {{ resume: visit }}"
+        ));
+        world.script("revert 1\n revert 2\n visit\n advance 30d");
+        assert_eq!(keys(&world), "", "{filter}");
+    }
+}
+
+#[test]
 fn the_revert_of_a_pause_that_is_over_leaves_a_later_one() {
     let mut world = booked();
     world.script("ask { pause: visit }\n ask { resume: visit }\n advance 1h");
@@ -266,8 +278,9 @@ fn a_reverted_launch_withdraws_its_waiting_messages_and_no_others() {
     world.script("revert 1\n visit");
     assert_eq!(Vec::from_iter(world.state.outbox.keys()), [&of_event]);
     let counts = world.counts().into_values().next().unwrap();
-    let place = ("tell".parse().unwrap(), crate::InstanceChange::Withdrawn);
-    assert_eq!(counts.operations[&2].instances, [(place, 1)].into());
+    let counted = counts.operations[&2].instances.iter();
+    let counted = counted.map(|((step, change), n)| format!("{step} {} {n}", change.word()));
+    assert_eq!(Vec::from_iter(counted), ["tell withdrawn 1"]);
 }
 
 #[test]

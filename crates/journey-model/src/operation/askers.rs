@@ -76,14 +76,25 @@ impl Catalog {
             return true;
         }
         let resume = self.operations.get(&number).and_then(|it| it.reverts());
-        let Some(resume) = resume.and_then(|it| self.operations.get(&it)) else {
-            return false;
-        };
-        let earlier = self.operations.range(..resume.number);
-        let earlier = earlier.filter(|(_, it)| it.asks(asked));
+        let resume = resume.and_then(|it| self.operations.get(&it));
+        resume.is_some_and(|resume| self.is_unwanted(resume, asked, reverted))
+    }
+
+    /// Whether all who had asked for what a resume has lifted are taken back.
+    pub(super) fn is_unwanted(
+        &self,
+        resume: &Operation,
+        lifted: &Directive,
+        reverted: u32,
+    ) -> bool {
         // An exception ends no pause, and its revert says all of them again.
-        let earlier = earlier.filter(|(it, _)| resume.lifts.is_empty() || resume.ends(**it, asked));
-        let mut earlier = earlier.peekable();
-        earlier.peek().is_some() && earlier.all(|(it, _)| self.is_taken_back(*it, asked, reverted))
+        let is_exception = resume.lifts.is_empty() && !lifted.is_of_all();
+        let earlier = self.operations.range(..resume.number).map(|(_, it)| it);
+        let askers = earlier.filter(|it| {
+            it.asks(lifted)
+                && (resume.ends(it.number, lifted) || (is_exception && it.reverts().is_none()))
+        });
+        let mut askers = askers.peekable();
+        askers.peek().is_some() && askers.all(|it| self.is_taken_back(it.number, lifted, reverted))
     }
 }

@@ -152,10 +152,10 @@ impl<'c> OperationDraft<'c> {
             self.push(Directive::of_all(journey.clone(), Verb::Revert(number)));
             self.lift_what_stands_for(number, journey);
         }
-        reverted
-            .lifted
-            .iter()
-            .try_for_each(|it| self.add(it.clone()))
+        let catalog = self.catalog;
+        let lifted = reverted.lifted.iter();
+        let mut wanted = lifted.filter(|it| !catalog.is_unwanted(reverted, it, number));
+        wanted.try_for_each(|it| self.add(it.clone()))
     }
 
     /// Has every customer visited for what the new version of a journey asks of them.
