@@ -58,7 +58,17 @@ pub(crate) async fn instruct(
         documents_of(&draft, metadata)
     });
     let (revision, changed) = written.await?;
-    catalogs::adopt(node, revision).await?;
+    // Offers it to the partitions of this node.
+    catalogs::current(node).await?;
+    let missing = catalogs::not_adopting(node, &Hop::default(), revision).await;
+    if !missing.is_empty() {
+        let names: Vec<String> = missing.iter().map(ToString::to_string).collect();
+        let reason = format!(
+            "`{verb}` of journey `{id}` is stored, but not in force in the partitions {}, which have not answered; they follow when they can",
+            names.join(", ")
+        );
+        return Err(ServerError::Unavailable { reason }.into());
+    }
     let control = Some(after_hand_overs(node, &id, Instant::now()).await?);
     let operation = if changed { operation.into_inner() } else { 0 };
     Ok(wire::ControlJourneyResponse {

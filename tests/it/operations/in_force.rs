@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use journey_client::wire::directive::Verb;
 use journey_client::wire::start_operation_response::State;
 use journey_client::{Client, ClusterClient, WorkerMessage, wire};
-use tests::{ClusterPlan, ClusterProcess, Cut, Fault, Way, wait_until};
+use tests::{
+    ClusterPlan, ClusterProcess, Ctl, Cut, Fault, Way, groups_at_rest, slow_tests_wanted,
+    wait_until,
+};
 
 use crate::cluster_world::{accept_in_time, client_of};
 use crate::world::{event, programs, publish};
@@ -84,6 +87,50 @@ async fn nothing_paused_is_handed_over_by_a_leader_that_was_cut_off_frozen_or_ki
     take(address, "offers", String::new(), faults.len() * N_CUSTOMERS)
         .await
         .map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_pause_is_taken_without_some_partitions_and_names_them() -> anyhow::Result<()> {
+    // It waits twice for as long as partitions get to answer.
+    if !slow_tests_wanted() {
+        return Ok(());
+    }
+    let mut cluster = ClusterProcess::start(&programs(), 4, 4).await?;
+    publish(&client_of(&cluster, 0).await?, JOURNEYS).await?;
+    let groups = wait_until("each node to lack one of four partitions", async || {
+        let groups = groups_at_rest(&cluster).await.ok()?;
+        let n_held = |at| (1..=4).filter(|it| groups[it].voters.contains(&at)).count();
+        (groups.len() == 5 && (0..4).all(|at| n_held(at) == 3)).then_some(groups)
+    })
+    .await?;
+    // The metadata keep two of their three.
+    let voters = &groups[&0].voters;
+    let lost = [voters[0], (0..4).find(|at| !voters.contains(at)).unwrap()];
+    let is_dead = |partition: &u32| {
+        lost.iter()
+            .all(|at| groups[&(partition + 1)].voters.contains(at))
+    };
+    let dead: Vec<String> = (0..4).filter(is_dead).map(|it| it.to_string()).collect();
+    let ctl = Ctl::new(&programs(), &cluster.addresses()[voters[1]]);
+    for at in lost {
+        cluster.node(at).kill()?;
+    }
+    let told = format!("not in force in the partitions {}, which", dead.join(", "));
+    for words in [&["offers"][..], &["service", "--step", "tell"]] {
+        wait_until("the pause to name those that are missing", async || {
+            let paused = ctl.run(&[&["journey", "pause"][..], words].concat()).ok()?;
+            (paused.code == 1 && paused.stderr.contains(&told)).then_some(())
+        })
+        .await?;
+    }
+    for at in lost {
+        cluster.node(at).restart()?;
+    }
+    wait_until("both pauses to be listed", async || {
+        let listed = ctl.run(&["journey", "list"]).ok()?.stdout;
+        (listed.contains("paused") && listed.contains("running in part")).then_some(())
+    })
+    .await
 }
 
 /// Works until so many customers whose ids begin so have had the message of that journey; answers every

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use journey_client::wire;
+use journey_client::{ClientError, wire};
 use journey_model::Verb;
 use serde_json::json;
 
@@ -83,19 +83,23 @@ async fn of_whole_journey(
     output: Output,
 ) -> anyhow::Result<ExitCode> {
     let journey = &request.id;
-    let before = standing(journey, nodes).await?;
+    let before = standing(journey, nodes).await;
     if dry_run {
         if output.is_json() {
-            output.json(&before)?;
+            output.json(&before?)?;
         } else {
-            output.text(&format!("would {}", intention(action, &before)))?;
+            output.text(&format!("would {}", intention(action, &before?)))?;
         }
         return Ok(ExitCode::SUCCESS);
     }
-    if let ControlAction::StopAndEnd { yes: false } = action {
-        confirm(&intention(action, &before))?;
-    } else {
-        eprintln!("{}", intention(action, &before));
+    match before {
+        before if action == (ControlAction::StopAndEnd { yes: false }) => {
+            confirm(&intention(action, &before?))?;
+        }
+        Ok(before) => eprintln!("{}", intention(action, &before)),
+        Err(error) if is_final(&error) => return Err(error),
+        // A partition that cannot be counted must not keep the others from pausing.
+        Err(_) => {}
     }
     let said = ask(nodes, CHANGE_MAX, |client| {
         let request = request.clone();
@@ -132,6 +136,12 @@ async fn of_whole_journey(
         wait_for_visits(journey, nodes).await?;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Whether asking again would be refused alike.
+fn is_final(error: &anyhow::Error) -> bool {
+    let refusal = error.downcast_ref::<ClientError>();
+    refusal.is_some_and(|it| !it.is_retryable())
 }
 
 pub(crate) async fn standing(journey: &str, nodes: &Nodes) -> anyhow::Result<wire::JourneyControl> {
