@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use journey_types::{EventName, JourneyId, TimeSpan};
 
 pub(crate) use self::canonical::canonical;
-pub use self::detector::{Detector, DetectorRule};
+pub use self::detector::{Detector, DetectorRule, is_named_after};
 pub use self::field::CareField;
 pub(crate) use self::read::read_care;
 pub use self::sentiment::SENTIMENT;

@@ -76,7 +76,7 @@ pub use calendar::{
 pub use canary::{Canary, CanarySettings, CanarySize};
 pub use care::{
     CareField, CareRules, Contagion, Detector, DetectorRule, EMOTIONS, IntentRule, Restraint,
-    SENTIMENT, STRUGGLE_BEGINS_AT, STRUGGLE_EVENTS, Signal,
+    SENTIMENT, STRUGGLE_BEGINS_AT, STRUGGLE_EVENTS, Signal, is_named_after,
 };
 pub use catalog::{
     AggregateSpec, Catalog, CatalogError, ConditionInput, ConditionOwner, JourneyVersions,

@@ -173,7 +173,12 @@ impl Struggles {
     }
 
     /// Begins and ends what the scores ask for now; gives the episodes that began, and those that ended.
-    pub(crate) fn settle(&mut self, rules: &[Contagion], now: Timestamp) -> [Vec<Episode>; 2] {
+    pub(crate) fn settle(
+        &mut self,
+        rules: &[Contagion],
+        is_by_goal: bool,
+        now: Timestamp,
+    ) -> [Vec<Episode>; 2] {
         self.evidence.retain(|it| it.weight_at(now) > 0.0);
         self.evidence
             .drain(..self.evidence.len().saturating_sub(EVIDENCE_MAX));
@@ -182,8 +187,15 @@ impl Struggles {
             std::mem::take(&mut self.contagions),
         );
         let score = |journey: Option<&JourneyId>| self.score(journey, now).get();
+        // After a goal she struggles on only where what is left would begin a struggle by itself.
+        let mut in_journeys = episodes.iter().filter(|it| it.journey.is_some());
+        let is_relieved = is_by_goal
+            && score(None) < STRUGGLE_BEGINS_AT
+            && in_journeys.all(|it| score(it.journey.as_ref()) < ENDS_BELOW);
         let ended = episodes
-            .extract_if(.., |it| score(it.journey.as_ref()) < ENDS_BELOW)
+            .extract_if(.., |it| {
+                is_relieved || score(it.journey.as_ref()) < ENDS_BELOW
+            })
             .collect();
         let scopes: BTreeSet<_> = self
             .evidence

@@ -280,3 +280,28 @@ fn nothing_is_kept_of_who_has_no_trouble_nor_where_no_document_asks() {
         );
     }
 }
+
+#[test]
+fn a_goal_ends_a_struggle_unless_what_is_left_would_begin_one() {
+    // Two unhappy texts make 0.51, four 0.76.
+    for (n_texts, sent) in [(2, "01-05 12:00"), (4, "")] {
+        let texts = "event chat sentiment=-0.9\n".repeat(n_texts);
+        let journal = run(
+            &writer("news", "purpose: marketing"),
+            &format!("event go\n{FAILS_TWICE}\n{texts}12:00 event reset_done"),
+        );
+        assert_eq!(times(&journal, "hi granted"), sent, "{journal}");
+    }
+}
+
+#[test]
+fn a_failure_belongs_to_a_journey_that_has_ended_and_waits_for_its_goal() {
+    let yaml = writer("statement", "")
+        .replace("delay: 9d", "delay: 1m")
+        .replace("exit: true", "within: 1d");
+    for failure in ["reset_failed", "resetFailed", "Reset.Failed"] {
+        let fails = FAILS_TWICE.replace("reset_failed", failure);
+        let journal = run(&yaml, &format!("event go\n{fails}\n12:00 event reset_done"));
+        assert_eq!(times(&journal, "hi granted"), "01-05 12:00", "{journal}");
+    }
+}

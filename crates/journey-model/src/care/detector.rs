@@ -1,6 +1,6 @@
 //! The detectors of struggle, each with what holds where a policy says nothing.
 
-use journey_types::{EventName, TimeSpan};
+use journey_types::{EventName, JourneyId, TimeSpan};
 
 /// A way to tell that somebody has a hard time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -108,31 +108,84 @@ impl Detector {
 }
 
 impl DetectorRule {
-    /// Whether it looks at events of this name. `Payment Failed` is read as `payment_failed`.
+    /// Whether it looks at events of this name. `Payment Failed` and `paymentFailed` are read as `payment_failed`.
     #[must_use]
     pub fn covers(&self, event: &str) -> bool {
-        let plain = |byte: &u8| {
-            if matches!(byte, b' ' | b'.' | b'-') {
-                b'_'
-            } else {
-                byte.to_ascii_lowercase()
-            }
-        };
         self.events.iter().any(|pattern| {
-            let (core, name) = (pattern.trim_matches('*').as_bytes(), event.as_bytes());
-            let Some(last) = name.len().checked_sub(core.len()) else {
-                return false;
-            };
-            let (from, to) = (
-                if pattern.ends_with('*') { 0 } else { last },
-                if pattern.starts_with('*') { last } else { 0 },
-            );
-            (from..=to).any(|at| {
-                name[at..at + core.len()]
-                    .iter()
-                    .map(plain)
-                    .eq(core.iter().map(plain))
-            })
+            let core = pattern.trim_matches('*');
+            if core.is_empty() {
+                return true;
+            }
+            let (is_open_before, is_open_after) =
+                (pattern.starts_with('*'), pattern.ends_with('*'));
+            if !is_open_after {
+                let mut name = plain(event).rev();
+                return plain(core).rev().all(|it| name.next() == Some(it))
+                    && (is_open_before || name.next().is_none());
+            }
+            let mut name = plain(event);
+            while !begins_with(name.clone(), plain(core)) {
+                if !is_open_before || name.next().is_none() {
+                    return false;
+                }
+            }
+            true
         })
+    }
+}
+
+/// Whether the name of an event begins with the last part of a journey's id: `Reset Failed` with `bank/reset`.
+#[must_use]
+pub fn is_named_after(event: &EventName, journey: &JourneyId) -> bool {
+    let id = journey.as_str().rsplit('/').next().unwrap_or_default();
+    begins_with(plain(event.as_str()), id.bytes().chain([b'_']))
+}
+
+fn begins_with(mut name: impl Iterator<Item = u8>, mut start: impl Iterator<Item = u8>) -> bool {
+    start.all(|it| name.next() == Some(it))
+}
+
+/// A name in small letters with `_` between its words. It is read for every event, so nothing is copied.
+fn plain(name: &str) -> impl DoubleEndedIterator<Item = u8> + Clone {
+    let bytes = name.as_bytes();
+    bytes.iter().enumerate().flat_map(move |(at, byte)| {
+        let begins_word = byte.is_ascii_uppercase() && at > 0 && bytes[at - 1].is_ascii_lowercase();
+        let letter = if matches!(byte, b' ' | b'.' | b'-' | b':') {
+            b'_'
+        } else {
+            byte.to_ascii_lowercase()
+        };
+        begins_word.then_some(b'_').into_iter().chain([letter])
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Detector, DetectorRule};
+
+    #[test]
+    fn patterns_cover_names_however_their_words_are_joined() {
+        let names = [
+            "pay_failed",
+            "Pay Failed",
+            "payFailed",
+            "pay_failed_again",
+            "repay_failed",
+            "payfailed",
+        ];
+        for (pattern, n_first, others) in [
+            ("pay_failed", 3, &[][..]),
+            ("*_failed", 3, &["repay_failed"]),
+            ("pay_*", 4, &[]),
+            ("*y_f*", 5, &[]),
+            ("*", 6, &[]),
+        ] {
+            let rule = DetectorRule {
+                events: vec![pattern.to_owned()],
+                ..Detector::RepeatedFailure.standard()
+            };
+            let covered: Vec<_> = names.into_iter().filter(|it| rule.covers(it)).collect();
+            assert_eq!(covered, [&names[..n_first], others].concat(), "{pattern}");
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_model::{Detector, STRUGGLE_EVENTS};
+use journey_model::{Detector, STRUGGLE_EVENTS, is_named_after};
 use journey_types::{CustomerEvent, EventName, JourneyId, SourceName, Timestamp, Value};
 
 use super::detectors::Finding;
@@ -76,29 +76,26 @@ impl Turn<'_> {
         }
     }
 
-    /// Where an event happens: in the journey that it names, else in those that it may begin, and in running ones
-    /// that name it or whose id its name begins with.
+    /// Where an event happens: in the journey that it names, else in those that it may begin, and in those that
+    /// name it or whose id its name begins with. A journey that has ended counts while it waits for a goal.
     fn journeys_of(&self, event: &EventName, named: Option<&str>) -> BTreeSet<JourneyId> {
         let catalog = self.context.catalog;
         let running = self.state.instances.values();
-        if let Some(instance) = running
-            .clone()
-            .find(|it| Some(it.journey.as_str()) == named)
-        {
-            return [instance.journey.clone()].into();
+        let running = running.map(|it| (&it.journey, it.version));
+        let watched = self.state.journeys.watched_goals.iter();
+        let watched = watched.filter(|it| self.stamp <= it.until);
+        let open = running.chain(watched.map(|it| (&it.journey, it.version)));
+        if let Some((journey, _)) = open.clone().find(|(it, _)| Some(it.as_str()) == named) {
+            return [journey.clone()].into();
         }
-        let concerned = running.filter(|it| {
-            let id = it.journey.as_str().rsplit('/').next().unwrap_or_default();
-            event
-                .as_str()
-                .strip_prefix(id)
-                .is_some_and(|rest| rest.starts_with('_'))
-                || self
-                    .plan_of(it)
+        let concerned = open.filter(|(journey, version)| {
+            is_named_after(event, journey)
+                || catalog
+                    .plan(journey, *version)
                     .is_some_and(|plan| plan.names_event(event.as_str()))
         });
         concerned
-            .map(|it| &it.journey)
+            .map(|(journey, _)| journey)
             .chain(catalog.entries.get(event).into_iter().flatten())
             .cloned()
             .collect()
@@ -142,8 +139,11 @@ impl Turn<'_> {
     }
 
     fn settle_struggles(&mut self, mut struggles: Struggles, is_by_goal: bool) {
-        let [begun, ended] =
-            struggles.settle(&self.context.catalog.policies.care.contagion, self.stamp);
+        let [begun, ended] = struggles.settle(
+            &self.context.catalog.policies.care.contagion,
+            is_by_goal,
+            self.stamp,
+        );
         let before = &self.state.care.struggles;
         if struggles == *before {
             return;
