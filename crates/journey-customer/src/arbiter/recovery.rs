@@ -5,10 +5,14 @@ use journey_model::limits::DEFER_SPAN_DEFAULT;
 use journey_model::{HoldAction, Plan, SERVICE_PURPOSE};
 use journey_types::{Channel, TimeSpan};
 
-use super::{Hold, Intent, Reason, Verdict};
+use super::{Hold, Intent, IntentOrigin, Reason, Verdict};
 use crate::turn::Turn;
 
+/// A fallback has no instance that could wait: it is held where it is handed over.
 pub(super) fn comes_first(turn: &Turn<'_>, intent: &Intent<'_>, _channels: &[Channel]) -> Verdict {
+    if matches!(intent.origin, IntentOrigin::Fallback { .. }) {
+        return Verdict::Allow;
+    }
     hold(turn, intent.plan).map_or(Verdict::Allow, Verdict::Hold)
 }
 

@@ -305,3 +305,46 @@ fn a_failure_belongs_to_a_journey_that_has_ended_and_waits_for_its_goal() {
         assert_eq!(times(&journal, "hi granted"), "01-05 12:00", "{journal}");
     }
 }
+
+#[test]
+fn the_next_channel_waits_for_the_end_of_a_struggle_and_is_not_given_up() {
+    let yaml = writer("news", "purpose: marketing")
+        .replace("delay: 1h", "delay: 19m")
+        .replace("channels: [push]", "channels: [push, sms]")
+        .replace("body: Hi }", "body: Hi }, { channel: sms, body: Hi }");
+    let mut world = World::new(&yaml);
+    world.script("event go\nevent reset_asked\n09:20 event reset_failed\nclaim");
+    world.script("event reset_failed\nfail\nclaim\n12:00 event reset_done\nadvance 1s\nclaim");
+    let journal = world.journal();
+    assert_eq!(
+        times(&journal, "hi granted on sms"),
+        "01-05 09:20",
+        "{journal}"
+    );
+    assert_eq!(
+        times(&journal, "claimed: attempt"),
+        "01-05 09:20, 01-05 12:00",
+        "{journal}"
+    );
+}
+
+#[test]
+fn a_digest_that_a_struggle_has_held_goes_out_when_it_ends() {
+    let yaml = writer("news", "purpose: marketing")
+        .replace("delay: 1h", "delay: 1m")
+        .replace(
+            "contagion:",
+            "caps: { few: { max: 1, per: 1h, then: digest, content: hi } }\ncontagion:",
+        );
+    let journal = run(
+        &yaml,
+        &format!(
+            "event go\n09:02 claim\nack\nevent go\n{FAILS_TWICE}\n12:00 event reset_done\nadvance 2d"
+        ),
+    );
+    assert_eq!(
+        times(&journal, "hi granted"),
+        "01-05 09:01, 01-05 12:00",
+        "{journal}"
+    );
+}

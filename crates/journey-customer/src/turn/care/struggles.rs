@@ -177,6 +177,11 @@ impl Turn<'_> {
             return;
         }
         self.reconsider_deferred(|_| true);
+        // Those that still wait for their cap are gathered again.
+        let digests = self.state.contact.digests.values();
+        for due_at in digests.map(|it| it.due_at).collect::<BTreeSet<_>>() {
+            self.send_digests(due_at);
+        }
         for row in self.state.outbox.clone().values() {
             if matches!(&row.status, crate::EffectStatus::Held { reason, .. } if reason.starts_with("struggle"))
             {
