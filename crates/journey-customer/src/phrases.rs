@@ -172,6 +172,7 @@ phrases! {
     Forked "branch" = "#{branch} is a branch of #{parent} from {step} on",
     Joined "branch" = "branch #{branch} ended",
     Chosen "decision" = "{arm} was chosen for {placement} with a chance of {propensity}: {reason}",
+    PausedByStruggle "deferred" = "#{instance} pauses until a struggle ends: {struggle}",
 }
 
 impl Phrase {

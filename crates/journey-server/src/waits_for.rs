@@ -18,7 +18,7 @@ pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Ca
     if let Some(pause) = control.and_then(|control| control.paused.as_ref()) {
         return pause_text(instance, pause);
     }
-    if let Some(reason) = held_by_operation(instance, state) {
+    if let Some(reason) = held_by_operation(instance, state, catalog) {
         return reason;
     }
     let mut reasons: Vec<String> = Vec::new();
@@ -77,13 +77,17 @@ pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Ca
 }
 
 /// What it waits for where an operation holds this one instance.
-pub(crate) fn held_by_operation(instance: &Instance, state: &CustomerState) -> Option<String> {
+pub(crate) fn held_by_operation(
+    instance: &Instance,
+    state: &CustomerState,
+    catalog: &Catalog,
+) -> Option<String> {
     if let Some(pause) = state.steering.pauses.get(&instance.number) {
         if pause.is_suspension() && !state.contact.has_paused() {
-            return Some(format!(
-                "the end of a struggle: {}",
-                state.care.struggles.words(None, state.stamp)
-            ));
+            let (struggles, catalog) =
+                (&state.care.struggles, catalog.within(&state.key.workspace));
+            let words = struggles.words_of_hold(&instance.journey, catalog, state.stamp);
+            return Some(format!("the end of a struggle: {words}"));
         }
         if pause.is_suspension() {
             return Some("the end of the pause that the customer has asked for".to_owned());

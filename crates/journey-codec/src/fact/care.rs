@@ -45,6 +45,7 @@ kinds! { CareFact as "Fact" {
         90 => StruggleTold as "StruggleTold" {
             1 => has_begun,
             2 => words,
+            3 => pauses,
         },
         91 => IntentSet as "IntentSet" {
             1 => name,

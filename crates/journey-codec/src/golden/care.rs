@@ -103,6 +103,7 @@ pub(super) fn facts() -> Vec<FactBody> {
         CareFact::StruggleTold {
             has_begun: true,
             words: "why".to_owned(),
+            pauses: None,
         },
         CareFact::IntentSet {
             name: "buy".to_owned(),
@@ -123,7 +124,12 @@ pub(super) fn part() -> Bytes {
 
 #[test]
 fn the_schema_says_the_same() {
-    let entry = turn_of(facts());
+    let pause = FactBody::Care(CareFact::StruggleTold {
+        has_begun: true,
+        words: "why".to_owned(),
+        pauses: Some(instance().number),
+    });
+    let entry = turn_of([facts(), vec![pause]].concat());
     assert_eq!(
         decode_entry(&through::<durable::JournalEntry>(&encode_entry(&entry))).unwrap(),
         entry

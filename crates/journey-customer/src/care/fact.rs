@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use journey_model::Detector;
-use journey_types::{DefinitionVersion, JourneyId, TimeSpan};
+use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, TimeSpan};
 
 use super::{CareCounts, CurvePoint, IntentScore, Sighting, Struggles};
 use crate::frozen::{CURVE_POINTS_MAX, SIGHTINGS_MAX};
@@ -37,6 +37,8 @@ pub enum CareFact {
         has_begun: bool,
         /// Where and why.
         words: String,
+        /// Where it tells what the struggle does: the instance that it pauses.
+        pauses: Option<InstanceNumber>,
     },
     /// An intent moved.
     IntentSet {
@@ -65,7 +67,9 @@ impl CareFact {
             Self::StrugglesSet(struggles) => changing.carrying(struggles),
             Self::IntentSet { name, .. } => changing.carrying(name),
             Self::Dwelt { page, .. } => Traces::new().carrying(page),
-            Self::StruggleTold { words, .. } => Traces::new().told().carrying(words),
+            Self::StruggleTold { words, pauses, .. } => pauses
+                .map_or(Traces::new().told(), |it| Traces::new().told_of(it))
+                .carrying(words),
             Self::Counted {
                 journey,
                 version,

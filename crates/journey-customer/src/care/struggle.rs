@@ -123,6 +123,13 @@ impl Struggles {
         )
     }
 
+    /// The same of the struggle that holds a journey back.
+    #[must_use]
+    pub fn words_of_hold(&self, held: &JourneyId, catalog: &Catalog, now: Timestamp) -> String {
+        let restraint = self.restraint_of(held, catalog, now);
+        self.words(restraint.and_then(|(_, journey, _)| journey), now)
+    }
+
     /// Whether nothing can be held back by them.
     pub(crate) fn are_calm(&self) -> bool {
         self.episodes.is_empty() && self.contagions.is_empty()

@@ -5,7 +5,21 @@ use crate::phrases::{Phrase, Phrases};
 
 pub(super) fn care(fact: &CareFact, out: &mut Phrases) {
     let words = match fact {
-        CareFact::StruggleTold { has_begun, words } => {
+        CareFact::StruggleTold {
+            words,
+            pauses: Some(instance),
+            ..
+        } => {
+            return out.say(
+                Phrase::PausedByStruggle,
+                &[super::number(*instance), words.as_str().into()],
+            );
+        }
+        CareFact::StruggleTold {
+            has_begun,
+            words,
+            pauses: None,
+        } => {
             return out.say(
                 if *has_begun {
                     Phrase::StruggleBegan

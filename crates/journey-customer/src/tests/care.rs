@@ -75,7 +75,10 @@ fn a_struggle_suspends_slows_or_leaves_other_journeys_until_its_goal() {
             ),
             "01-05 09:30"
         );
-        assert_eq!(times(&journal, "a struggle ended: goal"), "01-05 12:00");
+        assert_eq!(
+            times(&journal, "a struggle ended: reset reached its goal"),
+            "01-05 12:00"
+        );
         assert_eq!(times(&journal, "hi granted"), sent, "{id} {policy}");
         assert_eq!(
             journal.contains("struggle: in reset"),
@@ -96,7 +99,10 @@ fn without_a_goal_a_struggle_fades_and_contagion_lasts_as_long_as_it_says() {
             &writer(id, policy),
             &format!("event go\n{FAILS_TWICE}\nadvance 5d"),
         );
-        assert_eq!(times(&journal, "a struggle ended: faded"), "01-06 07:16");
+        assert_eq!(
+            times(&journal, "a struggle ended: nothing more went wrong"),
+            "01-06 07:16"
+        );
         assert_eq!(times(&journal, "hi granted"), sent, "{id}");
     }
 }
@@ -347,4 +353,15 @@ fn a_digest_that_a_struggle_has_held_goes_out_when_it_ends() {
         "01-05 09:01, 01-05 12:00",
         "{journal}"
     );
+}
+
+#[test]
+fn a_suspended_journey_is_told_which_of_two_struggles_holds_it() {
+    let pay = "---\njourney: pay\nentry: [ { event: pay_asked } ]\nsteps: { wait: { delay: 9d } }";
+    let journal = run(
+        &(writer("promo/loan", "") + pay),
+        &format!("event go\nevent pay_asked\nevent pay_failed\nevent pay_failed\n{FAILS_TWICE}"),
+    );
+    let told = "#1 pauses until a struggle ends: in reset the same thing failed again";
+    assert_eq!(times(&journal, told), "01-05 09:30", "{journal}");
 }

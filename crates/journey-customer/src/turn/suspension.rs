@@ -8,7 +8,7 @@ use journey_model::Restraint;
 use journey_types::{InstanceNumber, JourneyId, TimeSpan, Timestamp};
 
 use super::Turn;
-use crate::{InstancePause, SteeringFact};
+use crate::{CareFact, InstancePause, SteeringFact};
 
 impl Turn<'_> {
     /// Whether anything of this customer may have to be suspended.
@@ -103,6 +103,15 @@ impl Turn<'_> {
             pause: Some(pause),
             held_for: TimeSpan::ZERO,
         });
+        if !self.is_paused_by_customer() {
+            // The silence has to be explained when the struggle is long over, too.
+            let struggles = &self.state.care.struggles;
+            self.record(CareFact::StruggleTold {
+                has_begun: true,
+                words: struggles.words_of_hold(journey, self.context.catalog, self.stamp),
+                pauses: Some(instance),
+            });
+        }
         if let Some(running) = self.state.instances.get(&instance).cloned() {
             self.hold_back(&running, false);
         }

@@ -188,6 +188,10 @@ fn sentence_of(happening: &Happening) -> Option<String> {
             let obstacle = happening.obstacle()?;
             Some(format!("On {when} {place}{obstacle}."))
         }
+        "deferred" if !field("struggle").is_empty() => Some(format!(
+            "On {when} it paused, since help with something else came first: {}.",
+            field("struggle")
+        )),
         "deferred" | "delivery" if !field("until").is_empty() => {
             let what = match field("content") {
                 "" => "a message".to_owned(),

@@ -16,6 +16,9 @@ use crate::{
 /// What evidence of weight 1 does to an emotion.
 const OF_EVIDENCE: [f64; 4] = [-0.5, -0.1, 0.8, 0.0];
 
+/// The `how` of `struggle_ended` where it has not faded.
+const BY_GOAL: &str = "goal";
+
 impl Turn<'_> {
     pub(super) fn take_evidence(&mut self, event: &CustomerEvent) {
         let findings = self.detect(event);
@@ -151,7 +154,7 @@ impl Turn<'_> {
         let may_speak = !ended.is_empty() || struggles.contagions.len() < before.contagions.len();
         self.record(CareFact::StrugglesSet(Box::new(struggles)));
         self.count_ended(&ended, is_by_goal);
-        self.announce(&ended, Some(if is_by_goal { "goal" } else { "faded" }));
+        self.announce(&ended, Some(if is_by_goal { BY_GOAL } else { "faded" }));
         self.announce(&begun, None);
         if !begun.is_empty() {
             self.count_at_steps(
@@ -257,10 +260,16 @@ impl Turn<'_> {
                 |how| ("how", Value::text(how)),
             ),
         ];
-        let words = how.map_or_else(|| struggles.words(journey, self.stamp), str::to_owned);
+        let words = match (how, journey) {
+            (None, _) => struggles.words(journey, self.stamp),
+            (Some(BY_GOAL), Some(journey)) => format!("{journey} reached its goal"),
+            (Some(BY_GOAL), None) => "a goal was reached".to_owned(),
+            (Some(_), _) => "nothing more went wrong".to_owned(),
+        };
         self.record(CareFact::StruggleTold {
             has_begun: how.is_none(),
             words,
+            pauses: None,
         });
         let name =
             EventName::new(STRUGGLE_EVENTS[usize::from(how.is_some())]).expect("a short name");
@@ -275,6 +284,7 @@ impl Turn<'_> {
             self.record(CareFact::StruggleTold {
                 has_begun: how.is_none(),
                 words: format!("no journey hears of it: {reason}"),
+                pauses: None,
             });
         }
     }

@@ -56,7 +56,9 @@ pub(super) fn sentences(explained: &Explained<'_>, instance: &Instance) -> Vec<S
         ));
         return sentences;
     }
-    if let Some(reason) = crate::waits_for::held_by_operation(instance, explained.state) {
+    if let Some(reason) =
+        crate::waits_for::held_by_operation(instance, explained.state, explained.catalog)
+    {
         sentences.push(format!("Nothing moves until {reason}."));
         return sentences;
     }
