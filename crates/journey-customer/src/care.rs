@@ -48,7 +48,7 @@ pub struct Sighting {
     pub at: Timestamp,
     /// The failure, target, topic or page.
     pub about: String,
-    /// Where channels are counted: on which.
+    /// Where channels are counted: on which. Of a page: empty where the name of an event stands in for it.
     pub channel: String,
 }
 

@@ -63,7 +63,11 @@ impl CareFact {
         let changing = Traces::new().changing(Change::Care);
         match self {
             Self::Felt(point) => changing.carrying(&point.signal),
-            Self::Sighted { sighting, .. } => changing.carrying(&sighting.about),
+            // Conditions read pages; what else is counted matters to them once it is evidence.
+            Self::Sighted { detector, sighting } if *detector == Detector::BackAndForth => {
+                changing.carrying(&sighting.about)
+            }
+            Self::Sighted { sighting, .. } => Traces::new().carrying(&sighting.about),
             Self::StrugglesSet(struggles) => changing.carrying(struggles),
             Self::IntentSet { name, .. } => changing.carrying(name),
             Self::Dwelt { page, .. } => Traces::new().carrying(page),

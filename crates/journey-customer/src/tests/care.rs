@@ -365,3 +365,57 @@ fn a_suspended_journey_is_told_which_of_two_struggles_holds_it() {
     let told = "#1 pauses until a struggle ends: in reset the same thing failed again";
     assert_eq!(times(&journal, told), "01-05 09:30", "{journal}");
 }
+
+#[test]
+fn a_click_is_evidence_once_and_the_report_of_a_gateway_never() {
+    let clicks = |n| "; advance 1s; event clicked target=a".repeat(n);
+    let bounces = "; event message_bounced status=550".repeat(4);
+    for (events, condition, at) in [
+        (clicks(4), "struggle.score >= 0.5", "01-05 09:00"),
+        (clicks(7), "struggle.active", ""),
+        (clicks(8), "struggle.active", "01-05 09:00"),
+        (bounces, "struggle.score > 0", ""),
+    ] {
+        assert_eq!(
+            met("detectors: {}", condition, &format!("event go{events}")),
+            at,
+            "{events}"
+        );
+    }
+}
+
+#[test]
+fn a_click_on_a_page_is_no_move_and_a_visit_ends_by_time() {
+    let visit = "event screen_viewed name=pay; 09:01 event clicked; 09:02 event screen_viewed name=terms; 09:03 event go";
+    for (condition, at) in [
+        (
+            "hesitation.page == 'terms' && hesitation.dwell_seconds == 120",
+            "01-05 09:03",
+        ),
+        ("hesitation.page == ''", "01-05 09:32"),
+    ] {
+        assert_eq!(
+            met("detectors: {}", condition, &format!("{visit}; advance 1h")),
+            at,
+            "{condition}"
+        );
+    }
+}
+
+#[test]
+fn the_happier_path_counts_what_she_did_and_no_receipt() {
+    let mut world = World::new(BANK);
+    world.script(&format!(
+        "{FAILS_TWICE}\nevent message_delivered\nevent help_read\nevent seen\nevent reset_done"
+    ));
+    let moves = world.facts.iter().filter_map(|fact| {
+        let crate::FactBody::Care(crate::CareFact::Counted { counts, .. }) = &fact.body else {
+            return None;
+        };
+        counts.next_moves.first_key_value()
+    });
+    let moves: Vec<_> = moves
+        .map(|(event, how)| (event.as_str(), how.n_recovered))
+        .collect();
+    assert_eq!(moves, [("help_read", 1)]);
+}

@@ -13,7 +13,7 @@ use journey_types::{
 
 use super::{EvaluationSubject, Incoming, Turn};
 use crate::care::first_instant;
-use crate::limits::{FADING_LOOKS, INTENT_EVIDENCE_MAX, UPSET_BELOW};
+use crate::limits::{FADING_LOOKS, INTENT_EVIDENCE_MAX, UPSET_BELOW, VISIT_GAP_MAX};
 use crate::{
     CareCounts, CareFact, CurvePoint, Emotion, IngestMode, Instance, IntentScore, Level, StepCare,
 };
@@ -190,9 +190,8 @@ impl Turn<'_> {
     ) -> Option<Timestamp> {
         let (reads, care) = (condition.dependencies(), &self.state.care);
         // All evidence has left a point on the curve.
-        let may_fade = !care.curve.is_empty()
-            || !care.intents.is_empty()
-            || (reads.hesitation && !care.sightings.is_empty());
+        let has_levels = !care.curve.is_empty() || !care.intents.is_empty();
+        let may_fade = has_levels || (reads.hesitation && !care.sightings.is_empty());
         if !reads.care || !may_fade {
             return None;
         }
@@ -211,6 +210,10 @@ impl Turn<'_> {
             let at = self.stamp.plus(span);
             if differs(at) {
                 return Some(first_instant(before, at, differs));
+            }
+            if !has_levels && span > VISIT_GAP_MAX {
+                // Her visit is over, and nothing else fades.
+                break;
             }
             (before, span) = (at, TimeSpan::from_ms(span.ms() * 11 / 10));
         }

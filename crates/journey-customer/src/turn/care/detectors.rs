@@ -16,6 +16,15 @@ const FURTHER_FAILURE_WEIGHT: f64 = 0.3;
 /// A text is evidence below this sentiment.
 const NEGATIVE_BELOW: f64 = -0.5;
 
+/// The properties that name a page.
+const PAGES: [&str; 4] = ["page", "path", "screen", "step"];
+
+/// Segment's `page` and `screen`, which tell it as `name`.
+const VIEWS: [&str; 2] = ["page_viewed", "screen_viewed"];
+
+/// The `channel` of a sighting whose page a property has named.
+const REAL_PAGE: &str = "page";
+
 /// The detector, what it is about, and its weight.
 pub(super) type Finding = (Detector, String, f64);
 
@@ -46,10 +55,9 @@ impl Turn<'_> {
                     };
                     (n >= rule.times).then(|| name.to_owned())
                 }
-                Detector::RageClicks => text(event, "target").filter(|it| {
-                    (self.sight((*detector, rule), event, it, "").len() + 1)
-                        .is_multiple_of(rule.times)
-                }),
+                Detector::RageClicks => {
+                    text(event, "target").filter(|it| self.rages(rule, event, it))
+                }
                 Detector::ChannelHopping => {
                     text(event, "topic").filter(|it| self.hops(rule, event, it))
                 }
@@ -102,6 +110,21 @@ impl Turn<'_> {
         alike
     }
 
+    /// Clicks that have made evidence make none again while the window slides over them.
+    fn rages(&mut self, rule: &DetectorRule, event: &CustomerEvent, target: &str) -> bool {
+        let n_clicks = self
+            .sight((Detector::RageClicks, rule), event, target, "")
+            .len()
+            + 1;
+        let at = event.occurred_at.min(self.stamp);
+        let found = self.state.care.struggles.evidence.iter().filter(|it| {
+            it.detector == Detector::RageClicks
+                && it.about == target
+                && at.since(it.at).ms().abs() <= rule.within.ms()
+        });
+        n_clicks >= rule.times * (found.count() + 1)
+    }
+
     fn hops(&mut self, rule: &DetectorRule, event: &CustomerEvent, topic: &str) -> bool {
         event
             .channel
@@ -118,28 +141,27 @@ impl Turn<'_> {
             })
     }
 
-    /// Notes the page of an event, or else its name; answers whether she has gone on to another one.
+    /// Notes the page of an event; answers whether she has gone on to another one. Its name stands in for a page
+    /// only until the visit has a real one: a click on a page is no move.
     fn sight_page(&mut self, event: &CustomerEvent) -> bool {
-        let page = ["page", "path", "screen", "step"]
-            .into_iter()
-            .find_map(|name| text(event, name));
+        let is_view = VIEWS.contains(&event.name.as_str());
+        let mut names = PAGES.into_iter().chain(is_view.then_some("name"));
+        let page = names.find_map(|name| text(event, name));
+        let channel = if page.is_some() { REAL_PAGE } else { "" };
         let (about, at) = (
-            page.unwrap_or_else(|| event.name.to_string()),
+            page.as_deref().unwrap_or(event.name.as_str()),
             event.occurred_at.min(self.stamp),
         );
-        let has_moved = self
-            .state
-            .care
-            .visit(at)
-            .next()
-            .is_none_or(|last| last.about != about && last.at <= at);
+        let has_moved = self.state.care.visit(at).next().is_none_or(|last| {
+            last.about != about && last.at <= at && (page.is_some() || last.channel != REAL_PAGE)
+        });
         if has_moved {
             self.record(CareFact::Sighted {
                 detector: Detector::BackAndForth,
                 sighting: Sighting {
                     at,
-                    about,
-                    channel: String::new(),
+                    about: about.to_owned(),
+                    channel: channel.to_owned(),
                 },
             });
         }

@@ -16,28 +16,34 @@ use crate::{
 /// What evidence of weight 1 does to an emotion.
 const OF_EVIDENCE: [f64; 4] = [-0.5, -0.1, 0.8, 0.0];
 
+/// What gateways tell of messages: nothing that the customer did or met, whatever its `status`.
+const REPORTS_OF_CHANNELS: [&str; 3] = ["message_delivered", "message_bounced", "message_failed"];
+
 /// The `how` of `struggle_ended` where it has not faded.
 const BY_GOAL: &str = "goal";
 
 impl Turn<'_> {
     pub(super) fn take_evidence(&mut self, event: &CustomerEvent) {
-        let findings = self.detect(event);
+        let is_hers = !REPORTS_OF_CHANNELS.contains(&event.name.as_str());
+        let findings = if is_hers {
+            self.detect(event)
+        } else {
+            Vec::new()
+        };
         let at = event.occurred_at.min(self.stamp);
-        let mut struggles = self.state.care.struggles.clone();
-        if let Some(rule) = self
-            .context
-            .catalog
-            .policies
-            .care
-            .detectors
-            .get(&Detector::NoProgress)
-            && let Some((from, to)) = &rule.from_to
-        {
-            let waits_on = struggles.progress_due_at.filter(|_| event.name != *to);
-            struggles.progress_due_at =
-                waits_on.or((event.name == *from).then(|| at.plus(rule.within)));
+        let (known, progress_due_at) =
+            (&self.state.care.struggles, self.progress_due_at(event, at));
+        let is_next_move = is_hers
+            && findings.is_empty()
+            && known.episodes.iter().any(|it| it.next_move.is_none());
+        if findings.is_empty() && !is_next_move && progress_due_at == known.progress_due_at {
+            return;
         }
-        if findings.is_empty() {
+        let mut struggles = Struggles {
+            progress_due_at,
+            ..known.clone()
+        };
+        if is_next_move {
             for episode in &mut struggles.episodes {
                 episode.next_move.get_or_insert_with(|| event.name.clone());
             }
@@ -51,9 +57,26 @@ impl Turn<'_> {
                 .evidence
                 .push(self.evidence_of(finding, (at, &event.source), journeys));
         }
-        if struggles != self.state.care.struggles {
-            self.settle_struggles(struggles, false);
-        }
+        self.settle_struggles(struggles, false);
+    }
+
+    /// Until when `no_progress` waits after this event.
+    fn progress_due_at(&self, event: &CustomerEvent, at: Timestamp) -> Option<Timestamp> {
+        let rule = self
+            .context
+            .catalog
+            .policies
+            .care
+            .detectors
+            .get(&Detector::NoProgress)?;
+        let (from, to) = rule.from_to.as_ref()?;
+        let waits_on = self
+            .state
+            .care
+            .struggles
+            .progress_due_at
+            .filter(|_| event.name != *to);
+        waits_on.or((event.name == *from).then(|| at.plus(rule.within)))
     }
 
     fn evidence_of(
