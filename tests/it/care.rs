@@ -35,7 +35,11 @@ async fn the_curve_outlives_a_crash_and_an_overdue_task_escalates_and_is_done_on
             "ann",
             "4",
             "mention",
-            &[("text", Value::text("What a terrible bank"))],
+            &[
+                ("text", Value::text("")),
+                ("sentiment", Value::Null),
+                ("comment", Value::text("What a terrible bank")),
+            ],
         ),
     )
     .await?;
@@ -175,6 +179,33 @@ async fn shop_sessions_with_their_errors_hidden() -> anyhow::Result<()> {
     assert_eq!(
         (sides.len(), bad.len(), found),
         (1_815, 185, vec![[0, 0], [79, 356]])
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_simulation_prints_the_struggles_and_the_emotion_of_each_step() -> anyhow::Result<()> {
+    let world = World::start().await?;
+    let events = [(1, "asked"), (2, "failed"), (3, "failed")].map(|(id, name)| {
+        line(
+            "ann",
+            id,
+            &format!("password_reset_{name}"),
+            &format!("2026-01-05T09:0{id}:00Z"),
+        )
+    });
+    let (journeys, events) = (
+        world.file("j.yaml", BANK)?,
+        world.file("e.jsonl", &events.concat())?,
+    );
+    let printed = world
+        .ctl
+        .run(&["simulate", "--journeys", &journeys, "--events", &events])?
+        .stdout;
+    let words = printed.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(
+        words.contains("password_reset watch 1 -0.38 -0.08 0.60 0.00"),
+        "{printed}"
     );
     Ok(())
 }

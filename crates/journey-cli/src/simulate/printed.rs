@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use journey_model::EMOTIONS;
 use journey_rehearsal::{Comparison, Happening, JourneyReport, SentTo, SimulationReport};
 use journey_types::TimeSpan;
 use serde::Serialize;
@@ -37,6 +38,7 @@ pub(super) fn print(
     }
     print_lines(report, output)?;
     print_journeys(&report.journeys, output)?;
+    print_care(&report.journeys, output)?;
     if let Some(names) = &report.event_names {
         let names = names.iter().map(|(name, n)| format!("{name} {n}"));
         let names: Vec<String> = names.collect();
@@ -110,6 +112,27 @@ fn print_journeys(
         }
     }
     Ok(())
+}
+
+/// The struggles that began at each step, and the mean emotion there.
+fn print_care(journeys: &BTreeMap<String, JourneyReport>, output: Output) -> anyhow::Result<()> {
+    let mut rows = Vec::new();
+    for (journey, report) in journeys {
+        for (step, care) in &report.care {
+            let of = |name| care.get(name).copied().unwrap_or_default();
+            let mut row = vec![journey.clone(), step.clone(), of("struggles").to_string()];
+            row.extend(EMOTIONS.map(|name| format!("{:.2}", of(name))));
+            rows.push(row);
+        }
+    }
+    if rows.is_empty() {
+        return Ok(());
+    }
+    output.text("")?;
+    output.table(
+        &[&["journey", "step", "struggles"][..], &EMOTIONS].concat(),
+        rows,
+    )
 }
 
 /// What is counted by name: `exited restarted`, and how often.

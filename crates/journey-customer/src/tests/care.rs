@@ -419,3 +419,29 @@ fn the_happier_path_counts_what_she_did_and_no_receipt() {
         .collect();
     assert_eq!(moves, [("help_read", 1)]);
 }
+
+#[test]
+fn a_sentiment_of_another_scale_moves_nothing_and_says_so() {
+    for sentiment in ["2", "-3", "negative"] {
+        let mut world = World::new(BANK);
+        world.script(&format!("event review sentiment={sentiment}"));
+        let care = &world.state.care;
+        assert_eq!(care.curve[0].signal, "review (its value does not read)");
+        assert_eq!(care.emotion(world.now), crate::Emotion::default());
+        assert!(care.struggles.evidence.is_empty());
+    }
+}
+
+#[test]
+fn an_imported_survey_moves_the_emotion_and_counts_for_no_step() {
+    let journal = run(
+        BANK,
+        "event reset_asked\n10:00 history csat score=1\n11:00 event csat score=5",
+    );
+    assert_eq!(
+        times(&journal, "feels valence -0.60"),
+        "01-05 10:00",
+        "{journal}"
+    );
+    assert_eq!(times(&journal, "that counts for reset"), "01-05 11:00");
+}

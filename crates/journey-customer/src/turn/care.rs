@@ -41,7 +41,7 @@ impl Turn<'_> {
         if !self.cares() || event.name.as_str() == IDENTIFY {
             return;
         }
-        self.take_signals(event);
+        self.take_signals(event, incoming.mode);
         self.take_intents(event);
         if incoming.fingerprint.is_some() && incoming.mode == IngestMode::Live {
             self.take_evidence(event);
@@ -49,7 +49,7 @@ impl Turn<'_> {
     }
 
     /// A declared signal takes the place of what is built in for its event.
-    fn take_signals(&mut self, event: &CustomerEvent) {
+    fn take_signals(&mut self, event: &CustomerEvent, mode: IngestMode) {
         let declared = self
             .context
             .catalog
@@ -81,7 +81,11 @@ impl Turn<'_> {
                     weights,
                 )
             }));
-            signals.extend(property(event, SENTIMENT).map(|it| (Some(it), OF_TEXT)));
+            let said = event.properties.get(SENTIMENT);
+            signals.extend(
+                said.filter(|it| **it != Value::Null)
+                    .map(|_| (sentiment(event), OF_TEXT)),
+            );
         }
         for (value, weights) in signals {
             // One that does not read stands in the curve all the same, so that its author sees it.
@@ -94,14 +98,17 @@ impl Turn<'_> {
             let change = Emotion::of(
                 weights.map(|it| it * value.unwrap_or_default().clamp(-1.0, 1.0) * confidence),
             );
-            self.feel(
-                (signal, &event.source, confidence),
-                change.faded(self.stamp.since(event.occurred_at)),
-            );
+            let change = change.faded(self.stamp.since(event.occurred_at));
+            self.feel((signal, &event.source, confidence), change, mode);
         }
     }
 
-    fn feel(&mut self, (signal, source, confidence): (String, &SourceName, f64), change: Emotion) {
+    fn feel(
+        &mut self,
+        (signal, source, confidence): (String, &SourceName, f64),
+        change: Emotion,
+        mode: IngestMode,
+    ) {
         let emotion = self.state.care.emotion(self.stamp).plus(change);
         let point = CurvePoint {
             at: self.stamp,
@@ -112,6 +119,10 @@ impl Turn<'_> {
             emotion,
         };
         self.record(CareFact::Felt(Box::new(point)));
+        // What she felt before is not the doing of the step, or the canary, where she stands now.
+        if mode == IngestMode::History {
+            return;
+        }
         self.count_at_steps(
             StepCare {
                 n_signals: 1,
@@ -223,6 +234,11 @@ impl Turn<'_> {
 
 fn property(event: &CustomerEvent, name: &str) -> Option<f64> {
     number(event.properties.get(name)?)
+}
+
+/// A number beyond −1 and 1 is of another scale, where 2 of 5 would come out as delight.
+fn sentiment(event: &CustomerEvent) -> Option<f64> {
+    property(event, SENTIMENT).filter(|it| (-1.0..=1.0).contains(it))
 }
 
 /// Forms send numbers as text.

@@ -30,7 +30,11 @@ impl CareRules {
     /// The sentiment that an event is to be given as [`SENTIMENT`], if any.
     #[must_use]
     pub fn sentiment_of(&self, event: &CustomerEvent) -> Option<Value> {
-        let said = |name: &str| event.properties.get(name).and_then(Value::as_text);
+        // Forms send the fields that were left empty, too.
+        let said = |name: &str| {
+            let text = event.properties.get(name).and_then(Value::as_text);
+            text.filter(|it| !it.trim().is_empty())
+        };
         let text = self.is_used.then(|| TEXTS.into_iter().find_map(said))??;
         // The score must not be what makes the event too large.
         let size_bytes: usize = event
@@ -38,7 +42,10 @@ impl CareRules {
             .iter()
             .map(|(name, value)| name.len() + value.size_bytes() + 8)
             .sum();
-        if event.properties.contains_key(SENTIMENT)
+        if event
+            .properties
+            .get(SENTIMENT)
+            .is_some_and(|it| *it != Value::Null)
             || event.name.as_str() == IDENTIFY
             || size_bytes + 64 > PROPERTIES_SIZE_BYTES_MAX
         {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use journey_model::{Detector, DetectorRule, Normaliser, SENTIMENT};
+use journey_model::{Detector, DetectorRule, Normaliser};
 use journey_types::{CustomerEvent, Value};
 
-use super::property;
+use super::{property, sentiment};
 use crate::limits::SIGHTING_SIZE_BYTES_MAX;
 use crate::turn::Turn;
 use crate::{CareFact, Sighting};
@@ -62,7 +62,7 @@ impl Turn<'_> {
                     text(event, "topic").filter(|it| self.hops(rule, event, it))
                 }
                 Detector::ErrorCodes => has_error(event).then(|| name.to_owned()),
-                Detector::NegativeText => property(event, SENTIMENT)
+                Detector::NegativeText => sentiment(event)
                     .filter(|it| *it < NEGATIVE_BELOW)
                     .map(|_| name.to_owned()),
                 Detector::BackAndForth => has_moved

@@ -9,8 +9,8 @@ use super::detectors::Finding;
 use crate::turn::queue::SOURCE;
 use crate::turn::{Raising, Turn};
 use crate::{
-    CareCounts, CareFact, EffectFact, Emotion, Episode, Evidence, Level, NextMove, StepCare,
-    Struggles,
+    CareCounts, CareFact, EffectFact, Emotion, Episode, Evidence, IngestMode, Level, NextMove,
+    StepCare, Struggles,
 };
 
 /// What evidence of weight 1 does to an emotion.
@@ -91,6 +91,7 @@ impl Turn<'_> {
             self.feel(
                 (format!("{}: {about}", detector.word()), source, 1.0),
                 change,
+                IngestMode::Live,
             );
         }
         Evidence {
