@@ -304,6 +304,8 @@ fn learn_from<'f>(parts: impl Iterator<Item = &'f Part>, known: &mut Known) {
                 known.purposes.get_or_insert_default().extend(purposes);
                 let caps = policy.rules.caps.keys().cloned();
                 known.caps.get_or_insert_default().extend(caps);
+                let intents = policy.rules.care.intents.keys().cloned();
+                known.intents.get_or_insert_default().extend(intents);
             }
             Some(Document::Context(context)) => {
                 known.context = Some(context.facts.keys().cloned().collect());

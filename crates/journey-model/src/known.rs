@@ -21,6 +21,7 @@ pub(crate) struct Known {
     pub(crate) segments: Option<BTreeSet<SegmentId>>,
     /// Names of facts of the world.
     pub(crate) context: Option<BTreeSet<String>>,
+    pub(crate) intents: Option<BTreeSet<String>>,
     /// Of each content its channels, with what each cannot be rendered without.
     pub(crate) contents: Option<BTreeMap<ContentId, BTreeMap<Channel, Needs>>>,
     pub(crate) schemas: Schemas,
@@ -55,6 +56,7 @@ impl Known {
             journeys: Some(journeys.cloned().collect()),
             segments: Some(segments.cloned().collect()),
             context: Some(context.cloned().collect()),
+            intents: Some(around.policies.care.intents.keys().cloned().collect()),
             contents: Some(contents.collect()),
             schemas: around.schemas.clone(),
             purposes: Some(around.policies.purposes.keys().cloned().collect()),

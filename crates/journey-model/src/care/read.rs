@@ -1,6 +1,6 @@
 //! Reads `signals`, `detectors`, `contagion` and `intents` of a policy.
 
-use journey_types::TimeSpan;
+use journey_types::{EventName, TimeSpan};
 
 use super::{
     CareRules, Contagion, Detector, DetectorRule, EMOTIONS, IntentRule, STRUGGLE_BEGINS_AT, Signal,
@@ -82,6 +82,16 @@ fn read_signal(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Signal> {
     let weights = fields.require("weights", reader.problems);
     fields.finish(reader.problems);
     let event = event.and_then(|node| reader.id(node));
+    if let Some(event) = event
+        .as_ref()
+        .filter(|it: &&EventName| it.as_str().contains('*'))
+    {
+        reader.problems.warning(
+            node.span.clone(),
+            format!("a signal is for one event, and `{event}` is taken as its name"),
+            "write a signal for each event",
+        );
+    }
     let site = ExpressionSite::of_event(Position::Signal, event.as_ref());
     let value = value.and_then(|node| {
         reader.expression(node, site, "an expression that gives a number from -1 to 1")
@@ -120,6 +130,10 @@ fn read_detector(
             );
         }
         return Some(DetectorRule { is_on, ..rule });
+    }
+    if let NodeValue::Text(_) = node.value {
+        reader.expected(node, "`true`, `false` or a map of settings");
+        return None;
     }
     let mut fields = Fields::of(
         node,

@@ -228,23 +228,36 @@ pub(super) fn check_contagion(files: &mut [File<'_>], published: &Catalog) {
                     "let one of them speak, so that somebody helps",
                 );
             }
-            for rule in policy
-                .rules
-                .care
-                .contagion
-                .iter()
-                .filter(|it| !journeys.contains(&it.struggle_in))
-            {
-                let message = format!(
-                    "`struggle_in` names `{}`, and there is no such journey",
-                    rule.struggle_in
-                );
-                file.problems.warning(
-                    part.id_span.clone(),
-                    message,
-                    "the rule does nothing until it is published",
-                );
+            for rule in &policy.rules.care.contagion {
+                for message in idle_parts(rule, &journeys) {
+                    let advice = "mend the name, or publish the journey";
+                    file.problems.warning(part.id_span.clone(), message, advice);
+                }
             }
         }
     }
+}
+
+/// What a rule of contagion names in vain.
+fn idle_parts(rule: &Contagion, journeys: &BTreeSet<JourneyId>) -> Vec<String> {
+    let source = &rule.struggle_in;
+    let mut messages = Vec::new();
+    if !journeys.contains(source) {
+        messages.push(format!(
+            "`struggle_in` names `{source}`, and there is no such journey"
+        ));
+    }
+    for (field, patterns) in [("suspend", &rule.suspend), ("slow", &rule.slow)] {
+        // One with `*` may be meant for journeys to come.
+        let ids = patterns.iter().filter(|it| !it.to_string().ends_with('*'));
+        let idle = ids.filter(|pattern| {
+            !journeys
+                .iter()
+                .any(|it| it != source && pattern.matches(it))
+        });
+        messages.extend(
+            idle.map(|it| format!("`{field}` names `{it}`, which is no journey beside `{source}`")),
+        );
+    }
+    messages
 }

@@ -272,3 +272,59 @@ fn connectors_are_held_against_the_node_where_it_is_known() {
     let none = says(Some(&[]));
     assert!(none.contains("[connectors]"), "{none}");
 }
+
+#[test]
+fn what_can_never_hold_of_care_is_told() {
+    let sound = "policy: p
+signals: [ { event: rated, value: event.properties.stars / 5.0, weights: { valence: 1 } } ]
+detectors: { long_dwell: false }
+contagion: [ { struggle_in: reset, slow: [offer], suspend: ['promo/*'] } ]
+intents: { leave: { events: { e: 1 } } }
+---
+journey: offer
+entry: [ { event: e } ]
+steps: { s: { delay: 1d } }
+---
+journey: reset
+entry: [ { qualify: \"intent.leave > 0.7 && 'rage_clicks' in struggle.reasons && 'offer' in struggle.journeys\" } ]
+steps: { s: { delay: 1d } }
+";
+    assert_eq!(check_text(sound).render(), "");
+    for (right, wrong, told) in [
+        (
+            "intent.leave",
+            "intent.leav",
+            "error: no policy has `leav` among its `intents`",
+        ),
+        (
+            "'rage_clicks'",
+            "'rage_click'",
+            "error: there is no detector `rage_click`",
+        ),
+        ("'offer'", "'ofer'", "error: there is no journey `ofer`"),
+        ("0.7", "70", "warning: `intent.leave` is never above 1"),
+        (
+            "5.0",
+            "5",
+            "warning: whole numbers are divided without a remainder",
+        ),
+        (
+            "[offer]",
+            "[ofer]",
+            "warning: `slow` names `ofer`, which is no journey beside `reset`",
+        ),
+        (
+            "event: rated",
+            "event: '*_rated'",
+            "warning: a signal is for one event",
+        ),
+        (
+            "false",
+            "off",
+            "error: `true`, `false` or a map of settings is expected",
+        ),
+    ] {
+        let says = check_text(&sound.replace(right, wrong)).render();
+        assert!(says.starts_with(told), "{says}");
+    }
+}

@@ -9,7 +9,7 @@ use cel::common::ast::{CallExpr, Expr, IdedExpr, LiteralValue, operators};
 use super::parse::{Parsed, literal_text, parse};
 use super::path::{OpenPlace, Path, asked_in, parts_of};
 use super::problem::{ExpressionProblem, nearest};
-use super::site::Site;
+use super::site::{Position, Site};
 use crate::calendar::{find_zone, nearest_zone};
 use crate::diagnostic::may_be_absent;
 
@@ -117,6 +117,7 @@ impl Doubting<'_> {
             if name != operators::EQUALS && name != operators::NOT_EQUALS {
                 self.tell_of_texts(name, left, right);
             }
+            self.tell_of_levels(name, left, right);
             // Where it is missing the whole does not hold, though it differs.
             let is_told = usage.is_told || name == operators::NOT_EQUALS;
             for (side, other) in [(left, right), (right, left)] {
@@ -229,6 +230,45 @@ impl Doubting<'_> {
             format!("where `{left_path}` and `{right_path}` are both text they are {example}");
         let advice = "declare them in a schema, or say what they are: `double(…)`, `timestamp(…)`, `string(…)`";
         self.tell(left, message, advice.to_owned(), None);
+    }
+
+    /// Emotions and scores lie between −1 and 1, where whole numbers say next to nothing.
+    fn tell_of_levels(&mut self, operator: &str, left: &IdedExpr, right: &IdedExpr) {
+        let Expr::Literal(literal) = &right.expr else {
+            return;
+        };
+        let number = match literal {
+            LiteralValue::Int(number) => *number.inner() as f64,
+            LiteralValue::Double(number) => *number.inner(),
+            _ => return,
+        };
+        let is_whole = matches!(literal, LiteralValue::Int(_));
+        if operator == operators::DIVIDE && is_whole && self.site.position == Position::Signal {
+            let message = "whole numbers are divided without a remainder: `1 / 2` is 0".to_owned();
+            self.tell(right, message, format!("write `{number}.0`"), None);
+        }
+        let orders = [
+            operators::LESS,
+            operators::LESS_EQUALS,
+            operators::GREATER,
+            operators::GREATER_EQUALS,
+        ];
+        if let Expr::Select(select) = &left.expr
+            && let Expr::Ident(root) = &select.operand.expr
+            && (root == "emotion"
+                || root == "intent"
+                || (root == "struggle" && select.field == "score"))
+            && orders.contains(&operator)
+            && number > 1.0
+        {
+            let message = format!("`{root}.{}` is never above 1", select.field);
+            self.tell(
+                right,
+                message,
+                "write a share, such as `0.7`".to_owned(),
+                None,
+            );
+        }
     }
 
     /// The path of a value from outside whose type nobody declares.

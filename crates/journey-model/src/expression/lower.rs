@@ -251,6 +251,7 @@ impl Lowering<'_> {
             },
             Binary::In => {
                 self.check_segment(left_id, &operands);
+                self.check_struggle(left_id, &operands);
                 Node::In(operands)
             }
             Binary::Index(is_optional) => Node::Index {

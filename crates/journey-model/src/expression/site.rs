@@ -74,6 +74,8 @@ pub struct Site<'a> {
     pub segments: Option<&'a BTreeSet<SegmentId>>,
     /// Facts of the world that are declared. `None`: not checked.
     pub context: Option<&'a BTreeSet<String>>,
+    /// Intents that policies declare. `None`: not checked.
+    pub intents: Option<&'a BTreeSet<String>>,
     /// Properties that a schema declares for `event`. `None`: any.
     pub event_properties: Option<&'a BTreeSet<String>>,
     /// Properties that a schema declares for `entry`. `None`: any.
@@ -162,6 +164,7 @@ impl<'a> Site<'a> {
             journeys: None,
             segments: None,
             context: None,
+            intents: None,
             event_properties: None,
             entry_properties: None,
             traits: None,

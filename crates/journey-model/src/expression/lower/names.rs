@@ -1,10 +1,10 @@
 //! Names and fields: what the first word of a path means here, and which fields it has.
 
 use cel::common::ast::{Expr, IdedExpr};
-use journey_types::{SegmentId, Value};
+use journey_types::{JourneyId, SegmentId, Value};
 
 use super::{Lowering, Variable};
-use crate::care::CareField;
+use crate::care::{CareField, Detector};
 use crate::expression::node::{EventField, Node, Place, SelectMode};
 use crate::expression::parse::quoted;
 use crate::expression::problem::{nearest, one_of};
@@ -171,6 +171,7 @@ impl Lowering<'_> {
             }
             Node::Place(Place::CustomerTraits) => (self.site.traits, "a customer"),
             Node::Place(Place::Context) => return self.check_context(field, id),
+            Node::Place(Place::Care(CareField::Intent)) => return self.check_intent(field, id),
             _ => (None, ""),
         };
         let Some(declared) = declared else { return };
@@ -203,6 +204,40 @@ impl Lowering<'_> {
         let near = nearest(field, declared.iter().map(String::as_str));
         let range = self.parsed.field_range(id, field);
         self.report(range, message, near.map(str::to_owned));
+    }
+
+    /// `intent.leave` names one that a policy declares.
+    fn check_intent(&mut self, field: &str, id: u64) {
+        if let Some(declared) = self.site.intents.filter(|it| !it.contains(field)) {
+            let near = nearest(field, declared.iter().map(String::as_str));
+            let message = format!("no policy has `{field}` among its `intents`");
+            self.report(
+                self.parsed.field_range(id, field),
+                message,
+                near.map(str::to_owned),
+            );
+        }
+    }
+
+    /// `'rage_clicks' in struggle.reasons` names a detector, `'reset' in struggle.journeys` a journey.
+    pub(super) fn check_struggle(&mut self, id: u64, operands: &[Node; 2]) {
+        let (what, known): (_, Vec<&str>) = match (&operands[1], self.site.journeys) {
+            (Node::Place(Place::Care(CareField::Reasons)), _) => {
+                ("detector", Detector::ALL.map(Detector::word).into())
+            }
+            (Node::Place(Place::Care(CareField::Journeys)), Some(journeys)) => {
+                ("journey", journeys.iter().map(JourneyId::as_str).collect())
+            }
+            _ => return,
+        };
+        if let Some(name) = node_text(&operands[0]).filter(|it| !known.contains(it)) {
+            let suggestion = nearest(name, known).map(quoted);
+            self.report(
+                self.parsed.range(id),
+                format!("there is no {what} `{name}`"),
+                suggestion,
+            );
+        }
     }
 
     /// `'vip' in customer.segments` names one that there is.
