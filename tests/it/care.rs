@@ -209,3 +209,34 @@ async fn a_simulation_prints_the_struggles_and_the_emotion_of_each_step() -> any
     );
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_task_of_a_suspended_journey_says_why_it_cannot_be_done() -> anyhow::Result<()> {
+    let yaml = BANK.replace(
+        "message: { content: insurance, channels: [push] }",
+        "task: { queue: sales }",
+    );
+    let world = World::with_journeys(&yaml).await?;
+    for name in ["mortgage_applied", "mortgage_approved"] {
+        accept(&world.client, event("ann", name, name)).await?;
+    }
+    struggle(&world).await?;
+    let request = wire::ListQueuesRequest {
+        queue: "sales".to_owned(),
+        ..Default::default()
+    };
+    let task = world.client.list_queues(request).await?.tasks.remove(0);
+    let why =
+        "paused: it waits for the end of a struggle: in password_reset the same thing failed again";
+    assert_eq!(task.lines[0], why);
+    assert!(
+        world
+            .ctl
+            .run(&["queue", "done", &task.id])?
+            .stderr
+            .contains(why)
+    );
+    accept(&world.client, event("ann", "4", "password_reset_done")).await?;
+    assert_eq!(world.ctl.run(&["queue", "done", &task.id])?.code, 0);
+    Ok(())
+}

@@ -22,6 +22,7 @@ use crate::limits::{
 use crate::node::Node;
 use crate::router::{Hop, Target, hop_request};
 use crate::set_aside::id_text;
+use crate::waits_for::held_by_operation;
 
 pub(super) async fn list(
     node: &Node,
@@ -153,6 +154,7 @@ fn task_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> Option<(Strin
     let step = catalog
         .plan(&row.journey, row.version)
         .and_then(|plan| Some(plan.step(plan.step_idx(&row.step)?)));
+    let pause = pause_of(node, state, row);
     let task = wire::Task {
         id: id_text(node.origin(), &state.key, row.birth, row.effect),
         customer_id: state.key.customer.to_string(),
@@ -162,13 +164,27 @@ fn task_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> Option<(Strin
             .unwrap_or_else(|| row.step.to_string()),
         created_at: Some(timestamp_to_wire(row.created_at)),
         due_at: work.due_at.map(timestamp_to_wire),
-        overdue: work.due_at.is_some_and(|at| at < now),
+        overdue: pause.is_none() && work.due_at.is_some_and(|at| at < now),
         escalated: step
             .is_some_and(|it| matches!(&it.kind, StepKind::Task(task) if task.queue != *queue)),
         taken: matches!(row.status, EffectStatus::Claimed { until } if until > now),
-        lines: lines(work),
+        lines: pause
+            .map(|it| format!("paused: {it}"))
+            .into_iter()
+            .chain(lines(work))
+            .collect(),
     };
     Some((queue.to_string(), task))
+}
+
+/// Why nobody can do a task now, if so.
+fn pause_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> Option<String> {
+    let catalog = node.catalog();
+    if catalog.is_paused(&row.journey) {
+        return Some("it waits until its journey is resumed".to_owned());
+    }
+    let instance = state.instances.get(&row.position.instance)?;
+    held_by_operation(instance, state, &catalog).map(|it| format!("it waits for {it}"))
 }
 
 /// What the author gave, then the briefing.
@@ -291,11 +307,14 @@ async fn complete_here(
             .ok_or_else(gone)?,
         id.key(),
     );
-    state
+    let row = state
         .outbox
         .get(&effect)
-        .and_then(|row| task_in(row))
-        .ok_or_else(gone)?;
+        .filter(|row| task_in(row).is_some());
+    if let Some(pause) = pause_of(node, &state, row.ok_or_else(gone)?) {
+        let reason = format!("this task is paused: {pause}");
+        return Err(ServerError::Precondition { reason });
+    }
     let claim = Command::Claim {
         effect,
         until: node.now().plus(TASK_CLAIM_SPAN),
