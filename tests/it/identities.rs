@@ -5,7 +5,7 @@ mod erasure;
 mod own_view;
 
 use journey_client::{Client, WorkerMessage, wire};
-use tests::{ClusterProcess, Ctl, wait_until};
+use tests::{ClusterProcess, Ctl, http_get, wait_until};
 
 use crate::cluster_world::{accept_in_time, client_of};
 use crate::world::{counts, event, programs, publish};
@@ -204,7 +204,10 @@ async fn customers_are_merged_and_split_while_a_worker_has_a_message() -> anyhow
     })
     .await?;
 
-    tell(client, "ann", "seen", "").await?;
+    tell(client, "ann", "seen", r#"{"of": "Anns"}"#).await?;
+    tell(client, "bob", "other", r#"{"of": "Bobs"}"#).await?;
+    let link = said(ctl, &["customer", "link", "ann"]).await?;
+    assert_eq!(http_get(world.node.http(), link.trim())?.code, 200);
     assert!(
         ctl.run(&["customer", "split", "bob"])?
             .stderr
@@ -221,5 +224,26 @@ async fn customers_are_merged_and_split_while_a_worker_has_a_message() -> anyhow
             .stderr
             .contains("there is no customer `nobody`")
     );
+    assert_eq!(
+        http_get(world.node.http(), link.trim())?.code,
+        404,
+        "her link must not show him"
+    );
+    expect_apart(ctl).await
+}
+
+/// What came for ann while she was taken for bob is in her export alone, and is erased with her.
+async fn expect_apart(ctl: &Ctl) -> anyhow::Result<()> {
+    let whose = async |arguments: &[&str]| {
+        let text = said(ctl, arguments).await?;
+        anyhow::Ok((text.contains("Anns"), text.contains("Bobs")))
+    };
+    assert_eq!(whose(&["customer", "export", "ann"]).await?, (true, false));
+    assert_eq!(whose(&["customer", "export", "bob"]).await?, (false, true));
+    assert_eq!(whose(&["event", "export"]).await?, (true, true));
+    said(ctl, &["customer", "erase", "ann", "--yes"]).await?;
+    said(ctl, &["customer", "erasures", "--wait"]).await?;
+    assert_eq!(whose(&["event", "export"]).await?, (false, true));
+    assert!(!whose(&["customer", "timeline", "bob"]).await?.0);
     Ok(())
 }

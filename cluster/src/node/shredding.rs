@@ -72,10 +72,14 @@ async fn shred(
     let (Some(archive), stopping) = (archive, stopping.clone()) else {
         return Ok(());
     };
-    let erased = erasures
-        .customers
+    let wholly = erasures.customers.iter().map(|it| (it, None));
+    let partly = erasures
+        .disowning
         .iter()
-        .map(|it| (it.customer.clone(), it.through))
+        .map(|(it, id)| (it, Some(id.clone())));
+    let erased = wholly
+        .chain(partly)
+        .map(|(it, sent_for)| ((it.customer.clone(), sent_for), it.through))
         .collect();
     blocking(move || Ok(archive.erase(erasures.n, &erased, || !stopping.is_closed())?)).await
 }

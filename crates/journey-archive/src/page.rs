@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use journey_codec::{Batch, Record, decode_event, encode_event};
-use journey_customer::{FactBody, HistoryFact, IngestMode};
+use journey_customer::{FactBody, HistoryFact, IdentityFact, IngestMode};
 use journey_partition::JournalPosition;
-use journey_types::{CustomerEvent, CustomerKey, Lsn, Sequence, Timestamp};
+use journey_types::{CustomerEvent, CustomerId, CustomerKey, Lsn, Sequence, Timestamp};
 use prost::Message;
 
 use crate::error::ArchiveError;
+
+/// Up to which fact of a customer her events go: all of them, or those that were sent for one identifier.
+pub(crate) type Erased = BTreeMap<(CustomerKey, Option<CustomerId>), Sequence>;
 
 /// Every event behind one position of a journal, up to and with another.
 #[derive(Clone, PartialEq, Eq)]
@@ -35,6 +38,8 @@ pub struct ArchivedEvent {
     pub is_raised: bool,
     /// The event.
     pub event: CustomerEvent,
+    /// The merged identifier that it was sent for, where a split could follow.
+    pub sent_for: Option<CustomerId>,
 }
 
 /// The durable form of an [`ArchivedEvent`].
@@ -52,6 +57,8 @@ struct StoredEvent {
     is_raised: bool,
     #[prost(bytes = "bytes", tag = "6")]
     event: Bytes,
+    #[prost(string, optional, tag = "7")]
+    sent_for: Option<String>,
 }
 
 impl Page {
@@ -73,6 +80,7 @@ impl Page {
                 },
                 is_raised: stored.is_raised,
                 event: decode_event(&stored.event).map_err(undecodable)?,
+                sent_for: stored.sent_for.and_then(|id| id.parse().ok()),
             });
         }
         Ok(events)
@@ -93,7 +101,11 @@ impl Page {
             let Record::Turn(turn) = record else {
                 continue;
             };
+            let mut speaker = None;
             for fact in &turn.events {
+                if let FactBody::Identity(IdentityFact::Attributed { to }) = &fact.body {
+                    speaker = to.as_ref();
+                }
                 if let FactBody::History(HistoryFact::EventAccepted {
                     fingerprint,
                     event,
@@ -109,6 +121,7 @@ impl Page {
                         is_raised: fingerprint.is_none()
                             || event.source.as_str() == journey_customer::EMITTED_SOURCE,
                         event: encode_event(event),
+                        sent_for: speaker.map(ToString::to_string),
                     });
                 }
             }
@@ -134,18 +147,16 @@ impl Page {
     }
 
     /// Leaves out the events of these customers, up to and with a fact of each.
-    pub(crate) fn without(
-        mut self,
-        erased: &BTreeMap<CustomerKey, Sequence>,
-    ) -> Result<Self, ArchiveError> {
+    pub(crate) fn without(mut self, erased: &Erased) -> Result<Self, ArchiveError> {
         let mut rest = Bytes::from(std::mem::take(&mut self.records));
         while !rest.is_empty() {
             let stored = StoredEvent::decode_length_delimited(&mut rest).map_err(undecodable)?;
             let customer = decode_event(&stored.event).map_err(undecodable)?.customer;
-            if erased
-                .get(&customer)
-                .is_none_or(|through| through.get() < stored.sequence)
-            {
+            let sent_for: Option<CustomerId> =
+                stored.sent_for.as_ref().and_then(|id| id.parse().ok());
+            let partly = sent_for.and_then(|id| erased.get(&(customer.clone(), Some(id))));
+            let through = erased.get(&(customer, None)).max(partly);
+            if through.is_none_or(|through| through.get() < stored.sequence) {
                 self.write(&stored);
             }
         }

@@ -35,6 +35,7 @@ pub(crate) use self::share::attribute;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 use crate::state::CustomerState;
+use crate::timeline::Happening;
 
 /// The trait that lists identifiers which may be this person's, and are not merged.
 pub const ALSO_KNOWN_AS: &str = "also_known_as";
@@ -63,6 +64,9 @@ pub struct Identity {
     pub moved_versions: Option<(Timestamp, BTreeSet<(JourneyId, DefinitionVersion)>)>,
     /// What an erasure has left.
     pub erasure: Erasure,
+    /// Identifiers that were split off and then erased, with the fact and the stamp up to which no file
+    /// may keep what came here under them.
+    pub disowned: BTreeMap<CustomerId, (Sequence, Timestamp)>,
 }
 
 /// Leads from a merged identifier to a stronger one.
@@ -91,6 +95,8 @@ pub struct Merges {
     pub emitters: BTreeMap<u16, CustomerId>,
     /// Identifiers whose journeys are on their way here.
     pub awaited: BTreeMap<CustomerId, AwaitedMerge>,
+    /// Customers that took the person's events until a split: an export and an erasure must reach them.
+    pub split_from: BTreeSet<CustomerId>,
 }
 
 /// An identifier of a person.
@@ -168,6 +174,28 @@ impl CustomerState {
             .map(|(id, _)| id)
     }
 
+    /// Whether what came here under an identifier is this person's: not so once it is split off.
+    #[must_use]
+    pub fn owns_past_of(&self, identifier: &str) -> bool {
+        self.key.customer.as_str() == identifier
+            || self.identity.merges.members.contains_key(identifier)
+    }
+
+    /// Whether it tells of the merge or the split of an identifier that is not hers any more.
+    #[must_use]
+    pub fn is_of_another(&self, happening: &Happening) -> bool {
+        let named = happening.fields.get("identifier");
+        happening.kind == "identity" && named.is_some_and(|id| !self.owns_past_of(id))
+    }
+
+    /// Leaves out of her timeline what may tell of somebody else. Its lines do
+    /// not say under which identifier an event came, so all go up to the latest split.
+    pub fn keep_own(&self, happenings: &mut Vec<Happening>) {
+        if let Some(last) = happenings.iter().rposition(|it| self.is_of_another(it)) {
+            happenings.drain(..=last);
+        }
+    }
+
     /// The key that an effect of this emitter has here.
     #[must_use]
     pub fn effect_key(&self, emitter: &CustomerId, sequence: Sequence) -> Option<EffectKey> {
@@ -196,6 +224,7 @@ impl Empty for Identity {
             own: None,
             emitters: BTreeMap::new(),
             awaited: BTreeMap::new(),
+            split_from: BTreeSet::new(),
         },
         speaker: None,
         outgoing: VecDeque::new(),
@@ -209,6 +238,7 @@ impl Empty for Identity {
             forgets_after: None,
             forgotten: None,
         },
+        disowned: BTreeMap::new(),
     };
 }
 
@@ -224,13 +254,14 @@ impl Measure for Merges {
             .awaited
             .values()
             .map(|it| RECORD_SIZE_BYTES + it.events.size_bytes());
-        members.chain(awaited).sum::<usize>() + self.own.size_bytes()
+        let split_from = self.split_from.iter().map(|id| id.as_str().len());
+        members.chain(awaited).chain(split_from).sum::<usize>() + self.own.size_bytes()
     }
 }
 
 impl Measure for Identity {
     fn size_bytes(&self) -> usize {
-        let n_records = 1 + self.received.len() + self.moved_effects.len();
+        let n_records = 1 + self.received.len() + self.moved_effects.len() + self.disowned.len();
         n_records * RECORD_SIZE_BYTES + self.merges.size_bytes() + self.outgoing.size_bytes()
     }
 }

@@ -1,14 +1,14 @@
 //! Takes the events of erased customers out: each segment that holds one is written anew under another
 //! key, and the old key is overwritten.
 
-use std::collections::BTreeMap;
 use std::fs::{self, File};
 
 use journey_storage::sync_folder;
-use journey_types::{CustomerKey, Lsn, Sequence};
+use journey_types::Lsn;
 
 use super::Archive;
 use crate::error::{ArchiveError, failed};
+use crate::page::Erased;
 use crate::segment::{Phase, Segment, SegmentFile, replace, shred};
 
 /// Says how many erasures of the partition no segment knows of any more.
@@ -25,15 +25,16 @@ impl Archive {
         text.parse().unwrap_or_default()
     }
 
-    /// Removes each customer's events up to her fact; that makes so many erasures. Reads all of the archive,
-    /// and asks `goes_on` before each segment. The replica's floor must lie behind these facts.
+    /// Removes each customer's events up to her fact, or those of them that were sent for one identifier; that
+    /// makes so many erasures. Reads all of the archive, and asks `goes_on` before each segment. The replica's
+    /// floor must lie behind these facts.
     ///
     /// # Errors
     /// When the disk fails, or a segment is damaged.
     pub fn erase(
         &self,
         n_erasures: u64,
-        erased: &BTreeMap<CustomerKey, Sequence>,
+        erased: &Erased,
         goes_on: impl Fn() -> bool,
     ) -> Result<(), ArchiveError> {
         self.sync()?;
@@ -79,11 +80,7 @@ impl Archive {
             .transpose()
     }
 
-    fn holds_any(
-        &self,
-        start: Lsn,
-        erased: &BTreeMap<CustomerKey, Sequence>,
-    ) -> Result<bool, ArchiveError> {
+    fn holds_any(&self, start: Lsn, erased: &Erased) -> Result<bool, ArchiveError> {
         let Some(file) = self.open_segment(start)? else {
             return Ok(false);
         };
@@ -96,11 +93,7 @@ impl Archive {
         Ok(false)
     }
 
-    fn write_anew(
-        &self,
-        start: Lsn,
-        erased: &BTreeMap<CustomerKey, Sequence>,
-    ) -> Result<(), ArchiveError> {
+    fn write_anew(&self, start: Lsn, erased: &Erased) -> Result<(), ArchiveError> {
         if let Some(growing) = self
             .contents
             .lock()

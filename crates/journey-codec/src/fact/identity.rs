@@ -99,6 +99,9 @@ kinds! { IdentityFact as "Fact" {
             1 => change,
             2 => detail,
         },
+        120 => Disowned as "Disowned" {
+            1 => identifiers,
+        },
     }
 }}
 
@@ -137,6 +140,7 @@ message! { Identity as "Identity" {
     7 => moved_effects,
     8 => moved_versions,
     9 => erasure,
+    10 => disowned,
 }}
 
 message! { Merges as "Merges" {
@@ -144,6 +148,7 @@ message! { Merges as "Merges" {
     2 => own,
     3 => emitters,
     4 => awaited,
+    5 => split_from,
 }}
 
 message! { Member as "Member" {
@@ -255,6 +260,9 @@ kinds! { ParcelBody as "ParcelBody" {
         },
         15 => Delivered as "DeliveredParcels" {
             1 => numbers,
+        },
+        16 => Disown as "Disowned" {
+            1 => identifiers,
         },
     }
 }}

@@ -49,6 +49,7 @@ fn merges() -> Merges {
         own: Some(Arc::default()),
         emitters: [(1, id("a"))].into(),
         awaited: [(id("c"), awaited)].into(),
+        split_from: [id("d")].into(),
     }
 }
 
@@ -74,7 +75,7 @@ fn parcel(body: ParcelBody) -> Arc<Parcel> {
     })
 }
 
-fn bodies() -> [ParcelBody; 15] {
+fn bodies() -> [ParcelBody; 16] {
     let transfer = |holdings| {
         Box::new(Transfer {
             holdings,
@@ -126,6 +127,9 @@ fn bodies() -> [ParcelBody; 15] {
         ParcelBody::Return(transfer(Holdings::default())),
         ParcelBody::Erase,
         ParcelBody::Forget { link: Some(NUMBER) },
+        ParcelBody::Disown {
+            identifiers: vec![id("a")],
+        },
         ParcelBody::Readmit,
         ParcelBody::Import {
             origin: "there".to_owned(),
@@ -164,6 +168,7 @@ fn identity() -> Identity {
             forgets_after: Some(NUMBER),
             forgotten: Some((NUMBER, at(7))),
         },
+        disowned: [(id("e"), (NUMBER, at(8)))].into(),
     }
 }
 
@@ -201,6 +206,9 @@ pub(super) fn facts() -> Vec<FactBody> {
         IdentityFact::EventMissed { event: event() },
         IdentityFact::ErasureSet(identity().erasure),
         IdentityFact::Forgotten,
+        IdentityFact::Disowned {
+            identifiers: vec![id("a")],
+        },
         IdentityFact::Changed {
             change: IdentityChange::Merged,
             detail: "a".to_owned(),

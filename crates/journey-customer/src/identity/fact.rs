@@ -84,6 +84,12 @@ pub enum IdentityFact {
     ErasureSet(Erasure),
     /// From here on no file may keep anything that the customer's earlier facts told.
     Forgotten,
+    /// From here on no file may keep what came to this customer under identifiers that were split off,
+    /// and are erased now. The timeline goes as a whole: its lines do not say whose they are.
+    Disowned {
+        /// Which.
+        identifiers: Vec<CustomerId>,
+    },
     /// Tells people what the facts around it do.
     Changed {
         /// What.
@@ -141,6 +147,7 @@ impl IdentityFact {
             | Self::Attributed { .. }
             | Self::Awaited { .. }
             | Self::ErasureSet(_)
+            | Self::Disowned { .. }
             | Self::Forgotten => Traces::new(),
         }
     }
@@ -152,19 +159,7 @@ impl IdentityFact {
             Self::Sent(parcel) => send(identity, parcel),
             Self::ResendArmed { at } => identity.resend_at = Some(*at),
             Self::Delivered { numbers } => deliver(identity, numbers, stamp),
-            Self::Received { sender, number } => {
-                identity.received.insert(*sender, (*number, stamp));
-                if identity.received.len() > SENDERS_MAX {
-                    let oldest = identity
-                        .received
-                        .iter()
-                        .map(|(sender, (_, at))| (*at, *sender))
-                        .min();
-                    identity
-                        .received
-                        .retain(|sender, (_, at)| Some((*at, *sender)) != oldest);
-                }
-            }
+            Self::Received { sender, number } => receive(identity, *sender, (*number, stamp)),
             Self::LinkSet { link } => identity.link.clone_from(link),
             Self::HoldingsSet {
                 holdings,
@@ -204,11 +199,32 @@ impl IdentityFact {
                 identity.erasure.forgets_after = None;
                 identity.erasure.forgotten = Some((state.last_sequence, stamp));
                 identity.moved_effects.clear();
+                identity.disowned.clear();
                 state.timeline = Timeline::default();
             }
+            Self::Disowned { identifiers } => disown(state, identifiers),
             Self::InstanceTransferred { .. } | Self::Changed { .. } => {}
         }
     }
+}
+
+fn receive(identity: &mut Identity, sender: u64, newest: (Sequence, Timestamp)) {
+    let received = &mut identity.received;
+    received.insert(sender, newest);
+    if received.len() > SENDERS_MAX {
+        let oldest = received
+            .iter()
+            .map(|(sender, (_, at))| (*at, *sender))
+            .min();
+        received.retain(|sender, (_, at)| Some((*at, *sender)) != oldest);
+    }
+}
+
+fn disown(state: &mut CustomerState, identifiers: &[CustomerId]) {
+    let through = (state.last_sequence, state.stamp);
+    let disowned = identifiers.iter().map(|id| (id.clone(), through));
+    state.identity.disowned.extend(disowned);
+    state.timeline = Timeline::default();
 }
 
 fn send(identity: &mut Identity, parcel: &Arc<Parcel>) {

@@ -153,6 +153,7 @@ impl Holdings {
         }
         self.merges.set_own(own);
         self.merges.awaited.append(&mut other.merges.awaited);
+        self.merges.split_from.append(&mut other.merges.split_from);
         self.unite(other);
         self.mend_instances();
     }
@@ -160,6 +161,8 @@ impl Holdings {
     /// Takes out a member with all that lead to it: what is left is what the other shares make.
     pub(crate) fn split_off(&mut self, member: &CustomerId) -> Self {
         let leaving = self.merges.leading_to(member);
+        let on_its_way = self.merges.way_of(member).skip(1);
+        let split_from = on_its_way.chain(&self.merges.split_from).cloned().collect();
         let own = self.own_share();
         let mut members: BTreeMap<_, _> = self
             .merges
@@ -173,6 +176,7 @@ impl Holdings {
         let mut gone = Self::of_share(taken.clone());
         let its_own = members.remove(member).and_then(|it| it.share);
         gone.merges.members = members;
+        gone.merges.split_from = split_from;
         gone.merges
             .set_own(its_own.map(Arc::unwrap_or_clone).unwrap_or_default());
         gone.merges.emitters.clone_from(&self.merges.emitters);
@@ -290,12 +294,14 @@ impl Holdings {
 impl Merges {
     /// A member and all whose links lead to it.
     pub(crate) fn leading_to(&self, member: &CustomerId) -> BTreeSet<CustomerId> {
-        // Ends: every link leads to a stronger identifier.
-        let leads_there = |id: &&CustomerId| {
-            std::iter::successors(Some(*id), |id| self.members.get(*id).map(|it| &it.via))
-                .any(|id| id == member)
-        };
+        let leads_there = |id: &&CustomerId| self.way_of(id).any(|id| id == member);
         self.members.keys().filter(leads_there).cloned().collect()
+    }
+
+    /// A member and those that its links lead to, the person last.
+    fn way_of<'m>(&'m self, member: &'m CustomerId) -> impl Iterator<Item = &'m CustomerId> {
+        // Ends: every link leads to a stronger identifier.
+        std::iter::successors(Some(member), |id| self.members.get(*id).map(|it| &it.via))
     }
 
     /// The member whose share takes what happens under an identifier; `None`: the person's own does.

@@ -99,6 +99,11 @@ pub enum ParcelBody {
         /// By which link, unless that has ended.
         link: Option<Sequence>,
     },
+    /// A person was erased who had been split off from the receiver.
+    Disown {
+        /// Her identifiers.
+        identifiers: Vec<CustomerId>,
+    },
     /// A request: an erased identifier takes events again.
     Readmit,
     /// A request: what another cluster knew of the person is added.
@@ -222,6 +227,7 @@ impl ParcelBody {
             Self::Return(_) => "return",
             Self::Erase => "erase",
             Self::Forget { .. } => "forget",
+            Self::Disown { .. } => "disown",
             Self::Readmit => "readmit",
             Self::Import { .. } => "import",
             Self::Delivered { .. } => "delivered",
@@ -241,6 +247,7 @@ impl Measure for Parcel {
             Body::Enroll { enrollment, .. } => enrollment.size_bytes(),
             Body::Settle { outcome, .. } => outcome.size_bytes(),
             Body::Import { share, .. } => share.size_bytes(),
+            Body::Disown { identifiers } => identifiers.iter().map(|id| id.as_str().len()).sum(),
             Body::Join(_)
             | Body::Declined { .. }
             | Body::Merge { .. }

@@ -45,6 +45,7 @@ pub(super) fn identity(fact: &IdentityFact, out: &mut Phrases) {
         IdentityFact::EventMissed { .. } => "event kept for journeys on their way",
         IdentityFact::ErasureSet(_) => "erasure set",
         IdentityFact::Forgotten => "forgotten",
+        IdentityFact::Disowned { .. } => "forgotten what came under erased identifiers",
     };
     out.say(Phrase::Text, &[words.into()]);
 }

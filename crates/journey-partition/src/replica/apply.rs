@@ -233,7 +233,9 @@ impl Replica {
         if let FactBody::Identity(IdentityFact::HoldingsSet { holdings, .. }) = &event.body {
             self.unused_versions.look_anew_for(holdings.versions());
         }
-        if matches!(event.body, FactBody::Identity(IdentityFact::Forgotten)) {
+        if let FactBody::Identity(IdentityFact::Forgotten | IdentityFact::Disowned { .. }) =
+            event.body
+        {
             self.control.n_erasures += 1;
             self.counts.forget(lsn, customer);
         }

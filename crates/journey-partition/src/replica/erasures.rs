@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use journey_customer::{CustomerState, Erasure};
 use journey_storage::Put;
-use journey_types::{CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
+use journey_types::{CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
 
 use super::place::Place;
 use super::rows::{Rows, pack};
@@ -61,6 +61,8 @@ pub struct Erasures {
     pub stamp: Timestamp,
     /// The customers.
     pub customers: Vec<ErasedCustomer>,
+    /// Customers that lose only what came to them under another identifier, which is erased.
+    pub disowning: Vec<(ErasedCustomer, CustomerId)>,
 }
 
 impl Erasures {
@@ -72,7 +74,7 @@ impl Erasures {
             n: control.n_erasures,
             applied: locked.applied,
             stamp: control.stamp,
-            customers: Vec::new(),
+            ..Self::default()
         };
         drop(locked);
         let mut after = None;
@@ -85,15 +87,17 @@ impl Erasures {
             }
             for state in states {
                 let state = state?;
+                let erased = |(through, at)| ErasedCustomer {
+                    partition,
+                    customer: state.key.clone(),
+                    through,
+                    at,
+                };
                 let forgotten = state.identity.erasure.forgotten;
-                found
-                    .customers
-                    .extend(forgotten.map(|(through, at)| ErasedCustomer {
-                        partition,
-                        customer: state.key.clone(),
-                        through,
-                        at,
-                    }));
+                found.customers.extend(forgotten.map(erased));
+                let disowned = state.identity.disowned.iter();
+                let disowned = disowned.map(|(id, through)| (erased(*through), id.clone()));
+                found.disowning.extend(disowned);
                 after = Some(state.key.clone());
             }
         }
@@ -122,7 +126,9 @@ impl Shredding {
         let (_, since) = locked.shredded()?;
         drop(locked);
         let mut heads = Vec::new();
-        for erased in erasures.customers.iter().filter(|it| it.at >= since) {
+        let disowning = erasures.disowning.iter().map(|(it, _)| it);
+        let all = erasures.customers.iter().chain(disowning);
+        for erased in all.filter(|it| it.at >= since) {
             let place = Place::of(&options.cluster_key, &erased.customer);
             let _only = writer.lock();
             let state = replica.lock().customer(&erased.customer)?;

@@ -84,5 +84,9 @@ fn to_wire(mut archived: ArchivedEvent) -> wire::ArchivedEvent {
         }),
         received_at: Some(timestamp_to_wire(archived.received_at)),
         history: archived.mode == IngestMode::History,
+        sent_for: archived
+            .sent_for
+            .map(|id| id.to_string())
+            .unwrap_or_default(),
     }
 }

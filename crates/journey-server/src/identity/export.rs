@@ -88,15 +88,15 @@ pub(super) fn json(object: &Value) -> String {
 /// What happened to a person, also under her identifiers before they were merged; the oldest first.
 pub(super) async fn happenings(node: &Node, person: &Remembered) -> Result<Vec<Happening>, Status> {
     let mut happenings = person.state.happenings(&person.segments);
+    person.state.keep_own(&mut happenings);
     for (key, since) in earlier_identifiers(&person.state) {
         let earlier = node.identifier(&key).await?;
-        happenings.extend(
-            earlier
-                .state
-                .happenings(&earlier.segments)
-                .into_iter()
-                .filter(|it| it.stamp <= since),
-        );
+        let earlier = earlier.state.happenings(&earlier.segments);
+        // The line of a later split is in the person's timeline, so nothing here says where another's part ends.
+        if earlier.iter().any(|it| person.state.is_of_another(it)) {
+            continue;
+        }
+        happenings.extend(earlier.into_iter().filter(|it| it.stamp <= since));
     }
     happenings.sort_by_key(|it| it.stamp);
     Ok(happenings)
@@ -120,17 +120,19 @@ fn earlier_identifiers(state: &CustomerState) -> Vec<(CustomerKey, Timestamp)> {
         .collect()
 }
 
-/// Answers whether these are all that the archive has.
+/// Answers whether there is an archive, and these are all that it has.
 async fn read_events(
     node: &Node,
     state: &CustomerState,
     events: &mut Vec<Value>,
 ) -> Result<bool, Status> {
     let (hop, mut size_bytes) = (Hop::default(), 0);
-    for (key, until) in [(state.key.clone(), Timestamp::MAX)]
-        .into_iter()
-        .chain(earlier_identifiers(state))
-    {
+    let own = [(state.key.clone(), Timestamp::MAX)].into_iter();
+    let own = own.chain(earlier_identifiers(state));
+    let others = state.identity.merges.split_from.iter();
+    let others = others.filter(|id| !state.owns_past_of(id.as_str()));
+    let others = others.map(|id| (state.key.beside(id), Timestamp::MAX));
+    for (key, until) in own.chain(others).collect::<Vec<_>>() {
         let mut request = wire::ReadArchiveRequest {
             workspace: key.workspace.to_string(),
             partition: node.partition_of(&key).get(),
@@ -144,12 +146,13 @@ async fn read_events(
                 .await
             {
                 // The archive is off.
-                Err(status) if status.code() == Code::FailedPrecondition => break,
+                Err(status) if status.code() == Code::FailedPrecondition => return Ok(false),
                 page => page?,
             };
             for event in page
                 .events
                 .into_iter()
+                .filter(|it| is_hers(state, &key, it))
                 .filter_map(|it| it.event)
                 .map(of_event)
             {
@@ -166,6 +169,22 @@ async fn read_events(
         }
     }
     Ok(true)
+}
+
+/// Whether an event that a customer took in is this person's, be a merge of the two undone or not.
+fn is_hers(state: &CustomerState, taker: &CustomerKey, archived: &wire::ArchivedEvent) -> bool {
+    let sent_for = archived.sent_for.as_str();
+    if state.owns_past_of(taker.customer.as_str()) {
+        return sent_for.is_empty() || state.owns_past_of(sent_for);
+    }
+    match state.identity.merges.members.get_key_value(sent_for) {
+        // It may have been the other one's before.
+        Some((id, member)) if id.kind().changes_hands() => {
+            let received_at = archived.received_at.as_ref().map(timestamp_from_wire);
+            !member.is_former && received_at >= Some(member.since)
+        }
+        Some(_) | None => state.owns_past_of(sent_for),
+    }
 }
 
 fn of_event(event: wire::CustomerEvent) -> Value {

@@ -44,6 +44,7 @@ impl Turn<'_> {
         }
         self.unlearn();
         self.discard_set_aside();
+        self.ask_to_disown();
         let members = self.state.identity.merges.members.clone();
         self.set_holdings(Holdings::default(), self.state.next_instance);
         self.record(IdentityFact::LinkSet { link: None });
@@ -62,6 +63,19 @@ impl Turn<'_> {
             erased_at,
             ..self.state.identity.erasure
         });
+    }
+
+    /// Tells those whom a wrong merge gave her events, unless they are erased with her.
+    fn ask_to_disown(&mut self) {
+        let merges = &self.state.identity.merges;
+        let own = merges.members.keys().chain([&self.state.key.customer]);
+        let identifiers: Vec<_> = own.cloned().collect();
+        for other in merges.split_from.clone() {
+            if !identifiers.contains(&other) {
+                let identifiers = identifiers.clone();
+                self.send(&other, ParcelBody::Disown { identifiers });
+            }
+        }
     }
 
     /// An identifier that follows somebody else by now only loses its past.

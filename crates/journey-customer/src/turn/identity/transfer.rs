@@ -210,6 +210,8 @@ impl Turn<'_> {
         let refused = |reason: String| Err(Rejection::IdentityRefused { reason });
         let own = self.state.key.customer.clone();
         let link = match self.state.identity.link.clone() {
+            // Whoever did not hear the answer asks again.
+            None if !self.state.identity.merges.split_from.is_empty() => return Ok(()),
             None => return refused(
                 "it is not merged into another identifier; name the one that is to be split off"
                     .to_owned(),

@@ -27,6 +27,9 @@ pub(super) struct Link {
     workspace: String,
     #[serde(rename = "c")]
     customer: String,
+    /// The merged identifier that it was asked for: it may be split off, or follow somebody else.
+    #[serde(rename = "n", default, skip_serializing_if = "Option::is_none")]
+    named: Option<String>,
     /// The customer's last fact when it was made: a later erasure ends it.
     #[serde(rename = "s")]
     sequence: u64,
@@ -70,6 +73,7 @@ pub(in crate::identity) async fn create_link(
     let link = Link {
         workspace: key.workspace.to_string(),
         customer: state.key.customer.to_string(),
+        named: (*key != state.key).then(|| key.customer.to_string()),
         sequence: state.last_sequence.get(),
         expires_at_ms: expires_at.unix_ms(),
         correctable,
@@ -119,7 +123,9 @@ impl Link {
             }
         })?;
         let forgotten = found.state.identity.erasure.forgotten;
+        let is_hers = |named: &String| found.state.identifiers().any(|it| it.as_str() == named);
         let holds = found.state.is_person()
+            && self.named.as_ref().is_none_or(is_hers)
             && forgotten.is_none_or(|(through, _)| through.get() <= self.sequence);
         holds.then_some(found).ok_or_else(invalid)
     }
