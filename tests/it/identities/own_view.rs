@@ -3,7 +3,7 @@
 use tests::{http_get, http_post};
 
 use super::{SHOP, expect_person, said, tell};
-use crate::world::World;
+use crate::world::{World, publish};
 
 const ANN: &str = r#"{"name": "<b>Ann</b>", "tier": "gold", "order": 9007199254740993, "share": 0.1, "timezone": "Europe/Berlin"}"#;
 
@@ -69,11 +69,11 @@ async fn a_person_sees_switches_pauses_corrects_exports_and_erases() -> anyhow::
     );
     tell(client, "ann", "left", "").await?;
     expect("", 200, &["Why we wrote to you</h2><p>Nothing"]);
-    expect(
-        "wish=resume",
-        200,
-        &["reminder (push)", "That began with: cart"],
-    );
+    expect("wish=resume", 200, &["Why we wrote to you</h2><p>Nothing"]);
+    // The journey begins otherwise by now, which is not why she was written to.
+    publish(client, &SHOP.replace("{ event: cart }", "{ event: wish }")).await?;
+    said(&world.ctl, &["worker", "--limit", "1"]).await?;
+    expect("", 200, &["reminder (push)", "That began with: cart"]);
     expect(
         "wish=correct&name=locale&value=de-AT",
         200,

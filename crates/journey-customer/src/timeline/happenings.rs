@@ -42,6 +42,16 @@ impl Happening {
         self.fields.get(name).map_or("", String::as_str)
     }
 
+    /// Whether it tells that an effect went out.
+    #[must_use]
+    pub fn tells_of_success(&self) -> bool {
+        let is_outcome = self.kind == "delivery" && !self.fields.contains_key("reason");
+        is_outcome
+            && (self.fields.contains_key("answer")
+                || self.text.ends_with(" sent")
+                || self.text.ends_with(" delivered"))
+    }
+
     /// What stood in the way, if that is what it tells.
     #[must_use]
     pub fn obstacle(&self) -> Option<Obstacle> {

@@ -2,6 +2,7 @@
 //! other, of the source `customer`.
 
 mod link;
+mod messages;
 mod view;
 
 use std::collections::BTreeMap;

@@ -6,14 +6,13 @@ use journey_customer::{
     ALL_JOURNEYS, ALSO_KNOWN_AS, CustomerState, Happening, Instance, TimerKind,
 };
 use journey_model::{
-    Catalog, EntryTrigger, Plan, SERVICE_PURPOSE, Step, StepKind, Target, WaitTrigger,
-    zone_of_traits,
+    Catalog, Plan, SERVICE_PURPOSE, Step, StepKind, Target, WaitTrigger, zone_of_traits,
 };
 use journey_proto::v1 as wire;
 use journey_types::{Timestamp, Value};
 use journey_wire::timestamp_to_wire;
 
-use crate::limits::OWN_MESSAGES_MAX;
+use super::messages::messages;
 
 pub(super) fn of(
     state: &CustomerState,
@@ -217,51 +216,7 @@ fn steps_from(plan: &Plan, mut target: Target) -> Vec<&Step> {
     steps
 }
 
-fn messages(happenings: &[Happening], catalog: &Catalog) -> Vec<wire::OwnMessage> {
-    let is_withdrawn = |sent: &Happening| {
-        let effect = sent.sequence.to_string();
-        happenings.iter().any(|it| {
-            it.kind == "withdrawn" && it.journey == sent.journey && it.field("effect") == effect
-        })
-    };
-    let sent = happenings
-        .iter()
-        .rev()
-        .filter(|it| it.kind == "sent" && !is_withdrawn(it));
-    let messages = sent.take(OWN_MESSAGES_MAX).map(|sent| {
-        let plan = sent
-            .journey
-            .parse()
-            .ok()
-            .and_then(|journey| catalog.newest_plan(&journey));
-        let purpose = sent
-            .field("why")
-            .strip_prefix("purpose ")
-            .and_then(|it| it.split(';').next());
-        wire::OwnMessage {
-            at: Some(timestamp_to_wire(sent.stamp)),
-            content: sent.field("content").to_owned(),
-            channel: sent.field("channel").to_owned(),
-            journey: plan.map_or_else(|| sent.journey.clone(), |it| title(it)),
-            event: plan.and_then(|it| only_entry(it)).unwrap_or_default(),
-            purpose: purpose.unwrap_or_default().to_owned(),
-        }
-    });
-    messages.collect()
-}
-
-/// The event that begins a journey, where nothing else does.
-fn only_entry(plan: &Plan) -> Option<String> {
-    let [rule] = plan.entry.as_slice() else {
-        return None;
-    };
-    let EntryTrigger::Event { name, .. } = &rule.trigger else {
-        return None;
-    };
-    Some(name.to_string())
-}
-
-fn title(plan: &Plan) -> String {
+pub(super) fn title(plan: &Plan) -> String {
     plan.title
         .clone()
         .unwrap_or_else(|| plan.journey.to_string())

@@ -1,0 +1,72 @@
+//! The messages that a person got, each with why: from what was recorded then, not from what is published now.
+
+use journey_customer::Happening;
+use journey_model::{Catalog, EntryTrigger, Plan};
+use journey_proto::v1 as wire;
+use journey_types::DefinitionVersion;
+use journey_wire::timestamp_to_wire;
+
+use super::view::title;
+use crate::limits::OWN_MESSAGES_MAX;
+
+/// The newest first.
+pub(super) fn messages(happenings: &[Happening], catalog: &Catalog) -> Vec<wire::OwnMessage> {
+    let granted = happenings.iter().enumerate().rev();
+    let sent = granted.filter(|(idx, it)| it.kind == "sent" && went_out(it, &happenings[*idx..]));
+    let messages = sent.take(OWN_MESSAGES_MAX).map(|(idx, sent)| {
+        let journey = sent.journey.parse().ok();
+        let plan = journey.and_then(|journey| catalog.newest_plan(&journey));
+        let purpose = sent.field("why").strip_prefix("purpose ");
+        let purpose = purpose.and_then(|it| it.split(';').next());
+        wire::OwnMessage {
+            at: Some(timestamp_to_wire(sent.stamp)),
+            content: sent.field("content").to_owned(),
+            channel: sent.field("channel").to_owned(),
+            journey: plan.map_or_else(|| sent.journey.clone(), |it| title(it)),
+            event: began_with(sent, &happenings[..idx], catalog).unwrap_or_default(),
+            purpose: purpose.unwrap_or_default().to_owned(),
+        }
+    });
+    messages.collect()
+}
+
+/// A message that was granted may still wait, be withdrawn or fail.
+fn went_out(granted: &Happening, later: &[Happening]) -> bool {
+    let effect = granted.sequence.to_string();
+    later
+        .iter()
+        .any(|it| it.tells_of_success() && it.field("effect") == effect)
+}
+
+/// The event by which she entered. Its own line is not kept for long; then the version that she entered
+/// tells, if it has no other entry.
+fn began_with(sent: &Happening, before: &[Happening], catalog: &Catalog) -> Option<String> {
+    let is_entry = |it: &Happening| it.kind == "entered" && it.journey == sent.journey;
+    let own = before
+        .iter()
+        .rposition(|it| is_entry(it) && it.instance == sent.instance);
+    // A merge gives instances other numbers.
+    let idx = own.or_else(|| before.iter().rposition(is_entry))?;
+    let entered = &before[idx];
+    let version = DefinitionVersion::new(entered.field("version").parse().ok()?);
+    let plan = catalog.plan(&sent.journey.parse().ok()?, version)?;
+    let of_turn = before[..idx].iter().rev();
+    let mut of_turn = of_turn.take_while(|it| it.stamp == entered.stamp);
+    let recorded = of_turn.find(|it| it.kind == "event");
+    let event = match recorded {
+        Some(recorded) => entry_events(plan).find(|name| *name == recorded.field("event")),
+        None => entry_events(plan).next().filter(|_| plan.entry.len() == 1),
+    };
+    event
+        .filter(|_| entered.field("enrollment").is_empty())
+        .map(str::to_owned)
+}
+
+fn entry_events(plan: &Plan) -> impl Iterator<Item = &str> {
+    plan.entry.iter().filter_map(|rule| {
+        let EntryTrigger::Event { name, .. } = &rule.trigger else {
+            return None;
+        };
+        Some(name.as_str())
+    })
+}
