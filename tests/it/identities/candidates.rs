@@ -5,8 +5,9 @@ use std::io::read_to_string;
 
 use journey_model::{IdentityRules, Matcher, Normaliser};
 use journey_types::Value;
+use tests::wait_until;
 
-use super::{SHOP, tell};
+use super::{SHOP, said, tell};
 use crate::world::World;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -27,6 +28,20 @@ async fn slips_and_shared_addresses_make_candidates_and_merge_nobody() -> anyhow
         )
         .await?;
     }
+    // An SDK's alias joins the visitor and leaves nothing to look at; a couple is shown by their own ids.
+    for (id, name, properties, merged) in [
+        ("5", "alias", r#"{"previous_id": "v"}"#, "anonymous:v"),
+        ("6", "login", r#"{"email": "we@x.org"}"#, "email:we@x.org"),
+    ] {
+        tell(&world.client, id, name, properties).await?;
+        said(&world.ctl, &["customer", "show", merged]).await?;
+    }
+    tell(&world.client, "7", "login", r#"{"email": "we@x.org"}"#).await?;
+    wait_until("the second of the couple to be turned down", || async {
+        let shown = said(&world.ctl, &["customer", "show", "7"]).await.ok()?;
+        shown.contains("also_known_as").then_some(())
+    })
+    .await?;
     let found = world.ctl.json(&["customer", "candidates"])?;
     let found: Vec<String> = found
         .as_array()
@@ -36,7 +51,11 @@ async fn slips_and_shared_addresses_make_candidates_and_merge_nobody() -> anyhow
         .collect();
     assert_eq!(
         found,
-        ["1 2 similar email, same name", "3 4 same email, other name"]
+        [
+            "1 2 similar email, same name",
+            "3 4 same email, other name",
+            "7 6 an event names both"
+        ]
     );
     Ok(())
 }

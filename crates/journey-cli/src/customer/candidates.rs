@@ -1,10 +1,12 @@
 //! `journeyctl customer candidates`: pairs who may be one person, for somebody to look at.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
 use journey_client::Client;
 use journey_customer::ALSO_KNOWN_AS;
 use journey_model::{Agreement, Candidate, IdentityRules, Matcher};
+use journey_types::IdentifierKind::Anonymous;
 use journey_types::Value;
 use journey_wire::read_map;
 use serde::Serialize;
@@ -42,16 +44,12 @@ pub(super) async fn run(
         let traits = read_map(customer.traits, &customer.traits_json)?;
         if let Some(Value::List(others)) = traits.get(ALSO_KNOWN_AS) {
             let others = others.iter().filter_map(Value::as_text).map(str::to_owned);
-            let others = others
-                .filter(|it| *it != customer.customer_id && !customer.identifiers.contains(it));
-            let evidence = || "an event names both".to_owned();
-            named.extend(others.map(|other| Pair {
-                customer: customer.customer_id.clone(),
-                other,
-                probability: None,
-                evidence: evidence(),
-            }));
-            named.truncate(limit + 1);
+            let others = others.filter(|it| !customer.identifiers.contains(it));
+            named.extend(others.map(|other| (customer.customer_id.clone(), other)));
+            anyhow::ensure!(
+                named.len() <= CUSTOMERS_MAX,
+                "events name more than {CUSTOMERS_MAX} pairs that are not merged; is their source `verified`?"
+            );
         }
         if rules
             .identifiers
@@ -68,12 +66,48 @@ pub(super) async fn run(
         Ok(())
     })
     .await?;
+    let named = of_people(client, workspace, named).await?;
+    let named = named.into_iter().map(|(customer, other)| Pair {
+        customer,
+        other,
+        probability: None,
+        evidence: "an event names both".to_owned(),
+    });
     let pairs = matcher
         .candidates()
         .into_iter()
         .map(|it| pair(&it, &ids, rules))
         .chain(named);
     show(pairs, limit, ids.len(), output)
+}
+
+/// Puts the person for each identifier that an event has named, so that `customer merge` takes the pair as
+/// it is shown. Those who are one by now go, and so do identifiers that nobody has.
+async fn of_people(
+    client: &Client,
+    workspace: &str,
+    named: Vec<(String, String)>,
+) -> anyhow::Result<BTreeSet<(String, String)>> {
+    // SDKs name an anonymous id as it is.
+    let spellings = |id: &str| [id.to_owned(), format!("{}{id}", Anonymous.prefix())];
+    let wanted = named.iter().flat_map(|(_, other)| spellings(other));
+    let mut people: BTreeMap<String, Option<String>> = wanted.map(|id| (id, None)).collect();
+    if !people.is_empty() {
+        each_customer(client, workspace, String::new(), |customer| {
+            for id in customer.identifiers.iter().chain([&customer.customer_id]) {
+                if let Some(person) = people.get_mut(id) {
+                    *person = Some(customer.customer_id.clone());
+                }
+            }
+            Ok(())
+        })
+        .await?;
+    }
+    let pairs = named.into_iter().filter_map(|(customer, other)| {
+        let other = spellings(&other).iter().find_map(|id| people[id].clone())?;
+        (other != customer).then_some((customer, other))
+    });
+    Ok(pairs.collect())
 }
 
 fn show(
