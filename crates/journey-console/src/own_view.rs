@@ -114,17 +114,21 @@ async fn answer(
             });
             (status, page::view(&view, words, notice)).into_response()
         }
-        Err(error) => failure(&error, words("")),
+        Err(error) => failure(&error, words(""), wants_json),
     };
     (HEADERS, response).into_response()
 }
 
 /// What a node says of itself is not for customers.
-fn failure(error: &ClientError, words: &Words) -> Response {
+fn failure(error: &ClientError, words: &Words, wants_json: bool) -> Response {
     let (status, text) = match error.is_retryable() {
         true => (StatusCode::SERVICE_UNAVAILABLE, words.later),
         false => (StatusCode::NOT_FOUND, words.invalid),
     };
+    if wants_json {
+        let body = serde_json::json!({ "error": text }).to_string();
+        return (status, [(header::CONTENT_TYPE, "application/json")], body).into_response();
+    }
     (status, page::notice(words, text)).into_response()
 }
 
