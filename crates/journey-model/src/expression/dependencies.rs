@@ -109,7 +109,10 @@ impl Dependencies {
             | Node::Arithmetic { operands, .. }
             | Node::Compare { operands, .. }
             | Node::Equal { operands, .. } => self.read_all(&**operands),
-            Node::Not(operand) | Node::Negate(operand) | Node::Matches { text: operand, .. } => {
+            Node::Not(operand)
+            | Node::Negate(operand)
+            | Node::ItemIfAny(operand)
+            | Node::Matches { text: operand, .. } => {
                 self.read(operand);
             }
             Node::Conditional(parts) => self.read_all(&**parts),

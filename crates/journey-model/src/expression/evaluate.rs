@@ -103,11 +103,14 @@ impl<'a> Evaluation<'a> {
             }
             Node::In(operands) => self.is_in(operands),
             Node::List(items) => {
-                let items: Result<Vec<Operand<'a>>, EvaluationError> =
-                    items.iter().map(|item| self.evaluate(item)).collect();
+                let items: Result<Vec<Operand<'a>>, EvaluationError> = items
+                    .iter()
+                    .filter_map(|item| self.item(item).transpose())
+                    .collect();
                 Ok(Operand::MadeList(Rc::from(items?)))
             }
             Node::Map(entries) => self.map(entries),
+            Node::ItemIfAny(optional) => self.evaluate(optional),
             Node::Variable { position, .. } => Ok(self.variables[*position].clone()),
             Node::Each(each) => self.each(each),
             Node::Call {
@@ -308,6 +311,18 @@ impl<'a> Evaluation<'a> {
         )))
     }
 
+    /// An item of a list or a value of a map, unless it is left out.
+    fn item(&mut self, node: &'a Node) -> Result<Option<Operand<'a>>, EvaluationError> {
+        match (self.evaluate(node)?, matches!(node, Node::ItemIfAny(_))) {
+            (value, false) => Ok(Some(value)),
+            (Operand::Optional(value), true) => Ok(value.map(Rc::unwrap_or_clone)),
+            (value, true) => Err(fault(format!(
+                "an item with `?` needs an optional, such as `a.?b`, not {}",
+                value.kind()
+            ))),
+        }
+    }
+
     fn map(&mut self, entries: &'a [(Node, Node)]) -> Outcome<'a> {
         let mut fields = BTreeMap::new();
         for (key, value) in entries {
@@ -315,7 +330,9 @@ impl<'a> Evaluation<'a> {
             let Some(key) = key.as_text() else {
                 return Err(fault(format!("keys of a map are text, not {}", key.kind())));
             };
-            let value = self.evaluate(value)?;
+            let Some(value) = self.item(value)? else {
+                continue;
+            };
             if fields.insert(key.to_owned(), value).is_some() {
                 return Err(fault(format!("the key `{key}` is there twice")));
             }

@@ -113,14 +113,10 @@ impl Lowering<'_> {
             Expr::Call(call) => self.call(expr.id, call),
             Expr::Comprehension(comprehension) => self.each(expr.id, comprehension),
             Expr::List(list) => {
-                if !list.optional_indices.is_empty() {
-                    return self.refuse(
-                        self.parsed.range(expr.id),
-                        "optional items in a list are not available yet",
-                    );
-                }
-                let items: Vec<Option<Node>> =
-                    list.elements.iter().map(|item| self.lower(item)).collect();
+                let items = list.elements.iter().enumerate();
+                let items: Vec<Option<Node>> = items
+                    .map(|(at, item)| self.item(item, list.optional_indices.contains(&at)))
+                    .collect();
                 let items = items.into_iter().collect::<Option<Vec<Node>>>()?;
                 Some(list_node(items))
             }
@@ -135,18 +131,21 @@ impl Lowering<'_> {
         }
     }
 
+    /// An item of a list, or a value of a map.
+    fn item(&mut self, expr: &IdedExpr, is_optional: bool) -> Option<Node> {
+        let node = self.lower(expr)?;
+        Some(match is_optional {
+            true => Node::ItemIfAny(Box::new(node)),
+            false => node,
+        })
+    }
+
     fn map(&mut self, id: u64, entries: &[cel::common::ast::IdedEntryExpr]) -> Option<Node> {
         let mut lowered = Vec::with_capacity(entries.len());
         for entry in entries {
             let EntryExpr::MapEntry(entry) = &entry.expr else {
                 return self.refuse(self.parsed.range(id), "this part could not be read");
             };
-            if entry.optional {
-                return self.refuse(
-                    self.parsed.range(id),
-                    "optional entries in a map are not available yet",
-                );
-            }
             if !matches!(entry.key.expr, Expr::Literal(LiteralValue::String(_)))
                 && matches!(entry.key.expr, Expr::Literal(_))
             {
@@ -158,7 +157,7 @@ impl Lowering<'_> {
                 continue;
             }
             let key = self.lower(&entry.key);
-            let value = self.lower(&entry.value);
+            let value = self.item(&entry.value, entry.optional);
             lowered.push(key.zip(value));
         }
         let lowered: Option<Vec<(Node, Node)>> = lowered.into_iter().collect();

@@ -67,6 +67,8 @@ pub(crate) enum Node {
     List(Vec<Self>),
     /// `{'a': b}`.
     Map(Vec<(Self, Self)>),
+    /// The `?a` of `[?a]` and `{?'k': a}`: left out where the optional is empty.
+    ItemIfAny(Box<Self>),
     /// The variable of an enclosing comprehension.
     Variable {
         /// By its depth.
@@ -355,7 +357,7 @@ impl Node {
     pub(crate) fn is_given(&self) -> bool {
         match self {
             Self::Place(place) | Self::PlaceIfAny { place, .. } => place.has_fields(),
-            Self::Select { operand, .. } => operand.is_given(),
+            Self::Select { operand, .. } | Self::ItemIfAny(operand) => operand.is_given(),
             Self::Index { operands, .. } => operands[0].is_given(),
             Self::Variable { is_given, .. } => *is_given,
             Self::Conditional(parts) => parts[1].is_given() || parts[2].is_given(),

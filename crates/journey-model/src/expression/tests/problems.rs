@@ -88,11 +88,6 @@ fn unknown_names_come_with_what_was_meant() {
 }
 
 #[test]
-fn names_of_later_versions_are_refused_by_name() {
-    tells(&[("[?event.?device]", &["not available yet"])]);
-}
-
-#[test]
 fn each_position_says_why_a_name_cannot_be_used() {
     let at = |position, source: &str| told(source, &Site::at(position));
     assert_eq!(

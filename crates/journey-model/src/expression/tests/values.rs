@@ -189,6 +189,16 @@ fn missing_fields_are_errors_and_can_be_asked_for() {
         ),
         ("event.properties.basket.items[?9].orValue(-1)", "-1"),
         ("event.properties[?'value'].orValue(0)", "12.5"),
+        ("[1, ?event.?device, ?event.properties.?value]", "[1,12.5]"),
+        (
+            "{?'a': event.?device, ?'b': event.properties.?value, 'c': 1}",
+            r#"{"b":12.5,"c":1}"#,
+        ),
+        ("60 in [?event.properties.?nope]", "false"),
+        (
+            "[?'a']",
+            "error: an item with `?` needs an optional, such as `a.?b`, not text",
+        ),
         ("optional.of(1).value() + optional.none().orValue(2)", "3"),
         (
             "has(customer.lifecycle) && customer.lifecycle == 'loyal'",
