@@ -266,7 +266,9 @@ fn unknown_root(path: &str, tags: &[Tag<'_>]) -> Finding {
             let message = format!("unknown variable `{root}`: there are {}", one_of(known));
             // A name of one letter is the variable of a loop that is not there.
             let is_trait = fields.is_empty() && root.len() > 1;
-            let near = nearest(root, known).map(str::to_owned);
+            // `contact` is near to `context`, and what other tools call the customer.
+            let near = nearest(root, known).filter(|it| *it != "context" || root != "contact");
+            let near = near.map(str::to_owned);
             let meant = match near {
                 Some(near) => Some((range.clone(), near)),
                 None if is_trait => Some((range.clone(), format!("customer.traits.{root}"))),

@@ -178,15 +178,15 @@ fn unknown_variables_fail_at_publish_with_a_suggestion() {
     let table = [
         (
             "Hi\n {{ custmer.x }}",
-            "2: custmer: unknown variable `custmer`: there are `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local` or `now` => customer\n",
+            "2: custmer: unknown variable `custmer`: there are `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local`, `context` or `now` => customer\n",
         ),
         (
             "{{ customer.first_name }}",
-            "1: first_name: `customer` has no field `first_name`: it has `id`, `traits`, `locale`, `zone` or `lifecycle` => traits.first_name\n",
+            "1: first_name: `customer` has no field `first_name`: it has `id`, `traits`, `locale`, `zone`, `lifecycle`, `consent`, `segments` or `interests` => traits.first_name\n",
         ),
         (
             "{{ customer.trait.x }}",
-            "1: trait: `customer` has no field `trait`: it has `id`, `traits`, `locale`, `zone` or `lifecycle` => traits\n",
+            "1: trait: `customer` has no field `trait`: it has `id`, `traits`, `locale`, `zone`, `lifecycle`, `consent`, `segments` or `interests` => traits\n",
         ),
         (
             "{{ entry.plan }}",
@@ -214,7 +214,7 @@ fn unknown_variables_fail_at_publish_with_a_suggestion() {
         ),
         (
             "{{ a }} {{ b }}",
-            "1: a: unknown variable `a`: there are `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local` or `now`\n1: b: unknown variable `b`: there are `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local` or `now`\n",
+            "1: a: unknown variable `a`: there are `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local`, `context` or `now`\n1: b: unknown variable `b`: there are `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local`, `context` or `now`\n",
         ),
     ];
     for (source, wanted) in table {
