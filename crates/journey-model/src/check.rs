@@ -5,7 +5,7 @@ mod context;
 mod event_loops;
 mod policies;
 mod published;
-mod starts;
+mod together;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -129,20 +129,6 @@ pub fn check_within(
     let mut known: KnownByWorkspace = known.collect();
     refuse_same_ids(&mut files);
     refuse_other_owners(&mut files, published);
-    // Schemas say what the rest may name, contents what journeys may say: they are read first.
-    for kind in [
-        DocumentKind::Schema,
-        DocumentKind::Content,
-        DocumentKind::Map,
-        DocumentKind::Policy,
-        DocumentKind::Context,
-        DocumentKind::Identity,
-    ] {
-        for file in &mut files {
-            file.read(kind, &known);
-        }
-        learn(&files, kind, &mut known);
-    }
     for (workspace, known) in &mut known {
         let ids = files
             .iter()
@@ -152,6 +138,21 @@ pub fn check_within(
             .iter()
             .flat_map(|file| file.ids(DocumentKind::Segment, workspace));
         known.segments.get_or_insert_default().extend(ids);
+    }
+    // Schemas and facts of the world say what the rest may name, contents what journeys may say:
+    // they are read first.
+    for kind in [
+        DocumentKind::Schema,
+        DocumentKind::Context,
+        DocumentKind::Content,
+        DocumentKind::Map,
+        DocumentKind::Policy,
+        DocumentKind::Identity,
+    ] {
+        for file in &mut files {
+            file.read(kind, &known);
+        }
+        learn(&files, kind, &mut known);
     }
     for kind in [DocumentKind::Segment, DocumentKind::Journey] {
         for file in &mut files {
@@ -168,7 +169,7 @@ pub fn check_within(
     published::refuse_lost_channels(&mut files, published);
     published::refuse_new_needs(&mut files, published);
     conditions::refuse_too_many(&mut files, published);
-    starts::refuse_misfits(&mut files, published);
+    together::check(&mut files, published);
     event_loops::warn(&mut files, published);
     report(files, published)
 }
@@ -394,8 +395,12 @@ fn aggregates_read_by(document: &Document) -> Vec<&AggregateNeed> {
     match document {
         Document::Journey(plan) => aggregates_of(plan).collect(),
         Document::Segment(segment) => segment.condition.aggregates().iter().collect(),
+        Document::Policy(policy) => {
+            let placements = policy.rules.learning.placements.values();
+            let expressions = placements.flat_map(|it| it.point.expressions());
+            expressions.flat_map(|it| it.aggregates()).collect()
+        }
         Document::Content(_)
-        | Document::Policy(_)
         | Document::Schema(_)
         | Document::Map(_)
         | Document::Identity(_)

@@ -328,3 +328,28 @@ steps: { s: { delay: 1d } }
         assert!(says.starts_with(told), "{says}");
     }
 }
+
+#[test]
+fn a_placement_may_name_what_is_published_with_it_and_has_its_history_counted() {
+    let report = check_text(
+        r#"
+policy: pages
+placements:
+  home:
+    arms: [a, b]
+    guard: "'vip' in customer.segments && context.wait == 'short' && journeys.active('j') == 0"
+    when: { b: "history.count('seen') > 0" }
+---
+segment: vip
+when: has(customer.traits.vip)
+---
+context: { wait: { type: text, default: short } }
+---
+journey: j
+entry: [ { event: e } ]
+steps: { s: { delay: 1h } }
+"#,
+    );
+    assert_eq!(report.render(), "");
+    assert_eq!(report.new_aggregates, ["count(seen)"]);
+}

@@ -9,7 +9,7 @@ use crate::content_document::TEMPLATE_FIELDS;
 use crate::expression::{nearest, one_of};
 use crate::fields::Fields;
 use crate::notes::Form;
-use crate::plan::{EmbeddedTest, Expectation, Experiment, Given, GivenKind, Step, StepKind};
+use crate::plan::{EmbeddedTest, Expectation, Given, GivenKind, Step, StepKind};
 use crate::reading::Reader;
 use crate::step::StepNames;
 use crate::yaml::{Entry, Node, NodeValue};
@@ -125,39 +125,43 @@ fn read_customer(reader: &mut Reader<'_, '_>, node: &Node, tested: Tested<'_>) -
     })
 }
 
-/// `{ step: arm }` for experiments of the journey.
+/// `{ step: arm }` for experiments and decisions of the journey.
 fn read_arms(
     reader: &mut Reader<'_, '_>,
     node: &Node,
     tested: Tested<'_>,
 ) -> Option<BTreeMap<StepId, String>> {
     let entries = Fields::of(node, "`arms` of a test", reader.problems)?.rest();
-    let experiments = tested.steps.iter().filter_map(|step| match &step.kind {
-        StepKind::Experiment(experiment) => Some((&step.id, experiment)),
-        _ => None,
+    let choices = tested.steps.iter().filter_map(|step| {
+        let names: Vec<&str> = if let StepKind::Experiment(it) = &step.kind {
+            it.all_arms().map(|arm| arm.name.as_str()).collect()
+        } else if let StepKind::Decide(it) = &step.kind {
+            it.point.arms.iter().map(String::as_str).collect()
+        } else {
+            return None;
+        };
+        Some((&step.id, names))
     });
-    let experiments: Vec<(&StepId, &Experiment)> = experiments.collect();
+    let choices: Vec<(&StepId, Vec<&str>)> = choices.collect();
     let mut arms = BTreeMap::new();
     for Entry { key, value } in entries {
-        let named = |(id, _): &&(&StepId, &Experiment)| id.as_str() == key.text;
-        let Some((step, experiment)) = experiments.iter().find(named) else {
+        let Some((step, names)) = choices.iter().find(|(id, _)| id.as_str() == key.text) else {
             // Steps with problems of their own are reported there.
             if !tested.steps.is_empty() {
-                let message = format!("no step `{}` is an `experiment`", key.text);
-                let steps = experiments.iter().map(|(id, _)| id.as_str());
+                let message = format!("no step `{}` is an `experiment` or a `decide`", key.text);
+                let steps = choices.iter().map(|(id, _)| id.as_str());
                 let meant =
                     nearest(&key.text, steps).map(|meant| format!("did you mean `{meant}`?"));
                 reader.problems.error_with(key.span.clone(), message, meant);
             }
             continue;
         };
-        let names: Vec<&str> = experiment.all_arms().map(|arm| arm.name.as_str()).collect();
         let name = reader.text(value, "the name of an arm, as text,")?;
         if names.contains(&name) {
             arms.insert((*step).clone(), name.to_owned());
         } else {
-            let message = format!("experiment `{step}` has no arm `{name}`");
-            let advice = format!("it has {}", one_of(names));
+            let message = format!("step `{step}` has no arm `{name}`");
+            let advice = format!("it has {}", one_of(names.iter().copied()));
             reader.problems.error(value.span.clone(), message, advice);
         }
     }

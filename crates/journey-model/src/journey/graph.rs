@@ -14,17 +14,7 @@ pub(super) fn check(
 ) {
     let reached = reached_from(steps, usize::from(start.0));
     for (step_idx, step) in steps.iter().enumerate() {
-        if let StepKind::Parallel(parallel) = &step.kind
-            && u16::try_from(step_idx)
-                .is_ok_and(|own| StepIdx(own).is_reached_from(&parallel.branches, steps))
-        {
-            let message = format!("a branch of `{}` leads back to it", step.id);
-            reader.problems.error(
-                names.span(step_idx),
-                message,
-                "end the branch with `next: join`, and go round behind the `parallel`",
-            );
-        }
+        check_branches(reader, names, steps, step_idx);
         if !reached[step_idx] {
             let message = format!("no way leads to step `{}`", step.id);
             let advice = "lead a `next` to it, or leave it out";
@@ -39,6 +29,30 @@ pub(super) fn check(
         for member in members {
             steps[member].loops_without_wait = true;
         }
+    }
+}
+
+/// Reports branches of a `parallel` that go on where they should end.
+fn check_branches(reader: &mut Reader<'_, '_>, names: &StepNames, steps: &[Step], at: usize) {
+    let step = &steps[at];
+    let StepKind::Parallel(parallel) = &step.kind else {
+        return;
+    };
+    let is_in_branch = |idx: StepIdx| idx.is_reached_from(&parallel.branches, steps);
+    if u16::try_from(at).is_ok_and(|own| is_in_branch(StepIdx(own))) {
+        let message = format!("a branch of `{}` leads back to it", step.id);
+        let advice = "end the branch with `next: join`, and go round behind the `parallel`";
+        reader.problems.error(names.span(at), message, advice);
+    } else if let Target::Step(next) = step.next
+        && is_in_branch(next)
+    {
+        let message = format!(
+            "step `{}` runs in a branch of `{}`, and again after the join",
+            steps[usize::from(next.0)].id,
+            step.id
+        );
+        let advice = "end the branch with `next: join`";
+        reader.problems.warning(names.span(at), message, advice);
     }
 }
 

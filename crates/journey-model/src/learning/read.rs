@@ -61,10 +61,16 @@ pub(crate) fn read_point(
     let mut arms = Vec::new();
     for item in listed {
         let arm = reader.line(item)?;
-        if arms.contains(&arm) || arms.len() == DECISION_ARMS_MAX {
+        if arms.contains(&arm) {
+            reader
+                .problems
+                .error_only(item.span.clone(), "this arm is listed twice");
+            continue;
+        }
+        if arms.len() == DECISION_ARMS_MAX {
             reader.problems.error_only(
                 item.span.clone(),
-                format!("a decision has at most {DECISION_ARMS_MAX} arms, each once"),
+                format!("a decision has at most {DECISION_ARMS_MAX} arms"),
             );
         }
         arms.push(arm);
@@ -155,11 +161,14 @@ fn read_explore(reader: &mut Reader<'_, '_>, node: &Node) -> Option<f64> {
     const EXPECTED: &str = "a share from `1%` to `50%`";
     let share =
         share_of(reader.text(node, EXPECTED)?).map(|it| f64::from(it) / f64::from(HOLDOUT_WHOLE));
-    let share = share.filter(|it| (0.01..=EXPLORE_MAX).contains(it));
-    if share.is_none() {
-        reader.expected(node, EXPECTED);
+    match share {
+        Some(share) if (0.01..=EXPLORE_MAX).contains(&share) => return Some(share),
+        Some(_) => reader
+            .problems
+            .error_only(node.span.clone(), format!("`explore` is {EXPECTED}")),
+        None => reader.expected(node, EXPECTED),
     }
-    share
+    None
 }
 
 /// A journey that reads `prediction` and says nothing of it looks a week ahead, by the step alone.

@@ -1,0 +1,130 @@
+//! Steps that do not fit the journey which they start, signal or await.
+
+use std::ops::Range;
+
+use journey_types::{EventName, JourneyId};
+
+use super::{File, Part};
+use crate::catalog::aggregates_of;
+use crate::document::Document;
+use crate::expression::one_of;
+use crate::yaml::{Node, NodeValue};
+use crate::{Catalog, Plan, Recipient, Step, StepKind};
+
+/// What is wrong with a step.
+struct Misfit {
+    span: Range<usize>,
+    message: String,
+    advice: String,
+    is_error: bool,
+}
+
+pub(super) fn check(files: &mut [File<'_>], published: &Catalog) {
+    let parts = files
+        .iter()
+        .enumerate()
+        .flat_map(|(at, file)| file.parts.iter().map(move |part| (at, part)));
+    let plans = parts.filter_map(|(at, part)| {
+        if let Some(Document::Journey(plan)) = &part.document {
+            Some((at, part, &**plan))
+        } else {
+            None
+        }
+    });
+    let plan_of = |id: &JourneyId| {
+        let mut checked = plans.clone().map(|(.., it)| it);
+        let checked = checked.find(|it| it.journey == *id);
+        checked.or_else(|| published.newest_plan(id).map(|it| &**it))
+    };
+    let mut found = Vec::new();
+    for (at, part, plan) in plans.clone() {
+        for step in &plan.steps {
+            found.extend(misfit((part, plan), step, &plan_of).map(|it| (at, it)));
+        }
+    }
+    for (at, it) in found {
+        match it.is_error {
+            true => files[at].problems.error(it.span, it.message, it.advice),
+            false => files[at].problems.warning(it.span, it.message, it.advice),
+        }
+    }
+}
+
+fn misfit<'p>(
+    (part, plan): (&Part, &Plan),
+    step: &Step,
+    plan_of: &impl Fn(&JourneyId) -> Option<&'p Plan>,
+) -> Option<Misfit> {
+    let written = field(field(&part.root, "steps")?, step.id.as_str())?;
+    if let StepKind::StartJourney(start) = &step.kind {
+        Some(Misfit {
+            message: start.misfit(plan_of(&start.journey)?)?,
+            span: field(written, "start_journey")?.span.clone(),
+            advice: "give it one".to_owned(),
+            is_error: true,
+        })
+    } else if let StepKind::Emit(emit) = &step.kind
+        && let Recipient::Journey(journey) = &emit.to
+    {
+        let is_heard = hears(plan_of(journey)?, &emit.event);
+        (!is_heard).then_some(Misfit {
+            span: field(written, "signal_journey")?.span.clone(),
+            message: format!(
+                "no wait, exit or goal of journey `{journey}` asks for `{}`",
+                emit.event
+            ),
+            advice: "a signal reaches only who is inside; `emit` lets people enter".to_owned(),
+            is_error: false,
+        })
+    } else {
+        // The plan has only the condition that it was made into.
+        let written = field(written, "await_journey")?;
+        let awaited = plan_of(&text(field(written, "journey")?)?.parse().ok()?)?;
+        if awaited.journey == plan.journey {
+            return Some(Misfit {
+                span: written.span.clone(),
+                message: "a journey that awaits itself never goes on".to_owned(),
+                advice: "name another one".to_owned(),
+                is_error: true,
+            });
+        }
+        unknown_outcome(field(written, "outcomes")?, awaited)
+    }
+}
+
+fn hears(plan: &Plan, event: &EventName) -> bool {
+    plan.event_matches().any(|it| it.event == *event)
+        || aggregates_of(plan).any(|it| it.event == *event)
+}
+
+/// Operators give reasons of their own for an exit, so any `exited:…` may come.
+fn unknown_outcome(listed: &Node, awaited: &Plan) -> Option<Misfit> {
+    let NodeValue::List(listed) = &listed.value else {
+        return None;
+    };
+    let goals = awaited.goals.iter().filter(|it| it.exit);
+    let known = ["completed", "exited"].into_iter();
+    let known: Vec<&str> = known.chain(goals.map(|it| it.id.as_str())).collect();
+    listed.iter().find_map(|node| {
+        let outcome = text(node).filter(|it| !known.contains(it) && !it.starts_with("exited:"))?;
+        Some(Misfit {
+            span: node.span.clone(),
+            message: format!("journey `{}` never ends as `{outcome}`", awaited.journey),
+            advice: format!("it ends as {}", one_of(known.iter().copied())),
+            is_error: false,
+        })
+    })
+}
+
+fn field<'n>(node: &'n Node, name: &str) -> Option<&'n Node> {
+    let entry = node.entries().iter().find(|it| it.key.text == name)?;
+    Some(&entry.value)
+}
+
+fn text(node: &Node) -> Option<&str> {
+    if let NodeValue::Text(text) = &node.value {
+        Some(text)
+    } else {
+        None
+    }
+}
