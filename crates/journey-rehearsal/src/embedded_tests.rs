@@ -1,8 +1,8 @@
 //! The tests embedded in journeys, each on a partition of its own in virtual time.
 //!
 //! Messages are delivered by themselves; calls and tasks wait for an `outcome` that the test gives.
-//! Nothing is left to chance: nobody is held out and experiments take their first arm, unless the test
-//! says otherwise.
+//! Nothing is left to chance: nobody is held out, experiments take their first arm and decisions go
+//! by their score, unless the test says otherwise.
 
 mod found;
 mod world;

@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
-use journey_types::JourneyId;
+use journey_types::{JourneyId, Value};
 
 use super::Catalog;
-use crate::plan::{EmbeddedTest, HOLDOUT_WHOLE, Plan, StepKind};
+use crate::learning::Learn;
+use crate::plan::{EmbeddedTest, HOLDOUT_WHOLE, Plan, StepKind, ValueSource};
 
 impl Catalog {
-    /// The same journeys, where nobody is held out and experiments take their first arm, but for
-    /// what the test says of its own journey.
+    /// The same journeys, where nobody is held out, experiments take their first arm and decisions
+    /// go by their score, but for what the test says of its own journey.
     #[must_use]
     pub fn as_drawn_by(&self, journey: &JourneyId, test: &EmbeddedTest) -> Self {
         let mut drawn = self.clone();
@@ -27,15 +28,22 @@ impl Catalog {
 
 fn leaves_something_to_chance(plan: &Plan) -> bool {
     let mut steps = plan.steps.iter();
-    plan.policy.holdout > 0 || steps.any(|step| matches!(step.kind, StepKind::Experiment(_)))
+    plan.policy.holdout > 0
+        || steps.any(|step| matches!(step.kind, StepKind::Experiment(_) | StepKind::Decide(_)))
 }
 
 fn settle(plan: &mut Plan, test: Option<&EmbeddedTest>) {
     let is_held_out = test.is_some_and(|test| test.held_out);
     plan.policy.holdout = if is_held_out { HOLDOUT_WHOLE } else { 0 };
     for step in &mut plan.steps {
-        if let StepKind::Experiment(experiment) = &mut step.kind {
-            let arm = test.and_then(|test| test.arms.get(&step.id));
+        let arm = test.and_then(|test| test.arms.get(&step.id));
+        if let StepKind::Decide(decide) = &mut step.kind {
+            let point = &mut decide.point;
+            (point.learn, point.explore) = (Learn::None, 0.0);
+            if let Some(arm) = arm {
+                point.score = [(arm.clone(), ValueSource::Literal(Value::Int(1)))].into();
+            }
+        } else if let StepKind::Experiment(experiment) = &mut step.kind {
             let arm = arm.unwrap_or(&experiment.arms[0].name).clone();
             experiment.settle(&arm);
         }

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{EffectFact, Ending, Fact, FactBody, HistoryFact, InstanceFact};
+use journey_customer::{
+    EMITTED_SOURCE, EffectFact, Ending, Fact, FactBody, HistoryFact, IdentityFact, InstanceFact,
+    ParcelBody,
+};
 use journey_types::{InstanceNumber, JourneyId, Sequence, Value};
 
 use crate::sent_message::SentMessage;
@@ -32,8 +35,11 @@ impl Found {
             emitted: Vec::new(),
             vars: BTreeMap::new(),
         };
-        for fact in facts {
+        for (at, fact) in facts.iter().enumerate() {
             found.note(fact, journey);
+            found
+                .emitted
+                .extend(emitted_to_another(&facts[at..], journey));
         }
         found
     }
@@ -112,4 +118,23 @@ impl Found {
             _ => {}
         }
     }
+}
+
+/// The name of the event that the first of these facts sends to another customer, if the step that is
+/// left next is one of the journey.
+fn emitted_to_another(facts: &[Fact], journey: &JourneyId) -> Option<String> {
+    let FactBody::Identity(IdentityFact::Sent(parcel)) = &facts.first()?.body else {
+        return None;
+    };
+    let ParcelBody::Event { event, .. } = &parcel.body else {
+        return None;
+    };
+    let by = facts.iter().find_map(|it| {
+        if let FactBody::Instance(InstanceFact::StepMoved { instance, .. }) = &it.body {
+            Some(&instance.journey)
+        } else {
+            None
+        }
+    })?;
+    (event.source.as_str() == EMITTED_SOURCE && by == journey).then(|| event.name.to_string())
 }

@@ -292,3 +292,34 @@ tests:
         "it took too long: 1 of 2 tests were done, and `long` of restless had come to 2026-01-05T";
     assert!(ended.starts_with(expected), "{ended}");
 }
+
+#[test]
+fn a_test_sees_into_branches_chooses_arms_and_is_of_one_customer() {
+    const TOGETHER: &str = r#"
+journey: both
+entry: [{ event: a }]
+steps:
+  both: { parallel: { branches: [choose, rest] } }
+  choose: { decide: { placement: p, arms: [stay, tell, fail], learn: thompson, explore: 50% } }
+  stay: { delay: 1d }
+  tell: { only_if: customer.id != 'other', emit: { event: a, to: "'other'" } }
+  fail: { update: { vars.n: 1 / 0 } }
+  rest: { delay: 1d }
+tests:
+  - { name: first, given: [{ at: 0s, event: a }], expect: { step: stay, emitted: [] } }
+  - { name: later, given: [{ at: 1s, event: a }], expect: { step: stay, state: active } }
+  - { name: whole, given: [{ at: 2s, event: a }], expect: { step: both } }
+  - { name: told, customer: { arms: { choose: tell } }, given: [{ at: 0s, event: a }], until: 1m, expect: { entered: 1, emitted: [a] } }
+  - { name: failed, customer: { arms: { choose: fail } }, given: [{ at: 0s, event: a }], expect: { state: parked, step: fail } }
+  - { name: wrong, given: [{ at: 0s, event: a }], expect: { step: tell } }
+"#;
+    let verdicts = verdicts_of(&[Source::new("both.yaml", TOGETHER)]).unwrap();
+    let differences: Vec<_> = verdicts
+        .iter()
+        .map(|it| it.differences.join("; "))
+        .collect();
+    assert_eq!(
+        differences,
+        ["", "", "", "", "", "step: expected tell, found both"]
+    );
+}

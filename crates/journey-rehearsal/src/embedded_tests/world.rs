@@ -21,6 +21,8 @@ use journey_types::{
 use super::found::Found;
 use crate::sent_message::SentMessage;
 
+/// The id of the customer of a test.
+const CUSTOMER: &str = "test";
 /// The worker that answers calls and tasks, there only while it does. Messages are answered by the
 /// partition itself.
 const WORK: WorkerId = WorkerId(2);
@@ -69,16 +71,19 @@ impl World {
         partition.interrupt_when(Arc::clone(is_over));
         let facts = Arc::new(Mutex::new(Vec::new()));
         let seen = Arc::clone(&facts);
-        partition.observe(Box::new(move |_, fact| {
-            let mut seen = seen.lock().unwrap_or_else(PoisonError::into_inner);
-            seen.push(fact.clone());
+        partition.observe(Box::new(move |of, fact| {
+            // Those to whom it emits have instances with the same numbers.
+            if of.customer.as_str() == CUSTOMER {
+                let mut seen = seen.lock().unwrap_or_else(PoisonError::into_inner);
+                seen.push(fact.clone());
+            }
         }));
         Ok(Self {
             partition,
             journey: journey.clone(),
             customer: CustomerKey {
                 workspace,
-                customer: CustomerId::new("test").expect("a valid id"),
+                customer: CustomerId::new(CUSTOMER).expect("a valid id"),
             },
             facts,
             n_events: 0,
@@ -287,11 +292,24 @@ impl World {
         };
         let newest = found.newest;
         let instance = newest.and_then(|newest| state.as_ref()?.instances.get(&newest));
-        let step = instance.map_or("none", |instance| instance.step.as_str());
+        // Who waits for branches is at their steps too.
+        let mut family: Vec<_> = instance.into_iter().collect();
+        for other in state.iter().flat_map(|it| it.instances.values()) {
+            if family.iter().any(|it| Some(it.number) == other.parent) {
+                family.push(other);
+            }
+        }
+        let meant = family
+            .iter()
+            .find(|it| Some(&it.step) == expect.step.as_ref());
+        let step = meant
+            .or(family.first())
+            .map_or("none", |it| it.step.as_str());
+        let is_parked = family.iter().any(|it| it.parked.is_some());
         compare(
             "state",
             expect.state.map(str::to_owned),
-            found.state.to_owned(),
+            if is_parked { "parked" } else { found.state }.to_owned(),
         );
         compare("outcome", expect.outcome.clone(), found.outcome.clone());
         compare(
