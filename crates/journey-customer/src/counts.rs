@@ -115,8 +115,13 @@ impl JourneyCounts {
     /// Instances that run: over all versions `entered = active + parked + completed + exited + held_out`.
     #[must_use]
     pub fn active(&self) -> u64 {
+        self.inside().saturating_sub(self.parked())
+    }
+
+    /// Instances that run or are parked. Branches are none, though a parked one counts as parked.
+    fn inside(&self) -> u64 {
         let n_exited: u64 = self.exited.values().sum();
-        let n_elsewhere = self.parked() + self.completed + n_exited + self.held_out;
+        let n_elsewhere = self.completed + n_exited + self.held_out;
         (self.entered + self.n_moved_in).saturating_sub(n_elsewhere + self.n_moved_out)
     }
 
@@ -146,7 +151,7 @@ impl JourneyCounts {
     #[must_use]
     pub fn people(&self) -> u64 {
         let n_beside = self.n_beside.saturating_sub(self.n_beside_ended);
-        let n_inside = self.active() + self.parked() + self.held_out_now();
+        let n_inside = self.inside() + self.held_out_now();
         n_inside.saturating_sub(n_beside)
     }
 
@@ -282,8 +287,9 @@ impl JourneyCounts {
                 change,
                 is_first,
             } => self.of_operation(operation, |it| it.count(step, change, is_first)),
-            Count::MovedOut { step, was_parked } => self.move_out(Some(step), was_parked, false),
-            Count::Joined(step, was_parked) => self.move_out(step, was_parked, true),
+            Count::MovedOut { step, was_parked } => self.move_out(step, was_parked),
+            Count::Forked(step) => self.step(step).entered += 1,
+            Count::Joined(step, was_parked) => self.leave(step, was_parked),
             Count::Trial(trial, sign) => trial.count(&mut self.learned, &customer.workspace, sign),
             Count::MovedIn {
                 step,
@@ -311,9 +317,9 @@ impl JourneyCounts {
                 &mut self.n_beside_ended,
             ),
         };
-        *moved += 1;
+        *moved += u64::from(!transfer.is_branch);
         *parked += u64::from(transfer.is_parked);
-        *beside += u64::from(transfer.is_beside);
+        *beside += u64::from(transfer.is_beside && !transfer.is_branch);
     }
 
     /// Takes an erased customer out of the examples; answers whether she was one.
@@ -324,10 +330,9 @@ impl JourneyCounts {
         })
     }
 
-    fn move_out(&mut self, step: Option<&StepId>, was_parked: bool, is_branch: bool) {
+    fn move_out(&mut self, step: &StepId, was_parked: bool) {
         self.n_moved_out += 1;
-        self.n_beside_ended += u64::from(is_branch);
-        self.leave(step, was_parked);
+        self.leave(Some(step), was_parked);
     }
 
     fn add_care(&mut self, more: &crate::CareCounts) {

@@ -81,6 +81,7 @@ kinds! { IdentityFact as "Fact" {
             3 => step,
             4 => is_parked,
             5 => is_beside,
+            6 => is_branch,
         },
         78 => IdsRemembered as "IdsRemembered" {
             1 => ids,

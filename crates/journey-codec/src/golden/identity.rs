@@ -196,6 +196,7 @@ pub(super) fn facts() -> Vec<FactBody> {
             step: Some(id("wait")),
             is_parked: true,
             is_beside: true,
+            is_branch: false,
         },
         IdentityFact::IdsRemembered { ids: vec![ID] },
         IdentityFact::Attributed { to: Some(id("a")) },

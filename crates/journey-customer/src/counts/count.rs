@@ -134,6 +134,8 @@ pub enum Count<'f> {
     Transferred(TransferCount<'f>),
     /// How a customer inside felt, or how her struggle ended.
     Care(&'f crate::CareCounts),
+    /// A branch began at this step.
+    Forked(&'f StepId),
     /// A branch ended: at which step, if at one, and whether it was parked.
     Joined(Option<&'f StepId>, bool),
     /// A trial of a customer is learned from (1) or unlearned (−1).
@@ -151,4 +153,6 @@ pub struct TransferCount<'f> {
     pub is_parked: bool,
     /// Whether the customer is inside the journey without it.
     pub is_beside: bool,
+    /// Whether it is a branch of a `parallel`, which counts only at its step.
+    pub is_branch: bool,
 }

@@ -188,6 +188,7 @@ pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, Obstacle)> {
         | Count::ExitUndone(_)
         | Count::Transferred(_)
         | Count::Care(_)
+        | Count::Forked(_)
         | Count::Joined(..)
         | Count::Trial(..)
         | Count::TaskOverdue => None,

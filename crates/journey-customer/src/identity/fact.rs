@@ -57,6 +57,8 @@ pub enum IdentityFact {
         is_parked: bool,
         /// Whether the customer is inside the journey without it.
         is_beside: bool,
+        /// Whether it is a branch of a `parallel`.
+        is_branch: bool,
     },
     /// What names these event ids is a repeat from now on.
     IdsRemembered {
@@ -128,6 +130,7 @@ impl IdentityFact {
                 ref step,
                 is_parked,
                 is_beside,
+                is_branch,
             } => {
                 let step = step.as_ref();
                 Traces::of(
@@ -137,6 +140,7 @@ impl IdentityFact {
                         step,
                         is_parked,
                         is_beside,
+                        is_branch,
                     }),
                 )
             }

@@ -36,14 +36,7 @@ pub enum BranchFact {
 impl BranchFact {
     pub(crate) fn traces(&self) -> Traces<'_> {
         match self {
-            Self::Forked { branch, step, .. } => Traces::of(
-                branch,
-                Count::MovedIn {
-                    step,
-                    is_parked: false,
-                    joins_another: true,
-                },
-            ),
+            Self::Forked { branch, step, .. } => Traces::of(branch, Count::Forked(step)),
             Self::Joined {
                 branch,
                 left,

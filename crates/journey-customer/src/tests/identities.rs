@@ -274,11 +274,13 @@ fn a_customers_own_pause_holds_her_timers() {
 fn branches_go_with_their_journey_through_a_merge_and_a_split() {
     let yaml = format!(
         "{SHOP}---{}{}",
-        super::together::ORDER.replace("all", "first"),
+        super::together::ORDER
+            .replace("join: all", "join: first")
+            .replace("both:", "wait:"),
         super::together::HI
     );
     let mut people = People::after(&yaml, "a ordered; b seen; a merge b; a split; b paid");
-    assert!(!people.summary().contains("paid"), "{}", people.summary());
+    assert_eq!(people.summary(), "a #, b seen 1");
     people.script("b ordered; a merge b; a paid");
     assert_eq!(people.summary(), "b +a paid=true seen 1");
 }
@@ -286,7 +288,7 @@ fn branches_go_with_their_journey_through_a_merge_and_a_split() {
 #[test]
 fn an_event_for_another_customer_comes_once_whatever_is_merged_meanwhile() {
     let yaml = format!(
-        "{SHOP}---\njourney: tell\nentry: [ {{ event: tell }} ]\nsteps: {{ s: {{ emit: {{ event: seen, to: entry.properties.to }} }} }}"
+        "{SHOP}---\njourney: tell\nentry: [ {{ event: tell }} ]\nsteps: {{ wait: {{ emit: {{ event: seen, to: entry.properties.to }} }} }}"
     );
     let people = People::after(&yaml, "b seen; c seen");
     assert_eq!(

@@ -45,7 +45,7 @@ fn branches_join_when_all_or_the_first_have_ended_and_end_with_their_journey() {
         ),
     ] {
         let journal = journal(
-            &ORDER.replace("all", join),
+            &ORDER.replace("join: all", &format!("join: {join}")),
             &format!("event ordered; event ordered; {script}; advance 30d"),
         );
         assert_eq!(
@@ -62,6 +62,36 @@ fn branches_join_when_all_or_the_first_have_ended_and_end_with_their_journey() {
             "{journal}"
         );
     }
+}
+
+#[test]
+fn of_two_messages_that_race_only_the_first_goes_out() {
+    let yaml = "
+journey: race
+entry: [ { event: go } ]
+steps:
+  both: { parallel: { branches: [a, b], join: first } }
+  a: { message: { content: hi, channels: [push] } }
+  b: { message: { content: hi, channels: [sms] } }
+";
+    let journal = journal(yaml, "event go");
+    assert_eq!(
+        ["granted on push", "granted on sms"].map(|it| times(&journal, it)),
+        ["01-05 09:00", ""]
+    );
+}
+
+#[test]
+fn an_instance_counts_once_however_many_branches_it_has() {
+    let counted = |yaml: &str| {
+        let mut world = World::new(&format!("{yaml}{HI}"));
+        world.script("event ordered");
+        let counts = world.counts().into_values().next().unwrap();
+        (counts.active(), counts.parked(), counts.people())
+    };
+    assert_eq!(counted(ORDER), (1, 0, 1));
+    let failing = ORDER.replace("delay: 2h", "update: { vars.x: 1 / 0 }");
+    assert_eq!(counted(&failing), (0, 1, 1));
 }
 
 #[test]

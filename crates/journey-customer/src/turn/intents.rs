@@ -43,6 +43,10 @@ impl<'a> Turn<'a> {
                 .then_with(|| one.instance.number.cmp(&other.instance.number))
         });
         for intent in intents {
+            // The ruling before may have ended its branch.
+            if !self.still_stands(&intent) {
+                continue;
+            }
             self.depth = intent.depth;
             if self.budget.is_spent() && intent.holds_its_instance() {
                 self.intents.push(intent);

@@ -142,9 +142,10 @@ impl People {
             state.instances.len() as u64,
             counts.steps.values().map(|it| it.now()).sum(),
         );
+        let n_roots = state.instances.values().filter(|it| it.parent.is_none());
         assert_eq!(
             (counts.active(), n_at_steps, counts.people()),
-            (n_inside, n_inside, n_inside.min(1)),
+            (n_roots.count() as u64, n_inside, n_inside.min(1)),
             "{id}"
         );
         Ok(decision.reply)
@@ -270,7 +271,7 @@ impl People {
                 state
                     .instances
                     .values()
-                    .map(|it| format!("#{}", it.key.clone().unwrap()))
+                    .map(|it| format!("#{}", it.key.as_deref().unwrap_or_default()))
                     .collect::<BTreeSet<_>>(),
             );
             Some(words.join(" "))

@@ -115,7 +115,8 @@ impl World {
                 inside.filter(|it| it.journey == journey && it.version == version && !it.held_out);
             let inside: Vec<_> = inside.collect();
             let n_parked = inside.iter().filter(|it| it.parked.is_some()).count();
-            let expected = ((inside.len() - n_parked) as u64, n_parked as u64);
+            let n_roots = inside.iter().filter(|it| it.parent.is_none()).count();
+            let expected = (n_roots.saturating_sub(n_parked) as u64, n_parked as u64);
             assert_eq!(
                 (counts.active(), counts.parked()),
                 expected,

@@ -86,6 +86,7 @@ impl Turn<'_> {
             step: (!instance.held_out).then(|| instance.step.clone()),
             is_parked: instance.parked.is_some(),
             is_beside,
+            is_branch: instance.parent.is_some(),
         });
     }
 

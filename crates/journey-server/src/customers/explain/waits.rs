@@ -63,10 +63,12 @@ pub(super) fn sentences(explained: &Explained<'_>, instance: &Instance) -> Vec<S
         return sentences;
     }
     let next = next_of(step, instance);
-    sentences.extend(
-        next.into_iter()
-            .map(|(when, target)| format!("Goes on to {} {when}.", described(plan, target))),
-    );
+    sentences.extend(next.into_iter().map(|(when, target)| {
+        match target == Target::End && instance.parent.is_some() {
+            true => format!("Ends {when}."),
+            false => format!("Goes on to {} {when}.", described(plan, target)),
+        }
+    }));
     sentences
 }
 
