@@ -13,6 +13,9 @@ use crate::{Catalog, Expression, JourneyPolicy, Plan, StepKind, Target, ValueSou
 /// The event by which the outcome of a decision comes back.
 pub const DECISION_OUTCOME: &str = "decision_outcome";
 
+/// The event that is raised in place of silence when an outcome counts for nothing.
+pub const OUTCOME_IGNORED: &str = "decision_outcome_ignored";
+
 /// The event that is raised when the window of a decision closes: a line of the decision log.
 pub const DECISION_CLOSED: &str = "decision_closed";
 

@@ -101,7 +101,7 @@ pub use identity::{Agreement, Candidate, IdentityDocument, IdentityRules, Matche
 pub use json_schema::json_schema;
 pub use learning::{
     DECISION_CLOSED, DECISION_OUTCOME, DecideStep, DecisionPoint, Features, InboundPoint, Learn,
-    LearnedField, LearningRules, PredictionRule, shape_of,
+    LearnedField, LearningRules, OUTCOME_IGNORED, PredictionRule, shape_of,
 };
 pub use line_problem::LineProblem;
 pub use map_document::{

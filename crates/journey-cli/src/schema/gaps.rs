@@ -16,8 +16,9 @@ use crate::simulate::live;
 const TRAITS: &str = "customer.traits.";
 
 /// What the engine raises itself.
-const RAISED: [&str; 6] = [
+const RAISED: [&str; 7] = [
     "decision_closed",
+    "decision_outcome_ignored",
     "struggle_began",
     "struggle_ended",
     "segment_entered",

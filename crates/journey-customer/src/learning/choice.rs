@@ -64,11 +64,7 @@ pub(crate) fn rank(
             Learn::Thompson | Learn::Linucb => (
                 expected,
                 error,
-                format!(
-                    "{expected:.3} ± {:.3} is expected after {} cases",
-                    2.0 * error,
-                    standing.model.cases()
-                ),
+                words_of_estimate(expected, error, standing.model.cases()),
             ),
         };
         RankedArm {
@@ -108,6 +104,14 @@ pub(crate) fn rank(
     }
     arms[..=chosen].rotate_right(1);
     arms
+}
+
+fn words_of_estimate(expected: f64, error: f64, cases: f64) -> String {
+    if cases < 1.0 {
+        return "nothing is learned of it yet".to_owned();
+    }
+    let (half, ending) = (2.0 * error, if cases < 2.0 { "" } else { "s" });
+    format!("{expected:.3} ± {half:.3} is expected after {cases} case{ending}")
 }
 
 fn votes(learn: Learn, arms: &[RankedArm], chance: &mut Chance) -> Vec<f64> {

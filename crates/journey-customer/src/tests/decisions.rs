@@ -116,6 +116,95 @@ fn a_page_shares_consent_and_caps_with_messages_and_a_plain_question_leaves_no_t
 }
 
 #[test]
+fn an_outcome_counts_as_forms_send_it_or_is_told_to_be_ignored() {
+    let yaml = "policy: p\nplacements: { home: { arms: [a], reward: bought, window: 1h } }";
+    for (script, reward, is_harmed, why) in [
+        ("event decision_outcome ID", Some(1.0), false, ""),
+        ("event decision_outcome ID value=null", Some(1.0), false, ""),
+        (
+            "event decision_outcome ID value='2.5'",
+            Some(2.5),
+            false,
+            "",
+        ),
+        ("event decision_outcome ID failed='true'", None, true, ""),
+        (
+            "event decision_outcome ID failed=yes",
+            None,
+            false,
+            "neither true nor false",
+        ),
+        (
+            "event decision_outcome ID value=lots",
+            None,
+            false,
+            "text is no number",
+        ),
+        (
+            "event decision_outcome",
+            None,
+            false,
+            "it has no `decision_id`",
+        ),
+        (
+            "event decision_outcome decision_id=x",
+            None,
+            false,
+            "no such decision",
+        ),
+        (
+            "11:00 event decision_outcome ID",
+            None,
+            false,
+            "its window has closed",
+        ),
+        ("event bought", Some(1.0), false, ""),
+        ("history bought", None, false, ""),
+    ] {
+        let mut world = World::new(yaml);
+        let id = format!("decision_id={}", ask(&mut world).id);
+        world.script(&format!("{}\nadvance 2h", script.replace("ID", &id)));
+        let (trial, journal) = (&world.state.learning.taught[0], world.journal());
+        assert_eq!(
+            (trial.reward, trial.is_harmed),
+            (reward, is_harmed),
+            "{journal}"
+        );
+        let told = journal
+            .lines()
+            .find(|it| it.contains("decision_outcome_ignored"));
+        assert!(
+            told.map_or(why.is_empty(), |it| !why.is_empty() && it.contains(why)),
+            "{journal}"
+        );
+    }
+}
+
+#[test]
+fn who_has_reached_the_goal_before_a_step_is_no_case_of_giving_up_there() {
+    let yaml = "
+journey: trial
+entry: [ { event: began } ]
+goals: [ { id: paid, event: paid } ]
+steps:
+  rest: { delay: 1h, next: look }
+  look: { only_if: prediction.goal < 0.1, delay: 1h }
+";
+    for (script, forecasts) in [
+        ("event paid", &["rest"][..]),
+        ("event seen", &["rest", "look"]),
+    ] {
+        let mut world = World::new(yaml);
+        world.script(&format!("event began\n{script}\nadvance 9d"));
+        let taught = world.state.learning.taught.iter();
+        assert_eq!(
+            taught.map(|it| it.arm.as_str()).collect::<Vec<_>>(),
+            forecasts
+        );
+    }
+}
+
+#[test]
 fn an_erasure_unlearns_to_the_last_bit() {
     let mut world = World::new(&HELP.replace(
         "guard:",

@@ -637,6 +637,7 @@ pub(super) fn read_value(text: &str) -> Value {
         "null" => Value::Null,
         "true" => Value::Bool(true),
         "false" => Value::Bool(false),
+        _ if text.starts_with('\'') => Value::text(text.trim_matches('\'')),
         _ => text
             .parse()
             .map_or_else(|_| Value::text(text), Value::number),

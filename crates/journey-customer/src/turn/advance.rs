@@ -84,7 +84,7 @@ impl Turn<'_> {
         self.merge_identified(&incoming.event);
         self.record_contact(&incoming.event);
         self.take_care(incoming);
-        self.learn_from(&incoming.event);
+        self.learn_from(incoming);
         match incoming.mode {
             // Wakes nothing, so what it changed is not looked at either.
             IngestMode::History => {

@@ -7,15 +7,15 @@ mod habits;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{DECISION_CLOSED, DECISION_OUTCOME, Features, Goal};
+use journey_model::{DECISION_CLOSED, DECISION_OUTCOME, Features, Goal, OUTCOME_IGNORED};
 use journey_types::{
     CustomerEvent, EventName, InstanceNumber, StoredFormat, Timestamp, Value, draw,
 };
 
 use super::care::number;
-use super::{EvaluationSubject, Raising, Turn};
+use super::{EvaluationSubject, Incoming, Raising, Turn};
 use crate::limits::{LEARNED_NUMBER_MAX, OPEN_TRIALS_MAX};
-use crate::{Ending, LearningFact, Trial};
+use crate::{Ending, IngestMode, LearningFact, Trial};
 
 impl Turn<'_> {
     pub(crate) fn must_be_finalized(&self) -> Result<(), String> {
@@ -72,9 +72,10 @@ impl Turn<'_> {
         });
     }
 
-    pub(super) fn learn_from(&mut self, event: &CustomerEvent) {
+    pub(super) fn learn_from(&mut self, Incoming { event, mode, .. }: &Incoming) {
         self.note_response(event);
-        if self.state.learning.open.is_empty() {
+        // What is imported of the past is no answer to what was decided since.
+        if *mode == IngestMode::History {
             return;
         }
         self.mark(
@@ -82,16 +83,37 @@ impl Turn<'_> {
             Some(1.0),
             false,
         );
-        if event.name.as_str() == DECISION_OUTCOME {
-            let said = |name: &str| event.properties.get(name);
-            let has_failed = said("failed") == Some(&Value::Bool(true));
-            let reward = said("value").map_or((!has_failed).then_some(1.0), |it| amount(it).ok());
-            self.mark(
-                |it| said("decision_id").and_then(Value::as_text) == Some(&it.id),
-                reward,
-                has_failed,
-            );
+        if event.name.as_str() == DECISION_OUTCOME
+            && self.context.catalog.learns()
+            && let Err(reason) = self.take_outcome(event)
+        {
+            let properties = [
+                ("event_id".to_owned(), Value::text(event.id.as_str())),
+                ("reason".to_owned(), Value::Text(reason)),
+            ];
+            self.raise_own(OUTCOME_IGNORED, properties.into());
         }
+    }
+
+    /// Or says why it counts for nothing.
+    fn take_outcome(&mut self, event: &CustomerEvent) -> Result<(), String> {
+        let said = |name: &str| event.properties.get(name).filter(|it| **it != Value::Null);
+        let id = said("decision_id").and_then(Value::as_text);
+        let id = id.ok_or("it has no `decision_id`")?;
+        let mut open = self.state.learning.open.iter();
+        if !open.any(|it| it.id == id && self.stamp <= it.closes_at) {
+            return Err("this customer has no such decision, or its window has closed".to_owned());
+        }
+        let has_failed = said("failed").map_or(Some(false), truth);
+        let has_failed = has_failed.ok_or("its `failed` is neither true nor false")?;
+        let value = said("value").map(amount).transpose();
+        let value = value.map_err(|reason| format!("its `value`: {reason}"))?;
+        self.mark(
+            |it| it.id == id,
+            value.or((!has_failed).then_some(1.0)),
+            has_failed,
+        );
+        Ok(())
     }
 
     pub(super) fn note_goal(&mut self, instance: InstanceNumber, goal: &Goal) {
@@ -182,8 +204,12 @@ impl Turn<'_> {
             ("harmed", Value::Bool(trial.is_harmed)),
         ];
         properties.extend(outcome.map(|(name, value)| (name.to_owned(), value)));
-        let name = EventName::new(DECISION_CLOSED).expect("a short name");
-        // Only a turn that floods itself has no room for it. The trial has counted all the same.
+        self.raise_own(DECISION_CLOSED, properties);
+    }
+
+    fn raise_own(&mut self, name: &str, properties: BTreeMap<String, Value>) {
+        let name = EventName::new(name).expect("a short name");
+        // Only a turn that floods itself has no room for it. What it tells of holds all the same.
         drop(self.raise(Raising {
             depth: self.depth_of_raised(),
             raised_by: None,
@@ -200,13 +226,19 @@ impl Turn<'_> {
     }
 }
 
-fn amount(value: &Value) -> Result<f64, String> {
-    let amount = if let Value::Bool(it) = value {
-        Some(f64::from(*it))
+/// Forms send true and false as text.
+fn truth(value: &Value) -> Option<bool> {
+    if let Value::Bool(it) = value {
+        Some(*it)
     } else {
-        number(value)
-    };
-    amount
+        value.as_text()?.parse().ok()
+    }
+}
+
+fn amount(value: &Value) -> Result<f64, String> {
+    truth(value)
+        .map(f64::from)
+        .or_else(|| number(value))
         .map(|it| it.clamp(-LEARNED_NUMBER_MAX, LEARNED_NUMBER_MAX))
         .ok_or_else(|| format!("{} is no number", value.kind()))
 }

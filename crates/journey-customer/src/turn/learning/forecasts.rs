@@ -55,7 +55,11 @@ impl<'a> Turn<'a> {
             .iter()
             .any(|it| it.is_forecast() && it.instance == instance && it.arm == step.id.as_str());
         let is_asked = step.id == plan.step(plan.start).id || step.reads_prediction();
+        // Goals count once: who has reached them all would pass for one who gave up.
+        let root = instance.and_then(|it| self.state.instances.get(&it));
+        let is_done = !plan.goals.is_empty() && root.is_some_and(|it| it.open_goals.is_empty());
         if is_open
+            || is_done
             || !is_asked
             || open.len() >= OPEN_TRIALS_MAX
             || self.must_be_finalized().is_err()
