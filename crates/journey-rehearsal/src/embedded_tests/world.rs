@@ -6,7 +6,8 @@ use std::fmt::Debug;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use journey_customer::{
-    Command, CustomerState, Enrollment, Fact, FactBody, IngestMode, InstanceFact, Outcome, printer,
+    Command, CustomerState, Enrollment, Fact, FactBody, IngestMode, Instance, InstanceFact,
+    Outcome, printer,
 };
 use journey_model::{Catalog, EmbeddedTest, Expectation, GivenKind};
 use journey_partition::{
@@ -15,7 +16,8 @@ use journey_partition::{
 };
 use journey_types::{
     ClusterKey, CustomerEvent, CustomerId, CustomerKey, Destination, EnrollmentId, EventId,
-    EventName, JourneyId, SourceName, StepId, TimeSpan, Timestamp, Value, WorkspaceId,
+    EventName, InstanceNumber, JourneyId, SourceName, StepId, TimeSpan, Timestamp, Value,
+    WorkspaceId,
 };
 
 use super::found::Found;
@@ -290,22 +292,7 @@ impl World {
                 differences.push(format!("{what}: expected {expected}, found {found}"));
             }
         };
-        let newest = found.newest;
-        let instance = newest.and_then(|newest| state.as_ref()?.instances.get(&newest));
-        // Who waits for branches is at their steps too.
-        let mut family: Vec<_> = instance.into_iter().collect();
-        for other in state.iter().flat_map(|it| it.instances.values()) {
-            if family.iter().any(|it| Some(it.number) == other.parent) {
-                family.push(other);
-            }
-        }
-        let meant = family
-            .iter()
-            .find(|it| Some(&it.step) == expect.step.as_ref());
-        let step = meant
-            .or(family.first())
-            .map_or("none", |it| it.step.as_str());
-        let is_parked = family.iter().any(|it| it.parked.is_some());
+        let (step, is_parked) = place_of(state.as_deref(), found.newest, expect);
         compare(
             "state",
             expect.state.map(str::to_owned),
@@ -365,6 +352,29 @@ impl World {
         }
         Ok(differences)
     }
+}
+
+/// The step of an instance, or the one that is expected where a branch of it is there; and whether
+/// any of them is parked.
+fn place_of<'s>(
+    state: Option<&'s CustomerState>,
+    number: Option<InstanceNumber>,
+    expect: &Expectation,
+) -> (&'s str, bool) {
+    let mut family: Vec<&Arc<Instance>> = Vec::new();
+    // A branch comes behind its parent.
+    for it in state.into_iter().flat_map(|it| it.instances.values()) {
+        if Some(it.number) == number || family.iter().any(|one| Some(one.number) == it.parent) {
+            family.push(it);
+        }
+    }
+    let is_meant = |it: &&Arc<Instance>| Some(&it.step) == expect.step.as_ref();
+    let meant = family.iter().copied().find(is_meant);
+    let shown = meant.or(family.first().copied());
+    (
+        shown.map_or("none", |it| it.step.as_str()),
+        family.iter().any(|it| it.parked.is_some()),
+    )
 }
 
 fn print(names: &impl Debug) -> String {
