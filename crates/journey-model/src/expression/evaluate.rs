@@ -102,13 +102,7 @@ impl<'a> Evaluation<'a> {
                 ))
             }
             Node::In(operands) => self.is_in(operands),
-            Node::List(items) => {
-                let items: Result<Vec<Operand<'a>>, EvaluationError> = items
-                    .iter()
-                    .filter_map(|item| self.item(item).transpose())
-                    .collect();
-                Ok(Operand::MadeList(Rc::from(items?)))
-            }
+            Node::List(items) => self.list(items),
             Node::Map(entries) => self.map(entries),
             Node::ItemIfAny(optional) => self.evaluate(optional),
             Node::Variable { position, .. } => Ok(self.variables[*position].clone()),
@@ -321,6 +315,12 @@ impl<'a> Evaluation<'a> {
                 value.kind()
             ))),
         }
+    }
+
+    fn list(&mut self, items: &'a [Node]) -> Outcome<'a> {
+        let items = items.iter().filter_map(|item| self.item(item).transpose());
+        let items: Result<Vec<Operand<'a>>, EvaluationError> = items.collect();
+        Ok(Operand::MadeList(Rc::from(items?)))
     }
 
     fn map(&mut self, entries: &'a [(Node, Node)]) -> Outcome<'a> {
