@@ -90,6 +90,8 @@ pub enum SuppressionCause {
 pub struct Cap {
     /// At most so many.
     pub max: u32,
+    /// The unhappier a customer is, the nearer that comes to this.
+    pub shrinks_to: Option<u32>,
     /// In any span of this length.
     pub per: TimeSpan,
     /// Which messages it covers.

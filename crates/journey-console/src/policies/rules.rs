@@ -137,6 +137,9 @@ fn cap_in_words(cap: &Cap) -> String {
             text.push_str(&format!(", counting those {word} {names}"));
         }
     }
+    if let Some(least) = cap.shrinks_to {
+        text.push_str(&format!(", down to {least} for who is unhappy"));
+    }
     if cap.opt_in {
         text.push_str(", where a journey names it");
     }

@@ -11,6 +11,7 @@ use journey_model::{Cap, CapScope, Catalog, HoldAction, InboundPoint, JourneyPol
 use journey_types::{CapId, Channel, JourneyId, TimeSpan, Timestamp};
 
 use super::{Hold, Intent, Reason, Verdict};
+use crate::care::first_instant;
 use crate::contact::CountedMessage;
 use crate::effect::OutboxRow;
 use crate::limits::COUNTED_MESSAGES_MAX;
@@ -170,7 +171,7 @@ fn free_at(
     let counts = counted
         .iter()
         .filter(|it| is_alike(it.message) && counts(look, (id, cap), it));
-    frees_at(cap, counts.map(|it| it.at).collect())
+    frees_at(look, cap, counts.map(|it| it.at).collect())
 }
 
 /// What the cap counts the message with: all that give the same share its `max`.
@@ -196,11 +197,27 @@ fn counts(look: Look<'_>, (id, cap): (&CapId, &Cap), counted: &Counted<'_>) -> b
 }
 
 /// When a cap that counts messages of these times has room for one more, if it has none now.
-fn frees_at(cap: &Cap, mut times: Vec<Timestamp>) -> Option<Timestamp> {
+fn frees_at(look: Look<'_>, cap: &Cap, mut times: Vec<Timestamp>) -> Option<Timestamp> {
     times.sort_unstable();
-    let n_over = (times.len() + 1).checked_sub(cap.max as usize)?;
-    let last_to_go = times.get(n_over.checked_sub(1)?)?;
-    Some(last_to_go.plus(cap.per))
+    let frees_for = |max: u32| {
+        let last_to_go = times.len().checked_sub(max as usize)?;
+        Some(times[last_to_go].plus(cap.per))
+    };
+    let latest = frees_for(max_of(look, cap))?;
+    if cap.shrinks_to.is_none() {
+        return Some(latest);
+    }
+    // It grows again as her unhappiness fades.
+    let has_room = |at| frees_for(max_of(Look { at, ..look }, cap)).is_none_or(|free| free <= at);
+    Some(first_instant(look.at, latest, has_room))
+}
+
+/// How many messages the cap allows the customer.
+fn max_of(look: Look<'_>, cap: &Cap) -> u32 {
+    match cap.shrinks_to {
+        None => cap.max,
+        Some(_) => cap.max_at(look.state.care.emotion(look.at).valence.get()),
+    }
 }
 
 /// Until when some cap counts a message that is handed over now; `None`: none does.

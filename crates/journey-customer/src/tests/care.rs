@@ -88,6 +88,29 @@ fn a_struggle_suspends_slows_or_leaves_other_journeys_until_its_goal() {
 }
 
 #[test]
+fn a_cap_shrinks_for_who_is_unhappy_and_grows_as_that_fades() {
+    let yaml = "
+policy: house
+caps: { pitches: { max: 3, shrinks_to: 1, per: 30d, for: 20d } }
+---
+journey: pitch
+entry: [ { event: go } ]
+reentry: { concurrent: 3 }
+steps: { say: { message: { content: hi, channels: [push] } } }
+";
+    // From -0.6 to -0.25, where half a message of two is taken, are 72 h × log2(2.4) = 90 h 56 min.
+    for (score, third) in [(5, "01-05 09:00"), (3, "01-05 09:00"), (1, "01-09 03:5")] {
+        let journal = run(
+            &format!("{yaml}{}", super::together::HI),
+            &format!("event csat score={score}\nevent go\nevent go\nevent go\nadvance 9d"),
+        );
+        let sent = times(&journal, "hi granted");
+        let expected = format!("01-05 09:00, 01-05 09:00, {third}");
+        assert!(sent.starts_with(&expected), "{journal}");
+    }
+}
+
+#[test]
 fn without_a_goal_a_struggle_fades_and_contagion_lasts_as_long_as_it_says() {
     // 0.75 has become 0.4 after 24 h × log2(0.75 / 0.4) = 21 h 46 min.
     for (id, policy, sent) in [

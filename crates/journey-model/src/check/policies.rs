@@ -121,7 +121,8 @@ pub(super) fn warn_of_idle_caps(files: &mut [File<'_>]) {
                 let stricter = caps.iter().find(|(other_id, other)| {
                     let is_alike = other.coverage == cap.coverage
                         && other.scope == cap.scope
-                        && other.opt_in == cap.opt_in;
+                        && other.opt_in == cap.opt_in
+                        && cap.shrinks_to.is_none();
                     *other_id != id && is_alike && other.max <= cap.max && other.per > cap.per
                 });
                 if let Some((other, _)) = stricter {

@@ -558,6 +558,8 @@ caps:
     opt_in: true
   weekly:
     max: 5
+    # What is left of `max` for the unhappiest; it shrinks with `emotion.valence` below 0.
+    shrinks_to: 2
     per: 7d
     then: digest
     # What a digest says: it reads `messages`.

@@ -83,7 +83,7 @@ fn of_channel(rule: &ChannelRule) -> Value {
 fn of_cap(cap: &Cap) -> Value {
     let coverage = &cap.coverage;
     let journeys = coverage.journeys.as_ref();
-    map([
+    let mut value = map([
         ("max", Value::Int(i64::from(cap.max))),
         ("per", Value::text(cap.per.to_string())),
         (
@@ -107,7 +107,12 @@ fn of_cap(cap: &Cap) -> Value {
                 .as_ref()
                 .map_or(Value::Null, |content| Value::text(content.as_str())),
         ),
-    ])
+    ]);
+    // Left out where it is not said, so that no published policy changes its hash.
+    if let (Value::Map(fields), Some(least)) = (&mut value, cap.shrinks_to) {
+        fields.insert("shrinks_to".to_owned(), Value::Int(least.into()));
+    }
+    value
 }
 
 /// Quiet hours, of journeys too.

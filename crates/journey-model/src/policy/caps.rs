@@ -23,6 +23,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(CapId,
     let name = &entry.key.text;
     let mut fields = Fields::of(&entry.value, format!("cap `{name}`"), reader.problems)?;
     let max = fields.require("max", reader.problems);
+    let shrinks_to = fields.take("shrinks_to");
     let per = fields.require("per", reader.problems);
     let coverage = read_coverage(reader, &mut fields);
     let scope = fields.take("scope");
@@ -32,6 +33,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(CapId,
     let opt_in = fields.take("opt_in").map(|node| reader.flag(node));
     fields.finish(reader.problems);
     let max = max.and_then(|node| reader.whole_number(node, 1, CAP_MAX));
+    let shrinks_to = shrinks_to.map(|node| read_least(reader, node, max));
     let per = per.and_then(|node| read_span(reader, node));
     let id = match name.parse() {
         Ok(id) => Some(id),
@@ -59,6 +61,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(CapId,
     }
     let cap = Cap {
         max: u32::try_from(max?).ok()?,
+        shrinks_to: shrinks_to.map_or(Some(None), |least| least.map(Some))?,
         per: per?,
         coverage: coverage?,
         scope: scope.unwrap_or(Some(CapScope::Customer))?,
@@ -68,6 +71,16 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(CapId,
         digest: None,
     };
     Some((id?, cap))
+}
+
+fn read_least(reader: &mut Reader<'_, '_>, node: &Node, max: Option<i64>) -> Option<u32> {
+    let least = reader.whole_number(node, 1, CAP_MAX)?;
+    if let Some(max) = max.filter(|max| least >= *max) {
+        let message = format!("a cap shrinks to less than its `max`, which is {max}");
+        reader.problems.error_only(node.span.clone(), message);
+        return None;
+    }
+    u32::try_from(least).ok()
 }
 
 fn read_span(reader: &mut Reader<'_, '_>, node: &Node) -> Option<journey_types::TimeSpan> {
@@ -96,6 +109,19 @@ fn read_coverage(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> Option
         channels,
         journeys,
     })
+}
+
+impl Cap {
+    /// How many messages it allows to somebody of that valence: `max` from 0 up, `shrinks_to` at −1.
+    #[must_use]
+    #[expect(
+        clippy::cast_possible_truncation,
+        reason = "it lies between two counts"
+    )]
+    pub fn max_at(&self, valence: f64) -> u32 {
+        let range = self.shrinks_to.map_or(0, |least| self.max - least);
+        self.max - (f64::from(range) * -valence.clamp(-1.0, 0.0)).round() as u32
+    }
 }
 
 impl CapScope {

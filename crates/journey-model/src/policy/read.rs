@@ -41,7 +41,7 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
     owners::check(reader, &mut fields);
     fields.finish(reader.problems);
     let id = id.and_then(|node| reader.id(node));
-    let rules = Policies {
+    let mut rules = Policies {
         purposes: named(reader, purposes, "purposes", read_purpose_rule),
         channels: named(reader, channels, "channels", read_channel),
         caps: named(reader, caps, "caps", caps::read),
@@ -56,6 +56,7 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
             uses_habits: false,
         },
     };
+    rules.care.is_used |= rules.caps.values().any(|cap| cap.shrinks_to.is_some());
     (reader.problems.n_errors() == n_errors).then_some(PolicyDocument { id: id?, rules })
 }
 

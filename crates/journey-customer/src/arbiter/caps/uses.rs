@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use journey_model::{CapScope, Catalog};
 use journey_types::{CapId, TimeSpan, Timestamp};
 
-use super::{Look, counted, counts, frees_at, scope_of};
+use super::{Look, counted, counts, frees_at, max_of, scope_of};
 use crate::state::CustomerState;
 
 /// How much of a cap a customer has used up.
@@ -51,10 +51,10 @@ pub fn cap_uses(state: &CustomerState, catalog: &Catalog, at: Timestamp) -> Vec<
             cap: id.clone(),
             scope: scope.to_owned(),
             n_used: times.len(),
-            max: cap.max,
+            max: max_of(look, cap),
             per: cap.per,
             // What waits counts as if it went out now, whenever that is.
-            free_at: frees_at(cap, times).filter(|free_at| *free_at < at.plus(cap.per)),
+            free_at: frees_at(look, cap, times).filter(|free_at| *free_at < at.plus(cap.per)),
         });
         uses.extend(uses_of_cap);
     }
