@@ -15,7 +15,7 @@ use std::fmt;
 use journey_model::{CareField, CareRules, Detector};
 use journey_types::{EventName, TimeSpan, Timestamp, Value};
 
-pub use self::counts::{CareCounts, NextMove, StepCare};
+pub use self::counts::{CareCounts, NextMove, StepCare, SurveyCounts};
 pub use self::dwell::DwellNorms;
 pub use self::emotion::{CurvePoint, Emotion};
 pub use self::fact::CareFact;

@@ -77,7 +77,7 @@ pub use apply::apply;
 pub use arbiter::{CapUse, GoalWorths, cap_uses};
 pub use care::{
     Care, CareCounts, CareFact, CurvePoint, DwellNorms, Emotion, Episode, Evidence, IntentScore,
-    Level, NextMove, Sighting, StepCare, Struggles,
+    Level, NextMove, Sighting, StepCare, Struggles, SurveyCounts,
 };
 pub use command::{Command, IngestMode, Outcome, ParkedInstances, Rejection, Reply};
 pub use contact::{

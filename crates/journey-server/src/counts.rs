@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
 
-use journey_customer::{JourneyCounts, NextMove, StepCare, StepCounts};
+use journey_customer::{JourneyCounts, NextMove, StepCare, StepCounts, SurveyCounts};
 use journey_model::{JourneyVersions, Plan};
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
@@ -86,18 +86,46 @@ pub(crate) fn merge_counts(sum: &mut wire::JourneyCounts, other: wire::JourneyCo
         *sum.goal_values.entry(name).or_default() += value;
     }
     for (name, step) in other.care {
-        let sum = sum.care.entry(name).or_default();
-        sum.signals += step.signals;
-        sum.struggles += step.struggles;
-        step.sums
-            .into_iter()
-            .for_each(|(name, more)| *sum.sums.entry(name).or_default() += more);
+        add_care(sum.care.entry(name).or_default(), step);
     }
     for (name, step) in other.steps {
         let sum = sum.steps.entry(name).or_default();
         sum.entered += step.entered;
         sum.left += step.left;
         sum.now += step.now;
+    }
+}
+
+fn add_care(sum: &mut wire::StepCare, other: wire::StepCare) {
+    sum.signals += other.signals;
+    sum.struggles += other.struggles;
+    for (name, more) in other.sums {
+        *sum.sums.entry(name).or_default() += more;
+    }
+    for (name, more) in other.surveys {
+        let sum = sum.surveys.entry(name).or_default();
+        sum.answers += more.answers;
+        sum.sum += more.sum;
+        sum.expecting += more.expecting;
+        sum.gap_sum += more.gap_sum;
+    }
+}
+
+fn care_to_wire(care: &StepCare) -> wire::StepCare {
+    let survey = |it: &SurveyCounts| wire::SurveyCounts {
+        answers: it.n_answers,
+        sum: it.sum as f64 / 100.0,
+        expecting: it.n_expecting,
+        gap_sum: it.gap_sum as f64 / 100.0,
+    };
+    let surveys = care.surveys.iter();
+    wire::StepCare {
+        signals: care.n_signals,
+        sums: emotion_to_wire(care.sum),
+        struggles: care.n_struggles,
+        surveys: surveys
+            .map(|(name, it)| (name.clone(), survey(it)))
+            .collect(),
     }
 }
 
@@ -114,11 +142,6 @@ pub(crate) fn counts_to_wire(sum: &JourneyCounts, now: Timestamp) -> wire::Journ
         *refused.entry(reason.clone()).or_insert(0) += count;
     }
     let care = sum.care.clone().unwrap_or_default();
-    let felt = |it: &StepCare| wire::StepCare {
-        signals: it.n_signals,
-        sums: emotion_to_wire(it.sum),
-        struggles: it.n_struggles,
-    };
     let moves = |n: fn(&NextMove) -> u64| {
         care.next_moves
             .iter()
@@ -130,7 +153,7 @@ pub(crate) fn counts_to_wire(sum: &JourneyCounts, now: Timestamp) -> wire::Journ
         care: care
             .steps
             .iter()
-            .map(|(id, it)| (id.to_string(), felt(it)))
+            .map(|(id, it)| (id.to_string(), care_to_wire(it)))
             .collect(),
         recovered_after: moves(|it| it.n_recovered),
         faded_after: moves(|it| it.n_faded),

@@ -105,6 +105,32 @@ fn totals(counts: &wire::JourneyCounts) -> Vec<Vec<String>> {
     rows
 }
 
+/// The mean score of each survey at each step, and how far it lies above what was expected.
+fn print_surveys(steps: &[(&String, &wire::StepCare)], output: Output) -> anyhow::Result<()> {
+    let mut rows = Vec::new();
+    for (step, care) in steps {
+        let mut surveys: Vec<_> = care.surveys.iter().collect();
+        surveys.sort_by_key(|(name, _)| *name);
+        rows.extend(surveys.into_iter().map(|(name, it)| {
+            let gap = (it.expecting > 0).then(|| it.gap_sum / it.expecting as f64);
+            vec![
+                (*step).clone(),
+                name.clone(),
+                it.answers.to_string(),
+                format!("{:.1}", it.sum / it.answers.max(1) as f64),
+                gap.map_or_else(String::new, |gap| format!("{gap:+.1}")),
+            ]
+        }));
+    }
+    if rows.is_empty() {
+        return Ok(());
+    }
+    output.table(
+        &["step", "survey", "answers", "mean", "expectation gap"],
+        rows,
+    )
+}
+
 /// The mean emotion at each step, and the happier path: what those did next who recovered.
 fn print_care(
     counts: &wire::JourneyCounts,
@@ -135,6 +161,7 @@ fn print_care(
             rows.collect(),
         )?;
     }
+    print_surveys(&felt, output)?;
     let mut moves: Vec<_> = counts.recovered_after.iter().collect();
     moves.sort_by_key(|(_, n)| std::cmp::Reverse(**n));
     let rows = moves.iter().map(|(event, n)| {

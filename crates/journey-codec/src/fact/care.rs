@@ -2,7 +2,7 @@
 
 use journey_customer::{
     Care, CareCounts, CareFact, CurvePoint, Emotion, Episode, Evidence, IntentScore, Level,
-    NextMove, Sighting, StepCare, Struggles,
+    NextMove, Sighting, StepCare, Struggles, SurveyCounts,
 };
 use journey_model::Detector;
 
@@ -130,6 +130,14 @@ message! { StepCare as "StepCare" {
     1 => n_signals,
     2 => sum,
     3 => n_struggles,
+    4 => surveys,
+}}
+
+message! { SurveyCounts as "SurveyCounts" {
+    1 => n_answers,
+    2 => sum,
+    3 => n_expecting,
+    4 => gap_sum,
 }}
 
 message! { NextMove as "NextMove" {

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use journey_customer::{
     Care, CareCounts, CareFact, CurvePoint, Emotion, Episode, Evidence, FactBody, IntentScore,
-    Level, NextMove, Sighting, StepCare, Struggles,
+    Level, NextMove, Sighting, StepCare, Struggles, SurveyCounts,
 };
 use journey_model::Detector;
 use journey_proto::durable;
@@ -77,6 +77,16 @@ pub(super) fn facts() -> Vec<FactBody> {
                 n_signals: 1,
                 sum: EMOTION,
                 n_struggles: 2,
+                surveys: [(
+                    "csat".to_owned(),
+                    SurveyCounts {
+                        n_answers: 2,
+                        sum: 600,
+                        n_expecting: 1,
+                        gap_sum: -300,
+                    },
+                )]
+                .into(),
             },
         )]
         .into(),

@@ -16,7 +16,7 @@ pub struct CareCounts {
 }
 
 /// Of one step.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct StepCare {
     /// Signals that came there.
     pub n_signals: u64,
@@ -24,6 +24,42 @@ pub struct StepCare {
     pub sum: super::Emotion,
     /// Struggles in the journey that began there.
     pub n_struggles: u64,
+    /// By `csat`, `nps` or `ces`.
+    pub surveys: BTreeMap<String, SurveyCounts>,
+}
+
+/// Answers to one survey; scores are in hundredths.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct SurveyCounts {
+    /// How many.
+    pub n_answers: u64,
+    /// The sum of their scores.
+    pub sum: i64,
+    /// Those that also said what was expected.
+    pub n_expecting: u64,
+    /// The sum of what their scores lay above that.
+    pub gap_sum: i64,
+}
+
+impl SurveyCounts {
+    /// Of one answer.
+    #[expect(clippy::cast_possible_truncation, reason = "scores are at most 10")]
+    pub(crate) fn of(score: f64, expected: Option<f64>) -> Self {
+        let hundredths = |score: f64| (score * 100.0).round() as i64;
+        Self {
+            n_answers: 1,
+            sum: hundredths(score),
+            n_expecting: u64::from(expected.is_some()),
+            gap_sum: expected.map_or(0, |expected| hundredths(score - expected)),
+        }
+    }
+
+    const fn add(&mut self, other: Self) {
+        self.n_answers += other.n_answers;
+        self.sum += other.sum;
+        self.n_expecting += other.n_expecting;
+        self.gap_sum += other.gap_sum;
+    }
 }
 
 /// How struggles ended.
@@ -44,6 +80,9 @@ impl CareCounts {
             let own = self.steps.entry(step.clone()).or_default();
             own.n_signals += other.n_signals;
             own.n_struggles += other.n_struggles;
+            for (survey, more) in &other.surveys {
+                own.surveys.entry(survey.clone()).or_default().add(*more);
+            }
             let sums = [
                 &mut own.sum.valence,
                 &mut own.sum.trust,

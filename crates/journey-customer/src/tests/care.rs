@@ -111,6 +111,26 @@ steps: { say: { message: { content: hi, channels: [push] } } }
 }
 
 #[test]
+fn surveys_are_counted_at_her_step_with_their_gap_to_what_she_expected() {
+    let mut world = World::new(BANK);
+    world.script(
+        "event csat score=5
+event reset_asked
+event csat score=2 expected=5
+event csat score=4
+event csat score=9
+event nps score=10 expected=8",
+    );
+    let counts = world.counts().into_values().find_map(|it| it.care).unwrap();
+    let told = counts.steps["wait"].surveys.iter();
+    let told = told.map(|(name, it)| (&**name, it.n_answers, it.sum, it.n_expecting, it.gap_sum));
+    assert_eq!(
+        told.collect::<Vec<_>>(),
+        [("csat", 2, 600, 1, -300), ("nps", 1, 1_000, 1, 200)]
+    );
+}
+
+#[test]
 fn without_a_goal_a_struggle_fades_and_contagion_lasts_as_long_as_it_says() {
     // 0.75 has become 0.4 after 24 h × log2(0.75 / 0.4) = 21 h 46 min.
     for (id, policy, sent) in [

@@ -16,6 +16,7 @@ use crate::care::first_instant;
 use crate::limits::{FADING_LOOKS, INTENT_EVIDENCE_MAX, UPSET_BELOW, VISIT_GAP_MAX};
 use crate::{
     CareCounts, CareFact, CurvePoint, Emotion, IngestMode, Instance, IntentScore, Level, StepCare,
+    SurveyCounts,
 };
 
 /// Surveys that need no signal: the event, the least, the neutral and the greatest `score`, and the weights.
@@ -44,6 +45,7 @@ impl Turn<'_> {
         self.take_signals(event, incoming.mode);
         self.take_intents(event);
         if incoming.fingerprint.is_some() && incoming.mode == IngestMode::Live {
+            self.count_survey(event);
             self.take_evidence(event);
         }
     }
@@ -124,10 +126,10 @@ impl Turn<'_> {
             return;
         }
         self.count_at_steps(
-            StepCare {
+            &StepCare {
                 n_signals: 1,
                 sum: emotion,
-                n_struggles: 0,
+                ..StepCare::default()
             },
             |_| true,
         );
@@ -137,8 +139,25 @@ impl Turn<'_> {
         }
     }
 
+    /// Counts the answer to a survey, and how far it lies from what she had `expected`.
+    fn count_survey(&mut self, event: &CustomerEvent) {
+        let survey = SURVEYS.iter().find(|it| it.0 == event.name.as_str());
+        let Some((name, [least, _, greatest], _)) = survey else {
+            return;
+        };
+        let on_scale = |field| property(event, field).filter(|it| (least..=greatest).contains(&it));
+        if let Some(score) = on_scale("score") {
+            let answer = SurveyCounts::of(score, on_scale("expected"));
+            let count = StepCare {
+                surveys: [((*name).to_owned(), answer)].into(),
+                ..StepCare::default()
+            };
+            self.count_at_steps(&count, |_| true);
+        }
+    }
+
     /// Counts something once for each step at which the customer stands.
-    fn count_at_steps(&mut self, count: StepCare, is_meant: impl Fn(&Instance) -> bool) {
+    fn count_at_steps(&mut self, count: &StepCare, is_meant: impl Fn(&Instance) -> bool) {
         let mut by_version: BTreeMap<_, CareCounts> = BTreeMap::new();
         for instance in self
             .state
@@ -150,7 +169,7 @@ impl Turn<'_> {
                 .entry((instance.journey.clone(), instance.version))
                 .or_default()
                 .steps
-                .insert(instance.step.clone(), count);
+                .insert(instance.step.clone(), count.clone());
         }
         for ((journey, version), counts) in by_version {
             self.record(CareFact::Counted {

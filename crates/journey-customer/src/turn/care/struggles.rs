@@ -182,7 +182,7 @@ impl Turn<'_> {
         self.announce(&begun, None);
         if !begun.is_empty() {
             self.count_at_steps(
-                StepCare {
+                &StepCare {
                     n_struggles: 1,
                     ..StepCare::default()
                 },
