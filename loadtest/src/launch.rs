@@ -4,6 +4,7 @@
 mod customers;
 pub(crate) mod decisions;
 mod estate;
+mod timed_calls;
 
 use std::ffi::OsString;
 use std::time::Duration;

@@ -5,13 +5,12 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use hdrhistogram::Histogram;
 use journey_client::wire::event_result::Status;
 use journey_client::{Client, wire, wire_to_timestamp};
 use journey_types::Timestamp;
-use tokio::task::JoinSet;
 use tokio::time::interval;
 
+use super::timed_calls::TimedCalls;
 use crate::arguments::LaunchArguments;
 use crate::latency::Latency;
 
@@ -63,7 +62,7 @@ pub(super) async fn ingest_beside<T>(
     work: impl Future<Output = T>,
 ) -> anyhow::Result<(Latency, T)> {
     let pause = Duration::from_secs(1) * EVENTS_PER_CALL / arguments.events_per_second;
-    let (mut ticks, mut calls, mut work) = (interval(pause), JoinSet::new(), pin!(work));
+    let (mut ticks, mut calls, mut work) = (interval(pause), TimedCalls::new()?, pin!(work));
     let done = loop {
         // The end first: ticks that are late would keep it waiting.
         let due = tokio::select! {
@@ -72,7 +71,7 @@ pub(super) async fn ingest_beside<T>(
             due = ticks.tick() => due,
         };
         let events = (0..EVENTS_PER_CALL).map(|n| {
-            let id = format!("{phase}-{}-{n}", calls.len());
+            let id = format!("{phase}-{}-{n}", calls.n_begun());
             event(
                 rand::random_range(0..arguments.customers),
                 &id,
@@ -80,13 +79,9 @@ pub(super) async fn ingest_beside<T>(
             )
         });
         let (client, events) = (client.clone(), events.collect());
-        calls.spawn(async move { send(&client, events).await.map(|()| due.elapsed()) });
+        calls.begin(due, async move { send(&client, events).await })?;
     };
-    let mut took_us = Histogram::<u64>::new(3)?;
-    for took in calls.join_all().await {
-        took_us.record(u64::try_from(took?.as_micros())?)?;
-    }
-    Ok((Latency::of(&took_us), done))
+    Ok((calls.end().await?, done))
 }
 
 /// When the waits of the first customers in a journey end.

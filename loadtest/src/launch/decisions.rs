@@ -5,16 +5,14 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use futures::future::try_join_all;
-use hdrhistogram::Histogram;
 use journey_client::{Client, wire};
-use tokio::task::JoinSet;
 use tokio::time::{Instant, interval};
 
 use super::customers::{customer_id, ingest_beside};
 use super::estate::Estate;
 use super::say;
+use super::timed_calls::TimedCalls;
 use crate::arguments::LaunchArguments;
-use crate::latency::Latency;
 
 /// Calls under way while the maximum is found.
 const CALLERS: usize = 64;
@@ -69,19 +67,14 @@ pub(crate) async fn run(
                 .await?
                 .iter()
                 .sum();
-            let (mut ticks, mut calls) = (interval(span * 2 / n_calls.max(1)), JoinSet::new());
+            let (mut ticks, mut calls) = (interval(span * 2 / n_calls.max(1)), TimedCalls::new()?);
             for _ in 0..n_calls / 2 {
-                let (due, call) = (ticks.tick().await, ask());
-                calls.spawn(async move { call.await.map(|()| due.elapsed()) });
-            }
-            let mut took_us = Histogram::<u64>::new(3)?;
-            for took in calls.join_all().await {
-                took_us.record(u64::try_from(took?.as_micros())?)?;
+                calls.begin(ticks.tick().await, ask())?;
             }
             say(&format!(
                 "{placement}: at most {} a second; at half of that {}",
                 u64::from(n_calls) / seconds,
-                Latency::of(&took_us)
+                calls.end().await?
             ))
         };
         ingest_beside(client, &arguments, placement, both)
