@@ -224,8 +224,12 @@ impl Content {
         let context = context(reads, scope)?;
         let mut bytes_left = MESSAGE_SIZE_BYTES_MAX;
         let mut rendered = Rendered::new();
-        for field in variant.fields.keys() {
-            let text = self.render_field((channel, position), field, &context, bytes_left)?;
+        for (field, source) in &variant.fields {
+            let text =
+                match is_plain(source) && source.len() <= bytes_left.min(FIELD_SIZE_BYTES_MAX) {
+                    true => source.clone(),
+                    false => self.render_field((channel, position), field, &context, bytes_left)?,
+                };
             bytes_left -= text.len();
             rendered.insert(field.clone(), text);
         }
@@ -278,6 +282,12 @@ impl fmt::Debug for Content {
             .field("traits", &self.traits)
             .finish_non_exhaustive()
     }
+}
+
+/// Whether a template renders as itself, as most subjects do: it has no tag, and no line end at its end,
+/// which would be dropped.
+fn is_plain(source: &str) -> bool {
+    !source.contains('{') && !source.ends_with(['\n', '\r'])
 }
 
 /// The name decides about escaping.
