@@ -94,15 +94,26 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         "CustomerService/ListInstances" list_instances ListInstancesRequest
         "CustomerService/GetTimeline" get_timeline GetTimelineRequest
         "CustomerService/ExplainCustomer" explain_customer ExplainCustomerRequest
-        "CareService/GetEmotion" get_emotion IdentifierRequest
         "DecisionService/Decide" decide DecideRequest
         "IdentityService/CreateLink" create_link CreateLinkRequest
-        "IdentityService/Erase" erase IdentifierRequest
-        "IdentityService/Export" export IdentifierRequest
         "IdentityService/Import" import ImportRequest
         "IdentityService/Merge" merge MergeRequest
-        "IdentityService/Readmit" readmit IdentifierRequest
-        "IdentityService/Split" split IdentifierRequest
+    }
+    macro_rules! of_identifier {
+        ($($name:literal $call:ident)*) => {
+            $(let request = wire::IdentifierRequest {
+                workspace: workspace.clone(),
+                customer_id: customer_id.clone(),
+            };
+            refused.expect($name, shop.$call(request).await);)*
+        };
+    }
+    of_identifier! {
+        "CareService/GetEmotion" get_emotion
+        "IdentityService/Erase" erase
+        "IdentityService/Export" export
+        "IdentityService/Readmit" readmit
+        "IdentityService/Split" split
     }
     macro_rules! of_workspace {
         ($($name:literal $call:ident $request:ident)*) => {

@@ -95,12 +95,7 @@ impl PartitionCore {
         tracing::debug!(stamp_ms = turn_stamp.unix_ms(), "turn begun");
         let decided = catch_unwind(AssertUnwindSafe(|| {
             let decided = (self.options.decide)(&state, &command, &context);
-            let changes = decided.as_ref().is_ok_and(|it| !it.events.is_empty());
-            // Otherwise it would be tried again for ever, before anything else of that customer.
-            assert!(
-                changes || !matches!(command, Command::ContinueTurn),
-                "a paused turn did not go on"
-            );
+            assert_goes_on(&command, &decided);
             decided
         }));
         let failed = match &decided {
@@ -361,6 +356,15 @@ impl PartitionCore {
             active.n_in_flight > 0 || active.lifecycle == Lifecycle::Quarantined
         })
     }
+}
+
+/// A paused turn that did not would be tried again for ever, before anything else of its customer.
+fn assert_goes_on(command: &Command, decided: &Result<Decision, Rejection>) {
+    let changes = decided.as_ref().is_ok_and(|it| !it.events.is_empty());
+    assert!(
+        changes || !matches!(command, Command::ContinueTurn),
+        "a paused turn did not go on"
+    );
 }
 
 /// Why no entry can hold a turn, if none can. Only a large turn is encoded for it: the estimate is
