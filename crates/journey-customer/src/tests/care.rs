@@ -486,5 +486,9 @@ fn an_imported_survey_moves_the_emotion_and_counts_for_no_step() {
         "01-05 10:00",
         "{journal}"
     );
-    assert_eq!(times(&journal, "that counts for reset"), "01-05 11:00");
+    // Once as a signal, once as an answer.
+    assert_eq!(
+        times(&journal, "that counts for reset"),
+        "01-05 11:00, 01-05 11:00"
+    );
 }
