@@ -74,7 +74,6 @@ async fn plant(client: &journey_client::Client) -> anyhow::Result<Vec<wire::Even
     ] {
         results.push(tell(client, id, name, &planted).await?);
     }
-    tell(client, "bob", "seen", r#"{"name": "Bystander"}"#).await?;
     tell(client, "ann", "login", r#"{"anonymous_id": "1"}"#).await?;
     expect_person(client, "anonymous:1", ("ann", 1)).await?;
     tell(
@@ -104,6 +103,7 @@ async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow:
     );
     publish(&client, SHOP).await?;
     let entries = plant(&client).await?;
+    let bystander = tell(&client, "bob", "seen", "").await?;
     said(&ctl, &["backup", "create"]).await?;
 
     // One node is away. A copy of its folder stands for what a disk keeps of overwritten files.
@@ -148,17 +148,7 @@ async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow:
 
     (0..3).try_for_each(|at| cluster.node(at).kill())?;
     for node in cluster.nodes() {
-        expect_silent_files(node.data_dir(), &[PLANTED])?;
-        let data = open(node.data_dir())?;
-        assert!(rows_with(&data, PLANTED)?.is_empty() && !archive_has(&data, PLANTED)?);
-        assert!(!rows_with(&data, "bob")?.is_empty() || archive_has(&data, "Bystander")?);
-        let group =
-            |it: &wire::EventResult| GroupId::of_partition(PartitionId::new(it.partition)).get();
-        assert!(
-            entries
-                .iter()
-                .all(|it| data.keys().log_entry(group(it), it.index).is_none())
-        );
+        expect_gone(node.data_dir(), &entries, &bystander)?;
     }
     std::fs::copy(
         cluster.nodes()[2].data_dir().join("KEYS"),
@@ -171,6 +161,25 @@ async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow:
         "old rows open no more"
     );
     expect_tombstone_in_backup(&place, &key, &folder.path().join("restored")).await
+}
+
+/// Of a node that was killed: nothing of her reads, and the bystander does.
+fn expect_gone(
+    data_dir: &Path,
+    hers: &[wire::EventResult],
+    bystander: &wire::EventResult,
+) -> anyhow::Result<()> {
+    expect_silent_files(data_dir, &[PLANTED])?;
+    let data = open(data_dir)?;
+    assert!(rows_with(&data, PLANTED)?.is_empty() && !archive_has(&data, PLANTED)?);
+    let is_in_log = |it: &wire::EventResult| {
+        let group = GroupId::of_partition(PartitionId::new(it.partition));
+        data.keys().log_entry(group.get(), it.index).is_some()
+    };
+    assert!(!hers.iter().any(is_in_log));
+    // In a partition without an erasure his rows may not have been written yet.
+    assert!(is_in_log(bystander) || !rows_with(&data, "bob")?.is_empty());
+    Ok(())
 }
 
 async fn expect_tombstone_in_backup(place: &str, key: &str, data: &Path) -> anyhow::Result<()> {
