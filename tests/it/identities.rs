@@ -205,6 +205,7 @@ async fn customers_are_merged_and_split_while_a_worker_has_a_message() -> anyhow
     .await?;
 
     tell(client, "ann", "seen", r#"{"of": "Anns"}"#).await?;
+    tell(client, "ann", "other", "").await?;
     tell(client, "bob", "other", r#"{"of": "Bobs"}"#).await?;
     let link = said(ctl, &["customer", "link", "ann"]).await?;
     assert_eq!(http_get(world.node.http(), link.trim())?.code, 200);
@@ -229,7 +230,28 @@ async fn customers_are_merged_and_split_while_a_worker_has_a_message() -> anyhow
         404,
         "her link must not show him"
     );
+    expect_filled_apart(client).await?;
     expect_apart(ctl).await
+}
+
+/// A new aggregate has her events from before the merge and from its time, and he has none of them.
+async fn expect_filled_apart(client: &Client) -> anyhow::Result<()> {
+    publish(client, "segment: other\nwhen: history.count('other') > 0").await?;
+    for (id, n_other) in [("ann", 41), ("bob", 1)] {
+        wait_until(&format!("{id} to have {n_other} other events"), || async {
+            let request = wire::GetCustomerRequest {
+                customer_id: id.to_owned(),
+                ..Default::default()
+            };
+            let history = client.get_customer(request).await.ok()?.customer?.history;
+            let mut of_other = history
+                .iter()
+                .filter(|it| format!("{it:?}").contains("other"));
+            (of_other.next()?.count == n_other).then_some(())
+        })
+        .await?;
+    }
+    Ok(())
 }
 
 /// What came for ann while she was taken for bob is in her export alone, and is erased with her.
@@ -241,9 +263,20 @@ async fn expect_apart(ctl: &Ctl) -> anyhow::Result<()> {
     assert_eq!(whose(&["customer", "export", "ann"]).await?, (true, false));
     assert_eq!(whose(&["customer", "export", "bob"]).await?, (false, true));
     assert_eq!(whose(&["event", "export"]).await?, (true, true));
+    assert_eq!(
+        whose(&["event", "export", "--customer", "ann"]).await?,
+        (true, false)
+    );
+    assert_eq!(
+        whose(&["event", "export", "--customer", "bob"]).await?,
+        (false, true)
+    );
     said(ctl, &["customer", "erase", "ann", "--yes"]).await?;
     said(ctl, &["customer", "erasures", "--wait"]).await?;
     assert_eq!(whose(&["event", "export"]).await?, (false, true));
-    assert!(!whose(&["customer", "timeline", "bob"]).await?.0);
+    assert_eq!(
+        whose(&["customer", "timeline", "bob"]).await?,
+        (false, true)
+    );
     Ok(())
 }

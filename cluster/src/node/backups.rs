@@ -161,8 +161,9 @@ impl Backups {
         let name = BackupName::new(began_at, mark);
         let written = async {
             let writer = BackupWriter::begin(place.store.clone(), name.clone(), &place.key).await?;
-            let (partitions, mut files) = writing::write(&writer, partitions, progress).await?;
             let records = metadata::of(&metadata);
+            let keyed = (&writer, journey_types::ClusterKey::new(records.state.key));
+            let (partitions, mut files) = writing::write(keyed, partitions, progress).await?;
             files.push(writer.write_cluster(&records).await?);
             let state = &records.state;
             let manifest = Manifest {

@@ -72,16 +72,7 @@ async fn shred(
     let (Some(archive), stopping) = (archive, stopping.clone()) else {
         return Ok(());
     };
-    let wholly = erasures.customers.iter().map(|it| (it, None));
-    let partly = erasures
-        .disowning
-        .iter()
-        .map(|(it, id)| (it, Some(id.clone())));
-    let erased = wholly
-        .chain(partly)
-        .map(|(it, sent_for)| ((it.customer.clone(), sent_for), it.through))
-        .collect();
-    blocking(move || Ok(archive.erase(erasures.n, &erased, || !stopping.is_closed())?)).await
+    blocking(move || Ok(archive.erase(&erasures, || !stopping.is_closed())?)).await
 }
 
 async fn blocking<T: Send + 'static>(

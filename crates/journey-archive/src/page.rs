@@ -1,18 +1,13 @@
 //! The events of a stretch of a journal, as they are gathered, stored, read and sent to peers.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
 use journey_codec::{Batch, Record, decode_event, encode_event};
 use journey_customer::{FactBody, HistoryFact, IdentityFact, IngestMode};
-use journey_partition::JournalPosition;
-use journey_types::{CustomerEvent, CustomerId, CustomerKey, Lsn, Sequence, Timestamp};
+use journey_partition::{Erasures, JournalPosition};
+use journey_types::{CustomerEvent, CustomerId, Lsn, Sequence, Timestamp};
 use prost::Message;
 
 use crate::error::ArchiveError;
-
-/// Up to which fact of a customer her events go: all of them, or those that were sent for one identifier.
-pub(crate) type Erased = BTreeMap<(CustomerKey, Option<CustomerId>), Sequence>;
 
 /// Every event behind one position of a journal, up to and with another.
 #[derive(Clone, PartialEq, Eq)]
@@ -146,17 +141,17 @@ impl Page {
         Ok(self)
     }
 
-    /// Leaves out the events of these customers, up to and with a fact of each.
-    pub(crate) fn without(mut self, erased: &Erased) -> Result<Self, ArchiveError> {
+    /// Leaves out the events of erased people.
+    pub(crate) fn without(mut self, erased: &Erasures) -> Result<Self, ArchiveError> {
         let mut rest = Bytes::from(std::mem::take(&mut self.records));
         while !rest.is_empty() {
             let stored = StoredEvent::decode_length_delimited(&mut rest).map_err(undecodable)?;
             let customer = decode_event(&stored.event).map_err(undecodable)?.customer;
             let sent_for: Option<CustomerId> =
                 stored.sent_for.as_ref().and_then(|id| id.parse().ok());
-            let partly = sent_for.and_then(|id| erased.get(&(customer.clone(), Some(id))));
-            let through = erased.get(&(customer, None)).max(partly);
-            if through.is_none_or(|through| through.get() < stored.sequence) {
+            let stamp = Timestamp::from_unix_ms(stored.received_at_ms);
+            let fact = (Sequence::new(stored.sequence), stamp);
+            if !erased.cover((&customer, sent_for.as_ref()), fact, stored.is_raised) {
                 self.write(&stored);
             }
         }

@@ -21,8 +21,8 @@ pub(crate) struct FileReader {
 }
 
 impl FileReader {
-    pub(crate) const fn has_tombstones(&self) -> bool {
-        self.frames.has_tombstones
+    pub(crate) const fn is_erased_from(&self) -> bool {
+        self.frames.is_erased_from
     }
 
     pub(crate) fn new(

@@ -2,7 +2,8 @@
 //!
 //! ```text
 //!   frame      kind (1), length (4), body
-//!   customer   what stands for her address (8), her record sealed under her own key
+//!   customer   what stands for her pseudonym (8), her record sealed under her own key
+//!   examples   the same for counts with their examples, under one key of the file; the counts without them follow
 //!   others     sealed under the backup's key
 //! ```
 //!
@@ -27,10 +28,13 @@ pub(crate) enum FrameKind {
     Cluster = 5,
     Document = 6,
     Audit = 7,
+    Examples = 8,
+    /// Never written: what is read in place of a customer whose key is gone.
+    Replaced = 9,
 }
 
 impl FrameKind {
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 8] = [
         Self::Start,
         Self::Customer,
         Self::Counts,
@@ -38,6 +42,7 @@ impl FrameKind {
         Self::Cluster,
         Self::Document,
         Self::Audit,
+        Self::Examples,
     ];
 }
 
@@ -74,12 +79,27 @@ impl FrameWriter {
         value: &[u8],
         out: &mut Vec<u8>,
     ) {
-        let place = self.next_place(FrameKind::Customer);
         let address = self.keys.address(workspace, customer);
+        self.write_erasable((FrameKind::Customer, address), value, out);
+    }
+
+    /// Adds counts that name customers.
+    pub(crate) fn write_examples(&mut self, value: &[u8], out: &mut Vec<u8>) {
+        let address = examples_address(&self.keys, &self.file);
+        self.write_erasable((FrameKind::Examples, address), value, out);
+    }
+
+    fn write_erasable(
+        &mut self,
+        (kind, address): (FrameKind, BackupAddress),
+        value: &[u8],
+        out: &mut Vec<u8>,
+    ) {
+        let place = self.next_place(kind);
         let key = self.keys.customer(&address);
         let key = key.expect("a backup that is being written has forgotten nobody");
         let sealed = key.seal(&place, value);
-        lead(FrameKind::Customer, address.len() + sealed.len(), out);
+        lead(kind, address.len() + sealed.len(), out);
         out.extend(address);
         out.extend(sealed);
     }
@@ -89,6 +109,11 @@ impl FrameWriter {
         self.n_frames += 1;
         place
     }
+}
+
+/// Its key goes with the first erasure from that file. No workspace has an empty name.
+pub(crate) fn examples_address(keys: &BackupKeys, file: &str) -> BackupAddress {
+    keys.address("", file)
 }
 
 fn place(file: &str, number: u64, kind: FrameKind) -> Vec<u8> {
@@ -111,13 +136,14 @@ pub(crate) struct FrameReader {
     /// Where the next frame begins.
     start: usize,
     has_ended: bool,
-    /// Whether it has given the tombstone of somebody who was erased since it was written.
-    pub(crate) has_tombstones: bool,
+    /// Whether somebody was erased from it since it was written.
+    pub(crate) is_erased_from: bool,
 }
 
 impl FrameReader {
     pub(crate) fn new(keys: Arc<BackupKeys>, file: &str) -> Self {
         Self {
+            is_erased_from: keys.tombstone(&examples_address(&keys, file)).is_some(),
             rest: keys.rest(),
             keys,
             file: file.to_owned(),
@@ -125,7 +151,6 @@ impl FrameReader {
             buffer: Vec::new(),
             start: 0,
             has_ended: false,
-            has_tombstones: false,
         }
     }
 
@@ -145,7 +170,7 @@ impl FrameReader {
         let number = self.n_frames;
         let mut kinds = FrameKind::ALL.into_iter();
         let kind = kinds.find(|known| *known as u8 == kind);
-        let kind = kind.ok_or_else(|| format!("holds an unknown record at number {number}"))?;
+        let mut kind = kind.ok_or_else(|| format!("holds an unknown record at number {number}"))?;
         let length = u32::from_be_bytes(length) as usize;
         if length > FRAME_SIZE_BYTES_MAX || self.has_ended {
             return Err(format!("holds no record at number {number}"));
@@ -154,7 +179,7 @@ impl FrameReader {
             return Ok(None);
         };
         let place = place(&self.file, number, kind);
-        let opened = if kind == FrameKind::Customer {
+        let opened = if matches!(kind, FrameKind::Customer | FrameKind::Examples) {
             let (address, sealed) = body
                 .split_first_chunk::<BACKUP_ADDRESS_SIZE_BYTES>()
                 .ok_or_else(|| format!("holds a customer that is cut at number {number}"))?;
@@ -162,7 +187,9 @@ impl FrameReader {
             match self.keys.customer(address) {
                 Some(key) => key.open(&place, sealed.to_vec()),
                 None => {
-                    self.has_tombstones = true;
+                    if kind == FrameKind::Customer {
+                        kind = FrameKind::Replaced;
+                    }
                     self.keys.tombstone(address).map(<[u8]>::to_vec)
                 }
             }

@@ -11,7 +11,8 @@ pub const READ_SIZE_BYTES: usize = 1024 * 1024;
 pub const FRAME_SIZE_BYTES_MAX: usize = 65 * 1024 * 1024;
 
 /// The longest manifest and the longest file of keys: they are read whole. A partition takes about
-/// 300 bytes of the one, a forgotten customer at most 4 KiB of the other.
+/// 300 bytes of the one, a forgotten customer at most 4 KiB of the other, and one who had
+/// been one with her as much as he has.
 pub const SMALL_FILE_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// Backups that read together at most, each going on from the one before: a restore has 2 MiB of

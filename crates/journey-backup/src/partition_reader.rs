@@ -7,7 +7,10 @@
 //! ```
 //!
 //! All of them are read at once, in the one order that customers have in every snapshot, so that
-//! however many there are, one record of each is in memory.
+//! however many there are, the customers of one slot are in memory. Who is erased lies under her
+//! pseudonym in the same slot, and puts out what earlier backups have under her id.
+
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use journey_partition::{SnapshotPlace, SnapshotRecord};
@@ -24,6 +27,9 @@ pub struct PartitionReader {
     /// The newest first.
     layers: Vec<Layer>,
     has_begun: bool,
+    /// What is left of the slot that was read last.
+    slot: BTreeMap<SnapshotPlace, Bytes>,
+    n_customers: u64,
 }
 
 /// The file of one backup.
@@ -32,6 +38,8 @@ struct Layer {
     is_newest: bool,
     /// The next customer, until there is none any more.
     customer: Option<(SnapshotPlace, Bytes)>,
+    /// Whether that one is not what was written.
+    is_replaced: bool,
     /// Of the newest: the first record behind its customers.
     behind: Option<SnapshotRecord>,
 }
@@ -50,12 +58,15 @@ impl PartitionReader {
             file,
             is_newest: number == 0,
             customer: None,
+            is_replaced: false,
             behind: None,
         });
         Self {
             cluster_key,
             layers: layers.collect(),
             has_begun: false,
+            slot: BTreeMap::new(),
+            n_customers: 0,
         }
     }
 
@@ -68,40 +79,72 @@ impl PartitionReader {
     /// Not safe: a record may be lost.
     pub async fn next_record(&mut self) -> Result<Option<SnapshotRecord>, BackupError> {
         let mut record = self.next_of_layers().await?;
-        if let Some(SnapshotRecord::End(end)) = &mut record
-            && self.layers.iter().any(|it| it.file.has_tombstones())
-        {
-            // The hash is of a state that nobody may have any more; seals and checksums vouch for the rest.
-            end.hash_version = 0;
+        match &mut record {
+            Some(SnapshotRecord::Customer(_)) => self.n_customers += 1,
+            Some(SnapshotRecord::Start(bytes)) if self.is_erased_from() => {
+                let start = SnapshotRecord::with_erasures(bytes.clone());
+                *bytes = start.map_err(|reason| self.damaged(reason))?;
+            }
+            // They are of a state that nobody may have any more; seals and checksums vouch for the rest.
+            Some(SnapshotRecord::End(end)) if self.is_erased_from() => {
+                (end.hash_version, end.n_customers) = (0, self.n_customers);
+            }
+            Some(_) | None => {}
         }
         Ok(record)
     }
 
+    fn is_erased_from(&self) -> bool {
+        self.layers.iter().any(|it| it.file.is_erased_from())
+    }
+
     async fn next_of_layers(&mut self) -> Result<Option<SnapshotRecord>, BackupError> {
-        if let [only] = self.layers.as_mut_slice() {
+        if !self.is_erased_from()
+            && let [only] = self.layers.as_mut_slice()
+        {
             return only.next_record().await;
         }
         if !self.has_begun {
             self.has_begun = true;
             return self.begin().await.map(Some);
         }
+        if self.slot.is_empty() {
+            self.read_slot().await?;
+        }
+        if let Some((_, bytes)) = self.slot.pop_first() {
+            return Ok(Some(SnapshotRecord::Customer(bytes)));
+        }
+        let newest = &mut self.layers[0];
+        match newest.behind.take() {
+            Some(record) => Ok(Some(record)),
+            None => newest.next_record().await,
+        }
+    }
+
+    /// Reads the customers of the next slot that has any.
+    async fn read_slot(&mut self) -> Result<(), BackupError> {
         let places = self.layers.iter().filter_map(Layer::place);
-        let Some(next) = places.min().cloned() else {
-            let newest = &mut self.layers[0];
-            return match newest.behind.take() {
-                Some(record) => Ok(Some(record)),
-                None => newest.next_record().await,
-            };
-        };
-        let mut newest = None;
+        let next = places.map(SnapshotPlace::slot).min();
         for layer in &mut self.layers {
-            if layer.place() == Some(&next) {
-                let found = layer.customer.take();
-                newest = newest.or(found.map(|(_, bytes)| SnapshotRecord::Customer(bytes)));
+            let mut found = BTreeMap::new();
+            while let Some((place, bytes)) =
+                layer.customer.take_if(|(it, _)| Some(it.slot()) == next)
+            {
+                // A tombstone takes the place of that of an earlier erasure.
+                if layer.is_replaced || !found.contains_key(&place) {
+                    found.insert(place, bytes);
+                }
                 layer.go_on(&self.cluster_key).await?;
             }
+            found.retain(|place, _| {
+                !self.slot.contains_key(place)
+                    && !self
+                        .slot
+                        .contains_key(&place.of_pseudonym(&self.cluster_key))
+            });
+            self.slot.append(&mut found);
         }
-        Ok(newest)
+        Ok(())
     }
 
     /// Reads up to the first customer of each; answers with the first record of the newest.
@@ -160,10 +203,20 @@ impl Layer {
         let Some((kind, value)) = self.file.next_frame().await? else {
             return Ok(None);
         };
+        self.is_replaced = kind == FrameKind::Replaced;
         let record = match kind {
             FrameKind::Start => SnapshotRecord::Start(value.into()),
-            FrameKind::Customer => SnapshotRecord::Customer(value.into()),
+            FrameKind::Customer | FrameKind::Replaced => SnapshotRecord::Customer(value.into()),
             FrameKind::Counts => SnapshotRecord::Counts(value.into()),
+            FrameKind::Examples => match self.file.next_frame().await? {
+                Some((FrameKind::Counts, bare)) if value.is_empty() => {
+                    SnapshotRecord::Counts(bare.into())
+                }
+                Some((FrameKind::Counts, _)) => SnapshotRecord::Counts(value.into()),
+                Some(_) | None => {
+                    return Err(self.file.damaged("has examples without counts".to_owned()));
+                }
+            },
             FrameKind::End => match end_of(&value) {
                 Some(end) => SnapshotRecord::End(end),
                 None => {

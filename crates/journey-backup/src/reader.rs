@@ -92,7 +92,11 @@ impl BackupReader {
                 FrameKind::Document => serde_json::from_slice(&value).map(|it| documents.push(it)),
                 FrameKind::Audit => serde_json::from_slice(&value).map(|it| audit.push(it)),
                 FrameKind::End => Ok(()),
-                FrameKind::Start | FrameKind::Customer | FrameKind::Counts => {
+                FrameKind::Start
+                | FrameKind::Customer
+                | FrameKind::Replaced
+                | FrameKind::Counts
+                | FrameKind::Examples => {
                     return Err(file.damaged("holds records of a partition".to_owned()));
                 }
             };
@@ -156,7 +160,11 @@ impl OpenBackup {
         Ok(Self { manifest, keys })
     }
 
-    async fn open_file(&self, store: &Store, name: &str) -> Result<FileReader, BackupError> {
+    pub(crate) async fn open_file(
+        &self,
+        store: &Store,
+        name: &str,
+    ) -> Result<FileReader, BackupError> {
         let damaged = |file: &str, reason: &str| BackupError::Damaged {
             name: self.manifest.name.to_string(),
             file: file.to_owned(),

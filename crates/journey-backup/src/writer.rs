@@ -5,7 +5,7 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 use journey_partition::{SnapshotEnd, SnapshotRecord, SnapshotRecords, SnapshotStart};
 use journey_storage::BackupKeys;
-use journey_types::{PartitionId, Timestamp};
+use journey_types::{ClusterKey, PartitionId, Timestamp};
 use ring::digest::{Context, SHA256};
 
 use crate::cluster_state::ClusterRecords;
@@ -83,11 +83,16 @@ impl BackupWriter {
     ///
     /// # Cancel safety
     /// As [`BackupWriter::begin`].
-    pub async fn partition(&self, partition: PartitionId) -> Result<PartitionWriter, BackupError> {
+    pub async fn partition(
+        &self,
+        partition: PartitionId,
+        cluster_key: ClusterKey,
+    ) -> Result<PartitionWriter, BackupError> {
         let file = self.create(&partition_file(partition)).await?;
         Ok(PartitionWriter {
             name: self.name.clone(),
             partition,
+            cluster_key,
             file,
             records: SnapshotRecords::default(),
             start: None,
@@ -132,6 +137,7 @@ pub(crate) fn partition_file(partition: PartitionId) -> String {
 pub struct PartitionWriter {
     name: BackupName,
     partition: PartitionId,
+    cluster_key: ClusterKey,
     file: SealedFile,
     records: SnapshotRecords,
     start: Option<SnapshotStart>,
@@ -188,12 +194,17 @@ impl PartitionWriter {
                 self.file.write(FrameKind::Start, bytes);
             }
             SnapshotRecord::Customer(bytes) => {
-                let key = SnapshotRecord::customer_of(bytes)?;
+                // Whoever erases her knows no more of her.
+                let key = SnapshotRecord::customer_of(bytes)?.pseudonym(&self.cluster_key);
                 let address = (key.workspace.as_str(), key.customer.as_str());
                 let file = &mut self.file;
                 file.frames.write_customer(address, bytes, &mut file.buffer);
             }
-            SnapshotRecord::Counts(bytes) => self.file.write(FrameKind::Counts, bytes),
+            SnapshotRecord::Counts(bytes) => {
+                let file = &mut self.file;
+                file.frames.write_examples(bytes, &mut file.buffer);
+                file.write(FrameKind::Counts, &SnapshotRecord::without_examples(bytes)?);
+            }
             SnapshotRecord::End(end) => {
                 self.file.write(FrameKind::End, &end_bytes(end));
                 self.end = Some(*end);

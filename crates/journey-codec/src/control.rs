@@ -43,8 +43,10 @@ pub struct Control {
     pub waves: BTreeMap<JourneyId, Timestamp>,
     /// The last backup that it has its place in.
     pub backup_mark: BackupMark,
-    /// How often a customer's past was forgotten.
+    /// How many steps of erasures the journal has, which files are to follow.
     pub n_erasures: u64,
+    /// How many identifiers are erased, and not let in again.
+    pub n_erased: u64,
 }
 
 impl Control {
@@ -92,6 +94,7 @@ message! {
         15 => met,
         16 => waves,
         17 => n_erasures,
+        18 => n_erased,
     }
 }
 

@@ -322,11 +322,11 @@ impl JourneyCounts {
         *beside += u64::from(transfer.is_beside && !transfer.is_branch);
     }
 
-    /// Takes an erased customer out of the examples; answers whether she was one.
-    pub fn forget(&mut self, customer: &CustomerKey) -> bool {
+    /// Takes erased customers out of the examples; answers whether there was one.
+    pub fn forget(&mut self, is_erased: impl Fn(&CustomerKey) -> bool) -> bool {
         let places = self.obstacles.values_mut();
         places.fold(false, |was_one, obstacles| {
-            obstacles.forget(customer) | was_one
+            obstacles.forget(&is_erased) | was_one
         })
     }
 

@@ -192,13 +192,11 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
 /// A command's own part of its turn.
 fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection> {
     match command {
-        Command::FillAggregates(_) | Command::FollowControls if !turn.state().is_person() => {
-            Ok(Reply::Continued)
-        }
+        Command::FollowControls if !turn.state().is_person() => Ok(Reply::Continued),
         Command::Receive(parcel) => receive::decide(turn, parcel),
         Command::Ingest { event, mode } => ingest::decide(turn, event, *mode),
         Command::Enroll(enrollment) => enroll::decide(turn, enrollment),
-        Command::FillAggregates(earlier) => Ok(fill::decide(turn, earlier)),
+        Command::FillAggregates(earlier) => fill::decide(turn, earlier),
         Command::FireTimers => Ok(fire::decide(turn)),
         Command::ContinueTurn => {
             turn.go_on_after_pause();

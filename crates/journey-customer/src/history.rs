@@ -2,11 +2,12 @@
 
 mod aggregate;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_types::{
-    AggregateId, CustomerEvent, Fingerprint, JourneyId, Sequence, TimeSpan, Timestamp,
+    AggregateId, CatalogRevision, CustomerEvent, Fingerprint, JourneyId, Sequence, TimeSpan,
+    Timestamp,
 };
 
 pub use self::aggregate::Aggregate;
@@ -79,9 +80,10 @@ pub enum HistoryFact {
 /// Events of one customer out of the archive, for aggregates that are new.
 #[derive(Debug, Clone, PartialEq)]
 pub struct EarlierEvents {
-    /// Which are filled.
-    pub aggregates: Arc<BTreeSet<AggregateId>>,
-    /// Each with the fact that accepted it. The newest comes first, also from one command to the
+    /// Which are filled, each with the revision that brought it.
+    pub aggregates: Arc<BTreeMap<AggregateId, CatalogRevision>>,
+    /// Each as of the identifier that it was sent for, with the fact that accepted it.
+    /// The newest comes first, also from one command to the
     /// next: an event that is passed over is never counted.
     pub events: Vec<(Sequence, CustomerEvent)>,
 }

@@ -13,9 +13,12 @@
 //!       ◄─────────── Return ─────────  its share, and its journeys as they stand now
 //! ```
 
+mod disown;
 mod fact;
 mod holdings;
 mod parcel;
+mod remains;
+mod rename;
 mod renumber;
 mod share;
 mod unite;
@@ -24,18 +27,21 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use journey_types::{
-    CustomerEvent, CustomerId, DefinitionVersion, EffectKey, JourneyId, Sequence, Timestamp,
+    AggregateId, CatalogRevision, CustomerEvent, CustomerId, DefinitionVersion, EffectKey,
+    JourneyId, Sequence, Timestamp,
 };
 
+pub use self::disown::Stretch;
 pub use self::fact::{IdentityChange, IdentityFact};
 pub use self::holdings::Holdings;
 pub use self::parcel::{Join, Parcel, ParcelBody, Transfer};
+pub use self::remains::Remains;
 pub use self::share::Share;
 pub(crate) use self::share::attribute;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 use crate::state::CustomerState;
-use crate::timeline::Happening;
+use crate::timeline::{Happening, Timeline};
 
 /// The trait that lists identifiers which may be this person's, and are not merged.
 pub const ALSO_KNOWN_AS: &str = "also_known_as";
@@ -64,9 +70,17 @@ pub struct Identity {
     pub moved_versions: Option<(Timestamp, BTreeSet<(JourneyId, DefinitionVersion)>)>,
     /// What an erasure has left.
     pub erasure: Erasure,
-    /// Identifiers that were split off and then erased, with the fact and the stamp up to which no file
-    /// may keep what came here under them.
-    pub disowned: BTreeMap<CustomerId, (Sequence, Timestamp)>,
+    /// Whether only its [`Remains`] are kept, under its pseudonym.
+    pub is_buried: bool,
+    /// Identifiers that were its members and have left, by a split or with all its holdings.
+    pub hosted: BTreeMap<CustomerId, Stretch>,
+    /// The pseudonyms of erased people that it had been one with: when it heard of that, and the stretch of
+    /// which no file may keep what was theirs.
+    pub disowned: BTreeMap<CustomerId, (Timestamp, Option<Stretch>)>,
+    /// What was published when holdings last left: they have counted for no later aggregate.
+    pub parted_at: CatalogRevision,
+    /// Down to which fact its events have followed them, for each new aggregate of that revision.
+    pub handed_on: BTreeMap<AggregateId, (CatalogRevision, Sequence)>,
 }
 
 /// Leads from a merged identifier to a stronger one.
@@ -97,6 +111,8 @@ pub struct Merges {
     pub awaited: BTreeMap<CustomerId, AwaitedMerge>,
     /// Customers that took the person's events until a split: an export and an erasure must reach them.
     pub split_from: BTreeSet<CustomerId>,
+    /// Whom members had been one with before they came here, and when: their messages may quote them.
+    pub split_off: BTreeMap<CustomerId, Stretch>,
 }
 
 /// An identifier of a person.
@@ -181,19 +197,28 @@ impl CustomerState {
             || self.identity.merges.members.contains_key(identifier)
     }
 
-    /// Whether it tells of the merge or the split of an identifier that is not hers any more.
+    /// Whether an event is hers still that she took in by this fact, and that was sent for that identifier.
     #[must_use]
-    pub fn is_of_another(&self, happening: &Happening) -> bool {
-        let named = happening.fields.get("identifier");
-        happening.kind == "identity" && named.is_some_and(|id| !self.owns_past_of(id))
+    pub fn keeps(&self, sent_for: &CustomerId, sequence: Sequence) -> bool {
+        let identity = &self.identity;
+        // A device that was split off and follows her later brings no past.
+        let has_left = identity.hosted.get(sent_for);
+        let has_left = has_left.is_some_and(|it| sequence <= it.through);
+        let member = identity.merges.members.get(sent_for);
+        *sent_for == self.key.customer || member.is_some_and(|it| it.has_past || !has_left)
     }
 
-    /// Leaves out of her timeline what may tell of somebody else. Its lines do
-    /// not say under which identifier an event came, so all go up to the latest split.
-    pub fn keep_own(&self, happenings: &mut Vec<Happening>) {
-        if let Some(last) = happenings.iter().rposition(|it| self.is_of_another(it)) {
-            happenings.drain(..=last);
+    /// Its happenings as a person may see them: without what may tell of somebody who was split off.
+    #[must_use]
+    pub fn happenings_for(&self, person: &Self, segments: &[Timeline]) -> Vec<Happening> {
+        let (mut state, mut segments) = (self.clone(), segments.to_vec());
+        for (id, stretch) in &self.identity.hosted {
+            if !person.owns_past_of(id.as_str()) {
+                let lines = segments.iter_mut().chain([&mut state.timeline]);
+                lines.for_each(|it| it.leave_out(stretch));
+            }
         }
+        state.happenings(&segments)
     }
 
     /// The key that an effect of this emitter has here.
@@ -225,6 +250,7 @@ impl Empty for Identity {
             emitters: BTreeMap::new(),
             awaited: BTreeMap::new(),
             split_from: BTreeSet::new(),
+            split_off: BTreeMap::new(),
         },
         speaker: None,
         outgoing: VecDeque::new(),
@@ -238,7 +264,11 @@ impl Empty for Identity {
             forgets_after: None,
             forgotten: None,
         },
+        is_buried: false,
+        hosted: BTreeMap::new(),
         disowned: BTreeMap::new(),
+        parted_at: CatalogRevision::new(0),
+        handed_on: BTreeMap::new(),
     };
 }
 
@@ -254,14 +284,19 @@ impl Measure for Merges {
             .awaited
             .values()
             .map(|it| RECORD_SIZE_BYTES + it.events.size_bytes());
-        let split_from = self.split_from.iter().map(|id| id.as_str().len());
+        let split_from = self.split_from.iter().chain(self.split_off.keys());
+        let split_from = split_from.map(|id| id.as_str().len());
         members.chain(awaited).chain(split_from).sum::<usize>() + self.own.size_bytes()
     }
 }
 
 impl Measure for Identity {
     fn size_bytes(&self) -> usize {
-        let n_records = 1 + self.received.len() + self.moved_effects.len() + self.disowned.len();
+        let n_records = 1
+            + self.received.len()
+            + self.moved_effects.len()
+            + self.handed_on.len()
+            + 2 * (self.hosted.len() + self.disowned.len());
         n_records * RECORD_SIZE_BYTES + self.merges.size_bytes() + self.outgoing.size_bytes()
     }
 }

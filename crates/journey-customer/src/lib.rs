@@ -103,7 +103,8 @@ pub use fact::{Fact, FactBody, InstanceRef};
 pub use history::{Aggregate, EarlierEvents, Feed, History, HistoryFact};
 pub use identity::{
     ALSO_KNOWN_AS, AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Join,
-    Link, Member, Merges, MovedEffect, OWN_SOURCE, Parcel, ParcelBody, Share, Transfer,
+    Link, Member, Merges, MovedEffect, OWN_SOURCE, Parcel, ParcelBody, Remains, Share, Stretch,
+    Transfer,
 };
 pub use incident::{
     Closing, DeadLetter, IncidentFact, Incidents, Parking, QuarantinedCommand, SetAside,

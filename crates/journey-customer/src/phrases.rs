@@ -300,12 +300,17 @@ pub(crate) enum Retention {
     Always,
 }
 
-/// How a line is kept, by the phrase that it begins with.
-pub(crate) fn retention(said: &[u8]) -> Retention {
+/// The kind of the phrase that a line begins with.
+pub(crate) fn kind_of(said: &[u8]) -> &'static str {
     let kind = said
         .first()
         .and_then(|first| PHRASES.get(usize::from(*first)));
-    match kind.map_or("", |(kind, _)| *kind) {
+    kind.map_or("", |(kind, _)| *kind)
+}
+
+/// How a line is kept.
+pub(crate) fn retention(said: &[u8]) -> Retention {
+    match kind_of(said) {
         "" | "event" | "trait" | "step" | "timer" => Retention::Never,
         "not_entered" | "condition" => Retention::UnlessRepeated,
         _ => Retention::Always,

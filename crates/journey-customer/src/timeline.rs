@@ -5,7 +5,8 @@
 //! a copy of its customer, would count each of them up and down.
 //!
 //! ```text
-//!   line: stamp (zigzag varint), sequence (varint), instance (0, or 1 and varint), length (varint), phrases
+//!   line: stamp (zigzag varint), sequence (varint), flags (1: an instance follows, 2: told for a merged
+//!   identifier), instance (varint), length (varint), phrases
 //! ```
 //!
 //! It is stored as it is packed: a customer read from its rows would else spend more on its lines
@@ -21,6 +22,7 @@ use journey_types::{InstanceNumber, Sequence, Timestamp};
 
 pub use self::happenings::{Happening, happening_kinds};
 pub use self::segment::{TimelineMarks, TimelineSegment};
+use crate::identity::Stretch;
 use crate::limits::TIMELINE_ENTRIES_MAX;
 use crate::phrases::{self, Phrase, Phrases};
 use crate::varint::{push_varint, take_varint, unzigzag, zigzag};
@@ -71,6 +73,7 @@ struct Line<'a> {
     stamp: Timestamp,
     sequence: Sequence,
     instance: Option<InstanceNumber>,
+    is_of_member: bool,
     said: &'a [u8],
 }
 
@@ -165,7 +168,7 @@ impl Timeline {
     ) {
         let mut said = Phrases::up_to(usize::MAX);
         said.say(Phrase::Text, &[text.into()]);
-        self.append(stamp, of, &said);
+        self.append(stamp, of, &said, false);
     }
 
     /// Adds a line; the oldest ones make room, and decisions among them are kept.
@@ -174,9 +177,31 @@ impl Timeline {
         stamp: Timestamp,
         of: (Sequence, Option<InstanceNumber>),
         said: &Phrases,
+        is_of_member: bool,
     ) {
         self.close_segment_if_due();
-        self.append(stamp, of, said);
+        self.append(stamp, of, said, is_of_member);
+    }
+
+    /// Leaves of a stretch only what the customer said under its own id: every other line may quote
+    /// somebody else. Of segments that lie in rows the replica takes care.
+    pub fn leave_out(&mut self, stretch: &Stretch) {
+        let (packed, n_closed) = (std::mem::take(&mut self.packed), self.marks.n_closed);
+        for (line_idx, (stays, line)) in (0..).zip(sift(&packed, stretch)) {
+            if stays {
+                self.packed.extend_from_slice(line);
+            } else {
+                self.n_entries -= 1;
+                self.marks.n_closed -= u8::from(line_idx < n_closed);
+            }
+        }
+        for segment in &mut self.unwritten {
+            let kept = sift(&segment.packed, stretch).filter(|(stays, _)| *stays);
+            let kept: Vec<u8> = kept.flat_map(|(_, line)| line).copied().collect();
+            if kept.len() < segment.packed.len() {
+                *segment = Arc::new(TimelineSegment::new(segment.number, kept));
+            }
+        }
     }
 
     fn append(
@@ -184,6 +209,7 @@ impl Timeline {
         stamp: Timestamp,
         (sequence, instance): (Sequence, Option<InstanceNumber>),
         said: &Phrases,
+        is_of_member: bool,
     ) {
         if self.is_empty() && self.marks.next_segment == 0 {
             self.marks.complete_since = stamp;
@@ -200,7 +226,8 @@ impl Timeline {
         self.packed.reserve(said.len() + 16);
         push_varint(&mut self.packed, zigzag(stamp.unix_ms()));
         push_varint(&mut self.packed, sequence.get());
-        push_varint(&mut self.packed, u64::from(instance.is_some()));
+        let flags = u64::from(instance.is_some()) | u64::from(is_of_member) << 1;
+        push_varint(&mut self.packed, flags);
         if let Some(instance) = instance {
             push_varint(&mut self.packed, instance.get());
         }
@@ -208,6 +235,18 @@ impl Timeline {
         self.packed.extend_from_slice(said);
         self.n_entries += 1;
     }
+}
+
+/// Each line as it is packed, and whether it stays when the stretch is left out.
+fn sift<'a>(mut rest: &'a [u8], stretch: &'a Stretch) -> impl Iterator<Item = (bool, &'a [u8])> {
+    std::iter::from_fn(move || {
+        let before = rest;
+        let line = take_line(&mut rest)?;
+        let is_told = ["note", "event", "trait", "consent"].contains(&phrases::kind_of(line.said));
+        let is_own = is_told && line.instance.is_none() && !line.is_of_member;
+        let stays = is_own || !stretch.holds(line.sequence, line.stamp);
+        Some((stays, &before[..before.len() - rest.len()]))
+    })
 }
 
 /// Takes a line off the front if it is one.
@@ -218,9 +257,10 @@ fn take_line<'a>(rest: &mut &'a [u8]) -> Option<Line<'a>> {
         return None;
     }
     let sequence = Sequence::new(take_varint(rest)?);
-    let instance = match take_varint(rest)? {
-        0 => None,
-        1 => Some(InstanceNumber::new(take_varint(rest)?)),
+    let flags = take_varint(rest)?;
+    let instance = match flags {
+        0 | 2 => None,
+        1 | 3 => Some(InstanceNumber::new(take_varint(rest)?)),
         _ => return None,
     };
     let length = usize::try_from(take_varint(rest)?).ok()?;
@@ -230,6 +270,7 @@ fn take_line<'a>(rest: &mut &'a [u8]) -> Option<Line<'a>> {
         stamp,
         sequence,
         instance,
+        is_of_member: flags > 1,
         said,
     })
 }

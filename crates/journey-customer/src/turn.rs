@@ -53,6 +53,7 @@ use crate::command::Reply;
 use crate::decide::{DecideContext, Decision};
 use crate::experiment::Tally;
 use crate::fact::{FactBody, InstanceRef};
+use crate::identity::{IdentityFact, Remains};
 use crate::instance::{Departure, Ending, Instance, InstanceFact, PositionRef};
 use crate::limits::ANSWER_WAIT_MIN;
 use crate::obstacle::UnmetCondition;
@@ -235,7 +236,10 @@ impl<'a> Turn<'a> {
     /// Records a fact and applies it at once. The first fact of a customer is that it was born.
     pub(crate) fn record(&mut self, body: impl Into<FactBody>) -> Sequence {
         let body = body.into();
-        if !matches!(body, FactBody::Born { .. }) {
+        if !matches!(
+            body,
+            FactBody::Born { .. } | FactBody::Identity(IdentityFact::Exhumed(_))
+        ) {
             self.be_born();
         }
         let traces = body.traces();
@@ -260,6 +264,8 @@ impl<'a> Turn<'a> {
         if self.state.last_sequence == Sequence::default() {
             let birth = self.context.birth;
             self.record(FactBody::Born { birth });
+        } else if self.state.identity.is_buried {
+            self.record(IdentityFact::Exhumed(Arc::new(Remains::of(&self.state))));
         }
     }
 

@@ -96,7 +96,15 @@ impl IdentityRules {
         named
     }
 
-    /// The identifier that an `identify` or `alias` names and does not join: a candidate.
+    /// Whether an `identify` or `alias` names another identifier and merges none.
+    #[must_use]
+    pub fn leaves_unmerged(&self, event: &CustomerEvent) -> bool {
+        event.other_identifier().is_some()
+            && (!self.verified.contains(&event.source) || self.named_by(event).is_empty())
+    }
+
+    /// The identifier that an `identify` or `alias` names and does not join: a candidate. A previous id
+    /// without a kind is one too, in case that there is a customer of that id.
     #[must_use]
     pub fn left_apart_by(&self, event: &CustomerEvent) -> Option<String> {
         let other = event.other_identifier()?;

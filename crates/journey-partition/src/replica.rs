@@ -23,6 +23,7 @@ mod cache;
 mod checkpoint;
 mod counts;
 mod erasures;
+mod graves;
 mod marked;
 mod parcels;
 mod place;
@@ -30,6 +31,7 @@ mod reads;
 mod remembered;
 mod rows;
 mod scan;
+mod shredding;
 mod snapshot;
 mod state_hash;
 mod timers;
@@ -56,11 +58,12 @@ use self::cache::{Body, CacheIdx, ReplicaCache};
 use self::checkpoint::Pass;
 pub use self::checkpoint::{CheckpointProgress, Checkpointer};
 use self::counts::Counts;
-pub use self::erasures::{ErasedCustomer, Erasures, Shredding};
+pub use self::erasures::{ErasedCustomer, Erasures};
 use self::place::Place;
 pub use self::remembered::Remembered;
 use self::rows::{Floor, Rows};
 pub use self::scan::ScannedState;
+pub use self::shredding::Shredding;
 pub(crate) use self::snapshot::MarkedSnapshot;
 use self::snapshot::Streams;
 pub use self::snapshot::{
@@ -320,7 +323,10 @@ impl Replica {
             }
         };
         self.cache.shrink();
-        let state = state.filter(|state| reads::was_born(state));
+        let state = match state.filter(|state| reads::was_born(state)) {
+            None if self.control.n_erasures > 0 => self.tombstone_of(customer)?,
+            state => state,
+        };
         Ok(Loaded { state, was_read })
     }
 

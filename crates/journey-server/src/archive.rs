@@ -2,6 +2,7 @@
 
 mod fill_requests;
 mod filling;
+mod owners;
 mod paced_reader;
 mod page;
 
@@ -98,10 +99,13 @@ pub(crate) async fn read(
     match node.reader_of(hop, partition).await? {
         Target::Here(handle) => {
             let archive = archive_of(node, &handle, query.through).await?;
-            Ok(node
-                .archive_reader
-                .read(move || query.page_of(&archive))
-                .await?)
+            let asked = query.clone();
+            let read = node.archive_reader.read(move || asked.page_of(&archive));
+            let (mut events, page) = read.await?;
+            if !request.as_taken {
+                owners::give_back(node, &handle, &mut events).await?;
+            }
+            Ok(query.answer(events, page))
         }
         Target::There(leader) => {
             let call = |channel| async {

@@ -8,7 +8,7 @@ use std::hash::Hasher as _;
 use siphasher::sip128::{Hasher128 as _, SipHasher24};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
-use crate::ids::{CustomerKey, EnrollmentId, EventId, JourneyId, SourceName};
+use crate::ids::{CustomerId, CustomerKey, EnrollmentId, EventId, JourneyId, SourceName};
 
 /// How many slots there are: the finest grain of placement, fixed for ever.
 pub const N_SLOTS: u16 = 4_096;
@@ -78,11 +78,58 @@ pub fn slot_of(key: &ClusterKey, customer: &CustomerKey) -> Slot {
 /// customers whose hashes meet.
 #[must_use]
 pub fn customer_hash(key: &ClusterKey, customer: &CustomerKey) -> u64 {
-    let parts = [
-        &key.0[..],
-        customer.workspace.as_str().as_bytes(),
-        customer.customer.as_str().as_bytes(),
-    ];
+    let id = customer.customer.as_str();
+    let (id, shift) = split_pseudonym(id).unwrap_or((id, 0));
+    hash_of(key, customer.workspace.as_str(), id).wrapping_add(shift)
+}
+
+/// What a pseudonym begins with. 32 hexadecimal digits of a keyed hash follow, and three that shift it into
+/// the slot of the id that it stands for.
+const PSEUDONYM_PREFIX: &str = "erased:";
+const PSEUDONYM_HASH_DIGITS: usize = 32;
+const PSEUDONYM_SHIFT_DIGITS: usize = 3;
+
+impl CustomerKey {
+    /// What stands for the customer once it is erased: an address of the same slot, which the id leads
+    /// to and which does not lead to the id.
+    #[must_use]
+    #[expect(clippy::missing_panics_doc, reason = "a short text is an id")]
+    pub fn pseudonym(&self, key: &ClusterKey) -> Self {
+        let workspace = self.workspace.as_str();
+        let mut hasher = SipHasher24::new_with_key(&key.0);
+        // No source is that long, so no fingerprint has this hash.
+        hasher.write(&(u64::MAX - 1).to_be_bytes());
+        hasher.write(&(workspace.len() as u64).to_be_bytes());
+        hasher.write(workspace.as_bytes());
+        hasher.write(self.customer.as_str().as_bytes());
+        let name = format!("{PSEUDONYM_PREFIX}{:032x}", hasher.finish128().as_u128());
+        let shift = customer_hash(key, self).wrapping_sub(hash_of(key, workspace, &name));
+        let id = format!("{name}{:03x}", shift % u64::from(N_SLOTS));
+        self.beside(&CustomerId::new(id).expect("a short text is an id"))
+    }
+}
+
+impl CustomerId {
+    /// Whether it has the form of a [`CustomerKey::pseudonym`].
+    #[must_use]
+    pub fn is_pseudonym(&self) -> bool {
+        split_pseudonym(self.as_str()).is_some()
+    }
+}
+
+fn split_pseudonym(id: &str) -> Option<(&str, u64)> {
+    let digits = id.strip_prefix(PSEUDONYM_PREFIX)?;
+    if digits.len() != PSEUDONYM_HASH_DIGITS + PSEUDONYM_SHIFT_DIGITS
+        || !digits.bytes().all(|it| it.is_ascii_hexdigit())
+    {
+        return None;
+    }
+    let (name, shift) = id.split_at(id.len() - PSEUDONYM_SHIFT_DIGITS);
+    Some((name, u64::from_str_radix(shift, 16).ok()?))
+}
+
+fn hash_of(key: &ClusterKey, workspace: &str, id: &str) -> u64 {
+    let parts = [&key.0[..], workspace.as_bytes(), id.as_bytes()];
     // In one go where the parts are short, as they nearly always are: three times as fast as piece
     // by piece.
     let mut joined = [0; 128];

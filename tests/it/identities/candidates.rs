@@ -33,7 +33,8 @@ async fn slips_and_shared_addresses_make_candidates_and_merge_nobody() -> anyhow
         ("5", "alias", r#"{"previous_id": "v"}"#, "anonymous:v"),
         ("6", "login", r#"{"email": "we@x.org"}"#, "email:we@x.org"),
     ] {
-        tell(&world.client, id, name, properties).await?;
+        let answer = tell(&world.client, id, name, properties).await?;
+        assert_eq!(answer.reason, "", "it is merged");
         said(&world.ctl, &["customer", "show", merged]).await?;
     }
     tell(&world.client, "7", "login", r#"{"email": "we@x.org"}"#).await?;

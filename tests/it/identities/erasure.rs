@@ -18,6 +18,10 @@ use crate::cluster_world::client_of;
 use crate::world::{publish, send};
 
 const PLANTED: &str = "Quetzalcoatl";
+/// Her identifiers are planted values too.
+const HER: &str = "email:ann@quetzal.example";
+const VISITOR: &str = "anonymous:quetzal";
+const HER_IDS: &str = "quetzal";
 const PARTITIONS: u32 = 2;
 
 fn open(data: &Path) -> anyhow::Result<DataFolder> {
@@ -34,7 +38,8 @@ fn rows_with(folder: &DataFolder, text: &str) -> anyhow::Result<Vec<(String, Vec
     for name in folder.state().tree_names() {
         for row in Scan::new(folder.state().tree(&name)?.as_ref(), Unbounded, Unbounded) {
             let (key, value) = row?;
-            found.extend(holds(&value, text).then(|| (name.clone(), key)));
+            let is_told = holds(&value, text) || holds(&key, text);
+            found.extend(is_told.then(|| (name.clone(), key)));
         }
     }
     Ok(found)
@@ -63,30 +68,37 @@ fn archive_has(folder: &DataFolder, text: &str) -> anyhow::Result<bool> {
     Ok(holds(&records, text))
 }
 
+/// Nothing that was planted reads, with the keys of the folder or without.
+fn expect_unreadable(data_dir: &Path) -> anyhow::Result<DataFolder> {
+    expect_silent_files(data_dir, &[PLANTED, HER_IDS])?;
+    let data = open(data_dir)?;
+    for text in [PLANTED, HER_IDS] {
+        assert_eq!(rows_with(&data, text)?, [], "{text}");
+        assert!(!archive_has(&data, text)?, "{text}");
+    }
+    Ok(data)
+}
+
 /// In traits, properties, rendered texts and decisions.
 async fn plant(client: &journey_client::Client) -> anyhow::Result<Vec<wire::EventResult>> {
     let planted = format!(r#"{{"name": "{PLANTED}"}}"#);
     let mut results = Vec::new();
-    for (id, name) in [
-        ("anonymous:1", "cart"),
-        ("anonymous:1", "seen"),
-        ("ann", "identify"),
-    ] {
+    for (id, name) in [(VISITOR, "cart"), (VISITOR, "seen"), (HER, "identify")] {
         results.push(tell(client, id, name, &planted).await?);
     }
-    tell(client, "ann", "login", r#"{"anonymous_id": "1"}"#).await?;
-    expect_person(client, "anonymous:1", ("ann", 1)).await?;
+    tell(client, HER, "login", r#"{"anonymous_id": "quetzal"}"#).await?;
+    expect_person(client, VISITOR, (HER, 1)).await?;
     tell(
         client,
-        "ann",
+        HER,
         "consent",
         &format!(r#"{{"purpose": "{PLANTED}", "granted": true}}"#),
     )
     .await?;
     for name in ["left"].into_iter().chain(["seen"; 20]) {
-        results.push(tell(client, "anonymous:1", name, &planted).await?);
+        results.push(tell(client, VISITOR, name, &planted).await?);
     }
-    expect_person(client, "anonymous:1", ("ann", 21)).await?;
+    expect_person(client, VISITOR, (HER, 21)).await?;
     Ok(results)
 }
 
@@ -121,7 +133,7 @@ async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow:
         !hers.is_empty() && archive_has(&open(&before)?, PLANTED)?,
         "the search finds what is there"
     );
-    said(&ctl, &["customer", "erase", "anonymous:1", "--yes"]).await?;
+    said(&ctl, &["customer", "erase", VISITOR, "--yes"]).await?;
     let pending = ctl.run(&["customer", "erasures"])?;
     assert!(
         pending.code == 1 && pending.stdout.contains("does not answer"),
@@ -135,14 +147,8 @@ async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow:
             .await?
             .starts_with("2 identifiers erased; ")
     );
-    for id in ["ann", "anonymous:1"] {
-        let late = tests::wait_until("an answer", || async {
-            send(&client, told(id, "seen", ""))
-                .await
-                .ok()
-                .filter(|it| !it.retry)
-        });
-        assert_eq!(late.await?.reason, "ERASED");
+    for id in [HER, VISITOR] {
+        expect_refused(&client, id).await?;
     }
     said(&ctl, &["audit", "verify"]).await?;
 
@@ -163,15 +169,23 @@ async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow:
     expect_tombstone_in_backup(&place, &key, &folder.path().join("restored")).await
 }
 
+/// A late event brings nobody back.
+async fn expect_refused(client: &journey_client::Client, id: &str) -> anyhow::Result<()> {
+    let late = tests::wait_until("an answer", || async {
+        let answer = send(client, told(id, "seen", "")).await;
+        answer.ok().filter(|it| !it.retry)
+    });
+    assert_eq!(late.await?.reason, "ERASED");
+    Ok(())
+}
+
 /// Of a node that was killed: nothing of her reads, and the bystander does.
 fn expect_gone(
     data_dir: &Path,
     hers: &[wire::EventResult],
     bystander: &wire::EventResult,
 ) -> anyhow::Result<()> {
-    expect_silent_files(data_dir, &[PLANTED])?;
-    let data = open(data_dir)?;
-    assert!(rows_with(&data, PLANTED)?.is_empty() && !archive_has(&data, PLANTED)?);
+    let data = expect_unreadable(data_dir)?;
     let is_in_log = |it: &wire::EventResult| {
         let group = GroupId::of_partition(PartitionId::new(it.partition));
         data.keys().log_entry(group.get(), it.index).is_some()
@@ -185,7 +199,7 @@ fn expect_gone(
 async fn expect_tombstone_in_backup(place: &str, key: &str, data: &Path) -> anyhow::Result<()> {
     let restored = restore(place, key, data)?;
     assert_eq!(restored.code, 0, "{restored:?}");
-    assert_eq!(rows_with(&open(data)?, PLANTED)?, []);
+    drop(expect_unreadable(data)?);
     let programs = crate::world::programs();
     let node = NodeProcess::start(&programs, data, &[])?;
     let (client, ctl) = (
@@ -194,11 +208,104 @@ async fn expect_tombstone_in_backup(place: &str, key: &str, data: &Path) -> anyh
     );
     expect_person(&client, "bob", ("bob", 1)).await?;
     assert!(
-        ctl.run(&["customer", "show", "ann"])?
+        ctl.run(&["customer", "show", HER])?
             .stderr
             .contains("it was erased")
     );
-    said(&ctl, &["customer", "readmit", "ann"]).await?;
-    tell(&client, "ann", "seen", "").await?;
-    expect_person(&client, "ann", ("ann", 1)).await.map(drop)
+    said(&ctl, &["customer", "readmit", HER]).await?;
+    tell(&client, HER, "seen", "").await?;
+    expect_person(&client, HER, (HER, 1)).await.map(drop)
+}
+
+/// One node with its clients.
+struct Shop {
+    node: NodeProcess,
+    client: journey_client::Client,
+    ctl: Ctl,
+}
+
+impl Shop {
+    async fn start(programs: &tests::Programs, data: &Path) -> anyhow::Result<Self> {
+        let node = NodeProcess::start(programs, data, &["--partitions", "2"])?;
+        let client = journey_client::Client::connect(node.address()).await?;
+        let ctl = Ctl::new(programs, node.address());
+        Ok(Self { node, client, ctl })
+    }
+
+    fn back_up(&self, how: &[&str]) -> anyhow::Result<String> {
+        let created = self.ctl.json(&[&["backup", "create"], how].concat())?;
+        Ok(created["name"].as_str().unwrap().to_owned())
+    }
+
+    /// He has his traits and his timeline, and she does not come back.
+    async fn expect_him_alone(&self) -> anyhow::Result<()> {
+        let him = expect_person(&self.client, "bob", ("bob", 1)).await?;
+        assert!(him.identifiers.is_empty());
+        let timeline = said(&self.ctl, &["customer", "timeline", "bob"]).await?;
+        assert!(
+            timeline.contains("Before") && timeline.contains("Meanwhile"),
+            "{timeline}"
+        );
+        expect_refused(&self.client, HER).await
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn whom_she_was_split_from_keeps_nothing_of_her_and_all_of_his_own_in_every_backup()
+-> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let (programs, key) = with_key(folder.path())?;
+    let place = folder.path().join("backups").display().to_string();
+    let programs = programs.with_environment("JOURNEY__BACKUP__TO", &place);
+    let mut shop = Shop::start(&programs, &folder.path().join("data")).await?;
+    let (client, ctl) = (&shop.client, &shop.ctl);
+    publish(client, SHOP).await?;
+    plant(client).await?;
+    tell(client, "bob", "seen", r#"{"when": "Before"}"#).await?;
+    tell(client, "bob", "cart", "").await?;
+    said(ctl, &["customer", "merge", HER, "bob"]).await?;
+    tell(
+        client,
+        VISITOR,
+        "seen",
+        &format!(r#"{{"of": "{PLANTED}"}}"#),
+    )
+    .await?;
+    expect_person(client, HER, ("bob", 23)).await?;
+    tell(client, "bob", "identify", r#"{"when": "Meanwhile"}"#).await?;
+    // His own message is written with her name.
+    tell(client, "bob", "left", "").await?;
+    let merged = shop.back_up(&[])?;
+    said(ctl, &["customer", "split", HER]).await?;
+    let split = shop.back_up(&["--incremental"])?;
+    said(ctl, &["customer", "erase", HER, "--yes"]).await?;
+    let erased = shop.back_up(&["--incremental"])?;
+    said(ctl, &["backup", "verify", &place, "--key-file", &key]).await?;
+    let status = said(ctl, &["customer", "erasures", "--wait"]).await?;
+    assert!(status.starts_with("2 identifiers erased; "), "{status}");
+    shop.expect_him_alone().await?;
+    shop.node.kill()?;
+    drop(expect_unreadable(shop.node.data_dir())?);
+
+    for name in [merged, split, erased] {
+        let data = folder.path().join(&name);
+        let mut restore = programs.command("journeyd");
+        restore.args([
+            "restore",
+            "--from",
+            &place,
+            "--key-file",
+            &key,
+            "--backup",
+            &name,
+        ]);
+        let restored = restore.arg("--data-dir").arg(&data).output()?;
+        assert!(restored.status.success(), "{restored:?}");
+        drop(expect_unreadable(&data)?);
+        Shop::start(&crate::world::programs(), &data)
+            .await?
+            .expect_him_alone()
+            .await?;
+    }
+    Ok(())
 }

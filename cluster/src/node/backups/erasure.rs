@@ -35,10 +35,14 @@ impl Backups {
         erased: Vec<ErasedCustomer>,
     ) -> Result<(), ServerError> {
         let BackupPlace { store, key } = BackupPlace::of(&self.config, place.clone())?;
+        let Some(cluster_key) = self.metadata.current().identity().map(|it| it.key) else {
+            return Ok(());
+        };
         // One that has another key does not keep the others from it.
         let mut outcome = Ok(());
         for manifest in self.of_cluster(place).await? {
-            outcome = outcome.and(erase_from(&store, &manifest, &key, &erased).await);
+            outcome =
+                outcome.and(erase_from(&store, &manifest, (&key, cluster_key), &erased).await);
         }
         outcome.map_err(|error| refused(with_sources(&error)))
     }

@@ -4,7 +4,7 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use journey_backup::{BackupError, BackupFile, BackupName, BackupWriter, MarkedPartition};
 use journey_proto::v1 as wire;
-use journey_types::{PartitionId, with_sources};
+use journey_types::{ClusterKey, PartitionId, with_sources};
 use tokio::sync::mpsc;
 
 use super::marked_partition::Chunks;
@@ -28,7 +28,7 @@ pub(super) enum WriteFault {
 
 /// Writes the partitions and tells of each.
 pub(super) async fn write(
-    writer: &BackupWriter,
+    writer: (&BackupWriter, ClusterKey),
     partitions: Vec<(PartitionId, Chunks)>,
     progress: mpsc::Sender<wire::BackupProgress>,
 ) -> Result<(Vec<MarkedPartition>, Vec<BackupFile>), WriteFault> {
@@ -54,11 +54,11 @@ pub(super) async fn write(
 }
 
 async fn write_one(
-    writer: &BackupWriter,
+    (writer, cluster_key): (&BackupWriter, ClusterKey),
     partition: PartitionId,
     mut chunks: Chunks,
 ) -> Result<(BackupFile, MarkedPartition), WriteFault> {
-    let mut file = writer.partition(partition).await?;
+    let mut file = writer.partition(partition, cluster_key).await?;
     while let Some(chunk) = chunks.recv().await {
         let chunk = chunk.map_err(|reason| WriteFault::Partition { partition, reason })?;
         file.take(&chunk).await?;

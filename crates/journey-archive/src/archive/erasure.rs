@@ -3,12 +3,12 @@
 
 use std::fs::{self, File};
 
+use journey_partition::Erasures;
 use journey_storage::sync_folder;
 use journey_types::Lsn;
 
 use super::Archive;
 use crate::error::{ArchiveError, failed};
-use crate::page::Erased;
 use crate::segment::{Phase, Segment, SegmentFile, replace, shred};
 
 /// Says how many erasures of the partition no segment knows of any more.
@@ -25,18 +25,12 @@ impl Archive {
         text.parse().unwrap_or_default()
     }
 
-    /// Removes each customer's events up to her fact, or those of them that were sent for one identifier; that
-    /// makes so many erasures. Reads all of the archive, and asks `goes_on` before each segment. The replica's
-    /// floor must lie behind these facts.
+    /// Removes the events of erased people. Reads all of the archive, and asks `goes_on` before each segment.
+    /// The replica's floor must lie behind their erasures.
     ///
     /// # Errors
     /// When the disk fails, or a segment is damaged.
-    pub fn erase(
-        &self,
-        n_erasures: u64,
-        erased: &Erased,
-        goes_on: impl Fn() -> bool,
-    ) -> Result<(), ArchiveError> {
+    pub fn erase(&self, erased: &Erasures, goes_on: impl Fn() -> bool) -> Result<(), ArchiveError> {
         self.sync()?;
         let contents = self.contents.lock();
         let (starts, n_inserted): (Vec<Lsn>, _) = (
@@ -55,7 +49,7 @@ impl Archive {
         let (contents, mark) = (self.contents.lock(), self.folder.join(MARK));
         if contents.n_inserted == n_inserted && !contents.is_removed {
             let written = fs::create_dir_all(&self.folder)
-                .and_then(|()| fs::write(&mark, n_erasures.to_string()));
+                .and_then(|()| fs::write(&mark, erased.n.to_string()));
             written.map_err(failed("writing", &mark))?;
         }
         Ok(())
@@ -80,7 +74,7 @@ impl Archive {
             .transpose()
     }
 
-    fn holds_any(&self, start: Lsn, erased: &Erased) -> Result<bool, ArchiveError> {
+    fn holds_any(&self, start: Lsn, erased: &Erasures) -> Result<bool, ArchiveError> {
         let Some(file) = self.open_segment(start)? else {
             return Ok(false);
         };
@@ -93,7 +87,7 @@ impl Archive {
         Ok(false)
     }
 
-    fn write_anew(&self, start: Lsn, erased: &Erased) -> Result<(), ArchiveError> {
+    fn write_anew(&self, start: Lsn, erased: &Erasures) -> Result<(), ArchiveError> {
         if let Some(growing) = self
             .contents
             .lock()

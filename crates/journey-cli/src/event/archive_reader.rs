@@ -78,6 +78,7 @@ impl ArchiveReader {
                 until: until.map(timestamp_to_wire),
                 names: selection.names.clone(),
                 customer_id: selection.customer.clone().unwrap_or_default(),
+                as_taken: false,
             }),
         });
         let mut reader = Self {

@@ -453,6 +453,7 @@ pub(crate) fn control() -> BoxedStrategy<Control> {
             |(session, next_batch, stamp, catalog_revision, catalog_digest, sums, met, waves)| {
                 Control {
                     n_erasures: 0,
+                    n_erased: 0,
                     session,
                     next_batch,
                     stamp,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_customer::{
     AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Join, Link, Member,
-    Merges, MovedEffect, Parcel, ParcelBody, Share, Transfer,
+    Merges, MovedEffect, Parcel, ParcelBody, Remains, Share, Stretch, Transfer,
 };
 
 use crate::error::CodecError;
@@ -48,6 +48,7 @@ macro_rules! self_contained {
 
 self_contained!(Parcel, Holdings);
 shared!(Share);
+shared!(Remains);
 
 kinds! { IdentityFact as "Fact" {
     units {
@@ -56,6 +57,8 @@ kinds! { IdentityFact as "Fact" {
     newtypes {
         71 => Sent,
         82 => ErasureSet,
+        121 => Buried,
+        122 => Exhumed,
     }
     structs {
         72 => ResendArmed as "ResendArmed" {
@@ -102,6 +105,10 @@ kinds! { IdentityFact as "Fact" {
         },
         120 => Disowned as "Disowned" {
             1 => identifiers,
+            2 => named,
+        },
+        123 => HandedOn as "HandedOn" {
+            1 => down_to,
         },
     }
 }}
@@ -141,7 +148,27 @@ message! { Identity as "Identity" {
     7 => moved_effects,
     8 => moved_versions,
     9 => erasure,
-    10 => disowned,
+    11 => is_buried,
+    12 => hosted,
+    13 => disowned,
+    14 => parted_at,
+    15 => handed_on,
+}}
+
+message! { Stretch as "Stretch" {
+    1 => since,
+    2 => until,
+    3 => through,
+}}
+
+message! { Remains as "Remains" {
+    1 => birth,
+    2 => next_instance,
+    3 => next_id_segment,
+    4 => operation,
+    5 => erasure,
+    6 => received,
+    7 => moved_versions,
 }}
 
 message! { Merges as "Merges" {
@@ -150,6 +177,7 @@ message! { Merges as "Merges" {
     3 => emitters,
     4 => awaited,
     5 => split_from,
+    6 => split_off,
 }}
 
 message! { Member as "Member" {
@@ -262,8 +290,13 @@ kinds! { ParcelBody as "ParcelBody" {
         15 => Delivered as "DeliveredParcels" {
             1 => numbers,
         },
-        16 => Disown as "Disowned" {
+        16 => Disown as "Disown" {
             1 => identifiers,
+        },
+        17 => Earlier as "EarlierEvents" {
+            1 => member,
+            2 => is_of_its_past,
+            3 => counted,
         },
     }
 }}

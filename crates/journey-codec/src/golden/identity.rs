@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    AwaitedMerge, Erasure, FactBody, Holdings, Identity, IdentityChange, IdentityFact, IngestMode,
-    Join, Link, Member, Merges, MovedEffect, Outcome, Parcel, ParcelBody, ProfileFact, Share,
-    Transfer,
+    AwaitedMerge, Erasure, FactBody, Feed, Holdings, Identity, IdentityChange, IdentityFact,
+    IngestMode, Join, Link, Member, Merges, MovedEffect, Outcome, Parcel, ParcelBody, ProfileFact,
+    Remains, Share, Stretch, Transfer,
 };
 use journey_proto::durable;
-use journey_types::{CatalogRevision, ConditionId, EffectKey, Fingerprint, Sequence};
+use journey_types::{AggregateId, CatalogRevision, ConditionId, EffectKey, Fingerprint, Sequence};
 
 use super::facts::enrollment;
 use super::rows::{customer, running};
@@ -19,6 +19,20 @@ use crate::{decode_entry, encode_entry, stored};
 
 const NUMBER: Sequence = Sequence::new(7);
 const ID: Fingerprint = Fingerprint::from_bytes([3; 16]);
+const FEED: Feed = Feed {
+    aggregate: AggregateId::new(4),
+    window_max: None,
+    amount_nanos: 5,
+    since: None,
+};
+
+fn stretch() -> Stretch {
+    Stretch {
+        since: at(1),
+        until: at(2),
+        through: NUMBER,
+    }
+}
 
 fn share() -> Arc<Share> {
     let mut share = Share {
@@ -50,6 +64,7 @@ fn merges() -> Merges {
         emitters: [(1, id("a"))].into(),
         awaited: [(id("c"), awaited)].into(),
         split_from: [id("d")].into(),
+        split_off: [(id("g"), stretch())].into(),
     }
 }
 
@@ -75,7 +90,7 @@ fn parcel(body: ParcelBody) -> Arc<Parcel> {
     })
 }
 
-fn bodies() -> [ParcelBody; 16] {
+fn bodies() -> [ParcelBody; 17] {
     let transfer = |holdings| {
         Box::new(Transfer {
             holdings,
@@ -130,6 +145,11 @@ fn bodies() -> [ParcelBody; 16] {
         ParcelBody::Disown {
             identifiers: vec![id("a")],
         },
+        ParcelBody::Earlier {
+            member: id("a"),
+            is_of_its_past: true,
+            counted: vec![(at(1), vec![FEED])],
+        },
         ParcelBody::Readmit,
         ParcelBody::Import {
             origin: "there".to_owned(),
@@ -139,6 +159,18 @@ fn bodies() -> [ParcelBody; 16] {
             numbers: vec![NUMBER],
         },
     ]
+}
+
+fn remains() -> Arc<Remains> {
+    Arc::new(Remains {
+        birth: customer().birth,
+        next_instance: instance().number,
+        next_id_segment: 2,
+        operation: 3,
+        erasure: identity().erasure,
+        received: identity().received,
+        moved_versions: identity().moved_versions,
+    })
 }
 
 fn identity() -> Identity {
@@ -168,7 +200,11 @@ fn identity() -> Identity {
             forgets_after: Some(NUMBER),
             forgotten: Some((NUMBER, at(7))),
         },
-        disowned: [(id("e"), (NUMBER, at(8)))].into(),
+        is_buried: true,
+        hosted: [(id("f"), stretch())].into(),
+        disowned: [(id("e"), (at(8), Some(stretch())))].into(),
+        parted_at: CatalogRevision::new(2),
+        handed_on: [(AggregateId::new(4), (CatalogRevision::new(3), NUMBER))].into(),
     }
 }
 
@@ -207,8 +243,14 @@ pub(super) fn facts() -> Vec<FactBody> {
         IdentityFact::EventMissed { event: event() },
         IdentityFact::ErasureSet(identity().erasure),
         IdentityFact::Forgotten,
+        IdentityFact::Buried(remains()),
+        IdentityFact::Exhumed(remains()),
         IdentityFact::Disowned {
             identifiers: vec![id("a")],
+            named: [(id("b"), id("a"))].into(),
+        },
+        IdentityFact::HandedOn {
+            down_to: identity().handed_on,
         },
         IdentityFact::Changed {
             change: IdentityChange::Merged,

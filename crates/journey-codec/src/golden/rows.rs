@@ -237,6 +237,7 @@ fn quarantine(state: &mut CustomerState) {
 pub(super) fn control() -> Control {
     Control {
         n_erasures: 0,
+        n_erased: 0,
         session: SessionId::new(11),
         next_batch: BatchNumber::new(3),
         stamp: at(1_700_000_000_500),

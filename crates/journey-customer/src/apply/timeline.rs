@@ -22,7 +22,8 @@ pub(super) fn remember(state: &mut CustomerState, fact: &Fact) {
     let mut said = Phrases::up_to(TIMELINE_LINE_SIZE_BYTES_MAX);
     printer::tell(&fact.body, &mut said);
     let of = (fact.sequence, instance);
-    state.timeline.push(fact.stamp, of, &said);
+    let is_of_member = state.identity.speaker.is_some();
+    state.timeline.push(fact.stamp, of, &said, is_of_member);
 }
 
 /// Whether the fact is a return among others, which would push everything else out: of those in a

@@ -44,10 +44,10 @@ const ERASED: &str = "(erased)";
 
 impl Obstacles {
     /// Takes out her name, and the reasons that may quote her data; answers whether there was any.
-    pub(super) fn forget(&mut self, customer: &CustomerKey) -> bool {
+    pub(super) fn forget(&mut self, is_erased: impl Fn(&CustomerKey) -> bool) -> bool {
         let hers: Vec<_> = self
             .kept
-            .extract_if(.., |_, met| met.customer == *customer)
+            .extract_if(.., |_, met| is_erased(&met.customer))
             .collect();
         let was_one = !hers.is_empty();
         for (mut obstacle, mut met) in hers {

@@ -2,44 +2,40 @@
 
 use journey_types::{Sequence, StoredFormat};
 
-use crate::command::Reply;
-use crate::history::{EarlierEvents, Feed, HistoryFact};
+use crate::command::{Rejection, Reply};
+use crate::history::{EarlierEvents, Feed};
 use crate::turn::Turn;
 
 /// An aggregate holds every event from some fact on, and takes only those before it: whatever is
 /// sent again, or was counted as it came, changes nothing.
-pub(super) fn decide(turn: &mut Turn<'_>, earlier: &EarlierEvents) -> Reply {
-    let last = turn.state().last_sequence;
-    if turn.context.stored_format < StoredFormat::FILLED_AGGREGATES {
-        return Reply::Continued;
+pub(super) fn decide(turn: &mut Turn<'_>, earlier: &EarlierEvents) -> Result<Reply, Rejection> {
+    let state = turn.state();
+    let (last, erasure) = (state.last_sequence, state.identity.erasure);
+    if turn.context.stored_format < StoredFormat::FILLED_AGGREGATES || erasure.is_tombstone {
+        return Ok(Reply::Continued);
     }
-    let forgotten = turn
-        .state()
-        .identity
-        .erasure
-        .forgotten
-        .map(|(through, _)| through);
-    for (sequence, event) in earlier
-        .events
-        .iter()
+    let forgotten = erasure.forgotten.map(|(through, _)| through);
+    let events = earlier.events.iter();
+    let (own, of_others): (Vec<_>, Vec<_>) = events
         .filter(|(it, _)| Some(*it) > forgotten && *it <= last)
-    {
+        .partition(|(it, event)| state.is_person() && state.keeps(&event.customer.customer, *it));
+    for (sequence, event) in own {
         let feeds = turn.feeds(event).into_iter();
         let feeds = feeds.filter(|feed| {
-            earlier.aggregates.contains(&feed.aggregate) && lacks(turn, feed, *sequence)
+            earlier.aggregates.contains_key(&feed.aggregate) && lacks(turn, feed, *sequence)
         });
         let since = Some(*sequence);
         let feeds: Vec<Feed> = feeds.map(|feed| Feed { since, ..feed }).collect();
         if !feeds.is_empty() {
-            let occurred_at = event.occurred_at;
-            turn.record(HistoryFact::EarlierEventCounted { occurred_at, feeds });
+            turn.count_earlier(&event.customer.customer, event.occurred_at, feeds);
         }
     }
     if turn.state().last_sequence > last {
         // What the past makes true was true when it was published, and lets nobody in.
         turn.note_conditions_not_due();
     }
-    Reply::Continued
+    turn.hand_on(earlier, &of_others)?;
+    Ok(Reply::Continued)
 }
 
 fn lacks(turn: &Turn<'_>, feed: &Feed, sequence: Sequence) -> bool {

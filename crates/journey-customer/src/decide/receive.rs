@@ -94,10 +94,12 @@ fn open(turn: &mut Turn<'_>, body: &ParcelBody) -> Result<(), Rejection> {
         ParcelBody::Erase if turn.state().identity.erasure.is_tombstone => {}
         ParcelBody::Erase => turn.erase(),
         ParcelBody::Forget { link } => turn.forget(*link),
-        ParcelBody::Disown { identifiers } => {
-            let identifiers = identifiers.clone();
-            turn.record(IdentityFact::Disowned { identifiers });
-        }
+        ParcelBody::Earlier {
+            member,
+            is_of_its_past,
+            counted,
+        } => turn.take_earlier((member, *is_of_its_past), counted),
+        ParcelBody::Disown { identifiers } => return turn.disown(identifiers),
         ParcelBody::Readmit => return turn.readmit(),
         ParcelBody::Import { origin, share } => return turn.import(origin, share),
         ParcelBody::Delivered { numbers } => turn.note_delivered(numbers),

@@ -1,13 +1,15 @@
 //! The facts of merges, splits and erasures, and what they do to the state.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_types::{
-    CustomerEvent, CustomerId, Fingerprint, InstanceNumber, Sequence, StepId, Timestamp,
+    AggregateId, CatalogRevision, CustomerEvent, CustomerId, Fingerprint, InstanceNumber, Sequence,
+    StepId, Timestamp,
 };
 
-use super::{Erasure, Holdings, Identity, Link, MovedEffect, Parcel};
+use super::disown::{Named, forget_names};
+use super::{Erasure, Holdings, Identity, Link, Merges, MovedEffect, Parcel, Remains, Stretch};
 use crate::frozen::{MOVED_EFFECTS_MAX, SENDERS_MAX};
 use crate::{Count, CustomerState, InstanceRef, Instances, Timeline, Traces};
 
@@ -86,11 +88,23 @@ pub enum IdentityFact {
     ErasureSet(Erasure),
     /// From here on no file may keep anything that the customer's earlier facts told.
     Forgotten,
+    /// From here on no file may keep its id either. It carries all that is left, since replicas write the
+    /// rows of the id and of the pseudonym at different times.
+    Buried(Arc<Remains>),
+    /// A turn begins for one that is buried, of which a replica may have no row.
+    Exhumed(Arc<Remains>),
     /// From here on no file may keep what came to this customer under identifiers that were split off,
-    /// and are erased now. The timeline goes as a whole: its lines do not say whose they are.
+    /// and are erased now. Without any: it has told others so.
     Disowned {
-        /// Which.
+        /// Their pseudonyms.
         identifiers: Vec<CustomerId>,
+        /// Those that it knew by name, with their pseudonyms.
+        named: BTreeMap<CustomerId, CustomerId>,
+    },
+    /// Events that are another customer's by now were sent on, for new aggregates.
+    HandedOn {
+        /// As [`Identity::handed_on`].
+        down_to: BTreeMap<AggregateId, (CatalogRevision, Sequence)>,
     },
     /// Tells people what the facts around it do.
     Changed {
@@ -152,6 +166,9 @@ impl IdentityFact {
             | Self::Awaited { .. }
             | Self::ErasureSet(_)
             | Self::Disowned { .. }
+            | Self::Buried(_)
+            | Self::Exhumed(_)
+            | Self::HandedOn { .. }
             | Self::Forgotten => Traces::new(),
         }
     }
@@ -199,14 +216,11 @@ impl IdentityFact {
                     .for_each(|it| it.events.push(Arc::clone(event)));
             }
             Self::ErasureSet(erasure) => identity.erasure = *erasure,
-            Self::Forgotten => {
-                identity.erasure.forgets_after = None;
-                identity.erasure.forgotten = Some((state.last_sequence, stamp));
-                identity.moved_effects.clear();
-                identity.disowned.clear();
-                state.timeline = Timeline::default();
-            }
-            Self::Disowned { identifiers } => disown(state, identifiers),
+            Self::Forgotten => forget(state),
+            Self::Buried(remains) => reduce_to(state, remains, true),
+            Self::Exhumed(remains) => reduce_to(state, remains, false),
+            Self::Disowned { identifiers, named } => disown(state, identifiers, named),
+            Self::HandedOn { down_to } => identity.handed_on.clone_from(down_to),
             Self::InstanceTransferred { .. } | Self::Changed { .. } => {}
         }
     }
@@ -224,11 +238,32 @@ fn receive(identity: &mut Identity, sender: u64, newest: (Sequence, Timestamp)) 
     }
 }
 
-fn disown(state: &mut CustomerState, identifiers: &[CustomerId]) {
-    let through = (state.last_sequence, state.stamp);
-    let disowned = identifiers.iter().map(|id| (id.clone(), through));
-    state.identity.disowned.extend(disowned);
+fn forget(state: &mut CustomerState) {
+    let identity = &mut *state.identity;
+    identity.erasure.forgets_after = None;
+    identity.erasure.forgotten = Some((state.last_sequence, state.stamp));
+    identity.moved_effects.clear();
+    identity.hosted.clear();
+    identity.disowned.clear();
     state.timeline = Timeline::default();
+}
+
+fn reduce_to(state: &mut CustomerState, remains: &Remains, is_buried: bool) {
+    *state = remains.tombstone(state.key.clone(), (state.last_sequence, state.stamp));
+    state.identity.is_buried = is_buried;
+}
+
+fn disown(state: &mut CustomerState, pseudonyms: &[CustomerId], named: &Named) {
+    let identity = &mut *state.identity;
+    for pseudonym in pseudonyms {
+        identity.disowned.entry(pseudonym.clone()).or_default().0 = state.stamp;
+    }
+    for (id, pseudonym) in named {
+        let (_, stretch) = identity.disowned.entry(pseudonym.clone()).or_default();
+        let both = stretch.iter().chain(identity.hosted.get(id));
+        *stretch = both.copied().reduce(Stretch::with);
+    }
+    forget_names(state, named);
 }
 
 fn send(identity: &mut Identity, parcel: &Arc<Parcel>) {
@@ -236,6 +271,7 @@ fn send(identity: &mut Identity, parcel: &Arc<Parcel>) {
     let Some(holdings) = parcel.body.holdings() else {
         return;
     };
+    identity.parted_at = parcel.revision;
     let moved = &mut identity.moved_effects;
     moved.extend(holdings.open_effects().into_iter().filter_map(|key| {
         let emitter = holdings.merges.emitters.get(&key.origin)?.clone();
@@ -266,7 +302,30 @@ fn deliver(identity: &mut Identity, numbers: &[Sequence], stamp: Timestamp) {
     identity.resend_at = None;
 }
 
-fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
+/// Notes the members that these merges lack.
+fn note_hosted(state: &mut CustomerState, next: &Merges) {
+    let (until, through) = (state.stamp, state.last_sequence);
+    let Identity { merges, hosted, .. } = &mut *state.identity;
+    for id in merges
+        .members
+        .keys()
+        .filter(|id| !next.members.contains_key(*id))
+    {
+        // It came with the last member on its way here.
+        let way = merges.way_of(id).filter_map(|id| merges.members.get(id));
+        let since = way.last().map_or(until, |it| it.since);
+        let stretch = Stretch {
+            since,
+            until,
+            through,
+        };
+        let known = hosted.entry(id.clone()).or_insert(stretch);
+        *known = known.with(stretch);
+    }
+}
+
+pub(super) fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
+    note_hosted(state, &holdings.merges);
     let open = holdings.open_effects();
     let Holdings {
         profile,

@@ -154,6 +154,10 @@ impl Holdings {
         self.merges.set_own(own);
         self.merges.awaited.append(&mut other.merges.awaited);
         self.merges.split_from.append(&mut other.merges.split_from);
+        for (id, stretch) in std::mem::take(&mut other.merges.split_off) {
+            let known = self.merges.split_off.entry(id).or_insert(stretch);
+            *known = known.with(stretch);
+        }
         self.unite(other);
         self.mend_instances();
     }
@@ -177,6 +181,7 @@ impl Holdings {
         let its_own = members.remove(member).and_then(|it| it.share);
         gone.merges.members = members;
         gone.merges.split_from = split_from;
+        gone.merges.split_off.clone_from(&self.merges.split_off);
         gone.merges
             .set_own(its_own.map(Arc::unwrap_or_clone).unwrap_or_default());
         gone.merges.emitters.clone_from(&self.merges.emitters);
@@ -299,7 +304,10 @@ impl Merges {
     }
 
     /// A member and those that its links lead to, the person last.
-    fn way_of<'m>(&'m self, member: &'m CustomerId) -> impl Iterator<Item = &'m CustomerId> {
+    pub(super) fn way_of<'m>(
+        &'m self,
+        member: &'m CustomerId,
+    ) -> impl Iterator<Item = &'m CustomerId> {
         // Ends: every link leads to a stronger identifier.
         std::iter::successors(Some(member), |id| self.members.get(*id).map(|it| &it.via))
     }

@@ -10,6 +10,7 @@ use journey_types::{
 use super::{Holdings, Share};
 use crate::command::{Command, IngestMode, Outcome};
 use crate::entry::Enrollment;
+use crate::history::Feed;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
 /// Goes from one customer to another of the same workspace, at least once and in order.
@@ -99,9 +100,18 @@ pub enum ParcelBody {
         /// By which link, unless that has ended.
         link: Option<Sequence>,
     },
-    /// A person was erased who had been split off from the receiver.
+    /// What events out of the archive add to new aggregates.
+    Earlier {
+        /// The identifier that they were sent for.
+        member: CustomerId,
+        /// Whether they are only for who has the past of that identifier.
+        is_of_its_past: bool,
+        /// When each occurred, and what it feeds.
+        counted: Vec<(Timestamp, Vec<Feed>)>,
+    },
+    /// A person was erased who had been one with the receiver until a split.
     Disown {
-        /// Her identifiers.
+        /// The pseudonyms of her identifiers.
         identifiers: Vec<CustomerId>,
     },
     /// A request: an erased identifier takes events again.
@@ -206,6 +216,7 @@ impl ParcelBody {
             Self::Merge { .. }
                 | Self::Event { .. }
                 | Self::Enroll { .. }
+                | Self::Earlier { .. }
                 | Self::Unlink { .. }
                 | Self::Leave(_)
                 | Self::Erase
@@ -227,6 +238,7 @@ impl ParcelBody {
             Self::Return(_) => "return",
             Self::Erase => "erase",
             Self::Forget { .. } => "forget",
+            Self::Earlier { .. } => "earlier",
             Self::Disown { .. } => "disown",
             Self::Readmit => "readmit",
             Self::Import { .. } => "import",
@@ -247,6 +259,7 @@ impl Measure for Parcel {
             Body::Enroll { enrollment, .. } => enrollment.size_bytes(),
             Body::Settle { outcome, .. } => outcome.size_bytes(),
             Body::Import { share, .. } => share.size_bytes(),
+            Body::Earlier { counted, .. } => counted.iter().map(|(_, it)| it.size_bytes()).sum(),
             Body::Disown { identifiers } => identifiers.iter().map(|id| id.as_str().len()).sum(),
             Body::Join(_)
             | Body::Declined { .. }

@@ -45,6 +45,9 @@ pub(super) fn identity(fact: &IdentityFact, out: &mut Phrases) {
         IdentityFact::EventMissed { .. } => "event kept for journeys on their way",
         IdentityFact::ErasureSet(_) => "erasure set",
         IdentityFact::Forgotten => "forgotten",
+        IdentityFact::Buried(_) => "kept under a pseudonym",
+        IdentityFact::Exhumed(_) => "named again",
+        IdentityFact::HandedOn { .. } => "earlier events sent on",
         IdentityFact::Disowned { .. } => "forgotten what came under erased identifiers",
     };
     out.say(Phrase::Text, &[words.into()]);

@@ -1,5 +1,6 @@
 //! Merges, splits and erasures: small models in every order, and what people would expect of them.
 
+mod erasures;
 mod people;
 
 use std::collections::BTreeSet;
@@ -295,41 +296,4 @@ fn an_event_for_another_customer_comes_once_whatever_is_merged_meanwhile() {
         people.endings(&[&["a tell to=b @id=t"], &["b merge c"]]),
         all(&["a, c +b seen 3"])
     );
-}
-
-#[test]
-fn an_erasure_after_a_split_reaches_all_who_took_her_events() {
-    let mut people = People::after(
-        SHOP,
-        "b identify x=b; c seen; d seen; anonymous:1 seen; a login anonymous_id=1; a merge b; a identify y=secret",
-    );
-    people.script("b merge c; anonymous:1 seen y=secret; a split; a split; c identify z=own");
-    let told = |people: &People, id: &str| format!("{:?}", people.states[id].happenings(&[]));
-    assert!(told(&people, "b").contains("secret") && told(&people, "c").contains("secret"));
-    let mut hers = people.states["c"].happenings(&[]);
-    people.states["c"].keep_own(&mut hers);
-    assert!(!format!("{hers:?}").contains("secret"), "{hers:?}");
-    assert_eq!(hers.last().unwrap().text, "trait z = \"own\"");
-
-    assert_eq!(
-        people.endings(&[&["a merge d"], &["c seen @id=s"]]),
-        all(&["c +b x=b z=own seen 2, d +a +anonymous:1 y=secret seen 3"])
-    );
-    people.script("a merge d; d erase");
-    assert_eq!(
-        people.summary(),
-        "a erased, anonymous:1 erased, c +b x=b z=own seen 1, d erased"
-    );
-    for id in ["b", "c"] {
-        let state = &people.states[id];
-        let disowned: Vec<_> = state
-            .identity
-            .disowned
-            .keys()
-            .map(|it| it.as_str())
-            .collect();
-        assert_eq!(disowned, ["a", "anonymous:1", "d"]);
-        assert!(!format!("{state:?}").contains("secret"), "{state:?}");
-        assert_eq!(state.identity.erasure.forgotten, None, "her own past stays");
-    }
 }

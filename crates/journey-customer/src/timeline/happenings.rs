@@ -82,6 +82,7 @@ impl Happening {
             sequence,
             instance,
             said,
+            is_of_member: _,
         } = *line;
         let sentences = phrases::sentences(said).into_iter();
         sentences.map(move |mut sentence| {

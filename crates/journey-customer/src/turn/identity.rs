@@ -1,5 +1,6 @@
 //! Parcels as a turn sends them. Joins, moves and erasures lie in the folder beside.
 
+mod earlier;
 mod erasure;
 mod join;
 mod transfer;
@@ -61,8 +62,17 @@ impl Turn<'_> {
     pub(crate) fn note_delivered(&mut self, numbers: &[Sequence]) {
         let outgoing = self.state.identity.outgoing.iter().map(|it| it.number);
         let numbers: Vec<Sequence> = outgoing.filter(|it| numbers.contains(it)).collect();
+        let has_told =
+            self.state.identity.outgoing.iter().any(|it| {
+                matches!(it.body, ParcelBody::Disown { .. }) && numbers.contains(&it.number)
+            });
         if !numbers.is_empty() {
             self.record(IdentityFact::Delivered { numbers });
+        }
+        // Replicas look anew then at what is left of erasures.
+        if has_told && !self.state.identity.erasure.is_tombstone {
+            let (identifiers, named) = Default::default();
+            self.record(IdentityFact::Disowned { identifiers, named });
         }
     }
 
@@ -96,6 +106,7 @@ impl Turn<'_> {
         if is_forgotten {
             self.record(IdentityFact::Forgotten);
         }
+        self.bury_if_done();
     }
 
     /// Lets everything move that can: no instance may be half way when holdings are taken.

@@ -12,6 +12,7 @@ use journey_types::{BatchNumber, CustomerKey, Lsn, Sequence, SessionId, panic_wo
 
 use super::Replica;
 use super::cache::CacheIdx;
+use super::graves::catch_up_with_exhumed;
 use super::place::Place;
 use crate::decided::DecidedEntry;
 use crate::error::PartitionError;
@@ -153,6 +154,9 @@ impl Replica {
                     self.apply_turn(lsn, turn, after.next())?;
                     for event in &turn.events {
                         self.note(lsn, &turn.customer, event);
+                        if let FactBody::Identity(fact) = &event.body {
+                            self.note_erasure(lsn, (&turn.customer, event), fact)?;
+                        }
                     }
                 }
             }
@@ -174,6 +178,7 @@ impl Replica {
         let is_behind_rows = lsn > cached.mark();
         if let Some(state) = cached.state_mut().filter(|_| is_behind_rows) {
             self.streams.before_change(&place, state);
+            catch_up_with_exhumed(state, turn);
             check_order(turn, state).map_err(|found| PartitionError::FactOutOfOrder {
                 partition: self.partition,
                 lsn,
@@ -206,7 +211,7 @@ impl Replica {
     }
 
     /// The customer in memory, with its state, to be changed.
-    fn at_hand(&mut self, place: &Place) -> Result<CacheIdx, PartitionError> {
+    pub(super) fn at_hand(&mut self, place: &Place) -> Result<CacheIdx, PartitionError> {
         if let Some(idx) = self.cache.find(place) {
             self.unpacked(idx, place)?;
             return Ok(idx);
@@ -232,12 +237,6 @@ impl Replica {
         }
         if let FactBody::Identity(IdentityFact::HoldingsSet { holdings, .. }) = &event.body {
             self.unused_versions.look_anew_for(holdings.versions());
-        }
-        if let FactBody::Identity(IdentityFact::Forgotten | IdentityFact::Disowned { .. }) =
-            event.body
-        {
-            self.control.n_erasures += 1;
-            self.counts.forget(lsn, customer);
         }
         self.note_set_aside(&event.body);
         let format = self.control.stored_format;

@@ -64,7 +64,9 @@ impl Counts {
     /// Takes an erased customer out of the examples.
     pub(super) fn forget(&mut self, lsn: Lsn, customer: &CustomerKey) {
         for (key, counts) in &mut self.by_version {
-            if self.marks.get(key).is_none_or(|mark| lsn > *mark) && counts.forget(customer) {
+            if self.marks.get(key).is_none_or(|mark| lsn > *mark)
+                && counts.forget(|it| it == customer)
+            {
                 self.changed.insert(key.clone(), lsn);
             }
         }

@@ -1,30 +1,27 @@
-//! What a replica does to its rows when the journal says that a customer is forgotten.
+//! Who is erased from a partition, as files and backups need to know it: by pseudonym.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
 
-use journey_customer::{CustomerState, Erasure};
-use journey_storage::Put;
-use journey_types::{CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
+use journey_customer::{CustomerState, Erasure, ParcelBody, Stretch};
+use journey_types::{ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
 
-use super::place::Place;
-use super::rows::{Rows, pack};
-use super::{Checkpointer, Replica, SharedReplica};
+use super::SharedReplica;
+use super::rows::pack;
 use crate::error::PartitionError;
 use crate::limits::CUSTOMERS_SEARCHED_AT_ONCE;
-
-/// Says how many erasures this replica has carried out, and up to which stamp. No snapshot carries it.
-const MARK: &[u8] = b"mshredded";
 
 /// A customer whose past no file may keep.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ErasedCustomer {
     /// Of which partition.
     pub partition: PartitionId,
-    /// Who.
+    /// Her pseudonym.
     pub customer: CustomerKey,
-    /// Up to which of her facts.
+    /// The pseudonym of somebody who had been one with her, where his rows and his facts are meant.
+    pub disowned_by: Option<CustomerId>,
+    /// Up to which fact.
     pub through: Sequence,
-    /// Its stamp.
+    /// When that was last said.
     pub at: Timestamp,
 }
 
@@ -51,129 +48,145 @@ impl ErasedCustomer {
 }
 
 /// All erased customers of a partition.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Erasures {
-    /// How many erasures the journal had when the search began.
+    /// How many steps of erasures the journal had when the search began.
     pub n: u64,
     /// The entry that was applied then.
     pub applied: Lsn,
-    /// Its stamp.
-    pub stamp: Timestamp,
-    /// The customers.
-    pub customers: Vec<ErasedCustomer>,
-    /// Customers that lose only what came to them under another identifier, which is erased.
-    pub disowning: Vec<(ErasedCustomer, CustomerId)>,
+    /// Whether somebody has yet to tell other customers of an erasure.
+    pub is_under_way: bool,
+    /// The stamp of that entry.
+    pub(super) stamp: Timestamp,
+    /// Those who have rows under their ids and something to lose in them, with since when.
+    pub(super) with_rows: Vec<(CustomerKey, Timestamp)>,
+    /// Those whose rows under their ids are to go.
+    pub(super) buried: Vec<CustomerKey>,
+    /// How many lie under their pseudonyms.
+    pub(super) n_graves: usize,
+    partition: PartitionId,
+    cluster_key: ClusterKey,
+    /// By pseudonym: up to which fact, and when.
+    forgotten: BTreeMap<CustomerKey, (Sequence, Timestamp)>,
+    /// By pseudonym: whom each has disowned.
+    disowning: BTreeMap<CustomerKey, BTreeMap<CustomerId, (Timestamp, Option<Stretch>)>>,
 }
 
 impl Erasures {
     /// Reads every customer.
     pub(crate) fn find(replica: &SharedReplica) -> Result<Self, PartitionError> {
         let locked = replica.lock();
-        let (partition, control) = (locked.partition, &locked.control);
         let mut found = Self {
-            n: control.n_erasures,
+            n: locked.control.n_erasures,
             applied: locked.applied,
-            stamp: control.stamp,
-            ..Self::default()
+            is_under_way: false,
+            stamp: locked.control.stamp,
+            with_rows: Vec::new(),
+            buried: Vec::new(),
+            n_graves: 0,
+            partition: locked.partition,
+            cluster_key: locked.cluster_key,
+            forgotten: BTreeMap::new(),
+            disowning: BTreeMap::new(),
         };
         drop(locked);
         let mut after = None;
-        loop {
+        while found.n > 0 {
             let states = replica
                 .lock()
                 .states_after(after.as_ref(), CUSTOMERS_SEARCHED_AT_ONCE)?;
             if states.len() == 0 {
-                return Ok(found);
+                break;
             }
             for state in states {
                 let state = state?;
-                let erased = |(through, at)| ErasedCustomer {
-                    partition,
-                    customer: state.key.clone(),
-                    through,
-                    at,
-                };
-                let forgotten = state.identity.erasure.forgotten;
-                found.customers.extend(forgotten.map(erased));
-                let disowned = state.identity.disowned.iter();
-                let disowned = disowned.map(|(id, through)| (erased(*through), id.clone()));
-                found.disowning.extend(disowned);
+                found.note(&state);
                 after = Some(state.key.clone());
             }
         }
+        Ok(found)
     }
-}
 
-/// Erasures that the rows have followed, and the log has not yet.
-#[derive(Debug)]
-pub struct Shredding {
-    rows: Rows,
-    mark: Vec<u8>,
-}
-
-impl Shredding {
-    /// Writes what is left of the erased, and destroys the keys of all that their rows held before.
-    ///
-    /// # Errors
-    /// When the disk fails, or the replica has stopped.
-    pub fn begin(replica: &SharedReplica, erasures: &Erasures) -> Result<Self, PartitionError> {
-        let locked = replica.lock();
-        let (rows, options, writer) = (
-            locked.rows.clone(),
-            locked.options(),
-            Arc::clone(&locked.writer),
-        );
-        let (_, since) = locked.shredded()?;
-        drop(locked);
-        let mut heads = Vec::new();
-        let disowning = erasures.disowning.iter().map(|(it, _)| it);
-        let all = erasures.customers.iter().chain(disowning);
-        for erased in all.filter(|it| it.at >= since) {
-            let place = Place::of(&options.cluster_key, &erased.customer);
-            let _only = writer.lock();
-            let state = replica.lock().customer(&erased.customer)?;
-            rows.remove_timeline_from(
-                &place,
-                state.map_or(0, |it| it.timeline.marks().next_segment),
-            )?;
-            heads.push(place.head_key());
+    fn note(&mut self, state: &CustomerState) {
+        let (identity, erasure) = (&state.identity, state.identity.erasure);
+        let mut outgoing = identity.outgoing.iter();
+        self.is_under_way |= erasure.forgets_after.is_some()
+            || outgoing
+                .any(|it| erasure.is_tombstone || matches!(it.body, ParcelBody::Disown { .. }));
+        if identity.is_buried {
+            return self.buried.push(state.key.clone());
         }
-        Checkpointer.run_to_floor(replica)?;
-        let renewed = options
-            .engine
-            .renew_keys(options.partition.get(), Some(&heads));
-        renewed.map_err(rows.failed("renewing keys"))?;
-        let mark = [
-            erasures.n.to_be_bytes(),
-            erasures.stamp.unix_ms().to_be_bytes(),
-        ]
-        .concat();
-        Ok(Self { rows, mark })
+        let is_grave = erasure.is_tombstone && state.key.customer.is_pseudonym();
+        if let Some((through, at)) = erasure.forgotten {
+            // Up to its last burial a backup may hold its id.
+            let (pseudonym, at) = match is_grave {
+                true => (state.key.clone(), at.max(state.stamp)),
+                false => (state.key.pseudonym(&self.cluster_key), at),
+            };
+            let known = self.forgotten.entry(pseudonym).or_default();
+            *known = (through, at).max(*known);
+        }
+        if !identity.disowned.is_empty() {
+            let pseudonym = state.key.pseudonym(&self.cluster_key);
+            self.disowning.insert(pseudonym, identity.disowned.clone());
+        }
+        let disowned = identity.disowned.values().map(|(at, _)| *at);
+        let latest = disowned.chain(erasure.forgotten.map(|(_, at)| at)).max();
+        match latest {
+            Some(_) if is_grave => self.n_graves += 1,
+            Some(at) => self.with_rows.push((state.key.clone(), at)),
+            None => {}
+        }
     }
 
-    /// Notes that the log is purged too.
-    ///
-    /// # Errors
-    /// When the disk fails.
-    pub fn finish(self) -> Result<(), PartitionError> {
-        self.rows.put(&[Put::set(MARK, self.mark)])
+    /// All of them, in one order.
+    pub fn customers(&self) -> impl Iterator<Item = ErasedCustomer> {
+        let partition = self.partition;
+        let wholly = self
+            .forgotten
+            .iter()
+            .map(move |(her, &(through, at))| ErasedCustomer {
+                partition,
+                customer: her.clone(),
+                disowned_by: None,
+                through,
+                at,
+            });
+        let partly = self.disowning.iter().flat_map(move |(him, disowned)| {
+            disowned
+                .iter()
+                .map(move |(her, &(at, stretch))| ErasedCustomer {
+                    partition,
+                    customer: him.beside(her),
+                    disowned_by: Some(him.customer.clone()),
+                    through: stretch.map(|it| it.through).unwrap_or_default(),
+                    at,
+                })
+        });
+        wholly.chain(partly)
     }
-}
 
-impl Replica {
-    /// How many erasures its rows and its log have followed, and up to which stamp.
-    pub(crate) fn shredded(&self) -> Result<(u64, Timestamp), PartitionError> {
-        let row = self
-            .rows
-            .tree()
-            .get(MARK)
-            .map_err(self.rows.failed("reading how far it has erased"))?;
-        Ok(match row.unwrap_or_default().as_chunks() {
-            ([n, stamp], _) => (
-                u64::from_be_bytes(*n),
-                Timestamp::from_unix_ms(i64::from_be_bytes(*stamp)),
-            ),
-            _ => (0, Timestamp::EPOCH),
+    /// Whether an event goes that a customer took in by that fact: her own, one that was sent for somebody
+    /// whom she has disowned, or one that a journey raised while the two were one.
+    #[must_use]
+    pub fn cover(
+        &self,
+        (customer, sent_for): (&CustomerKey, Option<&CustomerId>),
+        (sequence, stamp): (Sequence, Timestamp),
+        is_raised: bool,
+    ) -> bool {
+        let pseudonym = customer.pseudonym(&self.cluster_key);
+        let forgotten = self.forgotten.get(&pseudonym);
+        if forgotten.is_some_and(|(through, _)| sequence <= *through) {
+            return true;
+        }
+        let Some(disowned) = self.disowning.get(&pseudonym) else {
+            return false;
+        };
+        let sent_for = sent_for.map(|id| customer.beside(id).pseudonym(&self.cluster_key).customer);
+        disowned.iter().any(|(her, (_, stretch))| {
+            (is_raised || sent_for.as_ref() == Some(her))
+                && stretch.is_some_and(|it| it.holds(sequence, stamp))
         })
     }
 }

@@ -204,6 +204,12 @@ pub(super) fn was_born(state: &CustomerState) -> bool {
     state.last_sequence.get() > 0
 }
 
+/// Whether it is part of the partition's state. One that is buried is so under its pseudonym, and each
+/// replica removes the rows of its id when it comes to that.
+pub(super) fn is_in_state(state: &CustomerState) -> bool {
+    was_born(state) && !state.identity.is_buried
+}
+
 /// Two ascending rows of things as one. What both hold comes once.
 pub(super) fn merged<T: Ord>(
     rows: impl Iterator<Item = Result<T, PartitionError>>,

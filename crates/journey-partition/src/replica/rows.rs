@@ -20,7 +20,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_codec::Control;
 use journey_customer::JourneyCounts;
-use journey_storage::{Engine, Put, StorageError, Table, Tree};
+use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
+use journey_storage::{Engine, MemoryEngine, Put, Scan, StorageError, Table, Tree};
 use journey_types::{ClusterKey, DefinitionVersion, JourneyId, Lsn, PartitionId, Slot};
 
 pub(super) use self::customer::Tidying;
@@ -86,6 +87,22 @@ impl Rows {
             tree: Arc::clone(&options.tree),
             row_size_bytes_max: options.row_size_bytes_max,
         }
+    }
+
+    /// Without any, for reading and writing the records of snapshots.
+    pub(super) fn empty(
+        partition: PartitionId,
+        cluster_key: ClusterKey,
+    ) -> Result<Self, StorageError> {
+        let engine = MemoryEngine::new(STATE_VALUE_SIZE_BYTES_MAX);
+        Ok(Self::new(&ReplicaOptions {
+            partition,
+            cluster_key,
+            tree: engine.tree("empty")?,
+            engine: Arc::new(engine),
+            row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
+            customers_size_bytes_max: 0,
+        }))
     }
 
     pub(super) fn tree(&self) -> &dyn Tree {
@@ -178,6 +195,21 @@ impl Rows {
     pub(super) fn remove_counts(&self, key: &CountsKey) -> Result<Vec<Put>, PartitionError> {
         let puts = marked::remove(self.tree(), &counts_key(key));
         puts.map_err(self.failed("removing counts"))
+    }
+
+    /// Removes all rows of a customer that has no index rows, the head last.
+    pub(super) fn remove_buried(&self, place: &Place) -> Result<(), PartitionError> {
+        let mut puts = Vec::new();
+        for table in [Table::Dedupe, Table::Timeline, Table::CustomerPart] {
+            let prefix = table.customer_key(place.slot, &place.customer).finish();
+            for row in Scan::prefix(self.tree(), &prefix) {
+                let (key, _) =
+                    row.map_err(self.failed("finding the rows of an erased customer"))?;
+                puts.push(Put::remove(key));
+            }
+        }
+        puts.push(Put::remove(place.head_key()));
+        self.put(&puts)
     }
 
     /// The first slot from here on that holds a head row.

@@ -17,6 +17,7 @@
 //! in order.
 
 mod check;
+mod erasing;
 mod generation;
 mod marked;
 mod receive;
@@ -44,7 +45,7 @@ pub(in crate::replica) use self::send::Sizes;
 pub use self::send::SnapshotSender;
 pub use self::wire::SnapshotChunk;
 use super::place::Place;
-use super::reads::was_born;
+use super::reads::is_in_state;
 use crate::limits::SNAPSHOT_SAVED_OVERHEAD_BYTES;
 
 /// Names an open stream of one replica.
@@ -112,7 +113,7 @@ impl Stream {
         if is_past || self.cancelled.is_some() || self.side_table.contains_key(place) {
             return;
         }
-        let state = was_born(state).then(|| Arc::clone(state));
+        let state = is_in_state(state).then(|| Arc::clone(state));
         self.side_table_bytes += saved_size_bytes(state.as_ref());
         self.side_table.insert(place.clone(), state);
         if self.side_table_bytes > self.side_table_bytes_max {

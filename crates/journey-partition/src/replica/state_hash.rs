@@ -12,7 +12,7 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use super::Replica;
 use super::counts::CountsKey;
-use super::reads::was_born;
+use super::reads::is_in_state;
 use crate::error::PartitionError;
 
 impl Replica {
@@ -62,7 +62,7 @@ pub(super) fn push_partition(
 }
 
 fn add(hashes: &mut HashChain, state: &CustomerState) {
-    if was_born(state) {
+    if is_in_state(state) {
         hashes.push(state_hash(state));
     }
 }

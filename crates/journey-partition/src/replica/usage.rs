@@ -7,7 +7,7 @@ use journey_types::{CustomerKey, WorkspaceId};
 
 use super::Replica;
 use super::place::Place;
-use super::reads::was_born;
+use super::reads::is_in_state;
 use crate::core::limits::CUSTOMERS_LISTED_AT_ONCE;
 use crate::error::PartitionError;
 
@@ -93,7 +93,7 @@ impl Replica {
             let (Some(state), Some(found)) = (state, self.usage.found.as_mut()) else {
                 continue;
             };
-            if was_born(&state) {
+            if is_in_state(&state) {
                 let workspace = place.customer.workspace.clone();
                 let usage = found.entry(workspace).or_default();
                 usage.n_customers += 1;

@@ -127,7 +127,7 @@ impl Replay {
         if let Err(fault) = catalog.schemas.conform(&mut event) {
             return Ok(Err(fault.to_string()));
         }
-        let is_unmerged = catalog.identity.left_apart_by(&event).is_some();
+        let is_unmerged = catalog.identity.leaves_unmerged(&event);
         let name = event.name.clone();
         match self.partition.ingest(event, mode)? {
             Answer::Done {

@@ -74,12 +74,16 @@ async fn fill_partition(node: &Node, handle: &PartitionHandle) -> Result<(), Ser
         return Err(later("the publish is not in force yet"));
     }
     if node.archives().are_kept() {
-        let aggregates = requests.iter().flat_map(|it| &it.aggregates);
+        requests.sort_by_key(|it| it.revision);
+        let aggregates = requests.iter().flat_map(|request| {
+            let revision = CatalogRevision::new(request.revision);
+            request.aggregates.iter().map(move |id| (*id, revision))
+        });
         let fill = Fill {
             node,
             handle,
             revision,
-            aggregates: Arc::new(aggregates.copied().collect()),
+            aggregates: Arc::new(aggregates.collect()),
             left_out: BTreeSet::new(),
         };
         fill.run(super::archive_of(node, handle, None).await?)
@@ -96,7 +100,7 @@ struct Fill<'a> {
     node: &'a Node,
     handle: &'a PartitionHandle,
     revision: u64,
-    aggregates: Arc<BTreeSet<AggregateId>>,
+    aggregates: Arc<BTreeMap<AggregateId, CatalogRevision>>,
     /// Customers that cannot take an event get no earlier one either.
     left_out: BTreeSet<CustomerKey>,
 }
@@ -178,7 +182,11 @@ impl Fill<'_> {
     fn may_go_on(&self) -> Result<(), ServerError> {
         // Customers may have forgotten it meanwhile, with all that this pass has sent them.
         let is_new_again = |it: FillRequest| {
-            it.revision > self.revision && !it.aggregates.is_disjoint(&self.aggregates)
+            it.revision > self.revision
+                && it
+                    .aggregates
+                    .iter()
+                    .any(|id| self.aggregates.contains_key(id))
         };
         match FillRequest::all(&self.node.metadata().current()).any(is_new_again) {
             true => Err(later("an aggregate was published anew")),
@@ -192,20 +200,23 @@ fn read_back(
     archive: &Archive,
     through: Lsn,
     catalog: &Catalog,
-    aggregates: &BTreeSet<AggregateId>,
+    aggregates: &BTreeMap<AggregateId, CatalogRevision>,
 ) -> Result<Option<(Lsn, Unsent)>, ArchiveError> {
     let Some(page) = archive.read_back(through)? else {
         return Ok(None);
     };
     let mut by_customer: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for archived in page.events()?.into_iter().rev() {
-        let event = archived.event;
+        let mut event = archived.event;
         let specs = catalog
             .within(&event.customer.workspace)
             .aggregates
             .get(&event.name);
-        if specs.is_some_and(|specs| specs.iter().any(|spec| aggregates.contains(&spec.id))) {
+        if specs.is_some_and(|specs| specs.iter().any(|spec| aggregates.contains_key(&spec.id))) {
             let events = by_customer.entry(event.customer.clone()).or_default();
+            if let Some(member) = archived.sent_for {
+                event.customer.customer = member;
+            }
             events.push((archived.sequence, event));
         }
     }

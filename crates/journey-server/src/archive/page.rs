@@ -12,6 +12,7 @@ use journey_wire::{event_to_wire, timestamp_from_wire, timestamp_to_wire};
 use crate::error::ServerError;
 
 /// A request that was checked.
+#[derive(Clone)]
 pub(super) struct Query {
     after: Lsn,
     pub(super) through: Option<Lsn>,
@@ -43,26 +44,41 @@ impl Query {
         })
     }
 
+    /// The events that may be meant, and the answer without them.
     pub(super) fn page_of(
         &self,
         archive: &Archive,
-    ) -> Result<wire::ReadArchiveResponse, ArchiveError> {
+    ) -> Result<(Vec<ArchivedEvent>, wire::ReadArchiveResponse), ArchiveError> {
         let end = archive.end();
         let through = self.through.map_or(end, |through| through.min(end));
         let reading = archive.read(self.after, through, self.received.start)?;
         let page = reading.page.as_ref();
         let next = page.map_or(through.max(self.after), |page| page.to.lsn);
         let events = page.map(Page::events).transpose()?.into_iter().flatten();
-        Ok(wire::ReadArchiveResponse {
-            events: events.filter(|it| self.means(it)).map(to_wire).collect(),
+        let answer = wire::ReadArchiveResponse {
+            events: Vec::new(),
             next_index: next.get(),
             is_last: next >= through || page.is_some_and(|it| it.from.stamp >= self.received.end),
             complete_since: reading.complete_since.map(timestamp_to_wire),
-        })
+        };
+        Ok((events.filter(|it| self.may_mean(it)).collect(), answer))
+    }
+
+    /// The answer, once it is known whose the events are.
+    pub(super) fn answer(
+        &self,
+        mut events: Vec<ArchivedEvent>,
+        page: wire::ReadArchiveResponse,
+    ) -> wire::ReadArchiveResponse {
+        if let Some(id) = &self.customer {
+            events.retain(|it| it.event.customer.customer == *id);
+        }
+        let events = events.into_iter().map(to_wire).collect();
+        wire::ReadArchiveResponse { events, ..page }
     }
 
     /// What journeys raised is left out: whoever replays the rest raises it again.
-    fn means(&self, archived: &ArchivedEvent) -> bool {
+    fn may_mean(&self, archived: &ArchivedEvent) -> bool {
         let event = &archived.event;
         // The decision log is there for who asks for it by name.
         let is_log =
@@ -71,7 +87,9 @@ impl Query {
             && event.customer.workspace == self.workspace
             && self.received.contains(&archived.received_at)
             && (self.names.is_empty() || self.names.contains(&event.name))
-            && (self.customer.as_ref()).is_none_or(|id| *id == event.customer.customer)
+            && (self.customer.as_ref()).is_none_or(|id| {
+                *id == event.customer.customer || archived.sent_for.as_ref() == Some(id)
+            })
     }
 }
 

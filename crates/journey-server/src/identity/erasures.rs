@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use journey_customer::ParcelBody;
-use journey_partition::{ErasedCustomer, PartitionHandle};
+use journey_partition::{ErasedCustomer, Erasures, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_types::{CustomerKey, Sequence, StoredFormat, Timestamp};
 use tonic::Status;
@@ -95,6 +95,14 @@ pub(super) async fn status(
             .map_or_else(|| "the node".to_owned(), |id| format!("node {id}")),
         of_this_node(node).await?,
     ));
+    Ok(sum_up(&answers, node.n_partitions()))
+}
+
+/// What all nodes say together; each answer comes with the name of its node.
+fn sum_up(
+    answers: &[(String, wire::GetErasuresResponse)],
+    n_partitions: u32,
+) -> wire::GetErasuresResponse {
     let journaled = |partition: u32| {
         answers
             .iter()
@@ -102,8 +110,18 @@ pub(super) async fn status(
             .max()
             .unwrap_or_default()
     };
+    // As the replica that is furthest has it.
+    let erased = |partition: u32| {
+        let of_nodes = answers.iter().filter_map(|(_, it)| {
+            Some((
+                it.journaled.get(&partition)?,
+                *it.erased_in.get(&partition)?,
+            ))
+        });
+        of_nodes.max().map_or(0, |(_, n)| n)
+    };
     let mut pending = Vec::new();
-    for (name, answer) in &answers {
+    for (name, answer) in answers {
         let behind = answer
             .followed
             .iter()
@@ -113,23 +131,17 @@ pub(super) async fn status(
         }));
         pending.extend(answer.pending.iter().map(|what| format!("{name} {what}")));
     }
-    Ok(wire::GetErasuresResponse {
-        erased: (0..node.n_partitions()).map(journaled).sum(),
+    wire::GetErasuresResponse {
+        erased: (0..n_partitions).map(erased).sum(),
         pending,
         ..Default::default()
-    })
+    }
 }
 
 async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerError> {
     let mut answer = wire::GetErasuresResponse::default();
     if node.backup_source().is_taking() {
         answer.pending.push("is taking a backup".to_owned());
-    }
-    if let Err(status) = erase_from_place(node, None).await {
-        answer.pending.push(format!(
-            "has not erased from its backups: {}",
-            status.message()
-        ));
     }
     for (partition, handle) in node.partitions().iter() {
         let (journaled, followed) = handle.n_erasures().map_err(internal)?;
@@ -141,6 +153,19 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
         answer
             .followed
             .insert(partition.get(), followed.min(archived));
+        answer.erased_in.insert(partition.get(), handle.n_erased());
+        if followed >= journaled && found_in(handle.clone()).await?.is_under_way {
+            answer.pending.push(format!(
+                "has yet to tell all customers of an erasure in partition {partition}"
+            ));
+        }
+    }
+    // Last, so that they follow all that has arrived by now.
+    if let Err(status) = erase_from_place(node, None).await {
+        answer.pending.push(format!(
+            "has not erased from its backups: {}",
+            status.message()
+        ));
     }
     Ok(answer)
 }
@@ -183,6 +208,7 @@ async fn erase_from_place(node: &Node, place: Option<String>) -> Result<(), Stat
                 erased.push(ErasedCustomer {
                     partition,
                     customer,
+                    disowned_by: it.disowned_by.parse().ok(),
                     through: Sequence::new(it.through),
                     at: Timestamp::from_unix_ms(it.at_ms),
                 });
@@ -195,18 +221,19 @@ async fn erase_from_place(node: &Node, place: Option<String>) -> Result<(), Stat
     Ok(node.backup_source().erase(place, erased).await?)
 }
 
+async fn found_in(handle: PartitionHandle) -> Result<Arc<Erasures>, ServerError> {
+    let found = tokio::task::spawn_blocking(move || handle.erasures()).await;
+    found.map_err(internal)?.map_err(internal)
+}
+
 /// Some of those who were erased from a partition that is led here.
 pub(super) async fn page(
     handle: PartitionHandle,
     request: &wire::RelayRequest,
 ) -> Result<wire::RelayResponse, ServerError> {
-    let found = tokio::task::spawn_blocking(move || handle.erasures())
-        .await
-        .map_err(internal)?
-        .map_err(internal)?;
+    let found = found_in(handle).await?;
     let since = found
-        .customers
-        .iter()
+        .customers()
         .filter(|it| it.at.unix_ms() >= request.since_ms);
     let page = since
         .skip(usize::try_from(request.skip).unwrap_or(usize::MAX))
@@ -216,6 +243,7 @@ pub(super) async fn page(
         customer_id: it.customer.customer.to_string(),
         through: it.through.get(),
         at_ms: it.at.unix_ms(),
+        disowned_by: it.disowned_by.map(|id| id.to_string()).unwrap_or_default(),
     });
     Ok(wire::RelayResponse {
         erased: erased.collect(),

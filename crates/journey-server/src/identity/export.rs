@@ -87,15 +87,12 @@ pub(super) fn json(object: &Value) -> String {
 
 /// What happened to a person, also under her identifiers before they were merged; the oldest first.
 pub(super) async fn happenings(node: &Node, person: &Remembered) -> Result<Vec<Happening>, Status> {
-    let mut happenings = person.state.happenings(&person.segments);
-    person.state.keep_own(&mut happenings);
+    let mut happenings = person.state.happenings_for(&person.state, &person.segments);
     for (key, since) in earlier_identifiers(&person.state) {
         let earlier = node.identifier(&key).await?;
-        let earlier = earlier.state.happenings(&earlier.segments);
-        // The line of a later split is in the person's timeline, so nothing here says where another's part ends.
-        if earlier.iter().any(|it| person.state.is_of_another(it)) {
-            continue;
-        }
+        let earlier = earlier
+            .state
+            .happenings_for(&person.state, &earlier.segments);
         happenings.extend(earlier.into_iter().filter(|it| it.stamp <= since));
     }
     happenings.sort_by_key(|it| it.stamp);
@@ -138,6 +135,7 @@ async fn read_events(
             partition: node.partition_of(&key).get(),
             customer_id: key.customer.to_string(),
             until: Some(timestamp_to_wire(until)),
+            as_taken: true,
             ..Default::default()
         };
         loop {

@@ -259,8 +259,7 @@ fn is_left_apart(event: &CustomerEvent, catalog: &Catalog) -> bool {
         catalog
             .within(&event.customer.workspace)
             .identity
-            .left_apart_by(event)
-            .is_some()
+            .leaves_unmerged(event)
     };
     event.other_identifier().is_some()
         && (catalog.stored_format < StoredFormat::IDENTITIES || by_rules())

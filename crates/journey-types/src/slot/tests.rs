@@ -60,3 +60,18 @@ fn fingerprints_are_golden_and_keyed() {
 
 const GOLDEN_SLOTS: [u16; 3] = [2326, 276, 1647];
 const GOLDEN_FINGERPRINT: &str = "Fingerprint(ffbe415bda4747655b39d5660317bea1)";
+
+#[test]
+fn a_pseudonym_lies_in_the_slot_of_its_id_and_is_another_in_each_cluster() {
+    let (one, other) = (ClusterKey::new([1; 16]), ClusterKey::new([2; 16]));
+    for n in 0..1_000 {
+        let named = CustomerKey {
+            workspace: "shop".parse().unwrap(),
+            customer: format!("email:{n}@example.org").parse().unwrap(),
+        };
+        let pseudonym = named.pseudonym(&one);
+        assert_eq!(slot_of(&one, &pseudonym), slot_of(&one, &named));
+        assert!(pseudonym.customer.is_pseudonym() && !named.customer.is_pseudonym());
+        assert_ne!(pseudonym, named.pseudonym(&other));
+    }
+}

@@ -17,13 +17,15 @@ use crate::{
 
 #[derive(Clone)]
 pub(super) struct People {
-    catalog: Arc<Catalog>,
+    pub(super) catalog: Arc<Catalog>,
     pub(super) states: BTreeMap<String, CustomerState>,
     /// As if each customer had a partition of its own.
     counts: BTreeMap<String, JourneyCounts>,
     pub(super) now: Timestamp,
     n_events: usize,
 }
+
+pub(super) const KEY: ClusterKey = ClusterKey::new([1; 16]);
 
 fn key(id: &str) -> CustomerKey {
     CustomerKey {
@@ -80,7 +82,7 @@ impl People {
         self.command(words[0], &command)
     }
 
-    fn event(&mut self, words: &[&str]) -> CustomerEvent {
+    pub(super) fn event(&mut self, words: &[&str]) -> CustomerEvent {
         self.n_events += 1;
         let mut said: BTreeMap<_, _> = words[2..]
             .iter()
@@ -110,7 +112,7 @@ impl People {
         let context = DecideContext {
             stamp: self.now,
             catalog: &self.catalog,
-            cluster_key: &ClusterKey::new([1; 16]),
+            cluster_key: &KEY,
             birth: BirthIndex::new(id.len() as u64),
             workspace_zone: "UTC",
             delivery: &DeliverySettings::default(),
@@ -152,7 +154,7 @@ impl People {
     }
 
     /// Every world in which one more parcel has arrived.
-    fn deliveries(&self) -> Vec<Self> {
+    pub(super) fn deliveries(&self) -> Vec<Self> {
         let mut ways = BTreeSet::new();
         let parcels = self.states.values().flat_map(|it| &it.identity.outgoing);
         let first = parcels.filter(|it| ways.insert((&it.from, &it.to)));
@@ -245,8 +247,13 @@ impl People {
                 return None;
             }
             if !state.is_person() {
+                let state = CustomerState {
+                    key: key("nobody"),
+                    ..state.clone()
+                };
                 assert!(
                     state.identity.erasure.forgotten.is_some()
+                        && state.identity.is_buried
                         && !format!("{state:?}").contains("secret"),
                     "{state:?}"
                 );

@@ -1,12 +1,15 @@
 //! An erasure as the journal has it: the person first, then every identifier. What lies in files goes
 //! when replicas meet [`IdentityFact::Forgotten`].
 
-use journey_types::{Sequence, Timestamp};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use journey_types::{CustomerId, Sequence, Timestamp};
 
 use crate::turn::Turn;
 use crate::{
-    Closing, EffectFact, Ending, Erasure, Holdings, IdentityFact, IncidentFact, ParcelBody,
-    Rejection, SetAside,
+    Closing, EffectFact, Ending, Erasure, Holdings, IdentityFact, IncidentFact, Incidents, Parcel,
+    ParcelBody, Rejection, Remains, SetAside,
 };
 
 impl Turn<'_> {
@@ -65,17 +68,66 @@ impl Turn<'_> {
         });
     }
 
-    /// Tells those whom a wrong merge gave her events, unless they are erased with her.
+    /// Tells those whom a wrong merge made one with her, unless they are erased with her.
     fn ask_to_disown(&mut self) {
-        let merges = &self.state.identity.merges;
-        let own = merges.members.keys().chain([&self.state.key.customer]);
-        let identifiers: Vec<_> = own.cloned().collect();
-        for other in merges.split_from.clone() {
-            if !identifiers.contains(&other) {
-                let identifiers = identifiers.clone();
-                self.send(&other, ParcelBody::Disown { identifiers });
-            }
+        let key = &self.state.key;
+        let own = self.state.identity.merges.members.keys();
+        let own = own.chain([&key.customer]).map(|id| key.beside(id));
+        let own = own.map(|it| it.pseudonym(self.context.cluster_key).customer);
+        let identifiers: Vec<_> = own.collect();
+        for other in self.parted_from() {
+            let identifiers = identifiers.clone();
+            self.send(&other, ParcelBody::Disown { identifiers });
         }
+    }
+
+    /// Whom it has been one with, and is no more.
+    fn parted_from(&self) -> BTreeSet<CustomerId> {
+        let identity = &self.state.identity;
+        let all = identity
+            .merges
+            .split_from
+            .iter()
+            .chain(identity.hosted.keys());
+        all.filter(|id| !self.state.owns_past_of(id.as_str()))
+            .cloned()
+            .collect()
+    }
+
+    /// Gives up what it has of erased people, and tells who may have got that from here.
+    ///
+    /// # Errors
+    /// While a parcel of its own names one of them: files would keep that.
+    pub(crate) fn disown(&mut self, pseudonyms: &[CustomerId]) -> Result<(), Rejection> {
+        let identity = &self.state.identity;
+        if identity.erasure.is_tombstone {
+            return Ok(());
+        }
+        let named = self.state.named_among(self.context.cluster_key, pseudonyms);
+        let names_one = |it: &Arc<Parcel>| it.identifiers().any(|id| named.contains_key(id));
+        if identity.outgoing.iter().any(names_one) {
+            return Err(Rejection::not_now("an earlier parcel names who is erased"));
+        }
+        let stretch = identity.stretch_of(&named);
+        let shared = self.state.sift_incidents(&named, true);
+        let mut holdings = Holdings::of(&self.state);
+        holdings.disown(&named, stretch);
+        // Ends: links lead to stronger identifiers, and each loses the ids once.
+        let mut others = match holdings.merges == identity.merges {
+            true => BTreeSet::new(),
+            false => self.parted_from(),
+        };
+        others.extend(self.state.merged_into().cloned());
+        others.retain(|id| !named.contains_key(id));
+        self.discard(&shared);
+        self.set_holdings(holdings, self.state.next_instance);
+        let identifiers = pseudonyms.to_vec();
+        for other in others {
+            let identifiers = identifiers.clone();
+            self.send(&other, ParcelBody::Disown { identifiers });
+        }
+        self.record(IdentityFact::Disowned { identifiers, named });
+        Ok(())
     }
 
     /// An identifier that follows somebody else by now only loses its past.
@@ -102,8 +154,22 @@ impl Turn<'_> {
         }));
     }
 
+    /// A tombstone gives up its id as soon as it has nothing left to say.
+    pub(super) fn bury_if_done(&mut self) {
+        let identity = &self.state.identity;
+        if identity.erasure.is_tombstone
+            && identity.outgoing.is_empty()
+            && *self.state.incidents == Incidents::default()
+        {
+            self.record(IdentityFact::Buried(Arc::new(Remains::of(&self.state))));
+        }
+    }
+
     fn discard_set_aside(&mut self) {
-        let incidents = self.state.incidents.clone();
+        self.discard(&self.state.incidents.clone());
+    }
+
+    fn discard(&mut self, incidents: &Incidents) {
         let letters = incidents
             .dead_letters
             .iter()

@@ -29,6 +29,8 @@ impl Turn<'_> {
     pub(super) fn give_up_holdings(&mut self) -> Box<Transfer> {
         self.date_traits();
         let mut holdings = Holdings::of(&self.state);
+        let hosted = self.state.identity.hosted.clone();
+        holdings.merges.split_off.extend(hosted);
         for (effect, letter) in self.state.incidents.dead_letters.clone() {
             holdings.outbox.insert(effect, Arc::new(letter.row.clone()));
             holdings.dead_letters.insert(effect, letter.reason.clone());

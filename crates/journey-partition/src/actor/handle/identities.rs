@@ -18,7 +18,7 @@ pub(in crate::actor) struct Identities {
     senders: Mutex<BTreeSet<CustomerKey>>,
     has_senders: Notify,
     /// As they were last found.
-    erasures: Mutex<Arc<Erasures>>,
+    erasures: Mutex<Option<Arc<Erasures>>>,
 }
 
 impl Identities {
@@ -89,15 +89,23 @@ impl PartitionHandle {
         }
     }
 
+    /// How many of its identifiers are erased.
+    #[must_use]
+    pub fn n_erased(&self) -> u64 {
+        self.shared.options.replica.lock().control().n_erased
+    }
+
     /// Who was erased. After an erasure this reads every customer, and blocks.
     ///
     /// # Errors
     /// When its rows cannot be read.
     pub fn erasures(&self) -> Result<Arc<Erasures>, PartitionError> {
         let mut known = self.shared.identities.erasures.lock();
-        if known.n != self.n_erasures()?.0 {
-            *known = Arc::new(Erasures::find(&self.shared.options.replica)?);
-        }
-        Ok(Arc::clone(&known))
+        let (n, _) = self.n_erasures()?;
+        let found = match known.take().filter(|it| it.n == n) {
+            Some(found) => found,
+            None => Arc::new(Erasures::find(&self.shared.options.replica)?),
+        };
+        Ok(Arc::clone(known.insert(found)))
     }
 }

@@ -57,6 +57,14 @@ impl Rows {
         }
         // Rows may be ahead of a state that somebody keeps.
         segments.retain(|number, _| *number < state.timeline.marks().next_segment);
+        for stretch in state.identity.disowned_stretches() {
+            for row in segments.values_mut() {
+                let mut lines =
+                    decode_timeline_segment(row).map_err(self.unreadable("timeline"))?;
+                lines.leave_out(stretch);
+                *row = encode_timeline_segment(lines.packed());
+            }
+        }
         Ok(segments)
     }
 
@@ -73,6 +81,7 @@ impl Rows {
         let read = segments.values().map(|row| decode_timeline_segment(row));
         let read: Result<Vec<Timeline>, _> = read.collect();
         let mut read = read.map_err(self.unreadable("timeline"))?;
+        read.retain(|lines| !lines.is_empty());
         let n_read = read.len();
         let oldest = now.minus(TIMELINE_SPAN);
         read.retain(|lines| last_of(lines).is_some_and(|last| last >= oldest));
@@ -80,18 +89,19 @@ impl Rows {
         Ok((read, is_cut))
     }
 
-    /// Removes the segments from that number on: a timeline that was forgotten counts from 0 again.
-    pub(in crate::replica) fn remove_timeline_from(
+    /// Leaves of the segments what a state counts on: a timeline that was forgotten counts from 0 again,
+    /// and what was disowned is left out.
+    pub(in crate::replica) fn clear_timeline(
         &self,
         place: &Place,
-        first: u64,
+        state: &CustomerState,
     ) -> Result<(), PartitionError> {
-        let mut puts = Vec::new();
+        let (kept, mut puts) = (self.timeline_segments(place, state)?, Vec::new());
         for row in Scan::prefix(self.tree(), &prefix(place)) {
             let (key, _) = row.map_err(self.failed("scanning a timeline"))?;
-            if self.timeline_number(place, &key)? >= first {
-                puts.push(Put::remove(key));
-            }
+            let value = kept.get(&self.timeline_number(place, &key)?);
+            let value = value.map(|it| it.to_vec());
+            puts.push(Put { key, value });
         }
         self.put(&puts)
     }

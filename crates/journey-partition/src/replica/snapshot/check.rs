@@ -1,18 +1,14 @@
 //! Reads a snapshot that is kept elsewhere as a replica would, and writes nothing.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_codec::{Control, HASH_VERSION, HashChain, decode_counts, decode_floor, state_hash};
 use journey_customer::JourneyCounts;
-use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_storage::{Engine as _, MemoryEngine, StorageError};
 use journey_types::ClusterKey;
 
 use super::records::{SnapshotEnd, SnapshotRecord, header_of};
 use super::wire::Record;
-use crate::replica::ReplicaOptions;
 use crate::replica::counts::CountsKey;
 use crate::replica::place::Place;
 use crate::replica::rows::Rows;
@@ -70,17 +66,8 @@ impl SnapshotCheck {
     fn begin(&mut self, bytes: Bytes) -> Result<(), String> {
         let header = header_of(bytes)?;
         let (control, _) = decode_floor(&header.floor).map_err(|error| error.to_string())?;
-        let text = |error: StorageError| error.to_string();
-        let engine = MemoryEngine::new(STATE_VALUE_SIZE_BYTES_MAX);
-        let tree = engine.tree("check").map_err(text)?;
-        self.rows = Some(Rows::new(&ReplicaOptions {
-            partition: header.partition,
-            cluster_key: self.cluster_key,
-            engine: Arc::new(engine),
-            tree,
-            row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
-            customers_size_bytes_max: 0,
-        }));
+        let rows = Rows::empty(header.partition, self.cluster_key);
+        self.rows = Some(rows.map_err(|error| error.to_string())?);
         self.control = Some(control);
         Ok(())
     }

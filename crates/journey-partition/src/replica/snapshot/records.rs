@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use journey_codec::{decode_floor, encode_floor};
 use journey_types::{
-    BackupMark, CatalogRevision, ClusterKey, CustomerKey, Lsn, PartitionId, Timestamp,
+    BackupMark, CatalogRevision, ClusterKey, CustomerKey, Lsn, PartitionId, Slot, Timestamp,
 };
 use xxhash_rust::xxh3::Xxh3;
 
@@ -68,6 +68,21 @@ impl SnapshotPlace {
     pub fn of(cluster_key: &ClusterKey, bytes: &Bytes) -> Result<Self, String> {
         let customer = SnapshotRecord::customer_of(bytes)?;
         Ok(Self(Place::of(cluster_key, &customer)))
+    }
+
+    /// Its slot.
+    #[must_use]
+    pub const fn slot(&self) -> Slot {
+        self.0.slot
+    }
+
+    /// Where the customer stands once she is erased, which is in the same slot.
+    #[must_use]
+    pub fn of_pseudonym(&self, cluster_key: &ClusterKey) -> Self {
+        Self(Place::of(
+            cluster_key,
+            &self.0.customer.pseudonym(cluster_key),
+        ))
     }
 }
 

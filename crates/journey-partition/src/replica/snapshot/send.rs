@@ -22,7 +22,7 @@ use crate::limits::{
 };
 use crate::replica::counts::CountsKey;
 use crate::replica::place::Place;
-use crate::replica::reads::was_born;
+use crate::replica::reads::is_in_state;
 use crate::replica::state_hash::push_partition;
 use crate::replica::{Replica, SharedReplica};
 
@@ -408,6 +408,6 @@ impl Replica {
             (None, Some(row)) => self.rows.decode_customer(place, row)?.state,
             (None, None) => return Ok(None),
         };
-        Ok(was_born(&state).then_some(state))
+        Ok(is_in_state(&state).then_some(state))
     }
 }

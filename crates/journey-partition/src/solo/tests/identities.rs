@@ -11,7 +11,7 @@ use journey_customer::{
 };
 use journey_model::Catalog;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_storage::{CrashPoint, Engine, MemoryEngine, SealedEngine};
+use journey_storage::{CrashPoint, Engine, MemoryEngine, Scan, SealedEngine, Table};
 use journey_types::{
     ClusterKey, CustomerEvent, CustomerKey, Lsn, PartitionId, StoredFormat, TimeSpan, Timestamp,
     Value, WorkspaceId,
@@ -20,8 +20,8 @@ use parking_lot::Mutex;
 
 use super::{catalog, start};
 use crate::{
-    Answer, Checkpointer, CoreOptions, Input, MemoryBounds, Output, PartitionCore, ProposeResult,
-    Replica, ReplicaOptions, SharedReplica, TicketId,
+    Answer, Checkpointer, CoreOptions, Erasures, Input, MemoryBounds, Output, PartitionCore,
+    ProposeResult, Replica, ReplicaOptions, SharedReplica, Shredding, TicketId,
 };
 
 const SHOP: &str = "
@@ -44,18 +44,23 @@ const KEY: ClusterKey = ClusterKey::new([1; 16]);
 
 struct Partition {
     disk: Arc<MemoryEngine>,
+    /// Keys in memory are the same after each crash, so none may be renewed where it is.
+    is_sealed: bool,
     log: Vec<Bytes>,
     replica: SharedReplica,
     core: PartitionCore,
 }
 
 impl Partition {
-    fn open(disk: MemoryEngine, log: Vec<Bytes>) -> Self {
+    fn open(disk: MemoryEngine, log: Vec<Bytes>, is_sealed: bool) -> Self {
         let disk = Arc::new(disk);
-        let engine = Arc::new(SealedEngine::for_memory(
-            disk.clone(),
-            STATE_VALUE_SIZE_BYTES_MAX,
-        ));
+        let engine: Arc<dyn Engine> = match is_sealed {
+            true => Arc::new(SealedEngine::for_memory(
+                disk.clone(),
+                STATE_VALUE_SIZE_BYTES_MAX,
+            )),
+            false => disk.clone(),
+        };
         let (partition, tree) = (PartitionId::new(0), engine.tree("p0").unwrap());
         let options = ReplicaOptions {
             partition,
@@ -91,6 +96,7 @@ impl Partition {
         };
         Self {
             disk,
+            is_sealed,
             log,
             core: PartitionCore::new(options, Box::new(Arc::clone(&replica))),
             replica,
@@ -98,7 +104,7 @@ impl Partition {
     }
 
     fn of_log(log: Vec<Bytes>) -> Self {
-        Self::open(MemoryEngine::new(2 * STATE_VALUE_SIZE_BYTES_MAX), log)
+        Self::open(MemoryEngine::new(2 * STATE_VALUE_SIZE_BYTES_MAX), log, true)
     }
 }
 
@@ -125,6 +131,30 @@ fn partition_of(id: &str) -> usize {
 }
 
 impl Simulation {
+    fn new(seed: u64, is_sealed: bool) -> Self {
+        let disk = || MemoryEngine::new(2 * STATE_VALUE_SIZE_BYTES_MAX);
+        let mut world = Self {
+            catalog: Arc::new(Catalog {
+                stored_format: StoredFormat::NEWEST,
+                ..Catalog::clone(&catalog(SHOP))
+            }),
+            partitions: [(); 3].map(|()| Partition::open(disk(), Vec::new(), is_sealed)),
+            senders: BTreeSet::new(),
+            stale: Vec::new(),
+            now: start(),
+            chance: seed,
+            is_calm: false,
+        };
+        (0..3).for_each(|at| drop(world.run(at, world.lead())));
+        world
+    }
+
+    fn shred(&self, at: usize) {
+        let replica = &self.partitions[at].replica;
+        let shredding = Shredding::begin(replica, &Erasures::find(replica).unwrap());
+        shredding.unwrap().finish().unwrap();
+    }
+
     fn draw(&mut self, n: usize) -> usize {
         self.chance = xxhash_rust::xxh3::xxh3_64(&self.chance.to_be_bytes());
         usize::try_from(self.chance % n as u64).unwrap()
@@ -184,6 +214,7 @@ impl Simulation {
                     *partition = Partition::open(
                         partition.disk.crash(CrashPoint::Seeded(self.chance)),
                         std::mem::take(&mut partition.log),
+                        partition.is_sealed,
                     );
                     self.senders
                         .retain(|it| partition_of(it.customer.as_str()) != at);
@@ -222,13 +253,13 @@ impl Simulation {
         self.submit(id, vec![Parcel::request(&key(id).customer, body).into()]);
     }
 
-    fn send(
-        &mut self,
+    fn event(
+        &self,
         id: &str,
         (name, number): (&str, usize),
         properties: BTreeMap<String, Value>,
-    ) {
-        let event = CustomerEvent {
+    ) -> CustomerEvent {
+        CustomerEvent {
             customer: key(id),
             source: "app".parse().unwrap(),
             id: format!("e{number}").parse().unwrap(),
@@ -237,7 +268,11 @@ impl Simulation {
             channel: None,
             device: None,
             properties,
-        };
+        }
+    }
+
+    fn send(&mut self, id: &str, named: (&str, usize), properties: BTreeMap<String, Value>) {
+        let event = self.event(id, named, properties);
         while self.submit(id, vec![Command::ingest(event.clone(), IngestMode::Live)]) == 0
             || self.fails(4)
         {
@@ -298,22 +333,8 @@ impl Simulation {
 
 #[test]
 fn no_event_is_lost_or_doubled_and_no_step_taken_twice() {
-    let catalog = Arc::new(Catalog {
-        stored_format: StoredFormat::NEWEST,
-        ..Catalog::clone(&catalog(SHOP))
-    });
     for seed in 0..30 {
-        let partitions = [(); 3].map(|()| Partition::of_log(Vec::new()));
-        let mut world = Simulation {
-            catalog: Arc::clone(&catalog),
-            partitions,
-            senders: BTreeSet::new(),
-            stale: Vec::new(),
-            now: start(),
-            chance: seed,
-            is_calm: false,
-        };
-        (0..3).for_each(|at| drop(world.run(at, world.lead())));
+        let mut world = Simulation::new(seed, true);
         let mut n_seen = 0;
         for number in 0..120 {
             let (id, other) = (IDS[world.draw(6)], IDS[world.draw(6)]);
@@ -340,6 +361,63 @@ fn no_event_is_lost_or_doubled_and_no_step_taken_twice() {
 
         expect_each_once(&world, n_seen, seed);
     }
+}
+
+#[test]
+fn no_row_names_who_is_erased_and_every_replica_knows_that_she_is() {
+    let mut n_erased = 0;
+    for seed in 0..30 {
+        let mut world = Simulation::new(seed, false);
+        for number in 0..100 {
+            let (id, other) = (IDS[world.draw(6)], IDS[world.draw(6)]);
+            match world.draw(10) {
+                0 | 1 => world.ask(
+                    id,
+                    ParcelBody::merge(&key(id).customer, &key(other).customer),
+                ),
+                2 => world.ask(id, ParcelBody::Split),
+                3 => world.ask(id, ParcelBody::Erase),
+                4 | 5 => world.ask(id, ParcelBody::Readmit),
+                6 => world.shred(number % 3),
+                _ => {
+                    let event = world.event(id, ("seen", number), BTreeMap::new());
+                    world.submit(id, vec![Command::ingest(event, IngestMode::Live)]);
+                }
+            }
+            world.tick();
+        }
+        world.is_calm = true;
+        (0..120).for_each(|_| world.tick());
+        for (at, partition) in world.partitions.iter().enumerate() {
+            world.shred(at);
+            let rows = partition.disk.tree("p0").unwrap();
+            let heads: Vec<_> = Scan::prefix(rows.as_ref(), b"")
+                .map(|it| it.unwrap().0)
+                .collect();
+            let again = Partition::of_log(partition.log.clone());
+            let (mut replica, mut again) = (partition.replica.lock(), again.replica.lock());
+            assert_eq!(
+                replica.state_hash().unwrap(),
+                again.state_hash().unwrap(),
+                "seed {seed}"
+            );
+            for id in IDS.into_iter().filter(|id| partition_of(id) == at) {
+                let state = replica.customer(&key(id)).unwrap();
+                assert_eq!(state, again.customer(&key(id)).unwrap(), "seed {seed}");
+                if state.is_some_and(|it| it.identity.erasure.is_tombstone) {
+                    n_erased += 1;
+                    let address = Table::Customer
+                        .key()
+                        .address(&key(id))
+                        .finish()
+                        .split_off(1);
+                    let names = |row: &Vec<u8>| row.windows(address.len()).any(|it| it == address);
+                    assert!(!heads.iter().any(names), "seed {seed}: {id}");
+                }
+            }
+        }
+    }
+    assert!(n_erased > 30, "{n_erased}");
 }
 
 fn expect_each_once(world: &Simulation, n_seen: u64, seed: u64) {

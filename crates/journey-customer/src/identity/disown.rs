@@ -1,0 +1,276 @@
+//! What a customer gives up when somebody is erased who had been one with it: her ids, and what was told
+//! or written while they were one. The same is done to its older copies in backups.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_types::{ClusterKey, CustomerId, Sequence, Timestamp};
+
+use super::fact::set_holdings;
+use super::{Holdings, Identity, Merges, Parcel, ParcelBody};
+use crate::{CustomerState, EffectBody, EffectStatus, Ending, Incidents, OutboxRow};
+
+/// Erased identifiers, each with its pseudonym.
+pub(crate) type Named = BTreeMap<CustomerId, CustomerId>;
+
+/// The part of a customer's life in which it took the events of another identifier.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Stretch {
+    /// The stamp of the merge.
+    pub since: Timestamp,
+    /// The stamp of its last fact.
+    pub until: Timestamp,
+    /// That fact.
+    pub through: Sequence,
+}
+
+impl Stretch {
+    /// Whether a fact lies in it.
+    #[must_use]
+    pub fn holds(&self, sequence: Sequence, stamp: Timestamp) -> bool {
+        self.since <= stamp && sequence <= self.through
+    }
+
+    /// From the earlier beginning to the later end.
+    #[must_use]
+    pub(super) fn with(self, other: Self) -> Self {
+        Self {
+            since: self.since.min(other.since),
+            until: self.until.max(other.until),
+            through: self.through.max(other.through),
+        }
+    }
+
+    fn spans(&self, stamp: Timestamp) -> bool {
+        (self.since..=self.until).contains(&stamp)
+    }
+}
+
+impl Identity {
+    /// When it took the events of any of them.
+    pub(crate) fn stretch_of(&self, named: &Named) -> Option<Stretch> {
+        let stretches = named.keys().filter_map(|id| self.hosted.get(id));
+        stretches.copied().reduce(Stretch::with)
+    }
+
+    /// The stretches of which its timeline keeps only its own lines.
+    pub fn disowned_stretches(&self) -> impl Iterator<Item = &Stretch> {
+        self.disowned.values().filter_map(|(_, it)| it.as_ref())
+    }
+}
+
+impl CustomerState {
+    /// The identifiers that it knows by name, and that have one of these pseudonyms.
+    pub(crate) fn named_among(&self, key: &ClusterKey, pseudonyms: &[CustomerId]) -> Named {
+        let identity = &self.identity;
+        let moved = identity.moved_effects.iter();
+        let known = (identity.hosted.keys())
+            .chain(identity.merges.identifiers())
+            .chain(identity.link.iter().map(|it| &it.to))
+            .chain(moved.flat_map(|it| [&it.emitter, &it.to]))
+            .chain(identity.outgoing.iter().flat_map(|it| it.identifiers()));
+        known
+            .map(|id| (id.clone(), self.key.beside(id).pseudonym(key).customer))
+            .filter(|(_, pseudonym)| pseudonyms.contains(pseudonym))
+            .collect()
+    }
+
+    /// What it has set aside that may quote them, or what may not.
+    pub(crate) fn sift_incidents(&self, named: &Named, may_quote: bool) -> Incidents {
+        let (own, brought) = (
+            self.identity.stretch_of(named),
+            self.identity.merges.stretch_of(named),
+        );
+        let mut sifted = Incidents::clone(&self.incidents);
+        let is_shared = |row: &OutboxRow| row.is_shared(named, (own, brought));
+        sifted
+            .dead_letters
+            .retain(|_, it| is_shared(&it.row) == may_quote);
+        let is_of_then = |since| own.is_some_and(|it| it.spans(since));
+        sifted
+            .quarantined
+            .retain(|_, it| is_of_then(it.since) == may_quote);
+        sifted
+    }
+
+    /// Makes an older copy of a customer what it would be had it split these identifiers off and heard of
+    /// their erasure then. Each comes by its pseudonym, with the fact by which it left later.
+    pub fn disown_in_copy(&mut self, key: &ClusterKey, erased: &BTreeMap<CustomerId, Sequence>) {
+        let pseudonyms: Vec<_> = erased.keys().cloned().collect();
+        let named = self.named_among(key, &pseudonyms);
+        let mut leaving = named.clone();
+        leaving.retain(|_, pseudonym| erased[pseudonym] > self.last_sequence);
+        let mut holdings = Holdings::of(self);
+        holdings.split_off_all(&leaving);
+        set_holdings(self, holdings.clone());
+        let stretch = self.identity.stretch_of(&named);
+        *self.incidents = self.sift_incidents(&named, false);
+        holdings.disown(&named, stretch);
+        if (self.identity.link.take_if(|it| named.contains_key(&it.to))).is_some() {
+            holdings.merges.awaited.remove(&self.key.customer);
+        }
+        set_holdings(self, holdings);
+
+        let outgoing = &mut self.identity.outgoing;
+        outgoing.retain(|it| !it.subjects().any(|id| named.contains_key(id)));
+        for parcel in outgoing.iter_mut() {
+            if let ParcelBody::Merge {
+                transfer: Some(transfer),
+                ..
+            }
+            | ParcelBody::Return(transfer) = &mut Arc::make_mut(parcel).body
+            {
+                transfer.holdings.split_off_all(&named);
+                transfer.holdings.disown(&named, stretch);
+            }
+        }
+        forget_names(self, &named);
+    }
+}
+
+/// Their ids go, and the lines of the timeline that may tell of them. Part of `apply`.
+pub(super) fn forget_names(state: &mut CustomerState, named: &Named) {
+    if let Some(stretch) = state.identity.stretch_of(named) {
+        // It also keeps the marks of segments, which an empty timeline is stored without.
+        let told = "left out what may tell of somebody who was split off and is erased";
+        (state.timeline).push_text(state.stamp, (state.last_sequence, None), told);
+        state.timeline.leave_out(&stretch);
+    }
+    let identity = &mut *state.identity;
+    identity.hosted.retain(|id, _| !named.contains_key(id));
+    (identity.moved_effects)
+        .retain(|it| !named.contains_key(&it.to) && !named.contains_key(&it.emitter));
+}
+
+impl Holdings {
+    fn split_off_all(&mut self, leaving: &Named) {
+        for id in leaving.keys() {
+            if self.merges.members.contains_key(id) {
+                self.split_off(id);
+            }
+        }
+    }
+
+    /// Takes out the ids of erased people, and what may quote them.
+    pub(crate) fn disown(&mut self, named: &Named, stretch: Option<Stretch>) {
+        let brought = self.merges.stretch_of(named);
+        for row in self.outbox.values_mut() {
+            if row.is_shared(named, (stretch, brought)) {
+                Arc::make_mut(row).blank(named);
+                let reason = self.dead_letters.get_mut(&row.effect);
+                reason
+                    .into_iter()
+                    .for_each(|it| Ending::ERASED.clone_into(it));
+            }
+        }
+        self.rename_takers(named);
+        let merges = &mut self.merges;
+        merges.split_from.retain(|id| !named.contains_key(id));
+        merges.split_off.retain(|id, _| !named.contains_key(id));
+        merges.awaited.retain(|id, _| !named.contains_key(id));
+        for emitter in merges.emitters.values_mut() {
+            *emitter = named.get(emitter).unwrap_or(emitter).clone();
+        }
+        let both = stretch.into_iter().chain(brought).reduce(Stretch::with);
+        let Some(Stretch { since, until, .. }) = both else {
+            return;
+        };
+        for awaited in merges.awaited.values_mut() {
+            (awaited.events).retain(|it| !(since..=until).contains(&it.occurred_at));
+        }
+        // What she brought of these was united with his, and does not say whose it is.
+        let care = &mut self.care;
+        care.curve.retain(|it| it.at > until);
+        care.struggles.evidence.retain(|it| it.at > until);
+        care.sightings.retain(|_, seen| {
+            seen.retain(|it| it.at > until);
+            !seen.is_empty()
+        });
+        for trial in self
+            .learning
+            .open
+            .iter_mut()
+            .chain(&mut self.learning.taught)
+        {
+            Arc::make_mut(trial).inputs.clear();
+        }
+    }
+}
+
+impl OutboxRow {
+    /// Whether it was written while its customer, or the member that brought it, was one with any of them.
+    fn is_shared(&self, named: &Named, (own, brought): (Option<Stretch>, Option<Stretch>)) -> bool {
+        let is_of = |stretch: Option<Stretch>| stretch.is_some_and(|it| it.spans(self.created_at));
+        let emitter = self.emitter.as_ref();
+        is_of(own) || emitter.is_some_and(|it| named.contains_key(it) || is_of(brought))
+    }
+
+    /// It says nothing any more, and expires before anybody gets it.
+    fn blank(&mut self, named: &Named) {
+        self.send_by = Some(Timestamp::EPOCH);
+        if let Some(emitter) = &mut self.emitter {
+            *emitter = named.get(emitter).unwrap_or(emitter).clone();
+        }
+        self.attempts.clear();
+        if let EffectStatus::Retrying { reason, .. } = &mut self.status {
+            Ending::ERASED.clone_into(reason);
+        }
+        match &mut self.body {
+            EffectBody::Message(message) => {
+                message.rendered.clear();
+                message.traits.clear();
+                message.why.clear();
+                (message.address, message.fallback) = (None, None);
+            }
+            EffectBody::Work(work) => work.input.clear(),
+        }
+    }
+}
+
+impl Merges {
+    fn identifiers(&self) -> impl Iterator<Item = &CustomerId> {
+        (self.members.keys())
+            .chain(self.emitters.values())
+            .chain(self.awaited.keys())
+            .chain(&self.split_from)
+            .chain(self.split_off.keys())
+    }
+
+    /// When members were one with any of them.
+    fn stretch_of(&self, named: &Named) -> Option<Stretch> {
+        let stretches = named.keys().filter_map(|id| self.split_off.get(id));
+        stretches.copied().reduce(Stretch::with)
+    }
+}
+
+impl Parcel {
+    /// Its receiver, and whom it is about.
+    fn subjects(&self) -> impl Iterator<Item = &CustomerId> {
+        let about = match &self.body {
+            ParcelBody::Join(join) => vec![&join.named, &join.with],
+            ParcelBody::Event { event, .. } => vec![&event.customer.customer],
+            ParcelBody::Declined { named: id, .. }
+            | ParcelBody::Merge { member: id, .. }
+            | ParcelBody::Enroll { member: id, .. }
+            | ParcelBody::Earlier { member: id, .. }
+            | ParcelBody::Unlink { member: id, .. }
+            | ParcelBody::Settle { emitter: id, .. }
+            | ParcelBody::Leave(id) => vec![id],
+            ParcelBody::Split
+            | ParcelBody::Return(_)
+            | ParcelBody::Erase
+            | ParcelBody::Forget { .. }
+            | ParcelBody::Disown { .. }
+            | ParcelBody::Readmit
+            | ParcelBody::Import { .. }
+            | ParcelBody::Delivered { .. } => Vec::new(),
+        };
+        about.into_iter().chain([&self.to])
+    }
+
+    /// Those, and whom the holdings in it name.
+    pub(crate) fn identifiers(&self) -> impl Iterator<Item = &CustomerId> {
+        let carried = self.body.holdings().into_iter();
+        (self.subjects()).chain(carried.flat_map(|it| it.merges.identifiers()))
+    }
+}

@@ -1,0 +1,65 @@
+//! What is kept of an erased identifier: numbers and instants, and not its id.
+//!
+//! Replicas keep them as a customer whose id is a pseudonym, and make the tombstone of them when somebody
+//! names the id.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use journey_types::{
+    BirthIndex, CustomerKey, DefinitionVersion, InstanceNumber, JourneyId, Sequence, Timestamp,
+};
+
+use super::Erasure;
+use crate::CustomerState;
+
+/// All that a tombstone needs to refuse what comes late, and to go on when it is let in again.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Remains {
+    /// Its life.
+    pub birth: BirthIndex,
+    /// The number that its next instance gets.
+    pub next_instance: InstanceNumber,
+    /// The number that its next segment of event ids gets.
+    pub next_id_segment: u64,
+    /// Up to which operation it has followed.
+    pub operation: u32,
+    /// What is known of the erasure.
+    pub erasure: Erasure,
+    /// As [`super::Identity::received`].
+    pub received: BTreeMap<u64, (Sequence, Timestamp)>,
+    /// As [`super::Identity::moved_versions`].
+    pub moved_versions: Option<(Timestamp, BTreeSet<(JourneyId, DefinitionVersion)>)>,
+}
+
+impl Remains {
+    /// Those of a tombstone.
+    #[must_use]
+    pub fn of(state: &CustomerState) -> Self {
+        Self {
+            birth: state.birth,
+            next_instance: state.next_instance,
+            next_id_segment: state.dedupe.next_segment,
+            operation: state.standing.operation,
+            erasure: state.identity.erasure,
+            received: state.identity.received.clone(),
+            moved_versions: state.identity.moved_versions.clone(),
+        }
+    }
+
+    /// The tombstone of that address, as of a fact and its stamp.
+    #[must_use]
+    pub fn tombstone(&self, key: CustomerKey, as_of: (Sequence, Timestamp)) -> CustomerState {
+        let mut state = CustomerState::new(key);
+        (state.last_sequence, state.stamp) = as_of;
+        (state.birth, state.next_instance) = (self.birth, self.next_instance);
+        state.dedupe.next_segment = self.next_id_segment;
+        state.standing.operation = self.operation;
+        state.identity.erasure = self.erasure;
+        state.identity.received.clone_from(&self.received);
+        state
+            .identity
+            .moved_versions
+            .clone_from(&self.moved_versions);
+        state
+    }
+}

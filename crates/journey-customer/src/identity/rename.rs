@@ -1,0 +1,69 @@
+//! An event that journeys keep names the customer who took it in, and goes with them through a split.
+
+use std::sync::Arc;
+
+use journey_types::CustomerEvent;
+
+use super::Holdings;
+use super::disown::Named;
+use crate::{EffectBody, EntrySource, Instance};
+
+impl Holdings {
+    /// Puts pseudonyms for the ids of erased customers in all events that are kept.
+    pub(super) fn rename_takers(&mut self, named: &Named) {
+        let saved = self.steering.savepoints.values_mut();
+        let saved = saved.map(|it| &mut it.instance);
+        for instance in self.instances.iter_mut().chain(saved) {
+            in_instance(Arc::make_mut(instance), named);
+        }
+        for goal in &mut self.journeys.watched_goals {
+            in_entry(&mut goal.entry, named);
+        }
+        let journeys: Vec<_> = self.journeys.memories.keys().cloned().collect();
+        for journey in journeys {
+            let memory = self.journeys.memories.get_or_default(journey);
+            for entry in memory.queue.values_mut().flatten() {
+                in_entry(entry, named);
+            }
+        }
+        for row in self.outbox.values_mut() {
+            if let EffectBody::Message(message) = &mut Arc::make_mut(row).body
+                && let Some(scope) = &mut message.fallback
+            {
+                in_entry(&mut Arc::make_mut(scope).entry, named);
+            }
+        }
+        for digest in self.contact.digests.values_mut() {
+            for message in &mut digest.messages {
+                let scope = &mut Arc::make_mut(message).scope;
+                in_entry(&mut Arc::make_mut(scope).entry, named);
+            }
+        }
+        for awaited in self.merges.awaited.values_mut() {
+            for event in &mut awaited.events {
+                in_event(event, named);
+            }
+        }
+    }
+}
+
+fn in_instance(instance: &mut Instance, named: &Named) {
+    in_entry(&mut instance.entry, named);
+    if let Some(held_back) = &mut instance.held_back {
+        for event in &mut Arc::make_mut(held_back).events {
+            in_event(event, named);
+        }
+    }
+}
+
+fn in_entry(entry: &mut EntrySource, named: &Named) {
+    if let EntrySource::Event(event) = entry {
+        in_event(event, named);
+    }
+}
+
+fn in_event(event: &mut Arc<CustomerEvent>, named: &Named) {
+    if let Some(pseudonym) = named.get(&event.customer.customer) {
+        Arc::make_mut(event).customer.customer = pseudonym.clone();
+    }
+}

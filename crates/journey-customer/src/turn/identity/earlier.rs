@@ -1,0 +1,124 @@
+//! Archived events fill new aggregates of whoever has them now, be that another customer than took them in.
+
+use std::collections::BTreeMap;
+
+use journey_types::{CustomerEvent, CustomerId, Sequence, Timestamp};
+
+use crate::turn::Turn;
+use crate::{EarlierEvents, Feed, HistoryFact, IdentityFact, ParcelBody, Rejection};
+
+impl Turn<'_> {
+    /// Counts an earlier event for the person, and for the share of the identifier that it was sent for.
+    pub(crate) fn count_earlier(
+        &mut self,
+        member: &CustomerId,
+        occurred_at: Timestamp,
+        feeds: Vec<Feed>,
+    ) {
+        let has_share =
+            self.state.identity.merges.own.is_some() && *member != self.state.key.customer;
+        if has_share {
+            let to = Some(member.clone());
+            self.record(IdentityFact::Attributed { to });
+        }
+        self.record(HistoryFact::EarlierEventCounted { occurred_at, feeds });
+        if has_share {
+            self.record(IdentityFact::Attributed { to: None });
+        }
+    }
+
+    /// Sends events after the holdings that have left with a merge or a split. Where those left behind the
+    /// publish of an aggregate it is not known which events they have counted, and none is sent.
+    ///
+    /// # Errors
+    /// While too much is on its way.
+    pub(crate) fn hand_on(
+        &mut self,
+        earlier: &EarlierEvents,
+        events: &[&(Sequence, CustomerEvent)],
+    ) -> Result<(), Rejection> {
+        let identity = &self.state.identity;
+        let mut down_to = identity.handed_on.clone();
+        down_to.retain(|id, (revision, _)| earlier.aggregates.get(id) == Some(&*revision));
+        let mut by_member: BTreeMap<&CustomerId, Vec<_>> = BTreeMap::new();
+        for (sequence, event) in events.iter().filter(|it| !self.has_disowned(it)) {
+            let mut feeds = self.feeds(event);
+            feeds.retain(|feed| {
+                let revision = earlier.aggregates.get(&feed.aggregate);
+                revision.is_some_and(|it| *it > identity.parted_at)
+                    && down_to
+                        .get(&feed.aggregate)
+                        .is_none_or(|(_, sent)| sequence < sent)
+            });
+            for feed in &feeds {
+                down_to.insert(
+                    feed.aggregate,
+                    (earlier.aggregates[&feed.aggregate], *sequence),
+                );
+            }
+            if !feeds.is_empty() {
+                let counted = by_member.entry(&event.customer.customer).or_default();
+                counted.push((event.occurred_at, feeds));
+            }
+        }
+        if !by_member.is_empty() {
+            self.must_have_room()?;
+            self.record(IdentityFact::HandedOn { down_to });
+        }
+        for (member, counted) in by_member {
+            let person = self.state.merged_into().cloned();
+            let body = ParcelBody::Earlier {
+                member: member.clone(),
+                is_of_its_past: person.is_none() || *member == self.state.key.customer,
+                counted,
+            };
+            self.send(person.as_ref().unwrap_or(member), body);
+        }
+        Ok(())
+    }
+
+    /// Whether it is of somebody who is erased, and the archive has yet to follow.
+    fn has_disowned(&self, (sequence, event): &(Sequence, CustomerEvent)) -> bool {
+        let pseudonym = event.customer.pseudonym(self.context.cluster_key).customer;
+        let disowned = self.state.identity.disowned.get(&pseudonym);
+        disowned.is_some_and(|(_, stretch)| stretch.is_some_and(|it| *sequence <= it.through))
+    }
+
+    /// Takes what was handed on, or sends it after an identifier that was split off here.
+    pub(crate) fn take_earlier(
+        &mut self,
+        (member, is_of_its_past): (&CustomerId, bool),
+        counted: &[(Timestamp, Vec<Feed>)],
+    ) {
+        let known = self.state.identity.merges.members.get(member);
+        if *member != self.state.key.customer
+            && known.is_none_or(|it| is_of_its_past && !it.has_past)
+        {
+            if !is_of_its_past && self.state.identity.hosted.contains_key(member) {
+                let body = ParcelBody::Earlier {
+                    member: member.clone(),
+                    is_of_its_past: true,
+                    counted: counted.to_vec(),
+                };
+                self.send(member, body);
+            }
+            return;
+        }
+        for (occurred_at, feeds) in counted {
+            if self.refuse_erased(*occurred_at).is_err() {
+                continue;
+            }
+            // None of her own events is in an aggregate that begins with this one.
+            let next = self.state.last_sequence.next();
+            let feeds = feeds.iter().map(|feed| Feed {
+                since: (!self.state.history.contains_key(&feed.aggregate)).then_some(next),
+                ..feed.clone()
+            });
+            let feeds = feeds.collect();
+            self.count_earlier(member, *occurred_at, feeds);
+        }
+        if self.state.is_person() {
+            self.note_conditions_not_due();
+        }
+    }
+}

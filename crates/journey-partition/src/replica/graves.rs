@@ -1,0 +1,89 @@
+//! Erased customers under their pseudonyms.
+//!
+//! ```text
+//!   Buried    ─► its remains are the customer `erased:…` of the same slot; the shredding removes the rows of its id
+//!   a read    ─► whoever has no rows is looked for under the pseudonym
+//!   Exhumed   ─► the id has rows again, until it is buried anew or for good if it is let in
+//! ```
+
+use std::sync::Arc;
+
+use journey_codec::Turn;
+use journey_customer::{CustomerState, Fact, FactBody, IdentityFact, Remains};
+use journey_types::{CustomerKey, Lsn, Sequence};
+
+use super::Replica;
+use super::place::Place;
+use super::reads::was_born;
+use crate::error::PartitionError;
+
+impl Replica {
+    /// The tombstone of an id that has no rows, if it was erased.
+    pub(super) fn tombstone_of(
+        &self,
+        customer: &CustomerKey,
+    ) -> Result<Option<Arc<CustomerState>>, PartitionError> {
+        let place = Place::of(&self.cluster_key, &customer.pseudonym(&self.cluster_key));
+        let grave = self.state_as_it_lies(&place)?.filter(|it| was_born(it));
+        Ok(grave.map(|grave| {
+            let as_of = (grave.last_sequence, grave.stamp);
+            let mut state = Remains::of(&grave).tombstone(customer.clone(), as_of);
+            state.identity.is_buried = true;
+            Arc::new(state)
+        }))
+    }
+
+    /// What the partition itself does for a step of an erasure.
+    pub(super) fn note_erasure(
+        &mut self,
+        lsn: Lsn,
+        (customer, event): (&CustomerKey, &Fact),
+        fact: &IdentityFact,
+    ) -> Result<(), PartitionError> {
+        if let IdentityFact::Buried(remains) = fact {
+            self.control.n_erased += 1;
+            let pseudonym = customer.pseudonym(&self.cluster_key);
+            self.put_grave(
+                lsn,
+                remains.tombstone(pseudonym, (event.sequence, event.stamp)),
+            )?;
+        } else if let IdentityFact::Exhumed(_) = fact {
+            // A restore does not count the tombstones that it finds in place of customers.
+            self.control.n_erased = self.control.n_erased.saturating_sub(1);
+        }
+        if matches!(
+            fact,
+            IdentityFact::ErasureSet(_)
+                | IdentityFact::Forgotten
+                | IdentityFact::Buried(_)
+                | IdentityFact::Disowned { .. }
+        ) {
+            self.control.n_erasures += 1;
+            self.counts.forget(lsn, customer);
+        }
+        Ok(())
+    }
+
+    fn put_grave(&mut self, lsn: Lsn, grave: CustomerState) -> Result<(), PartitionError> {
+        let place = Place::of(&self.cluster_key, &grave.key);
+        let idx = self.at_hand(&place)?;
+        let cached = self.cache.change(idx, lsn);
+        let is_behind_rows = lsn > cached.mark();
+        if let Some(state) = cached.state_mut().filter(|_| is_behind_rows) {
+            self.streams.before_change(&place, state);
+            *state = Arc::new(grave);
+        }
+        self.cache.index(idx, self.timers_far_from());
+        Ok(())
+    }
+}
+
+/// Lets a turn follow that begins with all that is left of its customer, whose rows are gone.
+pub(super) fn catch_up_with_exhumed(state: &mut Arc<CustomerState>, turn: &Turn) {
+    if let Some(first) = turn.events.first()
+        && matches!(first.body, FactBody::Identity(IdentityFact::Exhumed(_)))
+        && !was_born(state)
+    {
+        Arc::make_mut(state).last_sequence = Sequence::new(first.sequence.get().saturating_sub(1));
+    }
+}

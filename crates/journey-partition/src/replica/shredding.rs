@@ -1,0 +1,108 @@
+//! What a replica does to its rows when the journal says that a customer is forgotten.
+
+use std::sync::Arc;
+
+use journey_storage::Put;
+use journey_types::{CustomerKey, Timestamp};
+
+use super::place::Place;
+use super::rows::Rows;
+use super::{Checkpointer, Erasures, Replica, SharedReplica};
+use crate::error::PartitionError;
+
+/// Says how many erasures this replica has carried out, and up to which stamp. No snapshot carries it.
+const MARK: &[u8] = b"mshredded";
+
+/// Lies there while rows may be removed whose keys are not renewed: after a crash nobody knows whose they were.
+const INTENT: &[u8] = b"mshredding";
+
+/// Erasures that the rows have followed, and the log has not yet.
+#[derive(Debug)]
+pub struct Shredding {
+    rows: Rows,
+    mark: Vec<u8>,
+}
+
+impl Shredding {
+    /// Writes what is left of the erased, and destroys the keys of all that their rows held before.
+    ///
+    /// # Errors
+    /// When the disk fails, or the replica has stopped.
+    pub fn begin(replica: &SharedReplica, erasures: &Erasures) -> Result<Self, PartitionError> {
+        let locked = replica.lock();
+        let (rows, options, writer) = (
+            locked.rows.clone(),
+            locked.options(),
+            Arc::clone(&locked.writer),
+        );
+        let (n_shredded, since) = locked.shredded()?;
+        drop(locked);
+        let intent = rows.tree().get(INTENT);
+        let was_interrupted = intent
+            .map_err(rows.failed("reading how far it has erased"))?
+            .is_some();
+        // A snapshot brings no ids of those whom the rows before it held.
+        let lacks_ids = n_shredded == 0 && erasures.n_graves > erasures.buried.len();
+        rows.put(&[Put::set(INTENT, Vec::new())])?;
+        Checkpointer.run_to_floor(replica)?;
+        let with_rows = erasures.with_rows.iter().filter(|(_, at)| *at >= since);
+        let mut heads = Vec::new();
+        for customer in with_rows.map(|(it, _)| it).chain(&erasures.buried) {
+            let _only = writer.lock();
+            heads.push(replica.lock().clear_rows(customer)?.head_key());
+        }
+        let heads = (!was_interrupted && !lacks_ids).then_some(heads.as_slice());
+        let renewed = options.engine.renew_keys(options.partition.get(), heads);
+        renewed.map_err(rows.failed("renewing keys"))?;
+        rows.put(&[Put::remove(INTENT)])?;
+        let mark = [
+            erasures.n.to_be_bytes(),
+            erasures.stamp.unix_ms().to_be_bytes(),
+        ]
+        .concat();
+        Ok(Self { rows, mark })
+    }
+
+    /// Notes that the log is purged too.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    pub fn finish(self) -> Result<(), PartitionError> {
+        self.rows.put(&[Put::set(MARK, self.mark)])
+    }
+}
+
+impl Replica {
+    /// Takes out of a customer's rows what its state does not count on any more. Nobody else may write.
+    fn clear_rows(&mut self, customer: &CustomerKey) -> Result<Place, PartitionError> {
+        let place = Place::of(&self.cluster_key, customer);
+        // As its rows have it: a replay goes on from there.
+        let Some(read) = self.rows.read_customer(&place)? else {
+            return Ok(place);
+        };
+        if !read.state.identity.is_buried {
+            self.rows.clear_timeline(&place, &read.state)?;
+        } else if read.written.index.mark <= self.floor.lsn && !self.cache.is_dirty(&place) {
+            // Where it has had another turn since, another pass follows.
+            self.put_away(std::slice::from_ref(customer));
+            self.rows.remove_buried(&place)?;
+        }
+        Ok(place)
+    }
+
+    /// How many erasures its rows and its log have followed, and up to which stamp.
+    pub(crate) fn shredded(&self) -> Result<(u64, Timestamp), PartitionError> {
+        let row = self
+            .rows
+            .tree()
+            .get(MARK)
+            .map_err(self.rows.failed("reading how far it has erased"))?;
+        Ok(match row.unwrap_or_default().as_chunks() {
+            ([n, stamp], _) => (
+                u64::from_be_bytes(*n),
+                Timestamp::from_unix_ms(i64::from_be_bytes(*stamp)),
+            ),
+            _ => (0, Timestamp::EPOCH),
+        })
+    }
+}

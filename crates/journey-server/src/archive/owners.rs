@@ -1,0 +1,62 @@
+//! Whose archived events are now: a split gives those since the merge to the identifier that they named.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_archive::ArchivedEvent;
+use journey_customer::CustomerState;
+use journey_partition::PartitionHandle;
+use journey_types::CustomerKey;
+use tonic::Status;
+
+use crate::customers::internal;
+use crate::node::Node;
+
+/// Puts events under the identifier that they were sent for, where that was split off since.
+pub(super) async fn give_back(
+    node: &Node,
+    handle: &PartitionHandle,
+    events: &mut [ArchivedEvent],
+) -> Result<(), Status> {
+    let mut by_taker: BTreeMap<CustomerKey, Vec<&mut ArchivedEvent>> = BTreeMap::new();
+    for archived in events.iter_mut().filter(|it| it.sent_for.is_some()) {
+        let taker = archived.event.customer.clone();
+        by_taker.entry(taker).or_default().push(archived);
+    }
+    for (taker, events) in by_taker {
+        let Some(person) = person_of(node, handle, &taker).await? else {
+            continue;
+        };
+        for archived in events {
+            let sequence = archived.sequence;
+            let has_left = archived.sent_for.take_if(|id| match person.key == taker {
+                true => !person.keeps(id, sequence),
+                false => !person.owns_past_of(id.as_str()),
+            });
+            if let Some(id) = has_left {
+                archived.event.customer.customer = id;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Who has the holdings of a customer; nobody while they are on their way, or after an erasure.
+async fn person_of(
+    node: &Node,
+    handle: &PartitionHandle,
+    taker: &CustomerKey,
+) -> Result<Option<Arc<CustomerState>>, Status> {
+    let mut found = handle.customer(taker).map_err(internal)?;
+    // Ends: every link leads to a stronger identifier.
+    while let Some(stronger) = found.as_ref().and_then(|it| it.merged_into()) {
+        found = match node.identifier(&taker.beside(stronger)).await {
+            Err(status) if status.code() == tonic::Code::NotFound => None,
+            read => Some(read?.state),
+        };
+    }
+    Ok(found.filter(|it| {
+        let is_leaving = it.identity.link.is_some();
+        it.is_person() && !is_leaving && it.owns_past_of(taker.customer.as_str())
+    }))
+}
