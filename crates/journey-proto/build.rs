@@ -1,8 +1,12 @@
-//! Compiles every `.proto` file below `proto/` without protoc.
+//! Compiles the `.proto` files below `proto/` without protoc.
 
 use std::path::{Path, PathBuf};
 
 use prost::Message as _;
+
+/// The folders of `proto/` that are compiled. Not `clients`: what its tools install brings `.proto`
+/// files of others, and a change there is no reason to build anew.
+const FOLDERS: [&str; 2] = ["journey", "opentelemetry"];
 
 /// Packages that are no part of the API.
 const INTERNAL: [&str; 3] = [
@@ -15,9 +19,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let manifest =
         PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").ok_or("no manifest folder")?);
     let root = manifest.join("../../proto");
-    println!("cargo:rerun-if-changed={}", root.display());
     let mut files = Vec::new();
-    collect(&root, &mut files)?;
+    for folder in FOLDERS.map(|folder| root.join(folder)) {
+        println!("cargo:rerun-if-changed={}", folder.display());
+        collect(&folder, &mut files)?;
+    }
     files.sort();
     let descriptors = protox::compile(&files, [&root])?;
     // Who asks a node for its services hears of the public ones only.

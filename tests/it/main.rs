@@ -21,6 +21,7 @@ mod bpic;
 mod care;
 mod cdnow;
 mod chaos;
+mod clients;
 mod clock;
 mod cluster;
 mod cluster_world;

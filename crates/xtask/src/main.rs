@@ -7,7 +7,7 @@
 //!   tidy = floors, absences, file shapes
 //!   sim  = the deterministic simulator, with a seed or a number of seeds
 //!   fuzz = one target of the fuzzer, for so many seconds
-//!   package = what a node is deployed by: Debian package, container image, manifests
+//!   package = what a node is deployed by: Debian package, container image, manifests; the client libraries
 //! ```
 
 mod absences;
@@ -48,7 +48,7 @@ enum Chore {
         arguments: Vec<String>,
     },
     /// Builds the release and makes what a node is deployed by in target/package: a Debian package,
-    /// a container image and the manifests of Kubernetes.
+    /// a container image and the manifests of Kubernetes; and the libraries for Python and TypeScript.
     Package {
         /// Take `journeyd` and `journeyctl` of this folder instead of building them.
         #[arg(long, value_name = "FOLDER")]

@@ -1,14 +1,16 @@
 //! What a node is deployed by, made without other tools than the toolchain: the same input gives the
-//! same bytes.
+//! same bytes. Beside it the client libraries, each made by the tools of its language.
 //!
 //! ```text
 //!   release build ─┬─► journeyd_<release>_<machine>.deb      with the unit, its user, its configuration
 //!   cluster/deploy ┴─► journeyd-<release>-<machine>.oci.tar  the programs and the libraries that they are linked with
 //!                  └─► kubernetes/                            the manifests
+//!   proto/clients ───► journeyd-<release>-py3-none-any.whl, journeyd-<release>.tgz
 //! ```
 
 mod archive;
 mod check;
+mod clients;
 mod debian;
 mod image;
 mod libraries;
@@ -68,7 +70,8 @@ pub(crate) fn make(root: &Path, binaries: Option<PathBuf>) -> anyhow::Result<()>
     write(&folder.join(package), &debian::package(&sources, machine)?)?;
     let image = format!("journeyd-{}-{}.oci.tar", sources.release, machine.oci);
     write(&folder.join(image), &image::archive(&sources, machine)?)?;
-    manifests(root, &folder.join("kubernetes"))
+    manifests(root, &folder.join("kubernetes"))?;
+    clients::make(root, &folder)
 }
 
 fn folder(root: &Path) -> PathBuf {

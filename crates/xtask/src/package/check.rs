@@ -27,6 +27,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
     debian(&one_of(&made, ".deb")?, &unpacked.join("deb"))?;
     image(&one_of(&made, ".oci.tar")?, &unpacked)?;
     manifests(&made.join("kubernetes"), &unpacked)?;
+    super::clients::check(root, &made, &unpacked.join("deb/usr/bin"))?;
     std::fs::remove_dir_all(&unpacked)?;
     Ok(())
 }
@@ -190,7 +191,7 @@ fn manifests(folder: &Path, unpacked: &Path) -> anyhow::Result<()> {
 }
 
 /// Whether the tool is there; an error when it finds something.
-fn run(tool: &str, arguments: &[&Path]) -> anyhow::Result<bool> {
+pub(super) fn run(tool: &str, arguments: &[&Path]) -> anyhow::Result<bool> {
     let line: Vec<String> = arguments
         .iter()
         .map(|it| it.display().to_string())

@@ -1,0 +1,40 @@
+# What the cases send events to.
+journey: echo
+entry: [ { event: echo } ]
+steps:
+  ask: { call: { worker: echo, input: { given: entry.properties, at: entry.occurred_at } }, on_error: failed, next: keep }
+  keep: { update: { traits.answer: vars.ask }, next: end }
+  failed: { update: { traits.failed: "true" }, next: end }
+---
+journey: note
+entry: [ { event: note } ]
+steps:
+  tell: { message: { content: note, channels: [push, sms] } }
+---
+journey: parcel
+entry: [ { event: parcel } ]
+steps:
+  tell: { message: { content: note, channels: [push], await: delivered }, timeout: { after: 1d, next: end }, next: keep }
+  keep: { update: { traits.arrived: "true" } }
+---
+journey: flash
+entry: [ { event: flash } ]
+steps:
+  tell: { message: { content: note, channels: [push], await: sent }, timeout: { after: 2s, next: late }, next: end }
+  late: { update: { traits.late: "true" } }
+---
+journey: invited
+entry: [ { api: enroll, where: has(input.seat) } ]
+steps:
+  keep: { update: { traits.seat: input.seat } }
+---
+content: note
+variants:
+  - { channel: push, body: "{{ entry.properties.n | default(0) }}" }
+  - { channel: sms, body: "{{ entry.properties.n | default(0) }}" }
+---
+policy: pages
+placements:
+  home:
+    arms: [plain, seat]
+    when: { plain: "!has(input.seat)", seat: "input.?seat.orValue(0) == 9007199254740993" }

@@ -1,0 +1,163 @@
+"""The client under asyncio."""
+
+import os
+from collections.abc import AsyncGenerator, AsyncIterable, Callable, Iterable, Mapping, Sequence
+from datetime import datetime
+from typing import Any, Self, overload
+from uuid import uuid4
+
+import grpc
+from google.protobuf.json_format import MessageToDict
+
+from journeyd import _limits as limits
+from journeyd import api
+from journeyd._effect import Effect
+from journeyd._errors import of_result
+from journeyd._event import Event, EventResult, Id, id_text
+from journeyd._ingest import Ingest
+from journeyd._method import DuplexMethod, Method, Request, Response, StreamMethod
+from journeyd._nodes import Backoff, Nodes
+from journeyd._values import object_from_json, to_json
+from journeyd._worker import AsyncWorker, WorkerOptions
+
+
+class AsyncClient:
+    """A client of a whole cluster. It connects when it is first used, and learns the other nodes from the first.
+
+    `address` is `host:port`, or several, in a list or with commas; `https://` or `ca_file` means TLS. `token` may be a
+    function, which is asked for each call. What fails for now is sent again for `retry_for` seconds.
+    """
+
+    def __init__(
+        self,
+        address: str | Sequence[str] = "127.0.0.1:7701",
+        *,
+        token: str | Callable[[], str] | None = None,
+        ca_file: str | os.PathLike[str] | None = None,
+        workspace: str = "",
+        source: str = "",
+        retry_for: float = limits.RETRY_FOR_DEFAULT,
+    ) -> None:
+        self._nodes = Nodes(address, token, ca_file, retry_for)
+        self._workspace = workspace
+        self._source = source
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    async def close(self) -> None:
+        """Closes the connections. Let workers end first."""
+        await self._nodes.close()
+
+    async def track(
+        self,
+        customer_id: Id,
+        name: str,
+        properties: Mapping[str, object] | None = None,
+        *,
+        id: Id | None = None,
+        occurred_at: datetime | None = None,
+    ) -> EventResult:
+        """Sends one event, and returns when it is durable. Raises where it is rejected."""
+        [result] = await self.ingest([Event(customer_id, name, properties, id=id, occurred_at=occurred_at)])
+        if result.error:
+            raise result.error
+        return result
+
+    async def ingest(self, events: Iterable[Event], *, history: bool = False) -> list[EventResult]:
+        """Sends any number of events, those of one customer in their order. Never all or nothing: read the results.
+
+        With `history` they update profiles and aggregates, and enter no journey.
+        """
+        return await Ingest(self._nodes, events, history).run(self._workspace, self._source)
+
+    async def enroll(
+        self, customer_id: Id, journey: str, input: Mapping[str, object] | None = None, *, id: Id | None = None
+    ) -> api.EnrollResult:
+        """Lets a customer into a journey with `api: enroll`, once for each `id`. Raises where its rules refuse."""
+        enrollment = api.Enrollment(
+            customer_id=id_text(customer_id, "customer_id"),
+            id=id_text(uuid4() if id is None else id, "id"),
+            input_json=to_json(input or {}, "input"),
+        )
+        request = api.EnrollRequest(workspace=self._workspace, journey=journey, customers=[enrollment])
+        backoff = Backoff(self._nodes.retry_for)
+        while True:
+            [result] = (await self.call(api.JourneyService.Enroll, request, repeat=True)).results
+            if result.status not in (result.STATUS_REJECTED, result.STATUS_REFUSED):
+                return result
+            error = of_result(result.message, result.reason, result.status == result.STATUS_REFUSED, result.retry_after_ms)
+            if not (error.retry and await backoff.wait(error)):
+                raise error
+
+    async def decide(
+        self, customer_id: Id, placement: str, context: Mapping[str, object] | None = None
+    ) -> api.DecideResponse:
+        """What to show now: `arms`, the one to show first."""
+        request = api.DecideRequest(
+            workspace=self._workspace,
+            customer_id=id_text(customer_id, "customer_id"),
+            placement=placement,
+            context_json=to_json(context or {}, "context"),
+        )
+        return await self.call(api.DecisionService.Decide, request, repeat=True)
+
+    async def traits(self, customer_id: Id, *, after: EventResult | None = None) -> dict[str, Any]:
+        """A customer's traits; with `after`, not before that event of hers can be seen."""
+        request = api.GetCustomerRequest(workspace=self._workspace, customer_id=id_text(customer_id, "customer_id"))
+        request.read.min_index = after.index if after else 0
+        customer = (await self.call(api.CustomerService.GetCustomer, request)).customer
+        return object_from_json(customer.traits_json or to_json(MessageToDict(customer.traits)))
+
+    async def confirm(self, effect: Effect) -> bool:
+        """Whether an effect is still this worker's to act on, proven with a quorum."""
+        request = api.ConfirmRequest(effect_id=effect.id, attempt=effect.attempt)
+        return (await self.call(api.WorkerService.Confirm, request)).stands
+
+    def worker(
+        self,
+        name: str = "python",
+        *,
+        credit: int = limits.CREDIT_DEFAULT,
+        concurrency: int = limits.CONCURRENCY_DEFAULT,
+        grace: float = limits.GRACE_DEFAULT,
+    ) -> AsyncWorker:
+        """A worker that holds `credit` effects at most and runs `concurrency` handlers at once.
+
+        When it stops, it waits `grace` seconds for those that run.
+        """
+        return AsyncWorker(self._nodes, WorkerOptions(self._workspace, name, credit, concurrency, grace))
+
+    async def call(self, method: Method[Request, Response], request: Request, *, repeat: bool = False) -> Response:
+        """Any call of `journeyd.api`, with the request as it is: also its `workspace`.
+
+        After an unknown outcome it is made again only if it reads, or with `repeat`.
+        """
+        return await self._nodes.call(method, request, repeat or method.only_reads)
+
+    @overload
+    def stream(self, method: StreamMethod[Request, Response], request: Request, /) -> AsyncGenerator[Response, None]: ...
+
+    @overload
+    def stream(
+        self, method: DuplexMethod[Request, Response], requests: Iterable[Request] | AsyncIterable[Request], /
+    ) -> AsyncGenerator[Response, None]: ...
+
+    async def stream(self, method: StreamMethod[Any, Any] | DuplexMethod[Any, Any], sent: Any, /) -> AsyncGenerator[Any, None]:
+        """Any call of `journeyd.api` that answers with a stream. It is made once, at a node that answers."""
+        await self.call(api.ClusterService.GetTable, api.GetTableRequest())
+        node = self._nodes.current
+        channel = self._nodes.channel(node)
+        kind: Any = channel.stream_stream if isinstance(method, DuplexMethod) else channel.unary_stream
+        start = kind(method.path, method.request.SerializeToString, method.response.FromString)
+        call = start(sent, metadata=self._nodes.metadata())
+        try:
+            async for response in call:
+                yield response
+        except grpc.aio.AioRpcError as failure:
+            raise self._nodes.failed(node, failure) from None
+        finally:
+            call.cancel()

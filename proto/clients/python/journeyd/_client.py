@@ -1,0 +1,150 @@
+"""The client for programs without asyncio: the same, in a thread of its own."""
+
+import asyncio
+import os
+import threading
+from collections.abc import AsyncIterator, Callable, Coroutine, Generator, Iterable, Mapping, Sequence
+from datetime import datetime
+from typing import Any, Self, TypeVar, overload
+
+from journeyd import _limits as limits
+from journeyd import api
+from journeyd._async_client import AsyncClient
+from journeyd._effect import Effect
+from journeyd._event import Event, EventResult, Id
+from journeyd._method import DuplexMethod, Method, Request, Response, StreamMethod
+from journeyd._worker import Worker, WorkerOptions
+
+Result = TypeVar("Result")
+
+
+class Client:
+    """`AsyncClient` with calls that block; see there. Threads may share one. Of a server that forks, use it after that."""
+
+    def __init__(
+        self,
+        address: str | Sequence[str] = "127.0.0.1:7701",
+        *,
+        token: str | Callable[[], str] | None = None,
+        ca_file: str | os.PathLike[str] | None = None,
+        workspace: str = "",
+        source: str = "",
+        retry_for: float = limits.RETRY_FOR_DEFAULT,
+    ) -> None:
+        self._client = AsyncClient(
+            address, token=token, ca_file=ca_file, workspace=workspace, source=source, retry_for=retry_for
+        )
+        self._lock = threading.Lock()
+        self._running: tuple[asyncio.AbstractEventLoop, threading.Thread] | None = None
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Closes the connections. Let workers and calls end first."""
+        with self._lock:
+            running, self._running = self._running, None
+        if running and running[1].is_alive():
+            loop, thread = running
+            asyncio.run_coroutine_threadsafe(self._close(), loop).result()
+            loop.call_soon_threadsafe(loop.stop)
+            thread.join()
+            loop.close()
+
+    def track(
+        self,
+        customer_id: Id,
+        name: str,
+        properties: Mapping[str, object] | None = None,
+        *,
+        id: Id | None = None,
+        occurred_at: datetime | None = None,
+    ) -> EventResult:
+        """Sends one event, and returns when it is durable. Raises where it is rejected."""
+        return self._wait(self._client.track(customer_id, name, properties, id=id, occurred_at=occurred_at))
+
+    def ingest(self, events: Iterable[Event], *, history: bool = False) -> list[EventResult]:
+        """Sends any number of events, those of one customer in their order. Never all or nothing: read the results."""
+        # Read in the caller's thread: what yields them may block, or belong to it.
+        return self._wait(self._client.ingest(list(events), history=history))
+
+    def enroll(
+        self, customer_id: Id, journey: str, input: Mapping[str, object] | None = None, *, id: Id | None = None
+    ) -> api.EnrollResult:
+        """Lets a customer into a journey with `api: enroll`, once for each `id`. Raises where its rules refuse."""
+        return self._wait(self._client.enroll(customer_id, journey, input, id=id))
+
+    def decide(self, customer_id: Id, placement: str, context: Mapping[str, object] | None = None) -> api.DecideResponse:
+        """What to show now: `arms`, the one to show first."""
+        return self._wait(self._client.decide(customer_id, placement, context))
+
+    def traits(self, customer_id: Id, *, after: EventResult | None = None) -> dict[str, Any]:
+        """A customer's traits; with `after`, not before that event of hers can be seen."""
+        return self._wait(self._client.traits(customer_id, after=after))
+
+    def confirm(self, effect: Effect) -> bool:
+        """Whether an effect is still this worker's to act on, proven with a quorum."""
+        return self._wait(self._client.confirm(effect))
+
+    def worker(
+        self,
+        name: str = "python",
+        *,
+        credit: int = limits.CREDIT_DEFAULT,
+        concurrency: int = limits.CONCURRENCY_DEFAULT,
+        grace: float = limits.GRACE_DEFAULT,
+    ) -> Worker:
+        """A worker that holds `credit` effects at most and runs `concurrency` handlers at once, in threads."""
+        options = WorkerOptions(self._client._workspace, name, credit, concurrency, grace)
+        return Worker(self._client._nodes, options, self._wait)
+
+    def call(self, method: Method[Request, Response], request: Request, *, repeat: bool = False) -> Response:
+        """Any call of `journeyd.api`. After an unknown outcome it is made again only if it reads, or with `repeat`."""
+        return self._wait(self._client.call(method, request, repeat=repeat))
+
+    @overload
+    def stream(self, method: StreamMethod[Request, Response], request: Request, /) -> Generator[Response, None, None]: ...
+
+    @overload
+    def stream(
+        self, method: DuplexMethod[Request, Response], requests: Iterable[Request], /
+    ) -> Generator[Response, None, None]: ...
+
+    def stream(self, method: Any, sent: Any, /) -> Generator[Any, None, None]:
+        """Any call of `journeyd.api` that answers with a stream."""
+        responses = self._client.stream(method, _from_thread(sent) if isinstance(method, DuplexMethod) else sent)
+
+        async def next_response() -> Any:
+            return await anext(responses, None)
+
+        try:
+            while (response := self._wait(next_response())) is not None:
+                yield response
+        finally:
+            self._wait(responses.aclose())
+
+    async def _close(self) -> None:
+        await self._client.close()
+        await asyncio.get_running_loop().shutdown_asyncgens()
+
+    def _wait(self, call: Coroutine[Any, Any, Result]) -> Result:
+        with self._lock:
+            # No thread outlives a fork.
+            if self._running is None or not self._running[1].is_alive():
+                loop = asyncio.new_event_loop()
+                self._running = loop, threading.Thread(target=loop.run_forever, name="journeyd", daemon=True)
+                self._running[1].start()
+            future = asyncio.run_coroutine_threadsafe(call, self._running[0])
+        try:
+            return future.result()
+        finally:
+            future.cancel()
+
+
+async def _from_thread(items: Iterable[Result]) -> AsyncIterator[Result]:
+    iterator = iter(items)
+    while (item := await asyncio.to_thread(next, iterator, None)) is not None:
+        yield item

@@ -1,0 +1,119 @@
+"""An action for the world as a handler sees it, and what a handler can say of it."""
+
+from datetime import UTC, datetime, timedelta
+from enum import Enum
+from functools import cached_property
+from typing import Any, Final
+
+from google.protobuf.timestamp_pb2 import Timestamp
+
+from journeyd import api
+from journeyd._values import object_from_json
+
+
+class Delivered(Enum):
+    DELIVERED = "delivered"
+
+
+#: Returned by the handler of a message: it is not only sent, it has arrived.
+DELIVERED: Final = Delivered.DELIVERED
+
+
+class FailForNow(Exception):
+    """Raised by a handler: the effect comes again after a growing pause, not before `retry_after` (seconds)."""
+
+    def __init__(self, reason: str, retry_after: float | timedelta = 0) -> None:
+        super().__init__(reason)
+        self.retry_after = retry_after if isinstance(retry_after, timedelta) else timedelta(seconds=retry_after)
+
+
+class FailForGood(Exception):
+    """Raised by a handler: of a message the next channel is tried, of a call or task the step fails."""
+
+
+class GiveBack(Exception):
+    """Raised by a handler that has done nothing: the effect comes again, and its retry budget stays whole."""
+
+
+class Effect:
+    """A message, a call or a task. Fields are decoded when they are read."""
+
+    def __init__(self, wire: api.Effect) -> None:
+        #: Every field of the API, such as `why`, `purpose`, `locale` and `input_json`.
+        self.wire = wire
+
+    def __repr__(self) -> str:
+        return f"Effect({self.kind} of {self.journey}.{self.step}, attempt {self.attempt})"
+
+    @property
+    def id(self) -> str:
+        """The same over all attempts: the idempotency key."""
+        return self.wire.effect_id
+
+    @property
+    def attempt(self) -> int:
+        return self.wire.attempt
+
+    @property
+    def kind(self) -> str:
+        """`message`, `call` or `task`."""
+        return self.wire.kind
+
+    @property
+    def customer_id(self) -> str:
+        return self.wire.customer_id
+
+    @property
+    def journey(self) -> str:
+        return self.wire.journey
+
+    @property
+    def step(self) -> str:
+        return self.wire.step
+
+    @property
+    def channel(self) -> str:
+        return self.wire.channel
+
+    @property
+    def queue(self) -> str:
+        return self.wire.queue
+
+    @property
+    def address(self) -> str:
+        """Where the customer is reached on the channel, where a policy says so."""
+        return self.wire.address
+
+    @cached_property
+    def rendered(self) -> dict[str, str]:
+        """Of a message: `subject`, `body` and what else its content has."""
+        return dict(self.wire.rendered)
+
+    @cached_property
+    def traits(self) -> dict[str, Any]:
+        """Of a message: `email`, `phone`, and the traits that its content lists."""
+        return object_from_json(self.wire.traits_json)
+
+    @cached_property
+    def input(self) -> dict[str, Any]:
+        """What a call or task is given."""
+        return object_from_json(self.wire.input_json)
+
+    @property
+    def until(self) -> datetime:
+        """Unless it is answered by then, it is offered again."""
+        return self.wire.until.ToDatetime(UTC)
+
+    @property
+    def send_by(self) -> datetime | None:
+        """It is not worth sending later."""
+        return _instant(self.wire.send_by)
+
+    @property
+    def due_at(self) -> datetime | None:
+        """Of a task with `sla`."""
+        return _instant(self.wire.due_at)
+
+
+def _instant(instant: Timestamp) -> datetime | None:
+    return instant.ToDatetime(UTC) if instant.seconds else None

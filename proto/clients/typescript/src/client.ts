@@ -1,0 +1,155 @@
+/** The client of a whole cluster. */
+
+import { randomUUID } from 'node:crypto';
+import { Readable, type Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+
+import {
+  type DescMessage,
+  type DescMethodBiDiStreaming,
+  type DescMethodServerStreaming,
+  type DescMethodUnary,
+  fromBinary,
+  type MessageInitShape,
+  type MessageShape,
+} from '@bufbuild/protobuf';
+import type { ServiceError } from '@grpc/grpc-js';
+
+import type { Effect } from './effect.js';
+import { ofResult } from './errors.js';
+import { type Event, type EventResult, type Id, idText } from './event.js';
+import * as api from './generated/api.js';
+import { Ingest } from './ingest.js';
+import { asItIs, Backoff, type ConnectionOptions, encoded, Nodes, pathOf } from './nodes.js';
+import { toJson, type Values, valuesFromJson } from './values.js';
+import { Worker, type WorkerOptions } from './worker.js';
+
+export interface ClientOptions extends ConnectionOptions {
+  /** Of customers and workers; `default` unless set. */
+  workspace?: string;
+  /** Which producer events come from; `default` unless set. */
+  source?: string;
+}
+
+type Many<Item> = Iterable<Item> | AsyncIterable<Item>;
+
+const READING = /^(Await|Check|Confirm|Describe|Explain|Get|List|Plan|Preview|Read)/;
+
+/** It connects when it is first used, and learns the other nodes from the first. */
+export class Client {
+  readonly #nodes: Nodes;
+  readonly #workspace?: string;
+  readonly #source?: string;
+
+  /** @param address `host:port`, or several, in a list or with commas; `https://` means TLS. */
+  constructor(address: string | readonly string[] = '127.0.0.1:7701', options: ClientOptions = {}) {
+    this.#nodes = new Nodes(address, options);
+    this.#workspace = options.workspace;
+    this.#source = options.source;
+  }
+
+  /** Closes the connections. Let workers end first. */
+  close(): void {
+    this.#nodes.close();
+  }
+
+  /** Sends one event, and returns when it is durable. Throws where it is rejected. */
+  async track(customerId: Id, name: string, properties?: object, more: Omit<Event, 'customerId' | 'name' | 'properties'> = {}): Promise<EventResult> {
+    const result = (await this.ingest([{ ...more, customerId, name, properties }]))[0]!;
+    if (result.error) throw result.error;
+    return result;
+  }
+
+  /**
+   * Sends any number of events, those of one customer in their order. Never all or nothing: read the results.
+   * With `history` they update profiles and aggregates, and enter no journey.
+   */
+  async ingest(events: Iterable<Event>, { history = false } = {}): Promise<EventResult[]> {
+    return new Ingest(this.#nodes, events, history).run({ workspace: this.#workspace, source: this.#source });
+  }
+
+  /** Lets a customer into a journey with `api: enroll`, once for each `id`. Throws where its rules refuse. */
+  async enroll(customerId: Id, journey: string, input: object = {}, { id }: { id?: Id } = {}): Promise<api.EnrollResult> {
+    const enrollment = {
+      customerId: idText(customerId, 'customerId'),
+      id: idText(id ?? randomUUID(), 'id'),
+      inputJson: toJson(input, 'input'),
+    };
+    const request = { workspace: this.#workspace, journey, customers: [enrollment] };
+    const backoff = new Backoff(this.#nodes.retryForMs);
+    for (;;) {
+      const result = (await this.call(api.JourneyService.method.enroll, request, { repeat: true })).results[0]!;
+      const isRefused = result.status === api.EnrollResult_Status.REFUSED;
+      if (!isRefused && result.status !== api.EnrollResult_Status.REJECTED) return result;
+      const error = ofResult(result, isRefused);
+      if (!(error.retry && (await backoff.wait(error)))) throw error;
+    }
+  }
+
+  /** What to show now: `arms`, the one to show first. */
+  async decide(customerId: Id, placement: string, context: object = {}): Promise<api.DecideResponse> {
+    const request = { ...this.#customer(customerId), placement, contextJson: toJson(context, 'context') };
+    return this.call(api.DecisionService.method.decide, request, { repeat: true });
+  }
+
+  /** A customer's traits; with `after`, not before that event of hers can be seen. */
+  async traits(customerId: Id, { after }: { after?: EventResult } = {}): Promise<Values> {
+    const request = { ...this.#customer(customerId), read: { minIndex: after?.index } };
+    const { customer } = await this.call(api.CustomerService.method.getCustomer, request);
+    return valuesFromJson(customer?.traitsJson || JSON.stringify(customer?.traits ?? {}));
+  }
+
+  /** Whether an effect is still this worker's to act on, proven with a quorum. */
+  async confirm({ id, attempt }: Effect): Promise<boolean> {
+    return (await this.call(api.WorkerService.method.confirm, { effectId: id, attempt })).stands;
+  }
+
+  worker(options: WorkerOptions = {}): Worker {
+    return new Worker(this.#nodes, this.#workspace, options);
+  }
+
+  /**
+   * Any call of `journeyd/api`, with the request as it is: also its `workspace`.
+   * After an unknown outcome it is made again only if it reads, or with `repeat`.
+   */
+  call<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    { repeat = false } = {},
+  ): Promise<MessageShape<O>> {
+    return this.#nodes.call(method, request, repeat || READING.test(method.name));
+  }
+
+  /** Any call of `journeyd/api` that answers with a stream. It is made once, at a node that answers. */
+  stream<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodServerStreaming<I, O>,
+    request: MessageInitShape<I>,
+  ): AsyncGenerator<MessageShape<O>>;
+  stream<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodBiDiStreaming<I, O>,
+    requests: Many<MessageInitShape<I>>,
+  ): AsyncGenerator<MessageShape<O>>;
+  async *stream(method: DescMethodServerStreaming | DescMethodBiDiStreaming, sent: object): AsyncGenerator<unknown> {
+    await this.call(api.ClusterService.method.getTable, {});
+    const requests = (method.methodKind === 'server_streaming' ? [sent] : sent) as Many<MessageInitShape<DescMessage>>;
+    const metadata = await this.#nodes.metadata();
+    const address = this.#nodes.current;
+    const stream = this.#nodes.channel(address).makeBidiStreamRequest(pathOf(method), asItIs, asItIs, metadata);
+    async function* written() {
+      for await (const request of requests) yield encoded(method.input, request);
+    }
+    // What fails there ends the stream, and is thrown by its reading.
+    pipeline(Readable.from(written()), stream as Writable).catch(() => {});
+    try {
+      for await (const bytes of stream) yield fromBinary(method.output, bytes);
+    } catch (error) {
+      throw error instanceof Error && 'metadata' in error ? this.#nodes.failed(address, error as ServiceError) : error;
+    } finally {
+      stream.cancel();
+    }
+  }
+
+  #customer(customerId: Id): { workspace?: string; customerId: string } {
+    return { workspace: this.#workspace, customerId: idText(customerId, 'customerId') };
+  }
+}

@@ -1,0 +1,21 @@
+/** The client of a journeyd cluster: events in, workers, webhooks, and the whole API in `journeyd/api`. Start at `Client`. */
+
+export { Client, type ClientOptions } from './client.js';
+export { DELIVERED, Effect, FailForGood, FailForNow, GiveBack } from './effect.js';
+export {
+  type FieldViolation,
+  InvalidArgumentError,
+  JourneydError,
+  NotFoundError,
+  OverloadedError,
+  PermissionDeniedError,
+  RejectedError,
+  SignatureError,
+  UnauthenticatedError,
+  UnavailableError,
+} from './errors.js';
+export type { Event, EventResult, Id } from './event.js';
+export { fromJson, toJson, type Value, type Values } from './values.js';
+export { type Delivery, verifyWebhook } from './webhook.js';
+export type { Handler } from './work.js';
+export { Worker, type WorkerOptions } from './worker.js';

@@ -1,0 +1,79 @@
+/** Workers as functions: one for each channel or queue. */
+
+import { invalid } from './errors.js';
+import * as limits from './limits.js';
+import type { Nodes } from './nodes.js';
+import type { Warn } from './outcomes.js';
+import { type Handler, Work } from './work.js';
+
+export interface WorkerOptions {
+  /** For the nodes' logs. */
+  name?: string;
+  /** Effects that it holds at most, 1 to 10,000; 100 unless set. */
+  credit?: number;
+  /** Handlers that run at once; 32 unless set. */
+  concurrency?: number;
+  /** How long a stop waits for those that run; 30 s unless set. */
+  graceMs?: number;
+  /** Told of what goes wrong while the worker goes on; `console.warn` unless set. */
+  warn?: Warn;
+}
+
+/** Made by `Client.worker`. */
+export class Worker {
+  readonly #channels = new Map<string, Handler>();
+  readonly #queues = new Map<string, Handler>();
+  #work?: Work;
+  #isStopped = false;
+
+  constructor(
+    private readonly nodes: Nodes,
+    private readonly workspace: string | undefined,
+    private readonly options: WorkerOptions,
+  ) {
+    for (const field of ['credit', 'concurrency'] as const) {
+      const number = options[field] ?? 1;
+      if (!(Number.isInteger(number) && number >= 1)) throw invalid(field, `is ${number}, and must be at least 1`);
+    }
+  }
+
+  /** Names what sends the messages of a channel. When it returns, the message counts as sent. */
+  message(channel: string, handler: Handler): this {
+    return this.#register(this.#channels, 'channel', channel, handler);
+  }
+
+  /** Names what does the calls and tasks of a queue. What it returns lands in `vars.<step>`. */
+  queue(queue: string, handler: Handler): this {
+    return this.#register(this.#queues, 'queue', queue, handler);
+  }
+
+  /** Works until it is stopped, over the loss of any node. Throws what no other node can mend. */
+  async run(): Promise<void> {
+    if (this.#channels.size + this.#queues.size === 0) throw invalid('handlers', "there is none; name one, as with worker.message('email', send)");
+    if (this.#work) throw invalid('worker', 'runs once; make another');
+    const { name = 'typescript', credit = limits.CREDIT_DEFAULT, concurrency, graceMs, warn } = this.options;
+    const [channels, queues] = [[...this.#channels.keys()], [...this.#queues.keys()]];
+    this.#work = new Work(this.nodes, {
+      subscribe: { workspace: this.workspace, worker: name, credit, channels, queues },
+      handle: (effect) => (effect.queue ? this.#queues.get(effect.queue)! : this.#channels.get(effect.channel)!)(effect),
+      concurrency: concurrency ?? limits.CONCURRENCY_DEFAULT,
+      graceMs: graceMs ?? limits.GRACE_DEFAULT_MS,
+      warn: warn ?? ((message, cause) => console.warn('journeyd: %s', message, cause ?? '')),
+    });
+    if (!this.#isStopped) await this.#work.run();
+  }
+
+  /** Lets `run` end: nothing more is begun, and what waits is given back. Also from a handler. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#work?.stop();
+  }
+
+  #register(handlers: Map<string, Handler>, field: string, name: string, handler: Handler): this {
+    if (!name || typeof handler !== 'function') throw invalid(field, "needs its name and a function, as in worker.message('email', send)");
+    if (handlers.has(name)) throw invalid(field, `\`${name}\` has a handler already`);
+    if (this.#work) throw invalid(field, `\`${name}\` comes too late: the worker has subscribed`);
+    handlers.set(name, handler);
+    return this;
+  }
+}
