@@ -59,6 +59,9 @@ def webhooks():
             self.end_headers()
             received.put((self.headers["journeyd-signature"], body.decode()))
 
+        def log_message(self, *_):
+            pass
+
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield server.server_port, received

@@ -1,6 +1,8 @@
 """Real nodes on free ports of this machine, and a wire to one that can be cut."""
 
 import contextlib
+import http.client
+import itertools
 import json
 import os
 import socket
@@ -11,7 +13,7 @@ from pathlib import Path
 
 CLIENTS = Path(__file__).resolve().parents[1]
 # How long anything may take on a machine that runs much else beside.
-PATIENCE = 25
+PATIENCE = 240
 SETTINGS = {
     "JOURNEY__RAFT__HEARTBEAT_INTERVAL": "100ms",
     "JOURNEY__RAFT__ELECTION_TIMEOUT_MIN": "500ms",
@@ -20,6 +22,10 @@ SETTINGS = {
     "JOURNEY__DISK__HIGH": "2MiB",
     "JOURNEY__DISK__CRITICAL": "1MiB",
 }
+# Below those of outgoing connections and of the Rust tests, which would take the port of a node while it is down.
+PORTS = range(8_100, 10_000)
+# Runs side by side begin far apart.
+_n_tried = itertools.count(os.getpid() * 100)
 
 
 def wait_until(what, look):
@@ -31,8 +37,11 @@ def wait_until(what, look):
 
 
 def free_address():
-    with socket.create_server(("127.0.0.1", 0)) as taken:
-        return f"127.0.0.1:{taken.getsockname()[1]}"
+    for _ in PORTS:
+        port = PORTS[next(_n_tried) % len(PORTS)]
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            return f"127.0.0.1:{port}"
+    raise OSError("every port is taken")
 
 
 def command(programs: Path, program):
@@ -45,11 +54,11 @@ class Node:
         folder.mkdir(parents=True, exist_ok=True)
         (folder / "node.toml").write_text(config)
         self.programs, self.folder = programs, folder
-        self.address = free_address()
+        self.address, self.http = free_address(), free_address()
         self.ctl_flags = ["--address", self.address]
         self.arguments = [
             *("--config", folder / "node.toml", "--data-dir", folder / "data", "--partitions", str(partitions)),
-            *("--listen", self.address, "--http-listen", "127.0.0.1:0", *arguments),
+            *("--listen", self.address, "--http-listen", self.http, *arguments),
         ]
         self.start()
 
@@ -84,6 +93,13 @@ class Node:
         ran = self.run(*arguments, "--output", "json")
         assert ran.returncode == 0, ran
         return json.loads(ran.stdout)
+
+    def effects(self, what):
+        """How many were `handed_over` or `returned` so far; metrics follow within a moment."""
+        with contextlib.closing(http.client.HTTPConnection(self.http, timeout=PATIENCE)) as connection:
+            connection.request("GET", "/metrics")
+            lines = connection.getresponse().read().decode().splitlines()
+        return sum(int(line.split()[-1]) for line in lines if line.startswith(f"journey_effects_{what}_total"))
 
     def publish(self, path):
         self.wait_healthy()

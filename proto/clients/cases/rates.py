@@ -31,7 +31,9 @@ def write_events(path, n_effects):
     event = {"id": "1", "name": "identify", "occurred_at": datetime.now(UTC).isoformat()}
     with open(path, "w") as file:
         for n in range(n_effects):
-            print(json.dumps(event | {"customer_id": f"c{n}", "properties": {"email": f"c{n}@shop.example"}}), file=file)
+            print(
+                json.dumps(event | {"customer_id": f"c{n}", "properties": {"email": f"c{n}@shop.example"}}), file=file
+            )
 
 
 def processor_seconds(node):

@@ -15,14 +15,18 @@ def cluster(programs, tmp_path_factory):
     peers = [free_address() for _ in range(3)]
     with contextlib.ExitStack() as stack:
         flags = [("--peer-listen", peer, "--join", ",".join(peers)) for peer in peers]
-        nodes = [stack.enter_context(Node(programs, tmp_path_factory.mktemp("n"), *each, partitions=3)) for each in flags]
+        nodes = [
+            stack.enter_context(Node(programs, tmp_path_factory.mktemp("n"), *each, partitions=3)) for each in flags
+        ]
         wait_until("three nodes", lambda: nodes[0].run("node", "list").stdout.count("active") == 3)
         nodes[0].publish(CLIENTS / "cases/journeys.yaml")
         yield nodes
 
 
 def notes(numbers):
-    return [{"customer_id": f"c{c}", "name": "note", "properties": {"n": n}} for n in numbers for c in range(N_CUSTOMERS)]
+    return [
+        {"customer_id": f"c{c}", "name": "note", "properties": {"n": n}} for n in numbers for c in range(N_CUSTOMERS)
+    ]
 
 
 # With credit to spare, effects are on their way at the kill, and come again when their claims have run out.

@@ -37,7 +37,9 @@ def test_the_first_screen_prints_what_it_says(language, programs, pytestconfig, 
     with Node(programs, tmp_path / "node") as node:
         (tmp_path / "journey.yaml").write_text(block(page, "yaml"))
         node.publish(tmp_path / "journey.yaml")
-        program.write_text(block(page, "python" if language == "python" else "js").replace("127.0.0.1:7701", node.address))
+        program.write_text(
+            block(page, "python" if language == "python" else "js").replace("127.0.0.1:7701", node.address)
+        )
         ran = subprocess.run([runner, program], capture_output=True, text=True, timeout=PATIENCE, env=environment)
     assert (ran.stdout, ran.stderr, ran.returncode) == (block(page, "text"), "", 0)
 

@@ -47,7 +47,9 @@ def test_a_worker_leaves_a_node_that_falls_silent(driver, node, workspace):
 def test_events_are_cut_into_batches_by_number_and_by_bytes(library):
     # More than 1,000, and more than the 4 MiB of a request among the first 1,000.
     sizes = [30_000] * 145 + [0] * 1_001
-    events = [{"customer_id": f"c{n % 20}", "name": "seen", "properties": {"x": "x" * size}} for n, size in enumerate(sizes)]
+    events = [
+        {"customer_id": f"c{n % 20}", "name": "seen", "properties": {"x": "x" * size}} for n, size in enumerate(sizes)
+    ]
     results = library.do("ingest", events=events, history=True)
     assert {result["status"] for result in results} == {"accepted"}
     assert len({result["id"] for result in results}) == len(events)

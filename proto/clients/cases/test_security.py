@@ -58,7 +58,11 @@ def test_an_unknown_caller_is_refused_and_not_sent_again(driver, closed, shown):
 
 
 def test_a_certificate_of_another_authority_or_name_is_not_trusted(driver, closed):
-    ways = [{"ca_file": str(closed.folder / "other/ca.crt")}, {"ca_file": None}, {"address": f"https://{closed.address}"}]
+    ways = [
+        {"ca_file": str(closed.folder / "other/ca.crt")},
+        {"ca_file": None},
+        {"address": f"https://{closed.address}"},
+    ]
     for way in ways:
         driver.do("connect", **closed.way | way, retry_for=2 * PATIENCE)
         error = driver.refused("track", customer_id="ann", name="seen")
@@ -99,4 +103,7 @@ def test_a_webhook_of_the_node_is_verified_and_no_other(driver, node, webhooks):
         ({"signature": signature[:-1] + "é"}, "SIGNATURE_MISSING"),
         ({"signature": signed(body, now, ""), "secret": "\n"}, "INVALID_ARGUMENT"),
     ]:
-        assert driver.refused("verify", **{"body": body, "signature": signature, "secret": SECRET} | change).reason == reason
+        assert (
+            driver.refused("verify", **{"body": body, "signature": signature, "secret": SECRET} | change).reason
+            == reason
+        )

@@ -52,7 +52,10 @@ def test_a_shop_takes_orders_and_writes_to_its_customers(language, programs, tmp
             ]
             assert mails[0]["body"].startswith("Thank you, Ann. It ships on ")
             assert ask(address, "/customers/ann/orders", order | {"quantity": 0})[0] == 422
-            assert ask(address, f"/customers/{'a' * 300}/cart", {"sku": "tent"}) == (422, {"reason": "customer_id_invalid"})
+            assert ask(address, f"/customers/{'a' * 300}/cart", {"sku": "tent"}) == (
+                422,
+                {"reason": "customer_id_invalid"},
+            )
             shop.terminate()
             assert shop.wait(PATIENCE) in (0, -15)
             assert node.ctl("customer", "show", "ann")["customer"].get("openEffects", 0) == 0

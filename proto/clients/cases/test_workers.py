@@ -3,7 +3,7 @@
 import time
 
 import pytest
-from nodes import PATIENCE, wait_until
+from nodes import CLIENTS, PATIENCE, Node, wait_until
 from test_values import traits_with
 
 
@@ -27,7 +27,12 @@ def test_a_message_comes_rendered_and_is_sent_or_delivered(library, workspace):
     library.do("track", customer_id="ann", name="parcel", properties={"n": 7})
     working = library.begin("work", channels=["push"])
     effect = library.effect()
-    assert (effect["kind"], effect["channel"], effect["journey"], effect["step"]) == ("message", "push", "parcel", "tell")
+    assert (effect["kind"], effect["channel"], effect["journey"], effect["step"]) == (
+        "message",
+        "push",
+        "parcel",
+        "tell",
+    )
     assert (effect["rendered"], effect["traits"]) == ({"body": "7"}, {"email": "ann@shop.example"})
     assert effect["until"] < effect["send_by"]
     assert library.do("confirm", ticket=effect["ticket"])
@@ -62,17 +67,6 @@ def test_failures_for_now_come_again_and_for_good_go_on(library, workspace):
     assert open_effects(library, workspace) == 0
 
 
-def test_a_handler_gives_back_what_it_has_not_begun(library, workspace):
-    library.do("ingest", events=notes(["ann"]))
-    working = library.begin("work", channels=["push"])
-    first = library.effect()
-    library.answer(first, raises="GiveBack")
-    again = library.effect()
-    library.answer(again)
-    library.stop(working)
-    assert again["id"] == first["id"] and "failed" not in timeline(library, workspace, "ann")
-
-
 @pytest.mark.parametrize("size", [None, 20_000, 5_000_000])
 def test_an_answer_that_cannot_be_kept_fails_its_step(library, size):
     library.do("track", customer_id="ann", name="echo")
@@ -82,25 +76,30 @@ def test_an_answer_that_cannot_be_kept_fails_its_step(library, size):
     assert library.do("traits", customer_id="ann") == {"failed": True}
 
 
-def test_a_stop_waits_for_handlers_and_gives_back_the_rest(library, workspace):
-    library.do("ingest", events=notes(f"c{n}" for n in range(12)))
-    working = library.begin("work", channels=["push"], credit=5, concurrency=2)
-    running = [library.effect(), library.effect()]
-    library.do("stop")
-    assert not working.done()
-    for effect in running:
-        library.answer(effect)
-    working.result(PATIENCE)
-    assert library.effects.empty() and open_effects(library, workspace) == 10
+def test_a_stop_waits_for_handlers_and_gives_back_the_rest(driver, programs, tmp_path):
+    # A node of its own, whose metrics count nothing else.
+    with Node(programs, tmp_path) as node:
+        node.publish(CLIENTS / "cases/journeys.yaml")
+        driver.do("connect", address=node.address)
+        driver.do("ingest", events=notes(f"c{n}" for n in range(12)))
+        working = driver.begin("work", channels=["push"], credit=5, concurrency=2)
+        done, undone = driver.effect(), driver.effect()
+        wait_until("the credit to be used", lambda: node.effects("handed_over") >= 5)
+        driver.do("stop")
+        assert not working.done()
+        driver.answer(done)
+        driver.answer(undone, raises="GiveBack")
+        working.result(PATIENCE)
+        assert driver.effects.empty() and open_effects(driver, "") == 11
+        wait_until("three that waited, and the one, to be given back", lambda: node.effects("returned") == 4)
+        assert node.effects("handed_over") == 5
 
-    working = library.begin("work", channels=["push"])
-    rest = [library.effect() for _ in range(10)]
-    for effect in rest:
-        library.answer(effect)
-    library.stop(working)
-    assert len({effect["customer_id"] for effect in running + rest}) == 12
-    # No more were ever claimed than there was credit.
-    assert sum(effect["attempt"] > 1 for effect in rest) <= 3
+        working = driver.begin("work", channels=["push"])
+        rest = [driver.effect() for _ in range(11)]
+        for effect in rest:
+            driver.answer(effect)
+        driver.stop(working)
+        assert len({effect["id"] for effect in [done, undone, *rest]}) == 12 and open_effects(driver, "") == 0
 
 
 def test_a_stop_waits_no_longer_than_its_grace(library):

@@ -6,7 +6,11 @@ for (const made of ['src/generated', 'dist']) rmSync(made, { recursive: true, fo
 
 // The folders by name: below this one lie .proto files of others.
 const config = { version: 'v2', modules: [{ path: '.', excludes: ['clients/.venv', 'clients/typescript'] }] };
-const plugin = { local: 'protoc-gen-es', out: 'clients/typescript/src/generated', opt: 'target=ts,import_extension=js' };
+const plugin = {
+  local: 'protoc-gen-es',
+  out: 'clients/typescript/src/generated',
+  opt: 'target=ts,import_extension=js',
+};
 const template = { version: 'v2', plugins: [plugin] };
 const paths = ['--path=journey/v1', '--path=clients/refusal.proto'];
 const flags = [`--config=${JSON.stringify(config)}`, `--template=${JSON.stringify(template)}`];

@@ -1,7 +1,7 @@
 """A web shop: it tells journeyd what customers do, and does what the journeys of ../../shop.yaml ask for.
 
-    journeyctl journey publish proto/clients/shop.yaml
-    python shop.py          # with journeyd, fastapi and uvicorn installed; then open http://127.0.0.1:8000/docs
+journeyctl journey publish proto/clients/shop.yaml
+python shop.py          # with journeyd, fastapi and uvicorn installed; then open http://127.0.0.1:8000/docs
 """
 
 import asyncio

@@ -12,7 +12,7 @@ from google.protobuf.json_format import MessageToDict
 from journeyd import _limits as limits
 from journeyd import api
 from journeyd._effect import Effect
-from journeyd._errors import of_result
+from journeyd._errors import invalid, of_result
 from journeyd._event import Event, EventResult, Id, id_text
 from journeyd._ingest import Ingest
 from journeyd._method import DuplexMethod, Method, Request, Response, StreamMethod
@@ -89,7 +89,9 @@ class AsyncClient:
             [result] = (await self.call(api.JourneyService.Enroll, request, repeat=True)).results
             if result.status not in (result.STATUS_REJECTED, result.STATUS_REFUSED):
                 return result
-            error = of_result(result.message, result.reason, result.status == result.STATUS_REFUSED, result.retry_after_ms)
+            error = of_result(
+                result.message, result.reason, result.status == result.STATUS_REFUSED, result.retry_after_ms
+            )
             if not (error.retry and await backoff.wait(error)):
                 raise error
 
@@ -136,17 +138,23 @@ class AsyncClient:
 
         After an unknown outcome it is made again only if it reads, or with `repeat`.
         """
+        if not isinstance(request, method.request):
+            raise invalid("request", f"is a {type(request).__name__}, and must be an api.{method.request.__name__}")
         return await self._nodes.call(method, request, repeat or method.only_reads)
 
     @overload
-    def stream(self, method: StreamMethod[Request, Response], request: Request, /) -> AsyncGenerator[Response, None]: ...
+    def stream(
+        self, method: StreamMethod[Request, Response], request: Request, /
+    ) -> AsyncGenerator[Response, None]: ...
 
     @overload
     def stream(
         self, method: DuplexMethod[Request, Response], requests: Iterable[Request] | AsyncIterable[Request], /
     ) -> AsyncGenerator[Response, None]: ...
 
-    async def stream(self, method: StreamMethod[Any, Any] | DuplexMethod[Any, Any], sent: Any, /) -> AsyncGenerator[Any, None]:
+    async def stream(
+        self, method: StreamMethod[Any, Any] | DuplexMethod[Any, Any], sent: Any, /
+    ) -> AsyncGenerator[Any, None]:
         """Any call of `journeyd.api` that answers with a stream. It is made once, at a node that answers."""
         await self.call(api.ClusterService.GetTable, api.GetTableRequest())
         node = self._nodes.current

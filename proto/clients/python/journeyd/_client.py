@@ -19,7 +19,7 @@ Result = TypeVar("Result")
 
 
 class Client:
-    """`AsyncClient` with calls that block; see there. Threads may share one. Of a server that forks, use it after that."""
+    """`AsyncClient` with calls that block; see there. Threads may share one."""
 
     def __init__(
         self,
@@ -77,7 +77,9 @@ class Client:
         """Lets a customer into a journey with `api: enroll`, once for each `id`. Raises where its rules refuse."""
         return self._wait(self._client.enroll(customer_id, journey, input, id=id))
 
-    def decide(self, customer_id: Id, placement: str, context: Mapping[str, object] | None = None) -> api.DecideResponse:
+    def decide(
+        self, customer_id: Id, placement: str, context: Mapping[str, object] | None = None
+    ) -> api.DecideResponse:
         """What to show now: `arms`, the one to show first."""
         return self._wait(self._client.decide(customer_id, placement, context))
 
@@ -106,7 +108,9 @@ class Client:
         return self._wait(self._client.call(method, request, repeat=repeat))
 
     @overload
-    def stream(self, method: StreamMethod[Request, Response], request: Request, /) -> Generator[Response, None, None]: ...
+    def stream(
+        self, method: StreamMethod[Request, Response], request: Request, /
+    ) -> Generator[Response, None, None]: ...
 
     @overload
     def stream(

@@ -31,6 +31,8 @@ _OPTIONS = [
     ("grpc.initial_reconnect_backoff_ms", int(limits.RETRY_PAUSE_MAX * 1_000)),
     ("grpc.max_reconnect_backoff_ms", int(limits.RETRY_PAUSE_MAX * 1_000)),
 ]
+# The process in which gRPC has begun its threads. In one that is forked from it, every call would hang.
+_connected_in: int | None = None
 
 
 class Node(NamedTuple):
@@ -59,7 +61,7 @@ class Backoff:
 
 
 class Nodes:
-    """Asks one node for as long as it answers, since any passes a call on, and knows the others for when it does not."""
+    """Asks one node for as long as it answers, since any passes a call on, and then the next."""
 
     def __init__(
         self,
@@ -81,6 +83,11 @@ class Nodes:
         self._table_read_at: float | None = None
 
     def channel(self, node: Node) -> grpc.aio.Channel:
+        global _connected_in
+        if _connected_in not in (None, os.getpid()):
+            advice = "use clients only after the fork, or start processes with `spawn`"
+            raise JourneydError(f"gRPC does not work in a fork of a process that has connected; {advice}", "FORKED")
+        _connected_in = os.getpid()
         # A channel serves the loop that it was made in.
         if self._loop is not asyncio.get_running_loop():
             self._loop, self._channels = asyncio.get_running_loop(), {}

@@ -59,7 +59,9 @@ class Outcomes:
         elif isinstance(error, FailForNow):
             outcome.retry_after.FromTimedelta(error.retry_after)
         else:
-            log.error("the handler of %s.%s failed; the effect comes again", effect.journey, effect.step, exc_info=error)
+            log.error(
+                "the handler of %s.%s failed; the effect comes again", effect.journey, effect.step, exc_info=error
+            )
             outcome.reason = _shortened(f"{type(error).__name__}: {error}")
         self._add(outcome)
 

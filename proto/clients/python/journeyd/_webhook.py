@@ -62,7 +62,9 @@ def verify_webhook(
     if not any(hmac.compare_digest(expected, digest) for digest in digests):
         raise SignatureError("the signature is of another body, or by another secret", "SIGNATURE_WRONG")
     if not abs(time.time() - int(stamps[0])) <= tolerance:
-        raise SignatureError(f"it was signed more than {tolerance:g} s from now: a replay, or a wrong clock", "SIGNATURE_EXPIRED")
+        raise SignatureError(
+            f"it was signed more than {tolerance:g} s from now: a replay, or a wrong clock", "SIGNATURE_EXPIRED"
+        )
     told = json.loads(body)
     told |= {name: revived(told[name]) for name in ("created_at", "send_by", "traits", "input") if name in told}
     return Delivery(**{part.name: told[part.name] for part in fields(Delivery) if part.name in told})

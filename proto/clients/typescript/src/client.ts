@@ -21,6 +21,7 @@ import { type Event, type EventResult, type Id, idText } from './event.js';
 import * as api from './generated/api.js';
 import { Ingest } from './ingest.js';
 import { asItIs, Backoff, type ConnectionOptions, encoded, Nodes, pathOf } from './nodes.js';
+import { checkRequest } from './request.js';
 import { toJson, type Values, valuesFromJson } from './values.js';
 import { Worker, type WorkerOptions } from './worker.js';
 
@@ -54,7 +55,12 @@ export class Client {
   }
 
   /** Sends one event, and returns when it is durable. Throws where it is rejected. */
-  async track(customerId: Id, name: string, properties?: object, more: Omit<Event, 'customerId' | 'name' | 'properties'> = {}): Promise<EventResult> {
+  async track(
+    customerId: Id,
+    name: string,
+    properties?: object,
+    more: Omit<Event, 'customerId' | 'name' | 'properties'> = {},
+  ): Promise<EventResult> {
     const result = (await this.ingest([{ ...more, customerId, name, properties }]))[0]!;
     if (result.error) throw result.error;
     return result;
@@ -69,7 +75,12 @@ export class Client {
   }
 
   /** Lets a customer into a journey with `api: enroll`, once for each `id`. Throws where its rules refuse. */
-  async enroll(customerId: Id, journey: string, input: object = {}, { id }: { id?: Id } = {}): Promise<api.EnrollResult> {
+  async enroll(
+    customerId: Id,
+    journey: string,
+    input: object = {},
+    { id }: { id?: Id } = {},
+  ): Promise<api.EnrollResult> {
     const enrollment = {
       customerId: idText(customerId, 'customerId'),
       id: idText(id ?? randomUUID(), 'id'),
@@ -112,11 +123,12 @@ export class Client {
    * Any call of `journeyd/api`, with the request as it is: also its `workspace`.
    * After an unknown outcome it is made again only if it reads, or with `repeat`.
    */
-  call<I extends DescMessage, O extends DescMessage>(
+  async call<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
     { repeat = false } = {},
   ): Promise<MessageShape<O>> {
+    checkRequest(method.input, request);
     return this.#nodes.call(method, request, repeat || READING.test(method.name));
   }
 
@@ -136,7 +148,10 @@ export class Client {
     const address = this.#nodes.current;
     const stream = this.#nodes.channel(address).makeBidiStreamRequest(pathOf(method), asItIs, asItIs, metadata);
     async function* written() {
-      for await (const request of requests) yield encoded(method.input, request);
+      for await (const request of requests) {
+        checkRequest(method.input, request);
+        yield encoded(method.input, request);
+      }
     }
     // What fails there ends the stream, and is thrown by its reading.
     pipeline(Readable.from(written()), stream as Writable).catch(() => {});

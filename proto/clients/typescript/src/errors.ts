@@ -76,17 +76,25 @@ export function invalid(field: string, description: string): InvalidArgumentErro
 }
 
 /** The error of something that is answered one by one. */
-export function ofResult(result: { message: string; reason: string; retryAfterMs: number }, retry: boolean): JourneydError {
+export function ofResult(
+  result: { message: string; reason: string; retryAfterMs: number },
+  retry: boolean,
+): JourneydError {
   const Kind = !retry ? RejectedError : OVERLOADS.includes(result.reason) ? OverloadedError : UnavailableError;
   return new Kind(result.message, result.reason, [], result.retryAfterMs);
 }
 
 /** The error of a call. A certificate is a fault of the set-up until some node has been trusted. */
-export function ofCall({ code, details: message, metadata }: ServiceError, address: string, wasAnswered: boolean): JourneydError {
+export function ofCall(
+  { code, details: message, metadata }: ServiceError,
+  address: string,
+  wasAnswered: boolean,
+): JourneydError {
   const Kind = BY_CODE[code] ?? JourneydError;
   const [trailer] = metadata.get('grpc-status-details-bin');
   const details = trailer instanceof Uint8Array ? fromBinary(StatusSchema, trailer).details : [];
-  const detail = (name: string) => details.find(({ typeUrl }) => typeUrl.endsWith(`.${name}`))?.value ?? new Uint8Array();
+  const detail = (name: string) =>
+    details.find(({ typeUrl }) => typeUrl.endsWith(`.${name}`))?.value ?? new Uint8Array();
   const { reason } = fromBinary(ErrorInfoSchema, detail('ErrorInfo'));
   if (reason) {
     const { fieldViolations } = fromBinary(BadRequestSchema, detail('BadRequest'));
@@ -94,20 +102,27 @@ export function ofCall({ code, details: message, metadata }: ServiceError, addre
     const fields = fieldViolations.map(({ field, description }) => ({ field, description }));
     return new Kind(message, reason, fields, retryDelay && durationMs(retryDelay));
   }
-  if (code === status.UNIMPLEMENTED) return new Kind(`${address} does not know this call: it runs another release`, status[code]);
+  if (code === status.UNIMPLEMENTED)
+    return new Kind(`${address} does not know this call: it runs another release`, status[code]);
   if (message.includes('not secure enough')) {
     return new UnauthenticatedError(`${address} speaks TLS: begin the address with https://`, 'TLS_REQUIRED');
   }
-  if (!BROKEN.includes(code)) return new Kind(message, status[code]);
+  if (!BROKEN.includes(code)) return new Kind(`${message}; is ${address} the API of a node?`, status[code]);
   if (!wasAnswered && NOT_TRUSTED.test(message)) {
     const advice = 'give its authority as `caFile`, and call it by a name that it has';
-    return new UnauthenticatedError(`the certificate of ${address} is not trusted; ${advice}: ${message}`, 'CERTIFICATE');
+    return new UnauthenticatedError(
+      `the certificate of ${address} is not trusted; ${advice}: ${message}`,
+      'CERTIFICATE',
+    );
   }
   if (NOT_SENT.test(message)) {
     const advice = 'does it run, and with TLS if the address says so?';
     return new UnavailableError(`no journeyd answers at ${address}; ${advice} ${message}`, 'UNREACHABLE');
   }
-  return new UnavailableError(`no answer from ${address}, so it may have taken effect or not: ${message}`, 'OUTCOME_UNKNOWN');
+  return new UnavailableError(
+    `no answer from ${address}, so it may have taken effect or not: ${message}`,
+    'OUTCOME_UNKNOWN',
+  );
 }
 
 export function mayPass(error: unknown): error is JourneydError & { retry: true } {

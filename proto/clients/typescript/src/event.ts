@@ -42,7 +42,18 @@ export interface EventResult {
   index: bigint;
 }
 
-const FIELDS = ['customerId', 'name', 'properties', 'id', 'occurredAt', 'anonymousId', 'channel', 'device', 'source', 'workspace'];
+const FIELDS = [
+  'customerId',
+  'name',
+  'properties',
+  'id',
+  'occurredAt',
+  'anonymousId',
+  'channel',
+  'device',
+  'source',
+  'workspace',
+];
 
 export function idText(id: Id | undefined, field: string): string {
   if (typeof id === 'number') return String(checkedNumber(id, field));

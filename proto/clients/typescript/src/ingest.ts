@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 
 import { batches, sizeOfTexts } from './batches.js';
-import { InvalidArgumentError, JourneydError, ofResult, UnavailableError } from './errors.js';
+import { invalid, InvalidArgumentError, JourneydError, ofResult, UnavailableError } from './errors.js';
 import { type Event, type EventResult, toWire } from './event.js';
 import type { CustomerEvent } from './generated/journey/v1/events_pb.js';
 import { EventResult_Status as Status, IngestMode, IngestService } from './generated/journey/v1/ingest_pb.js';
@@ -26,6 +26,7 @@ export class Ingest {
     events: Iterable<Event>,
     private readonly history: boolean,
   ) {
+    if (!(Symbol.iterator in events)) throw invalid('events', 'must be a list of events; `track` sends one');
     this.#events = Array.from(events, (event) => ({ ...event, id: event.id ?? randomUUID() }));
   }
 
@@ -34,7 +35,10 @@ export class Ingest {
     let isGivenUp = false;
     for (const batch of batches(this.#encoded(results, defaults), (open) => sizeOfTexts(open.wire))) {
       if (isGivenUp) {
-        const error = new UnavailableError('not sent, since an earlier event failed; send that one again first', 'RETRY_IN_ORDER');
+        const error = new UnavailableError(
+          'not sent, since an earlier event failed; send that one again first',
+          'RETRY_IN_ORDER',
+        );
         for (const { result } of batch) this.#reject(result, error);
       } else {
         isGivenUp = !(await this.#send(batch));
@@ -69,13 +73,17 @@ export class Ingest {
   }
 
   async #attempt(batch: Open[]): Promise<void> {
-    const request = { events: batch.map(({ wire }) => wire), mode: this.history ? IngestMode.HISTORY : IngestMode.LIVE };
+    const request = {
+      events: batch.map(({ wire }) => wire),
+      mode: this.history ? IngestMode.HISTORY : IngestMode.LIVE,
+    };
     try {
       const { results } = await this.nodes.attempt(IngestService.method.ingest, request, IN_ORDER);
       batch.forEach(({ result }, at) => {
         const told = results[at];
         if (!told) throw new UnavailableError('the node has not answered every event', 'OUTCOME_UNKNOWN');
-        const status = told.status === Status.ACCEPTED ? 'accepted' : told.status === Status.DUPLICATE ? 'duplicate' : undefined;
+        const status =
+          told.status === Status.ACCEPTED ? 'accepted' : told.status === Status.DUPLICATE ? 'duplicate' : undefined;
         if (!status) return this.#reject(result, ofResult(told, told.retry));
         Object.assign(result, { status, reason: told.reason, index: told.index });
         delete result.error;

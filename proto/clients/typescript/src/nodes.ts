@@ -113,12 +113,14 @@ export class Nodes {
 
   /** Turns to the next node, once however many calls have failed at this one. */
   leave(address: string): void {
-    if (address === this.current) this.current = this.#all[(this.#all.indexOf(address) + 1) % this.#all.length] ?? address;
+    if (address === this.current)
+      this.current = this.#all[(this.#all.indexOf(address) + 1) % this.#all.length] ?? address;
   }
 
   /** Learns of the other nodes, unless it has lately. Throws where the node that is asked is gone. */
   async followTable(): Promise<void> {
-    if (this.#tableReadAt !== undefined && performance.now() - this.#tableReadAt < limits.TABLE_REFRESH_INTERVAL_MS) return;
+    if (this.#tableReadAt !== undefined && performance.now() - this.#tableReadAt < limits.TABLE_REFRESH_INTERVAL_MS)
+      return;
     try {
       const { nodes } = await this.#ask(ClusterService.method.getTable, {}, {}, limits.CONNECT_MAX_MS);
       const told = nodes.slice(0, limits.NODES_MAX).map((node) => node.apiAddress);
@@ -130,7 +132,9 @@ export class Nodes {
       // Otherwise the call itself is refused likewise, or needs no token.
       if (!(error instanceof UnavailableError)) return;
       // Whatever the caller is about to ask, nothing of it was sent.
-      throw error.reason === 'OUTCOME_UNKNOWN' ? new UnavailableError(`no journeyd answers: ${error.message}`, 'UNREACHABLE') : error;
+      throw error.reason === 'OUTCOME_UNKNOWN'
+        ? new UnavailableError(`no journeyd answers: ${error.message}`, 'UNREACHABLE')
+        : error;
     }
   }
 
@@ -154,7 +158,8 @@ export class Nodes {
       try {
         return await this.attempt(method, request);
       } catch (error) {
-        if (!(mayPass(error) && (mayRepeat || error.reason !== 'OUTCOME_UNKNOWN') && (await backoff.wait(error)))) throw error;
+        if (!(mayPass(error) && (mayRepeat || error.reason !== 'OUTCOME_UNKNOWN') && (await backoff.wait(error))))
+          throw error;
       }
     }
   }
@@ -179,8 +184,14 @@ export class Nodes {
     const address = this.current;
     const options = { deadline: Date.now() + timeoutMs };
     const response = await new Promise<Buffer>((resolve, reject) =>
-      this.channel(address).makeUnaryRequest(pathOf(method), asItIs, asItIs, bytes, metadata, options, (failure, answer) =>
-        failure ? reject(this.failed(address, failure)) : resolve(answer ?? Buffer.alloc(0)),
+      this.channel(address).makeUnaryRequest(
+        pathOf(method),
+        asItIs,
+        asItIs,
+        bytes,
+        metadata,
+        options,
+        (failure, answer) => (failure ? reject(this.failed(address, failure)) : resolve(answer ?? Buffer.alloc(0))),
       ),
     );
     return fromBinary(method.output, response);
@@ -205,16 +216,21 @@ export function encoded<I extends DescMessage>(schema: I, request: MessageInitSh
 }
 
 /** Each `host:port`, and whether they have TLS. */
-function readAddresses(addresses: string | readonly string[], hasAuthority: boolean): { seeds: [string, ...string[]]; hasTls: boolean } {
+function readAddresses(
+  addresses: string | readonly string[],
+  hasAuthority: boolean,
+): { seeds: [string, ...string[]]; hasTls: boolean } {
   const written = (typeof addresses === 'string' ? addresses.split(',') : addresses).map((address) => address.trim());
   const schemes = new Set(hasAuthority ? ['https'] : []);
   const [first, ...others] = written.filter(Boolean).map((address) => {
     const [, scheme, seed] = ADDRESS.exec(address) ?? [];
-    if (!seed) throw invalid('address', `\`${address}\` is no address of a node; write it as 127.0.0.1:7701, with its port`);
+    if (!seed)
+      throw invalid('address', `\`${address}\` is no address of a node; write it as 127.0.0.1:7701, with its port`);
     if (scheme) schemes.add(scheme);
     return seed;
   });
   if (!first) throw invalid('address', 'is empty; write it as 127.0.0.1:7701');
-  if (schemes.size > 1) throw invalid('address', 'begins with http://, beside https:// or an authority; all have TLS, or none');
+  if (schemes.size > 1)
+    throw invalid('address', 'begins with http://, beside https:// or an authority; all have TLS, or none');
   return { seeds: [first, ...new Set(others.filter((seed) => seed !== first))], hasTls: schemes.has('https') };
 }

@@ -45,7 +45,8 @@ export class Outcomes {
     const outcome = outcomeOf(effect, Result.COMPLETED);
     try {
       outcome.answerJson = toJson(value, 'answer');
-      if (sizeOfTexts(outcome) > limits.BATCH_SIZE_BYTES_MAX) throw invalid('answer', 'is larger than any node keeps; answer less');
+      if (sizeOfTexts(outcome) > limits.BATCH_SIZE_BYTES_MAX)
+        throw invalid('answer', 'is larger than any node keeps; answer less');
       this.#add(outcome);
     } catch (error) {
       this.#addUnusable(outcome, error instanceof Error ? error.message : String(error));
@@ -90,7 +91,8 @@ export class Outcomes {
       const outcome = this.#sent.get(name);
       this.#sent.delete(name);
       if (!outcome || result.status !== Status.REJECTED) continue;
-      if (outcome.answerJson && /^(the answer|answer_json) /.test(result.reason)) this.#addUnusable(outcome, result.reason);
+      if (outcome.answerJson && /^(the answer|answer_json) /.test(result.reason))
+        this.#addUnusable(outcome, result.reason);
       else this.warn(`the outcome of an effect is not recorded: ${result.reason}`);
     }
   }

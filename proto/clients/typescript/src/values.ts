@@ -40,7 +40,9 @@ export function readExact(text: string): Value {
   if (!/\d{16}/.test(text)) return JSON.parse(text);
   const isLong = (token: string) => /^-?\d{16,19}$/.test(token) && !Number.isSafeInteger(Number(token));
   const marked = text.replace(TEXT_OR_NUMBER, (token) => (isLong(token) ? `"${LONG}${token}"` : token));
-  return JSON.parse(marked, (_, item) => (typeof item === 'string' && item.startsWith(LONG) ? BigInt(item.slice(LONG.length)) : item));
+  return JSON.parse(marked, (_, item) =>
+    typeof item === 'string' && item.startsWith(LONG) ? BigInt(item.slice(LONG.length)) : item,
+  );
 }
 
 /** What was read, with its instants. */
@@ -57,7 +59,8 @@ export function revived(value: Value): Value {
 
 export function checkedDate(date: unknown, field: string): Date {
   if (!isDate(date)) throw invalid(field, `is a ${typeof date}, and must be a Date`);
-  if (!(date.getUTCFullYear() >= 1 && date.getUTCFullYear() <= 9999)) throw invalid(field, 'is a Date that names no time of the years 1 to 9999');
+  if (!(date.getUTCFullYear() >= 1 && date.getUTCFullYear() <= 9999))
+    throw invalid(field, 'is a Date that names no time of the years 1 to 9999');
   return date;
 }
 
@@ -75,11 +78,13 @@ function written(value: unknown, field: string, depth: number): string {
   if (typeof value === 'string' || typeof value === 'boolean') return JSON.stringify(value);
   if (typeof value === 'bigint') return String(value);
   // In digits, nodes would take 1e20 for a whole number that is too long, and keep it as text.
-  if (typeof value === 'number') return Math.abs(checkedNumber(value, field)) > 2 ** 63 ? value.toExponential() : String(value);
+  if (typeof value === 'number')
+    return Math.abs(checkedNumber(value, field)) > 2 ** 63 ? value.toExponential() : String(value);
   if (isDate(value)) return `"${checkedDate(value, field).toISOString()}"`;
   if (Array.isArray(value)) return `[${Array.from(value, (item, at) => written(item, `${field}[${at}]`, depth + 1))}]`;
   const isObject = typeof value === 'object' && !ArrayBuffer.isView(value);
-  if (isObject && 'toJSON' in value && typeof value.toJSON === 'function') return written(value.toJSON(), field, depth + 1);
+  if (isObject && 'toJSON' in value && typeof value.toJSON === 'function')
+    return written(value.toJSON(), field, depth + 1);
   if (isMap(value)) return writtenFields([...value], field, depth);
   // Of a Set, a Promise or an Error, `JSON.stringify` would make `{}` without a word.
   const kind = Object.prototype.toString.call(value).slice('[object '.length, -1);
@@ -93,7 +98,8 @@ function writtenFields(entries: [unknown, unknown][], field: string, depth: numb
     if (typeof name !== 'string' && typeof name !== 'bigint' && !Number.isSafeInteger(name)) {
       throw invalid(field, `has a key of the type ${typeof name}; keys are text or whole numbers`);
     }
-    if (item !== undefined) fields.push(`${JSON.stringify(String(name))}:${written(item, `${field}.${name}`, depth + 1)}`);
+    if (item !== undefined)
+      fields.push(`${JSON.stringify(String(name))}:${written(item, `${field}.${name}`, depth + 1)}`);
   }
   return `{${fields}}`;
 }

@@ -44,7 +44,12 @@ export function verifyWebhook(
   secret: Uint8Array | string,
   { toleranceMs = SIGNATURE_TOLERANCE_DEFAULT_MS } = {},
 ): Delivery {
-  const key = Buffer.from(Buffer.from(secret ?? '').toString('latin1').replace(/[\r\n]+$/, ''), 'latin1');
+  const key = Buffer.from(
+    Buffer.from(secret ?? '')
+      .toString('latin1')
+      .replace(/[\r\n]+$/, ''),
+    'latin1',
+  );
   if (key.length === 0) throw invalid('secret', 'is empty, so anybody could sign');
   if (typeof body !== 'string' && !ArrayBuffer.isView(body)) {
     throw invalid('body', 'must be the bytes of the request, not what was read out of them');
@@ -60,7 +65,10 @@ export function verifyWebhook(
     throw new SignatureError('the signature is of another body, or by another secret', 'SIGNATURE_WRONG');
   }
   if (!(Math.abs(Date.now() - Number(stamps[0]) * 1_000) <= toleranceMs)) {
-    throw new SignatureError(`it was signed more than ${toleranceMs / 1_000} s from now: a replay, or a wrong clock`, 'SIGNATURE_EXPIRED');
+    throw new SignatureError(
+      `it was signed more than ${toleranceMs / 1_000} s from now: a replay, or a wrong clock`,
+      'SIGNATURE_EXPIRED',
+    );
   }
   const fields = Object.entries(readExact(Buffer.from(body).toString()) as Values).map(([name, value]) => [
     name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase()),

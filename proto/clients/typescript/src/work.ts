@@ -8,7 +8,12 @@ import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 
 import { Effect } from './effect.js';
 import { mayPass, UnavailableError } from './errors.js';
-import { type SubscribeSchema, WorkerService, WorkRequestSchema, WorkResponseSchema } from './generated/journey/v1/workers_pb.js';
+import {
+  type SubscribeSchema,
+  WorkerService,
+  WorkRequestSchema,
+  WorkResponseSchema,
+} from './generated/journey/v1/workers_pb.js';
 import * as limits from './limits.js';
 import { asItIs, Backoff, encoded, type Nodes, pathOf } from './nodes.js';
 import { Outcomes, type Warn } from './outcomes.js';
@@ -70,7 +75,8 @@ export class Work {
       } catch (error) {
         if (!mayPass(error)) throw error;
         if (this.#isSubscribed) [backoff, isTold] = [new Backoff(Infinity), false];
-        if (!isTold) this.plan.warn(`the worker has no stream, and goes on at whichever node answers: ${error.message}`);
+        if (!isTold)
+          this.plan.warn(`the worker has no stream, and goes on at whichever node answers: ${error.message}`);
         isTold = true;
         await backoff.wait(error);
       }
@@ -83,7 +89,9 @@ export class Work {
     if (this.#isStopping) return;
     const address = this.nodes.current;
     const subscribe = encoded(WorkRequestSchema, { request: { case: 'subscribe', value: this.plan.subscribe } });
-    const stream = this.nodes.channel(address).makeBidiStreamRequest(pathOf(WorkerService.method.work), asItIs, asItIs, metadata);
+    const stream = this.nodes
+      .channel(address)
+      .makeBidiStreamRequest(pathOf(WorkerService.method.work), asItIs, asItIs, metadata);
     this.#stream = stream;
     stream.write(subscribe);
     this.#outcomes.forgetSending();
@@ -108,7 +116,8 @@ export class Work {
   #receive(bytes: Buffer): void {
     this.#isSubscribed = true;
     const reader = new BinaryReader(bytes);
-    if (bytes.length > 0 && reader.tag()[0] === WorkResponseSchema.field.effect.number) return this.#admit(new Effect(reader.bytes()));
+    if (bytes.length > 0 && reader.tag()[0] === WorkResponseSchema.field.effect.number)
+      return this.#admit(new Effect(reader.bytes()));
     const { response } = fromBinary(WorkResponseSchema, bytes);
     if (response.case === 'results') this.#outcomes.takeResults(response.value.results);
   }
@@ -123,7 +132,7 @@ export class Work {
 
   async #runHandlers(): Promise<void> {
     this.#nRunning += 1;
-    for (let effect; (effect = this.#waiting.shift()); ) {
+    for (let effect; (effect = this.#waiting.shift());) {
       if (this.#isLate(effect)) {
         this.#outcomes.giveBack(effect);
         continue;

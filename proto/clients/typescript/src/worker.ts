@@ -49,13 +49,15 @@ export class Worker {
 
   /** Works until it is stopped, over the loss of any node. Throws what no other node can mend. */
   async run(): Promise<void> {
-    if (this.#channels.size + this.#queues.size === 0) throw invalid('handlers', "there is none; name one, as with worker.message('email', send)");
+    if (this.#channels.size + this.#queues.size === 0)
+      throw invalid('handlers', "there is none; name one, as with worker.message('email', send)");
     if (this.#work) throw invalid('worker', 'runs once; make another');
     const { name = 'typescript', credit = limits.CREDIT_DEFAULT, concurrency, graceMs, warn } = this.options;
     const [channels, queues] = [[...this.#channels.keys()], [...this.#queues.keys()]];
     this.#work = new Work(this.nodes, {
       subscribe: { workspace: this.workspace, worker: name, credit, channels, queues },
-      handle: (effect) => (effect.queue ? this.#queues.get(effect.queue)! : this.#channels.get(effect.channel)!)(effect),
+      handle: (effect) =>
+        (effect.queue ? this.#queues.get(effect.queue)! : this.#channels.get(effect.channel)!)(effect),
       concurrency: concurrency ?? limits.CONCURRENCY_DEFAULT,
       graceMs: graceMs ?? limits.GRACE_DEFAULT_MS,
       warn: warn ?? ((message, cause) => console.warn('journeyd: %s', message, cause ?? '')),
@@ -70,7 +72,8 @@ export class Worker {
   }
 
   #register(handlers: Map<string, Handler>, field: string, name: string, handler: Handler): this {
-    if (!name || typeof handler !== 'function') throw invalid(field, "needs its name and a function, as in worker.message('email', send)");
+    if (!name || typeof handler !== 'function')
+      throw invalid(field, "needs its name and a function, as in worker.message('email', send)");
     if (handlers.has(name)) throw invalid(field, `\`${name}\` has a handler already`);
     if (this.#work) throw invalid(field, `\`${name}\` comes too late: the worker has subscribed`);
     handlers.set(name, handler);

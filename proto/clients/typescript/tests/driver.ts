@@ -62,14 +62,21 @@ const steps: Record<string, (it: any) => unknown> = {
   connect({ address, workspace, token, token_of_function, ca_file, retry_for }) {
     client?.close();
     const shown = token_of_function ? async () => token_of_function : (token ?? undefined);
-    client = new journeyd.Client(address, { workspace, token: shown, caFile: ca_file ?? undefined, retryForMs: ms(retry_for) });
+    client = new journeyd.Client(address, {
+      workspace,
+      token: shown,
+      caFile: ca_file ?? undefined,
+      retryForMs: ms(retry_for),
+    });
   },
-  track: (it) => client.track(it.customer_id, it.name, it.properties, { id: it.id, occurredAt: it.occurred_at }).then(told),
+  track: (it) =>
+    client.track(it.customer_id, it.name, it.properties, { id: it.id, occurredAt: it.occurred_at }).then(told),
   async ingest({ events, history }) {
     const native = events.map(({ customer_id, ...event }: any) => ({ customerId: customer_id, ...event }));
     return (await client.ingest(native, { history })).map(told);
   },
-  enroll: async (it) => toJson(api.EnrollResultSchema, await client.enroll(it.customer_id, it.journey, it.input, { id: it.id })),
+  enroll: async (it) =>
+    toJson(api.EnrollResultSchema, await client.enroll(it.customer_id, it.journey, it.input, { id: it.id })),
   decide: async (it) => toJson(api.DecideResponseSchema, await client.decide(it.customer_id, it.placement, it.context)),
   traits: (it) => client.traits(it.customer_id),
   methods() {
