@@ -37,7 +37,9 @@ GRACE_DEFAULT = 30.0
 # How long a node may take to end a worker's stream: it records what it was told before.
 STREAM_END_MAX = 5.0
 # How long effects and outcomes gather: waking a thread or writing a message costs more than an effect.
-LINGER = 0.001
+LINGER = 0.002
+# How often that is drawn out while outcomes keep coming: a node pays for each commit, hardly for its size.
+LINGERS_MAX = 16
 
 # How far the time of a signature may be from ours: more than clocks differ, little for a replay.
 SIGNATURE_TOLERANCE_DEFAULT = 300.0

@@ -65,6 +65,17 @@ class Outcomes:
             outcome.reason = _shortened(f"{type(error).__name__}: {error}")
         self._add(outcome)
 
+    async def gather(self, enough: int) -> None:
+        """Waits for something to send, and then for a moment while more keeps coming."""
+        await self.ready.wait()
+        for _ in range(limits.LINGERS_MAX):
+            n_before = len(self._unsent)
+            if n_before >= enough:
+                return
+            await asyncio.sleep(limits.LINGER)
+            if len(self._unsent) == n_before:
+                return
+
     def take(self) -> list[list[api.Outcome]]:
         """What is to be sent now, as messages."""
         self.ready.clear()

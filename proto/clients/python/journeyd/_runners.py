@@ -50,7 +50,7 @@ class Runners(ABC):
                 self._outcomes.give_back(self._waiting.popleft()[0])
             self._waiting.append((effect, handler))
             if self._wants_spare():
-                self._loop.call_later(limits.LINGER, self._start)
+                self._loop.call_later(limits.LINGER / 2, self._start)
 
     def close(self) -> None:
         """Begins nothing more, and gives back what waits."""

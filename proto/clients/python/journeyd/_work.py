@@ -116,8 +116,8 @@ class Work:
             while not self._stopping.is_set():
                 for batch in self._outcomes.take():
                     await call.write(api.WorkRequest(outcomes=api.Outcomes(outcomes=batch)))
-                await self._outcomes.ready.wait()
-                await asyncio.sleep(limits.LINGER)
+                # The rest of the credit keeps effects coming meanwhile.
+                await self._outcomes.gather(enough=self._subscribe.credit // 4)
             await call.done_writing()
 
     async def _finish(self, grace: float) -> None:

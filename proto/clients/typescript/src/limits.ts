@@ -36,6 +36,10 @@ export const CREDIT_DEFAULT = 100;
 export const CONCURRENCY_DEFAULT = 32;
 /** How long a stop waits for handlers that run: a claim holds no longer. */
 export const GRACE_DEFAULT_MS = 30_000;
+/** How long outcomes gather: a node pays for each commit, hardly for its size. */
+export const LINGER_MS = 2;
+/** How often that is drawn out while they keep coming. */
+export const LINGERS_MAX = 16;
 /** How long a node may take to end a worker's stream: it records what it was told before. */
 export const STREAM_END_MAX_MS = 5_000;
 

@@ -1,5 +1,6 @@
 /** What a worker has to say of its effects, kept until a node has recorded it. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
 import { create } from '@bufbuild/protobuf';
@@ -25,9 +26,10 @@ export class Outcomes {
   #unsent: Outcome[] = [];
   readonly #sent = new Map<string, Outcome>();
 
-  /** @param ready Called, after what else has just come, when there is something to send. */
+  /** @param ready Called when `enough` are to be sent, or no more keep coming. */
   constructor(
     private readonly ready: () => void,
+    private readonly enough: number,
     private readonly warn: Warn,
   ) {}
 
@@ -110,7 +112,17 @@ export class Outcomes {
   }
 
   #add(outcome: Outcome): void {
-    if (this.#unsent.push(outcome) === 1) setImmediate(this.ready);
+    const nUnsent = this.#unsent.push(outcome);
+    if (nUnsent === this.enough) setImmediate(this.ready);
+    else if (nUnsent === 1) void this.#gather(this.#unsent);
+  }
+
+  async #gather(unsent: Outcome[]): Promise<void> {
+    for (let [nLingers, nBefore] = [0, 0]; nLingers < limits.LINGERS_MAX && unsent.length > nBefore; nLingers++) {
+      nBefore = unsent.length;
+      await sleep(limits.LINGER_MS);
+    }
+    if (unsent === this.#unsent) this.ready();
   }
 }
 

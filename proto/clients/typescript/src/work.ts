@@ -42,7 +42,8 @@ export class Work {
     private readonly nodes: Nodes,
     private readonly plan: WorkPlan,
   ) {
-    this.#outcomes = new Outcomes(() => this.#write(), plan.warn);
+    // The rest of the credit keeps effects coming meanwhile.
+    this.#outcomes = new Outcomes(() => this.#write(), Math.ceil(plan.subscribe.credit / 4), plan.warn);
   }
 
   stop(): void {
