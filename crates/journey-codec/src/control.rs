@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use journey_types::{
-    BackupMark, BatchNumber, CatalogRevision, ConditionId, JourneyId, SessionId, StoredFormat,
-    Timestamp,
+    BackupMark, BatchNumber, CatalogRevision, ConditionId, JourneyId, Producers, SessionId,
+    StoredFormat, Timestamp,
 };
 
 use crate::error::CodecError;
@@ -47,6 +47,8 @@ pub struct Control {
     pub n_erasures: u64,
     /// How many identifiers are erased, and not let in again.
     pub n_erased: u64,
+    /// How far those have come that number their events.
+    pub producers: Producers,
 }
 
 impl Control {
@@ -94,7 +96,8 @@ message! {
         15 => met,
         16 => waves,
         17 => n_erasures,
-        18 => n_erased,
+        18 => producers,
+        19 => n_erased,
     }
 }
 

@@ -144,6 +144,8 @@ kinds! {
             1 => Turn,
             2 => CatalogAdopted,
             4 => BackupMarked,
+            10 => Advanced,
+            11 => Taken,
         }
     }
 }

@@ -15,6 +15,7 @@ mod identity;
 mod learning;
 mod obstacles;
 mod pauses;
+mod producers;
 mod rows;
 mod steering;
 

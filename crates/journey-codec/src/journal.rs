@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use journey_customer::Fact;
 use journey_types::{
-    BackupMark, BatchNumber, CatalogRevision, CustomerKey, DefinitionVersion, JourneyId, SessionId,
-    StoredFormat, Timestamp,
+    Advance, BackupMark, BatchNumber, CatalogRevision, CustomerKey, DefinitionVersion, JourneyId,
+    SessionId, StoredFormat, Taken, Timestamp,
 };
 
 /// One entry of the journal.
@@ -44,6 +44,10 @@ pub enum Record {
     Turn(Turn),
     /// A backup holds everything before this record, and nothing behind it.
     BackupMarked(BackupMarked),
+    /// A producer that numbers its events has come further.
+    Advanced(Advance),
+    /// An event of such a producer has had its turn in this batch.
+    Taken(Taken),
 }
 
 /// The partition's place in a backup.

@@ -23,6 +23,7 @@ mod hash;
 
 mod error;
 pub mod limits;
+mod producers;
 mod stored;
 
 mod customer_event;

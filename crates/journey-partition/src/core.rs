@@ -15,7 +15,6 @@
 mod activation;
 mod active_customer;
 mod api;
-mod backup_marks;
 mod batch;
 mod channel_paces;
 mod clock;
@@ -24,10 +23,12 @@ mod customers;
 mod dispatch;
 mod histogram;
 pub mod limits;
+mod lone_records;
 mod mailbox;
 mod mailing;
 mod offers;
 mod order;
+mod producers;
 mod quarantine;
 mod ready;
 mod replies;
@@ -51,7 +52,7 @@ use journey_customer::{
     GoalWorths, Learned, Rejection,
 };
 use journey_model::Catalog;
-use journey_types::{ClusterKey, CustomerKey, Lsn, StoredFormat, TimeSpan, Timestamp};
+use journey_types::{ClusterKey, CustomerKey, Lsn, Producers, StoredFormat, TimeSpan, Timestamp};
 
 pub use activation::MemoryBounds;
 pub use active_customer::Lifecycle;
@@ -143,6 +144,8 @@ pub struct PartitionCore {
     full_workspaces: FullWorkspaces,
     /// The adopted stored format.
     stored_format: StoredFormat,
+    /// As of the turns that are decided.
+    producers: Producers,
     counters: PartitionCounters,
     applied: Lsn,
     n_proposals: u64,
@@ -203,6 +206,7 @@ impl PartitionCore {
             catalog: Arc::new(Catalog::default()),
             full_workspaces: FullWorkspaces::default(),
             stored_format: StoredFormat::default(),
+            producers: Producers::default(),
             counters: PartitionCounters::default(),
             applied: Lsn::default(),
             n_proposals: 0,
@@ -262,6 +266,7 @@ impl PartitionCore {
             } => self.submit(ticket, commands, order),
             Input::Read { ticket } => self.read(ticket),
             Input::MarkBackup { ticket, mark } => self.mark_backup(ticket, mark),
+            Input::Advance { ticket, advance } => self.advance_producer(ticket, advance),
             Input::Proposed { proposal, result } => self.settle_proposal(proposal, result, now),
             Input::LeadershipConfirmed {
                 confirmation,

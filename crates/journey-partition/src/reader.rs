@@ -9,8 +9,8 @@ use journey_customer::{CanaryPlaces, CustomerState, GoalWorths, IdPlace};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
 use journey_types::{
-    CatalogRevision, CustomerKey, DefinitionVersion, Fingerprint, JourneyId, Lsn, SessionId,
-    StoredFormat, Timestamp,
+    CatalogRevision, CustomerKey, DefinitionVersion, Fingerprint, JourneyId, Lsn, Producers,
+    SessionId, StoredFormat, Timestamp,
 };
 
 use crate::error::PartitionError;
@@ -57,6 +57,9 @@ pub trait CommittedReader: Send {
 
     /// Up to which instant everybody was asked by the schedule of each journey that has one.
     fn waves(&self) -> BTreeMap<JourneyId, Timestamp>;
+
+    /// How far those have come that number their events.
+    fn producers(&self) -> Producers;
 
     /// What the goals of journeys have brought.
     fn goal_worths(&self, catalog: &Catalog) -> GoalWorths;
@@ -145,6 +148,10 @@ pub trait CommittedReader: Send {
 }
 
 impl CommittedReader for SharedReplica {
+    fn producers(&self) -> Producers {
+        self.lock().control().producers.clone()
+    }
+
     fn waves(&self) -> BTreeMap<JourneyId, Timestamp> {
         self.lock().control().waves.clone()
     }

@@ -72,6 +72,7 @@ fn overload_subject(partition: PartitionId, refusal: &Refusal) -> Option<String>
         | Refusal::NotLeader
         | Refusal::NoSession { .. }
         | Refusal::OutcomeUnknown
+        | Refusal::Producer { .. }
         | Refusal::Stopped { .. } => None,
     }
 }
@@ -90,6 +91,7 @@ pub(crate) fn retry_after(refusal: &Refusal) -> Duration {
         | Refusal::NotLeader
         | Refusal::NoSession { .. }
         | Refusal::OutcomeUnknown
+        | Refusal::Producer { .. }
         | Refusal::Stopped { .. } => RETRY_AFTER_DEFAULT,
     }
 }

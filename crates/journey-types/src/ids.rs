@@ -129,6 +129,10 @@ text_id!(
     EventId, |text| check_free("event id", text, ID_SIZE_BYTES_MAX)
 );
 text_id!(
+    /// A producer that numbers its events, such as a source of a node. 1 to 64 bytes.
+    ProducerId, |text| check_free("producer", text, AUTHORED_ID_SIZE_BYTES_MAX)
+);
+text_id!(
     /// The caller's id of one enroll call for one customer: with the journey its idempotency key. 1
     /// to 256 bytes.
     EnrollmentId, |text| check_free("enroll id", text, ID_SIZE_BYTES_MAX)

@@ -24,6 +24,7 @@ mod nfc;
 mod numbers;
 mod panic_words;
 mod percent;
+mod producer;
 mod rate;
 mod size;
 mod slot;
@@ -44,8 +45,8 @@ pub use identifiers::{
 };
 pub use ids::{
     CapId, Channel, ConnectorId, ContentId, CustomerId, CustomerKey, EnrollmentId, EventId,
-    EventName, IdentityId, JourneyId, MapId, PolicyId, QueueId, SchemaId, SegmentId, SourceName,
-    StepId, WorkspaceId,
+    EventName, IdentityId, JourneyId, MapId, PolicyId, ProducerId, QueueId, SchemaId, SegmentId,
+    SourceName, StepId, WorkspaceId,
 };
 pub use json::{JsonFault, read_json};
 pub use nfc::{names_in_nfc, nfc};
@@ -55,6 +56,9 @@ pub use numbers::{
 };
 pub use panic_words::panic_words;
 pub use percent::{decode as percent_decode, encode as percent_encode};
+pub use producer::{
+    Advance, Position, Producer, Producers, SetAsideRecord, Taken, Track, Watermark,
+};
 pub use rate::Rate;
 pub use size::{parse_size, size_text};
 pub use slot::{ClusterKey, Fingerprint, N_SLOTS, Slot, customer_hash, slot_of};

@@ -49,3 +49,19 @@ const _: () = assert!(
     INSTANCE_STEPS_PER_TURN_MAX <= TURN_STEPS_MAX,
     "one instance fits in a turn"
 );
+
+/// Producers that number their events. With the bounds below, what a partition knows of them fits
+/// into the first record of a snapshot.
+pub const PRODUCERS_MAX: usize = 64;
+/// Tracks of all producers: partitions of topics, mostly.
+pub const TRACKS_MAX: usize = 4_096;
+/// Positions beyond the watermarks that a partition remembers: a source leaves 2,000 at most.
+pub const POSITIONS_TAKEN_MAX: usize = 100_000;
+/// Bytes of the note of a watermark: the longest name of a topic and two numbers.
+pub const NOTE_SIZE_BYTES_MAX: usize = 320;
+/// Records set aside that are listed of one producer: enough to see what they have in common.
+pub const SET_ASIDE_RECORDS_MAX: usize = 100;
+/// Bytes of the place and of the reason of such a record.
+pub const SET_ASIDE_TEXT_SIZE_BYTES_MAX: usize = 64;
+/// Such records in one advance: some 400 KiB of an entry.
+pub const SET_ASIDE_PER_ADVANCE_MAX: usize = 2_000;

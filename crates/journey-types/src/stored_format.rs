@@ -21,6 +21,8 @@ impl StoredFormat {
     pub const CALLERS: Self = Self(3);
     /// From here on journals hold the places of backups.
     pub const BACKUP_MARKS: Self = Self(3);
+    /// From here on journals hold the positions of producers that number their events.
+    pub const PRODUCERS: Self = Self(3);
     /// From here on customers follow what operators ask of many.
     pub const OPERATIONS: Self = Self(3);
     /// From here on aggregates know since when they count, and new ones are filled from the archive.

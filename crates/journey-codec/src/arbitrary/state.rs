@@ -454,6 +454,7 @@ pub(crate) fn control() -> BoxedStrategy<Control> {
                 Control {
                     n_erasures: 0,
                     n_erased: 0,
+                    producers: journey_types::Producers::default(),
                     session,
                     next_batch,
                     stamp,

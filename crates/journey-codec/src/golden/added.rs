@@ -303,5 +303,6 @@ pub(super) fn added() -> Vec<(&'static str, Bytes)> {
         ("earlier_event_counted", fact(earlier_event_counted())),
     ];
     added.extend(asked_of_everybody());
+    added.extend(super::producers::all());
     added
 }

@@ -238,6 +238,7 @@ pub(super) fn control() -> Control {
     Control {
         n_erasures: 0,
         n_erased: 0,
+        producers: journey_types::Producers::default(),
         session: SessionId::new(11),
         next_batch: BatchNumber::new(3),
         stamp: at(1_700_000_000_500),

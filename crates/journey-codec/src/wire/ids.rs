@@ -3,8 +3,9 @@
 use journey_types::{
     AggregateId, BackupMark, BatchNumber, BirthIndex, CapId, CatalogRevision, Channel, ConditionId,
     ConnectorId, ContentId, ContentVersion, CustomerId, CustomerKey, DefinitionVersion,
-    EnrollmentId, EventId, EventName, Fingerprint, InstanceNumber, JourneyId, Lsn, QueueId,
-    Sequence, SessionId, SourceName, StepId, StoredFormat, TimeSpan, Timestamp, WorkspaceId,
+    EnrollmentId, EventId, EventName, Fingerprint, InstanceNumber, JourneyId, Lsn, ProducerId,
+    QueueId, Sequence, SessionId, SourceName, StepId, StoredFormat, TimeSpan, Timestamp,
+    WorkspaceId,
 };
 
 use crate::wire::field::Plain;
@@ -91,6 +92,7 @@ texts!(
     EnrollmentId,
     EventId,
     JourneyId,
+    ProducerId,
     QueueId,
     StepId,
 );

@@ -3,6 +3,7 @@
 
 mod counts;
 mod identities;
+mod producers;
 mod scan;
 mod standing;
 mod unused_versions;

@@ -1,7 +1,7 @@
 //! What is sent to a partition's actor.
 
 use journey_customer::Command;
-use journey_types::{BackupMark, CustomerKey};
+use journey_types::{Advance, BackupMark, CustomerKey};
 use tokio::sync::{mpsc, oneshot};
 use tracing::Span;
 use tracing::span::Id;
@@ -30,6 +30,8 @@ pub(super) enum PartitionMessage {
     Read(oneshot::Sender<Result<(), Refusal>>),
     /// A backup is to have its place in the journal.
     MarkBackup(BackupMark, oneshot::Sender<Result<(), Refusal>>),
+    /// A producer that numbers its events has come further.
+    Advance(Advance, oneshot::Sender<Result<(), Refusal>>),
     /// What became of a proposal.
     Proposed {
         proposal: ProposalId,

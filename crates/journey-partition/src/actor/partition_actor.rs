@@ -140,6 +140,12 @@ impl Driver {
         self.give(Input::Proposed { proposal, result });
     }
 
+    fn read_ticket(&mut self, done: oneshot::Sender<Result<(), Refusal>>) -> TicketId {
+        let ticket = self.next_ticket();
+        self.reads.insert(ticket, done);
+        ticket
+    }
+
     #[tracing::instrument(
         level = "debug",
         name = "partition",
@@ -175,14 +181,16 @@ impl Driver {
                 self.read_past_the_core(done);
             }
             PartitionMessage::Read(done) => {
-                let ticket = self.next_ticket();
-                self.reads.insert(ticket, done);
+                let ticket = self.read_ticket(done);
                 self.give(Input::Read { ticket });
             }
             PartitionMessage::MarkBackup(mark, done) => {
-                let ticket = self.next_ticket();
-                self.reads.insert(ticket, done);
+                let ticket = self.read_ticket(done);
                 self.give(Input::MarkBackup { ticket, mark });
+            }
+            PartitionMessage::Advance(advance, done) => {
+                let ticket = self.read_ticket(done);
+                self.give(Input::Advance { ticket, advance });
             }
             PartitionMessage::Proposed { proposal, result } => self.proposed(proposal, result),
             PartitionMessage::Confirmed {

@@ -26,6 +26,10 @@ impl TimedReader {
 }
 
 impl CommittedReader for TimedReader {
+    fn producers(&self) -> journey_types::Producers {
+        self.0.options.replica.producers()
+    }
+
     fn waves(&self) -> BTreeMap<JourneyId, Timestamp> {
         self.0.options.replica.waves()
     }

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use journey_customer::{Command, Learned, OutboxRow, Rejection, Reply};
 use journey_model::Catalog;
 use journey_types::{
-    BackupMark, BirthIndex, CustomerKey, Destination, Lsn, Sequence, TimeSpan, Timestamp,
+    Advance, BackupMark, BirthIndex, CustomerKey, Destination, Lsn, Sequence, TimeSpan, Timestamp,
     WorkspaceId,
 };
 
@@ -83,6 +83,14 @@ pub enum Input {
         ticket: TicketId,
         /// Which backup.
         mark: BackupMark,
+    },
+    /// A producer that numbers its events has come further; answered like a read, once that is
+    /// applied.
+    Advance {
+        /// Names the answer.
+        ticket: TicketId,
+        /// How far.
+        advance: Advance,
     },
     /// What became of a proposal.
     Proposed {
@@ -237,6 +245,12 @@ pub enum Refusal {
         /// The latest panic.
         reason: String,
     },
+    /// What is known of a producer that numbers its events does not let this in.
+    #[error("PRODUCER_REFUSED: {reason}")]
+    Producer {
+        /// Why.
+        reason: String,
+    },
     /// Another replica leads, or none.
     #[error("NOT_LEADER: this replica does not lead the partition; send to the leader")]
     NotLeader,
@@ -273,6 +287,7 @@ impl Refusal {
             Self::DiskLow => "DISK_LOW",
             Self::Quarantined { .. } => "QUARANTINED",
             Self::CustomerParked { .. } => "CUSTOMER_PARKED",
+            Self::Producer { .. } => "PRODUCER_REFUSED",
             Self::NotLeader => "NOT_LEADER",
             Self::NoSession { .. } => "NO_SESSION",
             Self::OutcomeUnknown => "OUTCOME_UNKNOWN",
@@ -296,6 +311,7 @@ impl Refusal {
             Self::WorkspaceFull { .. }
             | Self::Quarantined { .. }
             | Self::CustomerParked { .. }
+            | Self::Producer { .. }
             | Self::Stopped { .. } => false,
         }
     }

@@ -22,6 +22,7 @@ impl PartitionCore {
         self.replies
             .open(ticket, &commands, order.clone(), &mut self.outputs);
         let refusal = self.refusal_of_role();
+        let refusal = refusal.or_else(|| self.refusal_of_order(order.as_ref()));
         for (position, (customer, command)) in commands.into_iter().enumerate() {
             if matches!(command, Command::Ingest { .. }) {
                 self.sweep_gently();

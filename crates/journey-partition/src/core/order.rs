@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_customer::Command;
-use journey_types::{CustomerEvent, CustomerKey, EventId, SourceName};
+use journey_types::{CustomerEvent, CustomerKey, EventId, SourceName, Taken};
 use parking_lot::Mutex;
 
 use crate::core::api::TicketId;
@@ -18,6 +18,7 @@ pub(crate) type EventKey = (CustomerKey, SourceName, EventId);
 #[derive(Debug, Clone, Default)]
 pub struct SubmissionOrder {
     broken_at: Arc<Mutex<Option<Break>>>,
+    numbers: Option<Arc<[Taken]>>,
 }
 
 #[derive(Debug, Clone)]
@@ -27,6 +28,19 @@ struct Break {
 }
 
 impl SubmissionOrder {
+    /// The order of one submission of events that their producer numbers, one number for each.
+    #[must_use]
+    pub fn numbered(numbers: Arc<[Taken]>) -> Self {
+        Self {
+            numbers: Some(numbers),
+            ..Self::default()
+        }
+    }
+
+    pub(crate) fn numbers(&self) -> Option<&[Taken]> {
+        self.numbers.as_deref()
+    }
+
     /// Whether the commands begin with the event at which this order broke: then its producer
     /// resends from there, and may go on under a fresh order.
     #[must_use]

@@ -130,11 +130,14 @@ impl Replies {
     /// Whether a command may not be decided any more, because one before it in its order failed
     /// meanwhile.
     pub(crate) fn is_out_of_order(&self, ticket: TicketId, position: usize) -> bool {
-        let order = self
-            .tickets
-            .get(&ticket)
-            .and_then(|open| open.order.as_ref());
-        order.is_some_and(|(order, _)| order.is_broken_before(ticket, position))
+        let order = self.order_of(ticket);
+        order.is_some_and(|order| order.is_broken_before(ticket, position))
+    }
+
+    /// The order that a submission stands in, while it is open.
+    pub(crate) fn order_of(&self, ticket: TicketId) -> Option<&SubmissionOrder> {
+        let (order, _) = self.tickets.get(&ticket)?.order.as_ref()?;
+        Some(order)
     }
 
     /// Gives a held answer out: what it depends on is applied as valid, at `applied` or before.

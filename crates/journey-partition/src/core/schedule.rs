@@ -134,7 +134,7 @@ impl PartitionCore {
                     return Err(error);
                 }
             };
-            let decided = match self.turn(idx, mail, &batch, now) {
+            let decided = match self.turn(idx, mail, &mut batch, now) {
                 Ok(decided) => decided,
                 Err(error) => {
                     self.propose(batch);
@@ -160,9 +160,10 @@ impl PartitionCore {
 
     /// Sends a decided turn on its way with a batch; the customer may have its next turn at once.
     fn add(&mut self, (record, turn): (Turn, DecidedTurn), batch: &mut OpenBatch) {
-        let idx = turn.customer;
+        let (idx, origin) = (turn.customer, turn.mail.origin);
         self.customers.get_mut(idx).sent(batch.number);
         batch.add(record, turn);
+        self.take_position(origin, batch);
         self.go_on(idx);
     }
 
@@ -290,7 +291,7 @@ impl PartitionCore {
                 if let Some(refusal) = refusal {
                     self.answer_now(mail.origin, refusal);
                 }
-                !is_refused
+                !is_refused && !self.answer_by_position(idx, mail.origin)
             }
             Origin::Core | Origin::Unsent => true,
             Origin::Sweep => {

@@ -249,6 +249,7 @@ impl PartitionCore {
         self.counters.n_sessions += 1;
         self.applied = self.applied.max(lsn);
         self.stored_format = control.stored_format;
+        self.producers = self.reader.producers();
         self.clock.begin(control.stamp, now);
         self.look_for_sweeps();
         self.count_canary_places();

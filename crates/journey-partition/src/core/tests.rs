@@ -18,6 +18,7 @@ mod mailboxes;
 mod orders;
 mod paces;
 mod pipelining;
+mod producers;
 mod sessions;
 mod stored_format;
 mod storm;

@@ -55,7 +55,7 @@ impl PartitionCore {
         &mut self,
         idx: ActiveIdx,
         mail: Mail,
-        batch: &OpenBatch,
+        batch: &mut OpenBatch,
         now: Timestamp,
     ) -> Result<Option<(Turn, DecidedTurn)>, PartitionError> {
         let state = self.customers.get(idx).head.clone();
@@ -121,6 +121,8 @@ impl PartitionCore {
                 None
             }
             Ok(Ok(decision)) if decision.events.is_empty() => {
+                // A repeat by its id stays one when the id is forgotten.
+                self.take_position(origin, batch);
                 self.turn_changed_nothing(idx, origin, decision, stamp);
                 None
             }
@@ -302,6 +304,9 @@ impl PartitionCore {
         stamp: Timestamp,
     ) {
         self.counters.n_rejected += 1;
+        if matches!(rejection, Rejection::NotNow { .. }) {
+            self.hold_back_behind(origin);
+        }
         self.rest(idx, origin, stamp);
         self.answer_when_proven(idx, origin, Answer::Rejected(rejection));
     }

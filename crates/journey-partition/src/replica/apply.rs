@@ -150,6 +150,8 @@ impl Replica {
                     self.control.backup_mark = self.control.backup_mark.max(*mark);
                     self.streams.reach(*mark);
                 }
+                Record::Advanced(advance) => self.control.producers.advance(advance),
+                Record::Taken(taken) => self.control.producers.take(taken),
                 Record::Turn(turn) => {
                     self.apply_turn(lsn, turn, after.next())?;
                     for event in &turn.events {

@@ -167,6 +167,7 @@ const fn says_nothing_was_done(answer: &Answer) -> bool {
             | Refusal::NotLeader
             | Refusal::NoSession { .. }
             | Refusal::Quarantined { .. }
+            | Refusal::Producer { .. }
             | Refusal::CustomerParked { .. } => true,
             Refusal::OutcomeUnknown | Refusal::Stopped { .. } => false,
         },

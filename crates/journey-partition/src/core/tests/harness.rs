@@ -47,6 +47,7 @@ pub(super) struct Committed {
     /// Everything applied, in order.
     pub(super) facts: Vec<(CustomerKey, Fact)>,
     pub(super) n_void: usize,
+    pub(super) producers: journey_types::Producers,
     pub(super) room_size_bytes: usize,
 }
 
@@ -78,6 +79,8 @@ impl Committed {
                     self.control.stamp = self.control.stamp.max(adopted.stamp);
                 }
                 Record::BackupMarked(_) => {}
+                Record::Advanced(advance) => self.producers.advance(advance),
+                Record::Taken(taken) => self.producers.take(taken),
                 Record::Turn(turn) => {
                     let unborn = || Arc::new(CustomerState::new(turn.customer.clone()));
                     let state = self
@@ -119,6 +122,10 @@ struct FakeReplica(Arc<Mutex<Committed>>);
 impl CommittedReader for FakeReplica {
     fn control(&self) -> CommittedControl {
         self.0.lock().control
+    }
+
+    fn producers(&self) -> journey_types::Producers {
+        self.0.lock().producers.clone()
     }
 
     fn waves(&self) -> BTreeMap<JourneyId, Timestamp> {
@@ -244,6 +251,7 @@ impl CoreHarness {
                 stored_format: StoredFormat::default(),
             },
             waves: BTreeMap::new(),
+            producers: journey_types::Producers::default(),
             next: BatchNumber::new(1),
             customers: BTreeMap::new(),
             armed: BTreeSet::new(),
@@ -380,9 +388,13 @@ impl CoreHarness {
         self.now = end;
     }
 
-    pub(super) fn submit(&mut self, commands: Vec<(CustomerKey, Command)>) -> TicketId {
+    pub(super) const fn next_ticket(&mut self) -> TicketId {
         self.n_tickets += 1;
-        let ticket = TicketId(self.n_tickets);
+        TicketId(self.n_tickets)
+    }
+
+    pub(super) fn submit(&mut self, commands: Vec<(CustomerKey, Command)>) -> TicketId {
+        let ticket = self.next_ticket();
         self.input(Input::Submit {
             ticket,
             commands,
@@ -392,8 +404,7 @@ impl CoreHarness {
     }
 
     pub(super) fn read(&mut self) -> TicketId {
-        self.n_tickets += 1;
-        let ticket = TicketId(self.n_tickets);
+        let ticket = self.next_ticket();
         self.input(Input::Read { ticket });
         ticket
     }

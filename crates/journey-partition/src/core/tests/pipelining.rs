@@ -18,7 +18,10 @@ fn turns_of(entry: &JournalEntry) -> Vec<CustomerKey> {
     };
     let turns = batch.records.iter().filter_map(|record| match record {
         Record::Turn(turn) => Some(turn.customer.clone()),
-        Record::CatalogAdopted(_) | Record::BackupMarked(_) => None,
+        Record::CatalogAdopted(_)
+        | Record::BackupMarked(_)
+        | Record::Advanced(_)
+        | Record::Taken(_) => None,
     });
     turns.collect()
 }

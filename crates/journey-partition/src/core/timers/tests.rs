@@ -58,6 +58,10 @@ impl CommittedReader for Rows {
         }
     }
 
+    fn producers(&self) -> journey_types::Producers {
+        journey_types::Producers::default()
+    }
+
     fn waves(&self) -> BTreeMap<JourneyId, Timestamp> {
         BTreeMap::new()
     }

@@ -575,7 +575,10 @@ impl<E: Engine + Clone> World<E> {
         };
         let turns = batch.records.iter().filter_map(|record| match record {
             Record::Turn(turn) => Some(turn),
-            Record::CatalogAdopted(_) | Record::BackupMarked(_) => None,
+            Record::CatalogAdopted(_)
+            | Record::BackupMarked(_)
+            | Record::Advanced(_)
+            | Record::Taken(_) => None,
         });
         let turns: Vec<_> = turns.collect();
         let customers = turns.iter().map(|turn| &turn.customer);

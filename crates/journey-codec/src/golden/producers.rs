@@ -1,0 +1,49 @@
+//! Producers that number their events.
+
+use bytes::Bytes;
+use journey_types::{Advance, Position, SetAsideRecord, Taken, Watermark};
+
+use super::{at, batch_of, id};
+use crate::journal::Record;
+use crate::{Control, encode_entry, encode_floor};
+
+pub(super) fn all() -> Vec<(&'static str, Bytes)> {
+    let position = |serial| Position {
+        epoch: 1,
+        serial,
+        part: 2,
+        item: 3,
+    };
+    let advance = Advance {
+        producer: id("orders"),
+        watermarks: vec![Watermark {
+            track: 4,
+            next: position(300),
+            note: "topic orders".to_owned(),
+        }],
+        set_aside: vec![SetAsideRecord {
+            track: 4,
+            position: position(299),
+            place: "4/299".to_owned(),
+            reason: "not_json".to_owned(),
+            at: at(1_700_000_000_500),
+        }],
+        forgets: false,
+    };
+    let taken = Taken {
+        producer: id("orders"),
+        track: 4,
+        position: position(301),
+    };
+    let mut control = Control::default();
+    control.producers.advance(&advance);
+    control.producers.take(&taken);
+    let floor = encode_floor(&control, None);
+    assert_eq!(crate::decode_floor(&floor).unwrap().0, control);
+    let entry = |record| encode_entry(&batch_of(record));
+    vec![
+        ("producer_advanced", entry(Record::Advanced(advance))),
+        ("position_taken", entry(Record::Taken(taken))),
+        ("control_with_producers", floor),
+    ]
+}

@@ -1,0 +1,80 @@
+//! Records of the partition itself, such as the place of a backup: each in a batch of its own, so
+//! that every turn stands before it or behind it.
+
+use std::sync::Arc;
+
+use journey_codec::{BackupMarked, Batch, JournalEntry, Record, encode_entry};
+use journey_types::BackupMark;
+
+use super::PartitionCore;
+use super::api::{Output, Refusal, TicketId};
+use super::batch::InFlight;
+use super::counters::FactFigures;
+use super::replies::Held;
+use super::session::Leadership;
+use crate::decided::DecidedEntry;
+
+impl PartitionCore {
+    /// Journals a backup's mark; the ticket is answered once it is applied.
+    pub(super) fn mark_backup(&mut self, ticket: TicketId, mark: BackupMark) {
+        if self.takes_lone_records() {
+            self.propose_alone(ticket, Record::BackupMarked(BackupMarked { mark }));
+        } else {
+            let result = Err(self.refusal_of_lone_records());
+            self.outputs.push(Output::ReadProven { ticket, result });
+        }
+    }
+
+    /// None waits for a session: whoever is refused asks again.
+    pub(super) const fn takes_lone_records(&self) -> bool {
+        matches!(
+            &self.leadership,
+            Leadership::Leading(session) if !session.is_adopting && session.ends_for.is_none()
+        )
+    }
+
+    pub(super) fn refusal_of_lone_records(&self) -> Refusal {
+        match &self.leadership {
+            Leadership::Follower => Refusal::NotLeader,
+            Leadership::Stopped { reason } => Refusal::Stopped {
+                reason: reason.clone(),
+            },
+            Leadership::Leading(_) | Leadership::Waiting { .. } | Leadership::Opening { .. } => {
+                Refusal::NoSession {
+                    reason: "it is about to begin another session or catalog".to_owned(),
+                }
+            }
+        }
+    }
+
+    pub(super) fn propose_alone(&mut self, ticket: TicketId, record: Record) {
+        let Leadership::Leading(session) = &mut self.leadership else {
+            unreachable!("records are proposed inside a session only");
+        };
+        let (id, number) = (session.id, session.next);
+        session.next = number.next();
+        let entry = JournalEntry::Batch(Batch {
+            session: id,
+            number,
+            records: vec![record],
+        });
+        let encoded = encode_entry(&entry);
+        let proposal = self.next_proposal(encoded.len());
+        let mut proven = self.replies.take_unproven();
+        proven.push(Held::Read { ticket });
+        self.in_flight.push(InFlight {
+            proposal,
+            number,
+            turns: Vec::new(),
+            figures: FactFigures::default(),
+            proven,
+            adopts: None,
+        });
+        let entry = Arc::new(DecidedEntry::new(entry, Vec::new()));
+        self.outputs.push(Output::Propose {
+            proposal,
+            entry,
+            encoded,
+        });
+    }
+}

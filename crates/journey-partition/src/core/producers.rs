@@ -1,0 +1,96 @@
+//! Events that their producer numbers: a position is journaled in the batch of its turn, so the two
+//! stand or fall together.
+
+use journey_codec::Record;
+use journey_customer::Reply;
+use journey_types::limits::{POSITIONS_TAKEN_MAX, PRODUCERS_MAX, TRACKS_MAX};
+use journey_types::{Advance, StoredFormat, Taken};
+
+use super::PartitionCore;
+use super::active_customer::Origin;
+use super::api::{Answer, Output, Refusal, TicketId};
+use super::batch::OpenBatch;
+use super::customers::ActiveIdx;
+use super::order::SubmissionOrder;
+
+impl PartitionCore {
+    /// Journals watermarks; the ticket is answered once they are applied.
+    pub(super) fn advance_producer(&mut self, ticket: TicketId, advance: Advance) {
+        let refusal = if !self.takes_lone_records() {
+            self.refusal_of_lone_records()
+        } else if self.stored_format < StoredFormat::PRODUCERS {
+            let reason = "it has not adopted the stored format that knows producers".to_owned();
+            Refusal::NoSession { reason }
+        } else if self.producers.has_room_for(&advance) {
+            self.producers.advance(&advance);
+            return self.propose_alone(ticket, Record::Advanced(advance));
+        } else {
+            let reason = format!(
+                "a cluster knows {PRODUCERS_MAX} producers with {TRACKS_MAX} tracks at most; `journeyctl source forget` makes room"
+            );
+            Refusal::Producer { reason }
+        };
+        let result = Err(refusal);
+        self.outputs.push(Output::ReadProven { ticket, result });
+    }
+
+    /// Why nothing more is taken in under that order until its producer has advanced.
+    pub(super) fn refusal_of_order(&self, order: Option<&SubmissionOrder>) -> Option<Refusal> {
+        let n_events = order?.numbers()?.len();
+        (self.producers.n_taken() + n_events > POSITIONS_TAKEN_MAX).then(|| Refusal::Producer {
+            reason: format!(
+                "{POSITIONS_TAKEN_MAX} events lie beyond the watermarks, the most that are remembered; advance them"
+            ),
+        })
+    }
+
+    /// Answers an event whose position tells that it is not to be decided, and says whether it did.
+    pub(super) fn answer_by_position(&mut self, idx: ActiveIdx, origin: Origin) -> bool {
+        let Some(number) = self.number_of(origin) else {
+            return false;
+        };
+        match self.producers.has_taken(number) {
+            Some(false) => return false,
+            Some(true) => {
+                self.counters.n_duplicates += 1;
+                let (reply, lsn) = (Reply::Duplicate, self.applied);
+                self.answer_when_proven(idx, origin, Answer::Done { reply, lsn });
+            }
+            None => {
+                let (track, epoch) = (number.track, number.position.epoch);
+                let reason = format!(
+                    "track {track} has no watermark in epoch {epoch}; begin again at the watermarks"
+                );
+                self.answer_now(origin, Refusal::Producer { reason });
+            }
+        }
+        true
+    }
+
+    /// Journals the position of an event that has had its turn, if it has one.
+    pub(super) fn take_position(&mut self, origin: Origin, batch: &mut OpenBatch) {
+        if let Some(taken) = self.number_of(origin).cloned() {
+            self.producers.take(&taken);
+            let record = Record::Taken(taken);
+            batch.writer.push(&record);
+            batch.records.push(record);
+        }
+    }
+
+    /// Lets nothing overtake a numbered event that its customer cannot take just now.
+    pub(super) fn hold_back_behind(&self, origin: Origin) {
+        if let Origin::Caller { ticket, position } = origin
+            && let Some(order) = self.replies.order_of(ticket)
+            && order.numbers().is_some()
+        {
+            order.break_at(ticket, position, None);
+        }
+    }
+
+    fn number_of(&self, origin: Origin) -> Option<&Taken> {
+        let Origin::Caller { ticket, position } = origin else {
+            return None;
+        };
+        self.replies.order_of(ticket)?.numbers()?.get(position)
+    }
+}
