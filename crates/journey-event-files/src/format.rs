@@ -5,7 +5,7 @@ use std::sync::Arc;
 use journey_model::{
     Catalog, CatalogError, LineDefaults, MapDocument, PublishedDocument, Source, check,
 };
-use journey_types::{CatalogRevision, WorkspaceId};
+use journey_types::{CatalogRevision, SourceName, WorkspaceId};
 
 /// How lines become events.
 #[derive(Debug, Clone)]
@@ -63,5 +63,24 @@ impl LineFormat {
             defaults: LineDefaults::of(workspace),
         };
         Ok((format, rendered))
+    }
+
+    /// The same, with that source for events that name none.
+    #[must_use]
+    pub fn with_source(mut self, source: SourceName) -> Self {
+        self.defaults.source = source;
+        self
+    }
+
+    /// How delimited text is read.
+    #[must_use]
+    pub fn map(&self) -> Option<&MapDocument> {
+        self.map.as_deref()
+    }
+
+    /// What events belong to that do not say it.
+    #[must_use]
+    pub const fn defaults(&self) -> &LineDefaults {
+        &self.defaults
     }
 }

@@ -9,8 +9,10 @@ mod ignored;
 mod native;
 mod segment;
 
+use std::collections::BTreeMap;
+
 use journey_types::{
-    CustomerEvent, JsonFault, SourceName, Value, WorkspaceId, names_in_nfc, read_json,
+    CustomerEvent, JsonFault, SourceName, Timestamp, Value, WorkspaceId, names_in_nfc, read_json,
 };
 
 use crate::line_problem::LineProblem;
@@ -78,13 +80,28 @@ impl JsonEventReader {
         &mut self,
         text: &str,
     ) -> Result<Vec<Result<CustomerEvent, LineProblem>>, LineProblem> {
-        if text.contains('\0') {
-            let message = "the line holds NUL bytes: the file is binary, or was cut off by a crash; write it as text";
-            return Err(LineProblem::new("not_json", message));
-        }
-        let value = read_json(text).map_err(|fault| not_json(&fault))?;
-        let events = batch::events_in(value).into_iter();
+        let events = values_in(text)?.into_iter();
         Ok(events.map(|event| self.event(event)).collect())
+    }
+
+    /// The same for a record that has an id and a time of its own, as a message of a broker has:
+    /// they stand in for those that its events lack.
+    ///
+    /// # Errors
+    /// As [`Self::read`].
+    pub fn read_record(
+        &mut self,
+        text: &str,
+        (id, at): (&str, Timestamp),
+    ) -> Result<Vec<Result<CustomerEvent, LineProblem>>, LineProblem> {
+        let events = values_in(text)?.into_iter().enumerate();
+        let read = events.map(|(event_idx, mut event)| {
+            if let Value::Map(fields) = &mut event {
+                fill_in(fields, || format!("{id}#{event_idx}"), at);
+            }
+            self.event(event)
+        });
+        Ok(read.collect())
     }
 
     /// Fields that were left out because they say nothing of the customer.
@@ -108,6 +125,34 @@ impl JsonEventReader {
         };
         names_in_nfc(&mut event.properties);
         Ok(event)
+    }
+}
+
+fn values_in(text: &str) -> Result<Vec<Value>, LineProblem> {
+    if text.contains('\0') {
+        let message = "the line holds NUL bytes: the file is binary, or was cut off by a crash; write it as text";
+        return Err(LineProblem::new("not_json", message));
+    }
+    let value = read_json(text).map_err(|fault| not_json(&fault))?;
+    Ok(batch::events_in(value))
+}
+
+/// Gives an event the id and the time that it lacks, by the names of its form.
+fn fill_in(fields: &mut BTreeMap<String, Value>, id: impl FnOnce() -> String, at: Timestamp) {
+    let has = |name: &&str| fields.get(*name).is_some_and(|it| *it != Value::Null);
+    let (id_name, times): (_, &[&str]) = if has(&"specversion") {
+        ("id", &["time"])
+    } else if segment::MARKERS.iter().any(has) {
+        ("messageId", &clock::TIMES)
+    } else {
+        ("id", &["occurred_at"])
+    };
+    let (has_id, has_time) = (has(&id_name), times.iter().any(has));
+    if !has_id {
+        fields.insert(id_name.to_owned(), Value::Text(id()));
+    }
+    if !has_time {
+        fields.insert(times[0].to_owned(), Value::Text(at.to_string()));
     }
 }
 

@@ -30,7 +30,7 @@ pub(crate) use read::read_map;
 pub use row::RowPlace;
 pub use split::{RowEnd, line_size_bytes, n_line_ends};
 
-use columns::{ColumnRef, Template};
+use columns::{ColumnRef, Template, TemplatePart};
 use numbers::DecimalMark;
 use split::Delimiter;
 use times::TimeFormat;
@@ -76,6 +76,18 @@ impl MapDocument {
     #[must_use]
     pub const fn id(&self) -> &MapId {
         &self.id
+    }
+
+    /// Whether `{line}` stands in the ids of its events.
+    #[must_use]
+    pub fn has_line_in_ids(&self) -> bool {
+        self.event_id.has(&TemplatePart::Line)
+    }
+
+    /// Whether `{row}` does.
+    #[must_use]
+    pub fn has_row_in_ids(&self) -> bool {
+        self.event_id.has(&TemplatePart::Row)
     }
 
     /// Every column that it names, to be found in the header.

@@ -173,7 +173,21 @@ impl Dialer {
     }
 }
 
-pub(crate) fn client_config(authorities: Option<&Path>) -> Result<ClientConfig, TlsError> {
+fn client_config(authorities: Option<&Path>) -> Result<ClientConfig, TlsError> {
+    let mut config = client_tls(authorities, None)?;
+    config.alpn_protocols = vec![b"h2".to_vec()];
+    Ok(config)
+}
+
+/// TLS for any protocol: trusts the authorities in a file, or else the public ones, and shows the
+/// certificate in the first file of `own` with the key in the second.
+///
+/// # Errors
+/// [`TlsError`] naming the file that cannot be used.
+pub fn client_tls(
+    authorities: Option<&Path>,
+    own: Option<(&Path, &Path)>,
+) -> Result<ClientConfig, TlsError> {
     let roots = match authorities {
         Some(path) => pem::authorities(path, &pem::read(path)?)?,
         None => RootCertStore {
@@ -186,9 +200,14 @@ pub(crate) fn client_config(authorities: Option<&Path>) -> Result<ClientConfig, 
         .map_err(|error| TlsError::Unusable {
             reason: error.to_string(),
         })?;
-    let mut config = config.with_root_certificates(roots).with_no_client_auth();
-    config.alpn_protocols = vec![b"h2".to_vec()];
-    Ok(config)
+    let config = config.with_root_certificates(roots);
+    let Some((certificate, key)) = own else {
+        return Ok(config.with_no_client_auth());
+    };
+    let chain = pem::certificates(certificate, &pem::read(certificate)?)?;
+    config
+        .with_client_auth_cert(chain, pem::private_key(key, &pem::read(key)?)?)
+        .map_err(|error| pem::fault(key, &format!("does not go with the certificate: {error}")))
 }
 
 impl ClientTls {

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
 
-use crate::dialer::client_config;
+use crate::dialer::client_tls;
 use crate::limits::FILE_SIZE_BYTES_MAX;
 
 /// How long the whole of it may take.
@@ -36,7 +36,7 @@ async fn get(url: &str, authorities: Option<&Path>) -> Result<String, String> {
     let (Some("https"), Some(host)) = (uri.scheme_str(), uri.host()) else {
         return Err(format!("`{url}` does not begin with https://"));
     };
-    let mut config = client_config(authorities).map_err(|error| error.to_string())?;
+    let mut config = client_tls(authorities, None).map_err(|error| error.to_string())?;
     config.alpn_protocols = vec![b"http/1.1".to_vec()];
     let bare = host.trim_start_matches('[').trim_end_matches(']');
     let name = ServerName::try_from(bare.to_owned()).map_err(|error| error.to_string())?;

@@ -27,7 +27,7 @@ mod stream;
 pub use acceptor::{Acceptor, Port};
 pub use authority::{Authority, IssuedCertificate};
 pub use call_channel::CallChannel;
-pub use dialer::Dialer;
+pub use dialer::{Dialer, client_tls};
 pub use error::TlsError;
 pub use fetch::fetch;
 pub use node_tls::{NodeTls, TlsFiles, TlsMode};

@@ -1,0 +1,61 @@
+//! How far a track was read, and what tells that it is still the same track.
+
+use journey_types::{Position, Watermark};
+
+/// A watermark with its note read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Bookmark {
+    pub(crate) track: u64,
+    pub(crate) next: Position,
+    /// What was read, such as `topic orders`.
+    pub(crate) history: String,
+    /// The number of the last record that was read, and one more thing of it that a record with the
+    /// same number in another history would not have: its time, its transaction.
+    pub(crate) witness: Option<(u64, u64)>,
+}
+
+impl Bookmark {
+    /// Goes on behind a record.
+    pub(crate) const fn pass(&mut self, (serial, part): (u64, u64), witness: (u64, u64)) {
+        self.next = self.position_of((serial, part));
+        self.witness = Some(witness);
+    }
+
+    /// The position of a record in this epoch.
+    pub(crate) const fn position_of(&self, (serial, part): (u64, u64)) -> Position {
+        Position {
+            epoch: self.next.epoch,
+            serial,
+            part,
+            item: 0,
+        }
+    }
+}
+
+impl From<Watermark> for Bookmark {
+    fn from(watermark: Watermark) -> Self {
+        let note = watermark.note;
+        let (witness, history) = note.split_once(' ').unwrap_or(("", &note));
+        let numbers = witness.split_once(':');
+        Self {
+            track: watermark.track,
+            next: watermark.next,
+            history: history.to_owned(),
+            witness: numbers.and_then(|(one, other)| one.parse().ok().zip(other.parse().ok())),
+        }
+    }
+}
+
+impl From<&Bookmark> for Watermark {
+    fn from(bookmark: &Bookmark) -> Self {
+        let history = &bookmark.history;
+        Self {
+            track: bookmark.track,
+            next: bookmark.next,
+            note: match bookmark.witness {
+                Some((one, other)) => format!("{one}:{other} {history}"),
+                None => format!("- {history}"),
+            },
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! Records become numbered events, by the readers of files.
+
+use bytes::Bytes;
+use journey_event_files::{InputFile, LineFormat, ReadError, read_events};
+use journey_model::{JsonEventReader, LineProblem, MapDocument};
+use journey_types::{CustomerEvent, EventId, Position, Timestamp, with_sources};
+
+use crate::limits::{EVENTS_PER_RECORD_MAX, RECORD_SIZE_BYTES_MAX};
+use crate::reader::{Content, Record};
+use crate::sink::NumberedEvent;
+
+/// Fields of the known forms: the only words of a problem that are sure to say nothing of anybody.
+const FIELDS: [&str; 19] = [
+    "anonymousId",
+    "anonymous_id",
+    "channel",
+    "customer_id",
+    "data",
+    "device",
+    "event",
+    "id",
+    "messageId",
+    "name",
+    "occurred_at",
+    "properties",
+    "source",
+    "subject",
+    "time",
+    "timestamp",
+    "type",
+    "userId",
+    "workspace",
+];
+
+/// An event, or a stable word, a colon and why it is none.
+type Read = Result<CustomerEvent, String>;
+
+/// One event of a record, or what stands in its place.
+#[derive(Debug, Clone)]
+pub(crate) struct Item {
+    pub(crate) track: u64,
+    pub(crate) position: Position,
+    /// That of its record.
+    pub(crate) place: String,
+    pub(crate) event: Result<NumberedEvent, String>,
+}
+
+/// At least one item for each record, in order.
+pub(crate) fn decode(format: &LineFormat, records: Vec<Record>, now: Timestamp) -> Vec<Item> {
+    let mut items = Vec::with_capacity(records.len());
+    for record in records {
+        let read = match record.content {
+            Content::Read(read) => vec![*read],
+            Content::Raw { value, witness, at } => {
+                let id = format!("{}@{witness}", record.place);
+                events_of(format, value, (&id, at.unwrap_or(now)))
+            }
+        };
+        let (track, mut position) = (record.track, record.position);
+        for read in read {
+            let event = read.and_then(|event| fit(format, event, now));
+            items.push(Item {
+                track,
+                position,
+                place: record.place.clone(),
+                event: event.map(|event| NumberedEvent {
+                    track,
+                    position,
+                    event,
+                }),
+            });
+            position.item += 1;
+        }
+    }
+    items
+}
+
+/// What may be kept of a problem for ever: its stable word, and the field that it begins with.
+pub(crate) fn reason_of(problem: &str) -> String {
+    let (word, message) = problem.split_once(": ").unwrap_or((problem, ""));
+    let quoted = message.split('`').nth(1);
+    let leading = message.split([':', ' ']).next();
+    let mut named = leading.into_iter().chain(quoted);
+    match named.find(|name| FIELDS.contains(name)) {
+        Some(field) => format!("{word}: {field}"),
+        None => word.to_owned(),
+    }
+}
+
+/// The problem of a record that is not read for its size.
+pub(crate) fn too_large(size_bytes: usize) -> String {
+    format!("record_too_large: it has {size_bytes} bytes, at most {RECORD_SIZE_BYTES_MAX} are read")
+}
+
+fn fit(format: &LineFormat, event: CustomerEvent, now: Timestamp) -> Read {
+    let (own, named) = (&format.defaults().workspace, &event.customer.workspace);
+    if own != named {
+        return Err(format!(
+            "other_workspace: the event is of `{named}`, and this source is for `{own}`"
+        ));
+    }
+    event.validate(now).map_err(|refused| refused.to_string())?;
+    Ok(event)
+}
+
+fn events_of(format: &LineFormat, value: Bytes, own: (&str, Timestamp)) -> Vec<Read> {
+    if value.len() > RECORD_SIZE_BYTES_MAX {
+        return vec![Err(too_large(value.len()))];
+    }
+    let text = std::str::from_utf8(&value).ok();
+    let text = text.map(|text| text.trim_start_matches('\u{feff}').trim());
+    let read = match text.and_then(|text| json(format, text, own)) {
+        Some(read) => read,
+        None => as_file(format, value, own.0),
+    };
+    match read.len() {
+        0 => vec![Err("no_event: the record holds no event".to_owned())],
+        1..=EVENTS_PER_RECORD_MAX => read,
+        _ => vec![Err(format!(
+            "too_many_events: a record holds {EVENTS_PER_RECORD_MAX} events at most"
+        ))],
+    }
+}
+
+/// One JSON value, or one on each line; `None` for what is left to the readers of files.
+fn json(format: &LineFormat, text: &str, (id, at): (&str, Timestamp)) -> Option<Vec<Read>> {
+    if !text.starts_with(['{', '[']) {
+        return None;
+    }
+    let mut reader = JsonEventReader::new(format.defaults().clone());
+    let in_words = |read: Result<CustomerEvent, LineProblem>| read.map_err(|it| it.to_string());
+    let problem = match reader.read_record(text, (id, at)) {
+        Ok(events) => return Some(events.into_iter().map(in_words).collect()),
+        Err(problem) => problem,
+    };
+    let mut read = Vec::new();
+    let lines = text.lines().filter(|line| !line.trim().is_empty());
+    for (line_idx, line) in lines.take(EVENTS_PER_RECORD_MAX + 1).enumerate() {
+        match reader.read_record(line, (&format!("{id}.{line_idx}"), at)) {
+            Ok(events) => read.extend(events.into_iter().map(in_words)),
+            // A row of a table may begin with a bracket too.
+            Err(_) if line_idx == 0 && format.map().is_some() => return None,
+            Err(_) if line_idx == 0 => return Some(vec![in_words(Err(problem))]),
+            Err(problem) => read.push(in_words(Err(problem))),
+        }
+    }
+    Some(read)
+}
+
+/// Rows of a table, gzip, other encodings.
+fn as_file(format: &LineFormat, value: Bytes, id: &str) -> Vec<Read> {
+    // Equal rows of one file are told apart by counting them; those of two records by this.
+    let numbers_rows = format.map().is_some_and(MapDocument::has_row_in_ids);
+    let mut read = Vec::new();
+    let file = InputFile::in_memory("the record", value);
+    let whole = read_events::<Option<ReadError>>(&file, format, |_, event| {
+        let mut event = event.map_err(|bad| bad.reason);
+        if numbers_rows
+            && let Ok(event) = &mut event
+            && let Ok(own) = EventId::new(format!("{id}#{}", read.len()))
+        {
+            event.id = own;
+        }
+        read.push(event);
+        if read.len() > EVENTS_PER_RECORD_MAX {
+            return Err(None);
+        }
+        Ok(())
+    });
+    if let Err(Some(error)) = whole {
+        read.push(Err(format!("unreadable: {}", with_sources(&error))));
+    }
+    read
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,99 @@
+use journey_event_files::LineFormat;
+use journey_model::Source;
+use journey_types::{Position, Timestamp, WorkspaceId};
+
+use super::{decode, reason_of};
+use crate::reader::{Content, Record};
+
+const NOW: Timestamp = Timestamp::from_unix_ms(1_800_000_000_000);
+const MAP: &str = r#"
+map: rows
+format: { delimiter: ",", header: false }
+customer_id: { column: 1 }
+occurred_at: { column: 2 }
+name: paid
+id: "{row}"
+"#;
+
+/// Each item as `customer id`, or the reason that would be kept.
+fn items(format: &LineFormat, value: &[u8]) -> Vec<String> {
+    let record = Record {
+        track: 3,
+        position: Position::default(),
+        place: "3/42".to_owned(),
+        content: Content::Raw {
+            value: value.to_vec().into(),
+            witness: 7,
+            at: None,
+        },
+    };
+    let items = decode(format, vec![record], NOW).into_iter().enumerate();
+    let told = items.map(|(item_idx, item)| {
+        assert_eq!(item.position.item, item_idx as u64);
+        match item.event {
+            Ok(it) => format!("{} {}", it.event.customer.customer, it.event.id),
+            Err(problem) => reason_of(&problem),
+        }
+    });
+    told.collect()
+}
+
+fn json(value: &str) -> Vec<String> {
+    let format = LineFormat::json(WorkspaceId::default_workspace());
+    items(&format, value.as_bytes())
+}
+
+#[test]
+fn a_record_lends_its_id_and_time_to_events_of_every_form() {
+    let list = r#"[{"customer_id":"ann","name":"a"}, 5, {"customer_id":"ann","name":"a","id":"x"},
+        {"type":"track","userId":"bob","event":"b"},
+        {"specversion":"1.0","id":"y","source":"s","type":"t","subject":"cy"}]"#;
+    let read = [
+        "ann 3/42@7#0",
+        "not_an_object",
+        "ann x",
+        "bob 3/42@7#3",
+        "cy y",
+    ];
+    assert_eq!(json(list), read);
+    let lines = "\u{feff}{\"customer_id\":\"a\",\"name\":\"n\"}\r\n{oh\r\n\r\n{\"customer_id\":\"a\",\"name\":\"n\"}";
+    assert_eq!(json(lines), ["a 3/42@7.0#0", "not_json", "a 3/42@7.2#0"]);
+}
+
+#[test]
+fn no_record_passes_without_a_trace_and_no_reason_tells_of_anybody() {
+    let cases = [
+        ("", "no_event"),
+        ("[]", "no_event"),
+        ("{\"customer_id\": \"ann\",\n", "not_json"),
+        (r#"{"customer_id":"ann"}"#, "missing_field: name"),
+        (
+            r#"{"customer_id":"ann","name":"a","ann":1}"#,
+            "unknown_field",
+        ),
+        (
+            r#"{"customer_id":"ann","name":"a","occurred_at":"ann"}"#,
+            "bad_time: occurred_at",
+        ),
+        (
+            r#"{"customer_id":"ann","name":"a","workspace":"ann"}"#,
+            "other_workspace",
+        ),
+        (
+            r#"{"customer_id":"ann","name":"a","occurred_at":"2200-01-01T00:00:00Z"}"#,
+            "occurred_in_future: occurred_at",
+        ),
+    ];
+    for (value, reason) in cases {
+        assert_eq!(json(value), [reason], "{value}");
+    }
+    assert_eq!(json(&" ".repeat(5 << 20)), ["record_too_large"]);
+}
+
+#[test]
+fn equal_rows_of_two_records_are_two_events() {
+    let workspace = WorkspaceId::default_workspace();
+    let (format, _) = LineFormat::mapped(workspace, &Source::new("map", MAP)).unwrap();
+    let rows = b"ann,2026-01-05\nann,2026-01-05\n";
+    assert_eq!(items(&format, rows), ["ann 3/42@7#0", "ann 3/42@7#1"]);
+}

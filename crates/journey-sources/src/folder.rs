@@ -1,0 +1,173 @@
+//! Files that are dropped into a folder: the folder is a track, each file gets a serial when it is
+//! taken, its lines are the parts.
+//!
+//! ```text
+//!   orders.csv ─ at rest ─► reading/<serial>/ ─ watermarks have passed it ─► done/<digest>/
+//!                                                                        └─► set-aside/<serial>/
+//! ```
+
+mod arrivals;
+mod lines;
+mod tray;
+
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use journey_event_files::LineFormat;
+use journey_types::{Position, Timestamp};
+use parking_lot::Mutex;
+use tokio::sync::mpsc;
+use tokio::time::{sleep, timeout};
+
+use self::lines::Line;
+use self::tray::{Ending, TakenFile, Tray};
+use crate::error::SourceError;
+use crate::limits::{EVENTS_AT_ONCE_MAX, POLL_WAIT};
+use crate::reader::{Bookmarks, Content, Lag, Reader, Reading, Record, Survey, blocking, no_place};
+
+/// A folder, and the file of it that is being read.
+pub(crate) struct Folder {
+    tray: Arc<Mutex<Tray>>,
+    format: LineFormat,
+    stage: Stage,
+    /// Files that wait, as last seen.
+    n_waiting: u64,
+}
+
+enum Stage {
+    Idle,
+    Reading(TakenFile, mpsc::Receiver<Line>),
+    /// It is put away with the next read, when the watermarks have passed it.
+    Read(TakenFile, Ending),
+}
+
+impl Folder {
+    pub(crate) fn new(path: &Path, rest: Duration, format: LineFormat) -> Self {
+        Self {
+            tray: Arc::new(Mutex::new(Tray::at(path, rest))),
+            format,
+            stage: Stage::Idle,
+            n_waiting: 0,
+        }
+    }
+
+    async fn with_tray<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&mut Tray) -> io::Result<T> + Send + 'static,
+    ) -> Result<T, SourceError> {
+        let tray = Arc::clone(&self.tray);
+        blocking(move || {
+            let mut tray = tray.lock();
+            let attempt = format!("working in {}", tray.path().display());
+            work(&mut tray).map_err(|error| SourceError::of(&attempt, &error))
+        })
+        .await?
+    }
+
+    /// Begins with the next file, if one is ready.
+    async fn take_next(&mut self, next: Position, now: Timestamp) -> Result<(), SourceError> {
+        // By the clock too: watermarks go back with a restore, and no serial may come twice.
+        let serial = next.serial.max(now.unix_ms().unsigned_abs());
+        let (file, n_waiting) = self.with_tray(move |tray| tray.take(serial)).await?;
+        self.n_waiting = n_waiting;
+        let Some(file) = file else {
+            sleep(POLL_WAIT).await;
+            return Ok(());
+        };
+        let (lines, receiver) = mpsc::channel(EVENTS_AT_ONCE_MAX);
+        let (taken, format) = (file.clone(), self.format.clone());
+        tokio::task::spawn_blocking(move || lines::send(&taken, &format, &lines));
+        self.stage = Stage::Reading(file, receiver);
+        Ok(())
+    }
+}
+
+#[async_trait]
+impl Reader for Folder {
+    async fn survey(&mut self, _: &Bookmarks) -> Result<Vec<Survey>, SourceError> {
+        let track = self.with_tray(Tray::lock).await?;
+        Ok(vec![Survey {
+            track: track.ok_or(SourceError::Taken)?,
+            history: "folder".to_owned(),
+            earliest: (0, 0),
+            latest: (0, 0),
+            fault: None,
+        }])
+    }
+
+    async fn read(
+        &mut self,
+        bookmarks: &mut Bookmarks,
+        now: Timestamp,
+    ) -> Result<Reading, SourceError> {
+        let bookmark = bookmarks.values_mut().next().ok_or(SourceError::Changed)?;
+        let mut reading = Reading::default();
+        match std::mem::replace(&mut self.stage, Stage::Idle) {
+            Stage::Idle => self.take_next(bookmark.next, now).await?,
+            Stage::Read(file, ending) => {
+                self.with_tray(move |tray| tray.put_away(&file, &ending))
+                    .await?;
+            }
+            Stage::Reading(file, mut receiver) => {
+                let mut lines = Vec::new();
+                let received = receiver.recv_many(&mut lines, EVENTS_AT_ONCE_MAX);
+                if timeout(POLL_WAIT, received).await == Ok(0) {
+                    let problem = format!("reading file {} failed in the node itself", file.serial);
+                    return Err(SourceError::Failed(problem));
+                }
+                self.stage = Stage::Reading(file.clone(), receiver);
+                for line in lines {
+                    match line {
+                        Line::Event { number, item, read } => {
+                            let mut position = bookmark.position_of((file.serial, number));
+                            position.item = item;
+                            if position >= bookmark.next {
+                                bookmark.next = position;
+                                bookmark.next.item += 1;
+                                reading.records.push(Record {
+                                    track: bookmark.track,
+                                    position,
+                                    place: lines::place(file.serial, number),
+                                    content: Content::Read(read),
+                                });
+                            }
+                        }
+                        Line::End(ending) => {
+                            let behind = bookmark.position_of((file.serial + 1, 0));
+                            bookmark.next = bookmark.next.max(behind);
+                            reading.needs_advance = true;
+                            self.stage = Stage::Read(file.clone(), ending);
+                        }
+                    }
+                }
+            }
+        }
+        reading.lag = reading.records.is_empty().then(|| Lag {
+            n_records: self.n_waiting + u64::from(!matches!(self.stage, Stage::Idle)),
+            held_back: None,
+        });
+        Ok(reading)
+    }
+
+    async fn note_set_aside(&mut self) -> Result<(), SourceError> {
+        let (Stage::Reading(file, _) | Stage::Read(file, _)) = &self.stage else {
+            return Ok(());
+        };
+        let file = file.clone();
+        self.with_tray(move |_| file.mark_set_aside()).await
+    }
+
+    async fn find(&mut self, place: &str) -> Result<Vec<Record>, SourceError> {
+        let (serial, number) = place.split_once(':').unwrap_or((place, "0"));
+        let numbers = serial.parse().ok().zip(number.parse().ok());
+        let (serial, number) = numbers.ok_or_else(|| no_place("1798236000123:42"))?;
+        let Some(file) = self.with_tray(move |tray| tray.find(serial)).await? else {
+            return Ok(Vec::new());
+        };
+        let format = self.format.clone();
+        blocking(move || lines::find(&file, &format, number)).await
+    }
+}

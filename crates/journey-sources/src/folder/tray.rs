@@ -1,0 +1,226 @@
+//! Where the files of a folder lie. Each step is one rename, so after a crash the folder itself says
+//! what was going on.
+
+use std::collections::VecDeque;
+use std::fs::{self, File, TryLockError};
+use std::io::{self, ErrorKind, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use super::arrivals::Arrivals;
+use crate::limits::READ_FILES_WATCHED_MAX;
+
+/// Holds the number of the folder's track, and is locked by who reads the folder.
+const LOCK: &str = ".journeyd";
+const READING: &str = "reading";
+const DONE: &str = "done";
+const SET_ASIDE: &str = "set-aside";
+/// Beside a file of which something is set aside.
+const MARK: &str = ".set-aside";
+
+/// A file in a folder of its own, which is called as its serial.
+#[derive(Debug, Clone)]
+pub(super) struct TakenFile {
+    pub(super) serial: u64,
+    pub(super) path: PathBuf,
+    own_folder: PathBuf,
+    done: PathBuf,
+}
+
+/// What a file was when its reading began.
+#[derive(Debug, Clone)]
+pub(super) struct Ending {
+    pub(super) digest: String,
+    pub(super) size_bytes: u64,
+}
+
+#[derive(Debug)]
+pub(super) struct Tray {
+    path: PathBuf,
+    rest: Duration,
+    lock: Option<File>,
+    arrivals: Arrivals,
+    /// The latest files that were put away, each with the size that was read.
+    read: VecDeque<(PathBuf, u64)>,
+}
+
+impl TakenFile {
+    /// Whether a file with this content was read whole.
+    pub(super) fn was_done(&self, digest: &str) -> bool {
+        !digest.is_empty() && self.done.join(digest).is_dir()
+    }
+
+    pub(super) fn mark_set_aside(&self) -> io::Result<()> {
+        File::create(self.own_folder.join(MARK))?;
+        sync(&self.own_folder)
+    }
+}
+
+impl Tray {
+    pub(super) fn at(path: &Path, rest: Duration) -> Self {
+        Self {
+            path: path.to_owned(),
+            rest,
+            lock: None,
+            arrivals: Arrivals::default(),
+            read: VecDeque::new(),
+        }
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Takes the folder for this process and answers its track; `None` while another one has it.
+    pub(super) fn lock(&mut self) -> io::Result<Option<u64>> {
+        let mut options = File::options();
+        options.read(true).append(true).create(true);
+        let mut lock = options.open(self.path.join(LOCK))?;
+        match lock.try_lock() {
+            Ok(()) => {}
+            Err(TryLockError::WouldBlock) => return Ok(None),
+            Err(TryLockError::Error(error)) => return Err(error),
+        }
+        let mut text = String::new();
+        (&lock).take(64).read_to_string(&mut text)?;
+        let track = match text.trim().parse() {
+            Ok(track) => track,
+            Err(_) => {
+                // Not 0, which is the track of other kinds.
+                let track = u64::from(rand::random::<u32>()) + 1;
+                lock.set_len(0)?;
+                writeln!(lock, "{track}")?;
+                lock.sync_all()?;
+                track
+            }
+        };
+        for folder in [READING, DONE, SET_ASIDE] {
+            fs::create_dir_all(self.path.join(folder))?;
+        }
+        sync(&self.path)?;
+        self.lock = Some(lock);
+        Ok(Some(track))
+    }
+
+    /// The file that was being read, or else the next that is ready, under that serial; and how many
+    /// more wait.
+    pub(super) fn take(&mut self, serial: u64) -> io::Result<(Option<TakenFile>, u64)> {
+        // A folder that was made anew is another track.
+        fs::metadata(self.path.join(LOCK))?;
+        self.bring_back_grown()?;
+        let mut file = self.left_over()?;
+        if file.is_none()
+            && let Some(name) = self.arrivals.next(&self.path, self.rest)?
+        {
+            let own_folder = self.path.join(READING).join(serial.to_string());
+            fs::create_dir(&own_folder)?;
+            match fs::rename(self.path.join(&name), own_folder.join(&name)) {
+                // Its writer has taken it back.
+                Err(error) if error.kind() == ErrorKind::NotFound => {}
+                moved => moved?,
+            }
+            for changed in [&own_folder, &self.path.join(READING), &self.path] {
+                sync(changed)?;
+            }
+            file = self.left_over()?;
+        }
+        Ok((file, self.arrivals.n_files()))
+    }
+
+    /// Moves a file that is read to where it stays.
+    pub(super) fn put_away(&mut self, file: &TakenFile, ending: &Ending) -> io::Result<()> {
+        let (serial, digest) = (file.serial, &ending.digest);
+        let to = if file.own_folder.join(MARK).exists() || digest.is_empty() {
+            self.path.join(SET_ASIDE).join(serial.to_string())
+        } else if file.was_done(digest) {
+            file.done.join(format!("{digest}-{serial}"))
+        } else {
+            file.done.join(digest)
+        };
+        // Whoever tidies up may remove these too.
+        fs::create_dir_all(to.parent().unwrap_or(&self.path))?;
+        fs::rename(&file.own_folder, &to)?;
+        if !digest.is_empty() {
+            let lies_at = to.join(file.path.file_name().unwrap_or_default());
+            self.read.push_back((lies_at, ending.size_bytes));
+        }
+        if self.read.len() > READ_FILES_WATCHED_MAX {
+            self.read.pop_front();
+        }
+        Ok(())
+    }
+
+    /// The file with that serial, where something of it is set aside.
+    pub(super) fn find(&self, serial: u64) -> io::Result<Option<TakenFile>> {
+        for folder in [SET_ASIDE, READING] {
+            if self.path.join(folder).join(serial.to_string()).is_dir() {
+                return self.file_in(folder, serial);
+            }
+        }
+        Ok(None)
+    }
+
+    /// A writer who had only paused goes on in the file wherever it lies. It is dropped anew then,
+    /// and its ids tell what was read.
+    fn bring_back_grown(&mut self) -> io::Result<()> {
+        let has_grown = |(path, size_bytes): &(PathBuf, u64)| {
+            fs::symlink_metadata(path).is_ok_and(|file| file.len() > *size_bytes)
+        };
+        let grown = self.read.iter().position(has_grown);
+        let Some((path, _)) = grown.and_then(|file_idx| self.read.remove(file_idx)) else {
+            return Ok(());
+        };
+        let mut name = path.file_name().unwrap_or_default().to_owned();
+        while self.path.join(&name).exists() {
+            name.push("+");
+        }
+        tracing::warn!("a file has grown after it was read, and is read again");
+        fs::rename(&path, self.path.join(name))
+    }
+
+    fn left_over(&self) -> io::Result<Option<TakenFile>> {
+        let names = fs::read_dir(self.path.join(READING))?;
+        let names = names.collect::<io::Result<Vec<_>>>()?.into_iter();
+        let serials = names.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+        let mut serials: Vec<u64> = serials.collect();
+        serials.sort_unstable();
+        for serial in serials {
+            match self.file_in(READING, serial)? {
+                Some(file) => return Ok(Some(file)),
+                None => fs::remove_dir_all(self.path.join(READING).join(serial.to_string()))?,
+            }
+        }
+        Ok(None)
+    }
+
+    fn file_in(&self, folder: &str, serial: u64) -> io::Result<Option<TakenFile>> {
+        let own_folder = self.path.join(folder).join(serial.to_string());
+        for entry in fs::read_dir(&own_folder)? {
+            let entry = entry?;
+            if entry.file_name() != MARK && entry.file_type()?.is_file() {
+                return Ok(Some(TakenFile {
+                    serial,
+                    path: entry.path(),
+                    own_folder,
+                    done: self.path.join(DONE),
+                }));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Not every file system can sync a folder; those write it at once.
+fn sync(folder: &Path) -> io::Result<()> {
+    match File::open(folder)?.sync_all() {
+        Err(error)
+            if matches!(
+                error.kind(),
+                ErrorKind::InvalidInput | ErrorKind::Unsupported
+            ) =>
+        {
+            Ok(())
+        }
+        synced => synced,
+    }
+}

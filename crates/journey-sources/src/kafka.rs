@@ -1,0 +1,213 @@
+//! A topic of Kafka: each of its partitions is a track, offsets are serials.
+//!
+//! Of `rskafka` it uses connections and messages. Its client for partitions gives the records of
+//! aborted transactions too, and does not tell how far a fetch has come that held only markers.
+
+mod batches;
+mod broker;
+
+use std::collections::BTreeMap;
+
+use async_trait::async_trait;
+use futures::future::try_join_all;
+use journey_types::{Position, Timestamp};
+use rskafka::protocol::error::Error as Refusal;
+use rskafka::protocol::messages::FetchResponsePartition;
+use tokio::time::Instant;
+
+use self::batches::{Message, committed};
+use self::broker::{Broker, End, Layout};
+use crate::bookmark::Bookmark;
+use crate::error::SourceError;
+use crate::limits::{POLL_WAIT, READ_SIZE_BYTES_TARGET, SURVEY_INTERVAL};
+use crate::options::{Connection, Sasl};
+use crate::reader::{Bookmarks, Content, Fault, Lag, Reader, Reading, Record, Survey, no_place};
+
+/// Connections to the brokers that lead the partitions of a topic.
+pub(crate) struct Topic {
+    name: String,
+    layout: Layout,
+    looked_at: Instant,
+    /// Each with the partitions that it leads.
+    leaders: Vec<(Broker, Vec<u64>)>,
+    /// Whether the last read has brought something: then no broker is to keep the others waiting.
+    is_busy: bool,
+}
+
+impl Topic {
+    pub(crate) async fn open(
+        connection: &Connection,
+        topic: &str,
+        sasl: Sasl,
+    ) -> Result<Self, SourceError> {
+        let first = Broker::any_of(connection, sasl).await?;
+        let layout = first.layout(topic).await?;
+        let leaders = layout.iter().map(|(server, partitions)| async move {
+            let broker = Broker::connect(server, connection, sasl).await?;
+            Ok::<_, SourceError>((broker, partitions.clone()))
+        });
+        Ok(Self {
+            name: topic.to_owned(),
+            leaders: try_join_all(leaders).await?,
+            layout,
+            looked_at: Instant::now(),
+            is_busy: true,
+        })
+    }
+
+    /// The message at an offset, unless it is gone.
+    async fn message_at(
+        &self,
+        (partition, offset): (u64, u64),
+    ) -> Result<Option<Message>, SourceError> {
+        let mut leaders = self.leaders.iter();
+        let Some((broker, _)) = leaders.find(|(_, led)| led.contains(&partition)) else {
+            return Ok(None);
+        };
+        let wanted = [(partition, offset)];
+        let fetched = broker.fetch(&self.name, &wanted, (1, None)).await?;
+        let Some(fetched) = fetched.into_values().next() else {
+            return Ok(None);
+        };
+        match self.refuse(partition, &fetched) {
+            Err(SourceError::Changed) => return Ok(None),
+            refused => refused?,
+        }
+        let (messages, _) = committed(fetched, offset);
+        Ok(messages.into_iter().find(|it| it.offset == offset))
+    }
+
+    async fn fault_of(
+        &self,
+        known: &Bookmark,
+        (earliest, latest): (u64, u64),
+    ) -> Result<Option<Fault>, SourceError> {
+        let (partition, next) = (known.track, known.next.serial);
+        let which = format!("partition {partition} of topic {}", self.name);
+        if next > latest {
+            let what = format!("{which} ends at offset {latest}, and it was read up to {next}");
+            return Ok(Some(Fault::Replaced(what)));
+        }
+        if earliest > next {
+            let last = earliest - 1;
+            let what = format!("offsets {next} to {last} of {which} are gone unread");
+            return Ok(Some(Fault::Cut(what)));
+        }
+        let Some((offset, at_ms)) = known.witness else {
+            return Ok(None);
+        };
+        let there = self.message_at((partition, offset)).await?;
+        let what = || format!("offset {offset} of {which} is another record than the one read");
+        let other = there.filter(|it| it.at_ms.cast_unsigned() != at_ms);
+        Ok(other.map(|_| Fault::Replaced(what())))
+    }
+
+    fn refuse(&self, partition: u64, fetched: &FetchResponsePartition) -> Result<(), SourceError> {
+        match fetched.error_code {
+            None => Ok(()),
+            // The next survey says what has happened.
+            Some(Refusal::OffsetOutOfRange) => Err(SourceError::Changed),
+            Some(refusal) => Err(broker::refused(&self.name, Some(partition), refusal)),
+        }
+    }
+}
+
+#[async_trait]
+impl Reader for Topic {
+    async fn survey(&mut self, known: &Bookmarks) -> Result<Vec<Survey>, SourceError> {
+        let mut surveys = Vec::new();
+        for (broker, partitions) in &self.leaders {
+            let earliest = broker
+                .offsets(&self.name, partitions, End::Earliest)
+                .await?;
+            let latest = broker.offsets(&self.name, partitions, End::Latest).await?;
+            for ((track, earliest), latest) in partitions.iter().zip(earliest).zip(latest) {
+                let fault = match known.get(track) {
+                    Some(known) => self.fault_of(known, (earliest, latest)).await?,
+                    None => None,
+                };
+                surveys.push(Survey {
+                    track: *track,
+                    history: format!("topic {}", self.name),
+                    earliest: (earliest, 0),
+                    latest: (latest, 0),
+                    fault,
+                });
+            }
+        }
+        Ok(surveys)
+    }
+
+    async fn read(
+        &mut self,
+        bookmarks: &mut Bookmarks,
+        _: Timestamp,
+    ) -> Result<Reading, SourceError> {
+        if self.looked_at.elapsed() >= SURVEY_INTERVAL
+            && let Some((broker, _)) = self.leaders.first()
+        {
+            if broker.layout(&self.name).await? != self.layout {
+                return Err(SourceError::Changed);
+            }
+            self.looked_at = Instant::now();
+        }
+        // A broker fills its answer in the order of the request.
+        for (_, partitions) in &mut self.leaders {
+            partitions.rotate_left(1);
+        }
+        let bounds = (READ_SIZE_BYTES_TARGET, (!self.is_busy).then_some(POLL_WAIT));
+        let fetches = self.leaders.iter().map(|(broker, partitions)| {
+            let wanted = partitions.iter().filter_map(|it| bookmarks.get(it));
+            let wanted: Vec<_> = wanted.map(|it| (it.track, it.next.serial)).collect();
+            let topic = &self.name;
+            async move { broker.fetch(topic, &wanted, bounds).await }
+        });
+        let fetched = try_join_all(fetches).await?;
+        let fetched: BTreeMap<_, _> = fetched.into_iter().flatten().collect();
+        let (mut records, mut lag) = (Vec::new(), Lag::default());
+        for (partition, fetched) in fetched {
+            self.refuse(partition, &fetched)?;
+            let Some(bookmark) = bookmarks.get_mut(&partition) else {
+                continue;
+            };
+            let end = u64::try_from(fetched.high_watermark.0).unwrap_or(0);
+            let (messages, next) = committed(fetched, bookmark.next.serial);
+            for message in messages {
+                let position = bookmark.position_of((message.offset, 0));
+                bookmark.witness = Some((message.offset, message.at_ms.cast_unsigned()));
+                records.extend(record_of(partition, position, message));
+            }
+            bookmark.next = bookmark.next.max(bookmark.position_of((next, 0)));
+            lag.n_records += end.saturating_sub(next);
+        }
+        self.is_busy = !records.is_empty();
+        Ok(Reading {
+            records,
+            lag: Some(lag),
+            needs_advance: false,
+        })
+    }
+
+    async fn find(&mut self, place: &str) -> Result<Vec<Record>, SourceError> {
+        let numbers = place.split_once('/');
+        let numbers = numbers.and_then(|(one, other)| one.parse().ok().zip(other.parse().ok()));
+        let (partition, offset) = numbers.ok_or_else(|| no_place("3/1042"))?;
+        let message = self.message_at((partition, offset)).await?;
+        let record = message.and_then(|it| record_of(partition, Position::default(), it));
+        Ok(record.into_iter().collect())
+    }
+}
+
+/// `None` of a tombstone, which says nothing but that its key may go.
+fn record_of(partition: u64, position: Position, message: Message) -> Option<Record> {
+    Some(Record {
+        track: partition,
+        position,
+        place: format!("{partition}/{}", message.offset),
+        content: Content::Raw {
+            value: message.value?.into(),
+            witness: message.at_ms.cast_unsigned(),
+            at: (message.at_ms > 0).then(|| Timestamp::from_unix_ms(message.at_ms)),
+        },
+    })
+}

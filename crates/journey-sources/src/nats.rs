@@ -1,0 +1,300 @@
+//! A stream of NATS JetStream: one track, its sequence numbers are the serials.
+//!
+//! Each connection makes a consumer of its own, which begins at the watermark and acknowledges
+//! nothing. It is given every subject: only so a gap tells that something is gone.
+
+use std::error::Error;
+
+use async_nats::jetstream::consumer::{AckPolicy, DeliverPolicy, PullConsumer, pull};
+use async_nats::jetstream::message::StreamMessage;
+use async_nats::jetstream::stream::{RawMessageErrorKind, RetentionPolicy};
+use async_nats::{ConnectOptions, jetstream};
+use async_trait::async_trait;
+use bytes::Bytes;
+use futures::StreamExt as _;
+use journey_types::{Position, Timestamp};
+
+use crate::bookmark::Bookmark;
+use crate::error::SourceError;
+use crate::limits::{
+    ANSWER_MAX, CONNECT_MAX, EVENTS_AT_ONCE_MAX, POLL_WAIT, READ_SIZE_BYTES_TARGET,
+};
+use crate::options::{Connection, address_of};
+use crate::reader::{Bookmarks, Content, Fault, Lag, Reader, Reading, Record, Survey, no_place};
+
+/// A connection to a stream.
+pub(crate) struct Stream {
+    name: String,
+    subjects: Vec<String>,
+    stream: jetstream::stream::Stream,
+    /// Bytes that are asked for at once: the largest message fits.
+    size_bytes_max: usize,
+    consumer: Option<PullConsumer>,
+    /// Messages that came from it. It numbers them too, so one that is lost on the way shows.
+    n_received: u64,
+}
+
+/// One message of a stream.
+struct Message {
+    sequence: u64,
+    at_ms: i64,
+    subject: String,
+    payload: Bytes,
+}
+
+impl Stream {
+    pub(crate) async fn open(
+        connection: &Connection,
+        name: &str,
+        subjects: &[String],
+    ) -> Result<Self, SourceError> {
+        let mut options = ConnectOptions::new()
+            .name("journeyd")
+            .connection_timeout(CONNECT_MAX)
+            .request_timeout(Some(CONNECT_MAX))
+            // Whoever begins again looks first whether it is the same stream.
+            .max_reconnects(1);
+        if let Some(tls) = &connection.tls {
+            options = options.tls_client_config((**tls).clone()).require_tls(true);
+        }
+        options = match (connection.user.clone(), connection.password.clone()) {
+            (Some(user), Some(password)) => options.user_and_password(user, password.0),
+            (None, Some(token)) => options.token(token.0),
+            (_, None) => options,
+        };
+        let servers: Vec<String> = connection.servers.iter().map(address_of).collect();
+        let attempt = format!("connecting to {}", servers.join(", "));
+        let client = Box::pin(options.connect(servers)).await;
+        let client = client.map_err(|error| SourceError::of(&attempt, &error))?;
+        let size_bytes_max = client.server_info().max_payload + READ_SIZE_BYTES_TARGET;
+        let stream = jetstream::new(client).get_stream(name).await;
+        let stream = stream.map_err(|error| failed(name, &error))?;
+        if stream.cached_info().config.retention != RetentionPolicy::Limits {
+            return Err(SourceError::Failed(format!(
+                "stream {name} drops messages that nobody waits for; give it the retention `limits`, or read a stream that has it and takes this one as its source"
+            )));
+        }
+        Ok(Self {
+            name: name.to_owned(),
+            subjects: subjects.to_vec(),
+            stream,
+            size_bytes_max,
+            consumer: None,
+            n_received: 0,
+        })
+    }
+
+    /// The numbers of its oldest message and of its next one.
+    async fn ends(&self) -> Result<(u64, u64), SourceError> {
+        let info = self.stream.get_info().await;
+        let state = info.map_err(|error| failed(&self.name, &error))?.state;
+        Ok((state.first_sequence.max(1), state.last_sequence + 1))
+    }
+
+    async fn message_at(&self, sequence: u64) -> Result<Option<Message>, SourceError> {
+        match self.stream.get_raw_message(sequence).await {
+            Ok(message) => Ok(Some(message.into())),
+            Err(error) if error.kind() == RawMessageErrorKind::NoMessageFound => Ok(None),
+            Err(error) => Err(failed(&self.name, &error)),
+        }
+    }
+
+    async fn fault_of(
+        &self,
+        known: &Bookmark,
+        (earliest, latest): (u64, u64),
+    ) -> Result<Option<Fault>, SourceError> {
+        let (name, next) = (&self.name, known.next.serial);
+        if next > latest {
+            let (last, read) = (latest - 1, next - 1);
+            let what = format!("stream {name} ends at message {last}, and {read} were read");
+            return Ok(Some(Fault::Replaced(what)));
+        }
+        if earliest > next {
+            let last = earliest - 1;
+            let what = format!("messages {next} to {last} of stream {name} are gone unread");
+            return Ok(Some(Fault::Cut(what)));
+        }
+        let Some((sequence, at_ms)) = known.witness else {
+            return Ok(None);
+        };
+        let there = self.message_at(sequence).await?;
+        let what = || format!("message {sequence} of stream {name} is not the one that was read");
+        let other = there.filter(|it| it.at_ms.cast_unsigned() != at_ms);
+        Ok(other.map(|_| Fault::Replaced(what())))
+    }
+
+    async fn consumer_from(&self, start_sequence: u64) -> Result<PullConsumer, SourceError> {
+        let config = pull::Config {
+            description: Some("journeyd".to_owned()),
+            deliver_policy: DeliverPolicy::ByStartSequence { start_sequence },
+            ack_policy: AckPolicy::None,
+            inactive_threshold: ANSWER_MAX,
+            num_replicas: 1,
+            memory_storage: true,
+            ..pull::Config::default()
+        };
+        let made = self.stream.create_consumer(config).await;
+        made.map_err(|error| failed(&self.name, &error))
+    }
+
+    /// The next messages, and how many wait behind them.
+    async fn fetch(&mut self, consumer: &PullConsumer) -> Result<(Vec<Message>, u64), SourceError> {
+        let failed = |error: &dyn Error| failed(&self.name, error);
+        let fetch = consumer.fetch().max_messages(EVENTS_AT_ONCE_MAX);
+        let fetch = fetch.max_bytes(self.size_bytes_max).expires(POLL_WAIT);
+        let mut batch = fetch.messages().await.map_err(|error| failed(&error))?;
+        let (mut messages, mut n_waiting) = (Vec::new(), 0);
+        while let Some(message) = batch.next().await {
+            let message = match message {
+                Ok(message) => message,
+                // So a batch ends that is full by its bytes; anything else comes again.
+                Err(_) if !messages.is_empty() => break,
+                Err(error) => return Err(failed(&*error)),
+            };
+            let info = message.info().map_err(|error| failed(&*error))?;
+            self.n_received += 1;
+            if info.consumer_sequence != self.n_received {
+                return Err(SourceError::Changed);
+            }
+            n_waiting = info.pending;
+            messages.push(Message {
+                sequence: info.stream_sequence,
+                at_ms: unix_ms(info.published.unix_timestamp_nanos()),
+                subject: message.subject.to_string(),
+                payload: message.payload.clone(),
+            });
+        }
+        Ok((messages, n_waiting))
+    }
+
+    fn wants(&self, subject: &str) -> bool {
+        let mut patterns = self.subjects.iter();
+        self.subjects.is_empty() || patterns.any(|pattern| is_among(subject, pattern))
+    }
+}
+
+#[async_trait]
+impl Reader for Stream {
+    async fn survey(&mut self, known: &Bookmarks) -> Result<Vec<Survey>, SourceError> {
+        let (earliest, latest) = self.ends().await?;
+        let fault = match known.get(&0) {
+            Some(known) => self.fault_of(known, (earliest, latest)).await?,
+            None => None,
+        };
+        Ok(vec![Survey {
+            track: 0,
+            history: format!("stream {}", self.name),
+            earliest: (earliest, 0),
+            latest: (latest, 0),
+            fault,
+        }])
+    }
+
+    async fn read(
+        &mut self,
+        bookmarks: &mut Bookmarks,
+        _: Timestamp,
+    ) -> Result<Reading, SourceError> {
+        let bookmark = bookmarks.get_mut(&0).ok_or(SourceError::Changed)?;
+        let consumer = match self.consumer.take() {
+            Some(consumer) => consumer,
+            None => self.consumer_from(bookmark.next.serial).await?,
+        };
+        let (messages, n_waiting) = self.fetch(&consumer).await?;
+        if messages.is_empty() {
+            let info = consumer.get_info().await;
+            let info = info.map_err(|error| failed(&self.name, &error))?;
+            let is_lost = info.delivered.consumer_sequence != self.n_received;
+            if is_lost || self.ends().await?.0 > bookmark.next.serial {
+                return Err(SourceError::Changed);
+            }
+        }
+        self.consumer = Some(consumer);
+        let (mut records, mut earliest) = (Vec::new(), None);
+        for message in messages {
+            let next = bookmark.next.serial;
+            if message.sequence > next && earliest.is_none() {
+                earliest = Some(self.ends().await?.0);
+            }
+            // A consumer jumps over what is gone without a word. Single messages may be deleted.
+            if message.sequence > next && earliest.is_some_and(|earliest| earliest > next) {
+                if records.is_empty() {
+                    return Err(SourceError::Changed);
+                }
+                // What came before the gap is gone too, and is carried first.
+                (self.consumer, self.n_received) = (None, 0);
+                break;
+            }
+            let position = bookmark.position_of((message.sequence, 0));
+            let witness = (message.sequence, message.at_ms.cast_unsigned());
+            bookmark.pass((message.sequence + 1, 0), witness);
+            if self.wants(&message.subject) {
+                records.push(message.into_record(position));
+            }
+        }
+        Ok(Reading {
+            records,
+            lag: Some(Lag {
+                n_records: n_waiting,
+                held_back: None,
+            }),
+            needs_advance: false,
+        })
+    }
+
+    async fn find(&mut self, place: &str) -> Result<Vec<Record>, SourceError> {
+        let sequence = place.parse().ok().filter(|sequence| *sequence > 0);
+        let message = self.message_at(sequence.ok_or_else(|| no_place("1042"))?);
+        let message = message.await?.filter(|it| self.wants(&it.subject));
+        let record = message.map(|it| it.into_record(Position::default()));
+        Ok(record.into_iter().collect())
+    }
+}
+
+impl Message {
+    fn into_record(self, position: Position) -> Record {
+        Record {
+            track: 0,
+            position,
+            place: self.sequence.to_string(),
+            content: Content::Raw {
+                value: self.payload,
+                witness: self.at_ms.cast_unsigned(),
+                at: Some(Timestamp::from_unix_ms(self.at_ms)),
+            },
+        }
+    }
+}
+
+impl From<StreamMessage> for Message {
+    fn from(message: StreamMessage) -> Self {
+        Self {
+            sequence: message.sequence,
+            at_ms: unix_ms(message.time.unix_timestamp_nanos()),
+            subject: message.subject.to_string(),
+            payload: message.payload,
+        }
+    }
+}
+
+fn unix_ms(nanos: i128) -> i64 {
+    i64::try_from(nanos / 1_000_000).unwrap_or(0)
+}
+
+fn failed(stream: &str, error: &dyn Error) -> SourceError {
+    SourceError::of(&format!("reading stream {stream}"), error)
+}
+
+/// `*` stands for one word of a subject, `>` for all that follow.
+fn is_among(subject: &str, pattern: &str) -> bool {
+    let mut words = subject.split('.');
+    for wanted in pattern.split('.') {
+        match words.next() {
+            Some(_) if wanted == ">" => return true,
+            Some(word) if wanted == "*" || wanted == word => {}
+            Some(_) | None => return false,
+        }
+    }
+    words.next().is_none()
+}

@@ -1,0 +1,250 @@
+//! The connection to a database, and all that is asked of it. Nothing is prepared or set, so it
+//! may go through a pooler.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use futures::TryStreamExt as _;
+use tokio_postgres::config::SslMode;
+use tokio_postgres::error::SqlState;
+use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::{Client, Config, Error, NoTls};
+use tokio_postgres_rustls::MakeRustlsConnect;
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::error::SourceError;
+use crate::limits::{CONNECT_MAX, EVENTS_AT_ONCE_MAX, LAG_COUNTED_MAX, RECORD_SIZE_BYTES_MAX};
+use crate::options::{Connection, address_of};
+
+/// Rows from the place in `$2` and `$3` on; `$1` is always the table.
+const FROM_PLACE: &str = "(o.tx, o.id) >= ($2::xid8, $3)";
+
+/// The transaction of a row, and its id as [`part_of`] has it.
+pub(super) type Place = (u64, u64);
+
+/// One row of the outbox.
+pub(super) struct Row {
+    pub(super) relation: u32,
+    pub(super) place: Place,
+    /// Or its size, where it is too large.
+    pub(super) body: Result<String, usize>,
+}
+
+/// The table and its database at one moment.
+pub(super) struct Standing {
+    pub(super) relation: u32,
+    /// Every transaction before this one is over.
+    pub(super) oldest_open: u64,
+    /// No transaction from this one on is.
+    pub(super) n_begun: u64,
+    /// The transaction of the last row.
+    pub(super) newest_row: Option<u64>,
+    /// Rows from the place that was asked for.
+    pub(super) n_waiting: u64,
+}
+
+pub(super) struct Session {
+    client: Client,
+    /// As it was configured.
+    name: String,
+    /// As SQL names it.
+    table: String,
+    _connection: AbortOnDropHandle<Result<(), Error>>,
+}
+
+/// An id as a number without a sign, in the same order.
+const fn part_of(id: i64) -> u64 {
+    id.cast_unsigned() ^ (1 << 63)
+}
+
+/// The way back.
+pub(super) const fn id_of(part: u64) -> i64 {
+    (part ^ (1 << 63)).cast_signed()
+}
+
+impl Session {
+    pub(super) async fn connect(
+        connection: &Connection,
+        database: &str,
+        table: &str,
+    ) -> Result<Self, SourceError> {
+        let mut config = Config::new();
+        config.dbname(database).application_name("journeyd");
+        config.connect_timeout(CONNECT_MAX);
+        for (host, port) in &connection.servers {
+            config.host(host).port(*port);
+        }
+        if let Some(user) = &connection.user {
+            config.user(user);
+        }
+        if let Some(password) = &connection.password {
+            config.password(&password.0);
+        }
+        let connected = match &connection.tls {
+            Some(tls) => {
+                let tls = MakeRustlsConnect::new((**tls).clone());
+                let connected = config.ssl_mode(SslMode::Require).connect(tls).await;
+                connected.map(|(client, connection)| (client, tokio::spawn(connection)))
+            }
+            None => {
+                let connected = config.ssl_mode(SslMode::Disable).connect(NoTls).await;
+                connected.map(|(client, connection)| (client, tokio::spawn(connection)))
+            }
+        };
+        let servers: Vec<String> = connection.servers.iter().map(address_of).collect();
+        let attempt = format!("connecting to {}", servers.join(", "));
+        let (client, task) = connected.map_err(|error| in_words(&attempt, &error))?;
+        let quoted = table.split('.');
+        let quoted = quoted.map(|name| format!("\"{}\"", name.replace('"', "\"\"")));
+        Ok(Self {
+            client,
+            name: table.to_owned(),
+            table: quoted.collect::<Vec<_>>().join("."),
+            _connection: AbortOnDropHandle::new(task),
+        })
+    }
+
+    /// The next rows before which none can turn up any more.
+    pub(super) async fn rows_from(&self, from: Place) -> Result<Vec<Row>, SourceError> {
+        // A bare `tx` in ORDER BY would mean the text that is selected, and 1000 would sort before 999.
+        let which = format!(
+            "{FROM_PLACE} AND o.tx < pg_snapshot_xmin(pg_current_snapshot())
+             ORDER BY o.tx, o.id LIMIT {EVENTS_AT_ONCE_MAX}"
+        );
+        self.rows(&which, from).await
+    }
+
+    /// The row with that id.
+    pub(super) async fn row(&self, id: i64) -> Result<Option<Row>, SourceError> {
+        let rows = self.rows("o.id = $3 LIMIT 1", (0, part_of(id))).await?;
+        Ok(rows.into_iter().next())
+    }
+
+    async fn rows(&self, which: &str, place: Place) -> Result<Vec<Row>, SourceError> {
+        let query = format!(
+            "SELECT $1::regclass::oid, o.tx::text, o.id::int8, octet_length(o.body::text),
+                    CASE WHEN octet_length(o.body::text) <= {RECORD_SIZE_BYTES_MAX} THEN o.body::text END
+             FROM {} AS o WHERE {which}",
+            self.table
+        );
+        let reading = async {
+            let (tx, id) = (place.0.to_string(), id_of(place.1));
+            let found = self
+                .client
+                .query_typed_raw(&query, self.parameters(&tx, &id));
+            let mut found = pin!(found.await?);
+            let (mut rows, mut n_bytes) = (Vec::new(), 0);
+            while n_bytes < RECORD_SIZE_BYTES_MAX
+                && let Some(row) = found.try_next().await?
+            {
+                let size_bytes = row.try_get::<_, Option<i32>>(3)?.unwrap_or(0);
+                let size_bytes = usize::try_from(size_bytes).unwrap_or(0);
+                let body = row.try_get::<_, Option<String>>(4)?;
+                n_bytes += body.as_ref().map_or(0, String::len);
+                rows.push(Row {
+                    relation: row.try_get(0)?,
+                    place: (number(row.try_get(1)?), part_of(row.try_get(2)?)),
+                    body: match body {
+                        None if size_bytes > 0 => Err(size_bytes),
+                        body => Ok(body.unwrap_or_default()),
+                    },
+                });
+            }
+            Ok(rows)
+        };
+        reading.await.map_err(|error| self.failed(&error))
+    }
+
+    pub(super) async fn standing(&self, from: Place) -> Result<Standing, SourceError> {
+        let table = &self.table;
+        let query = format!(
+            "SELECT $1::regclass::oid, pg_snapshot_xmin(now)::text, pg_snapshot_xmax(now)::text,
+                    (SELECT o.tx::text FROM {table} AS o WHERE o.tx IS NOT NULL ORDER BY o.tx DESC LIMIT 1),
+                    (SELECT count(*) FROM (SELECT FROM {table} AS o WHERE {FROM_PLACE} LIMIT {LAG_COUNTED_MAX}) AS waiting)
+             FROM pg_current_snapshot() AS now"
+        );
+        let read = |row: tokio_postgres::Row| {
+            Ok(Standing {
+                relation: row.try_get(0)?,
+                oldest_open: number(row.try_get(1)?),
+                n_begun: number(row.try_get(2)?),
+                newest_row: row.try_get::<_, Option<&str>>(3)?.map(number),
+                n_waiting: row.try_get::<_, i64>(4)?.unsigned_abs(),
+            })
+        };
+        let standing = self.one(&query, from).await.and_then(read);
+        standing.map_err(|error| self.failed(&error))
+    }
+
+    /// The lowest id of all, where there are rows and none at that place or before it.
+    pub(super) async fn lowest_id_if_all_after(
+        &self,
+        place: Place,
+    ) -> Result<Option<i64>, SourceError> {
+        let table = &self.table;
+        let query = format!(
+            "SELECT CASE WHEN (SELECT (o.tx, o.id) > ($2::xid8, $3) FROM {table} AS o ORDER BY o.tx, o.id LIMIT 1)
+                    THEN (SELECT min(o.id)::int8 FROM {table} AS o) END"
+        );
+        let lowest = self.one(&query, place).await.and_then(|row| row.try_get(0));
+        lowest.map_err(|error| self.failed(&error))
+    }
+
+    /// The process that has a transaction open, and for how long: as far as this user is told.
+    pub(super) async fn holder(
+        &self,
+        tx: u64,
+    ) -> Result<(Option<i32>, Option<Duration>), SourceError> {
+        let query = "SELECT min(pid), max(extract(epoch FROM now() - xact_start))::int8
+                     FROM pg_stat_activity WHERE backend_xid = $2::xid8::xid";
+        let read = |row: tokio_postgres::Row| {
+            let seconds = row.try_get::<_, Option<i64>>(1)?;
+            let seconds = seconds.and_then(|seconds| u64::try_from(seconds).ok());
+            Ok((row.try_get(0)?, seconds.map(Duration::from_secs)))
+        };
+        let holder = self.one(query, (tx, 0)).await.and_then(read);
+        holder.map_err(|error| self.failed(&error))
+    }
+
+    async fn one(&self, query: &str, place: Place) -> Result<tokio_postgres::Row, Error> {
+        let (tx, id) = (place.0.to_string(), id_of(place.1));
+        let parameters = self.parameters(&tx, &id);
+        self.client.query_typed_one(query, &parameters).await
+    }
+
+    fn parameters<'p>(
+        &'p self,
+        tx: &'p (dyn ToSql + Sync),
+        id: &'p i64,
+    ) -> [(&'p (dyn ToSql + Sync), Type); 3] {
+        [
+            (&self.table, Type::TEXT),
+            (tx, Type::TEXT),
+            (id, Type::INT8),
+        ]
+    }
+
+    fn failed(&self, error: &Error) -> SourceError {
+        let failure = in_words(&format!("reading table {}", self.name), error);
+        let unfit = [SqlState::UNDEFINED_COLUMN, SqlState::UNDEFINED_FUNCTION];
+        if !error.code().is_some_and(|code| unfit.contains(code)) {
+            return failure;
+        }
+        SourceError::Failed(format!(
+            "{failure}; an outbox has `id bigserial`, `tx xid8 NOT NULL DEFAULT pg_current_xact_id()` and `body`"
+        ))
+    }
+}
+
+/// Without the details that a database adds, which may quote a row.
+fn in_words(attempt: &str, error: &Error) -> SourceError {
+    match error.as_db_error() {
+        Some(refusal) => SourceError::Failed(format!("{attempt}: {}", refusal.message())),
+        None => SourceError::of(attempt, error),
+    }
+}
+
+/// The number of a transaction.
+fn number(text: &str) -> u64 {
+    text.parse().unwrap_or(0)
+}

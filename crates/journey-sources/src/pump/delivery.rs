@@ -1,0 +1,119 @@
+//! Sends events until each has its final answer; nothing of the source goes on meanwhile.
+
+use journey_types::{CustomerEvent, Position, SetAsideRecord};
+use tokio::time::{Instant, sleep};
+
+use super::Pump;
+use crate::decode::{Item, reason_of};
+use crate::error::SourceError;
+use crate::limits::{
+    EVENTS_AT_ONCE_MAX, EVENTS_AT_ONCE_SIZE_BYTES_MAX, ITEMS_PER_ADVANCE_MAX, RESEND_PAUSE,
+    STALL_MAX,
+};
+use crate::reader::Reader;
+use crate::sink::{NumberedEvent, Verdict};
+
+impl Pump<'_> {
+    pub(super) async fn deliver(
+        &mut self,
+        mut items: &[Item],
+        reader: &mut dyn Reader,
+    ) -> Result<(), SourceError> {
+        while !items.is_empty() {
+            let (now, later) = items.split_at(n_at_once(items));
+            items = later;
+            if self.n_between + now.len() > ITEMS_PER_ADVANCE_MAX {
+                self.advance().await?;
+            }
+            let reasons = self.send(now).await?;
+            if reasons.iter().any(Option::is_some) {
+                reader.note_set_aside().await?;
+            }
+            for (item, reason) in now.iter().zip(reasons) {
+                self.pass(item, reason);
+            }
+        }
+        Ok(())
+    }
+
+    /// Answers for each item why it is set aside, if it is.
+    async fn send(&self, items: &[Item]) -> Result<Vec<Option<String>>, SourceError> {
+        let problems = items.iter().map(|item| item.event.as_ref().err());
+        let mut reasons: Vec<_> = problems.map(|it| it.map(|it| reason_of(it))).collect();
+        let open = items.iter().enumerate();
+        let open = open.filter_map(|(item_idx, item)| Some((item_idx, item.event.as_ref().ok()?)));
+        let mut open: Vec<(usize, &NumberedEvent)> = open.collect();
+        let mut moved_at = Instant::now();
+        while !open.is_empty() {
+            let events: Vec<&NumberedEvent> = open.iter().map(|(_, event)| *event).collect();
+            let verdicts = self.sink.produce(&events).await.unwrap_or_else(|reason| {
+                let after = RESEND_PAUSE;
+                vec![Verdict::Later { reason, after }; events.len()]
+            });
+            assert_eq!(verdicts.len(), open.len(), "each event has its verdict");
+            let mut first_refusal = None;
+            for ((item_idx, event), verdict) in std::mem::take(&mut open).into_iter().zip(verdicts)
+            {
+                match verdict {
+                    Verdict::Accepted => self.progress.lock().n_accepted += 1,
+                    Verdict::Duplicate => self.progress.lock().n_duplicates += 1,
+                    Verdict::Refused(reason) => reasons[item_idx] = Some(reason),
+                    Verdict::Fenced(reason) => return Err(SourceError::Failed(reason)),
+                    Verdict::Later { reason, after } => {
+                        first_refusal.get_or_insert((reason, after));
+                        open.push((item_idx, event));
+                    }
+                }
+            }
+            match first_refusal {
+                // A customer with many events has room for more as soon as some are through.
+                _ if open.len() < events.len() => moved_at = Instant::now(),
+                Some((reason, _)) if moved_at.elapsed() >= STALL_MAX => {
+                    let problem = format!("the cluster takes no events: {reason}");
+                    return Err(SourceError::Failed(problem));
+                }
+                Some((_, after)) => sleep(after.clamp(RESEND_PAUSE, STALL_MAX)).await,
+                None => {}
+            }
+        }
+        Ok(reasons)
+    }
+
+    /// An item has its final answer, and so has everything before it.
+    fn pass(&mut self, item: &Item, set_aside_for: Option<String>) {
+        self.n_between += 1;
+        if let Some(bookmark) = self.answered.get_mut(&item.track) {
+            bookmark.next = bookmark.next.max(Position {
+                item: item.position.item + 1,
+                ..item.position
+            });
+        }
+        if let Some(reason) = set_aside_for {
+            self.set_aside.push(SetAsideRecord {
+                track: item.track,
+                position: item.position,
+                place: item.place.clone(),
+                reason,
+                at: self.sink.now(),
+            });
+        }
+    }
+}
+
+/// How many of the first items go into one request.
+fn n_at_once(items: &[Item]) -> usize {
+    let mut size_bytes = 0;
+    let fitting = items.iter().take(EVENTS_AT_ONCE_MAX).take_while(|item| {
+        let has_room = size_bytes < EVENTS_AT_ONCE_SIZE_BYTES_MAX;
+        size_bytes += item.event.as_ref().map_or(0, |it| size_of_event(&it.event));
+        has_room
+    });
+    fitting.count()
+}
+
+/// What differs much from event to event.
+fn size_of_event(event: &CustomerEvent) -> usize {
+    let properties = event.properties.iter();
+    let properties = properties.map(|(name, value)| name.len() + value.size_bytes());
+    properties.sum::<usize>() + event.id.as_str().len() + event.customer.customer.as_str().len()
+}

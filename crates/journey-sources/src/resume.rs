@@ -1,0 +1,150 @@
+//! Where reading begins: at the first start, at any later one, and on an operator's word.
+
+use journey_types::{Position, Watermark};
+
+use crate::bookmark::Bookmark;
+use crate::error::SourceError;
+use crate::options::{SourceOptions, Start};
+use crate::reader::{self, Bookmarks, Fault, Survey, in_time};
+use crate::sink::Sink;
+
+/// Moves the watermarks of the tracks whose history was cut or replaced, with `anew` those of all,
+/// and answers them. Whoever reads the source goes on from there.
+///
+/// # Errors
+/// When the source or the cluster cannot be asked, and when no track is to be moved.
+///
+/// # Cancel safety
+/// It may take effect all the same.
+pub async fn resume(
+    options: &SourceOptions,
+    sink: &dyn Sink,
+    (from, anew): (Start, bool),
+) -> Result<Vec<Watermark>, SourceError> {
+    if options.kind.is_local() {
+        let reason = "a folder has no history to go on in; drop a file again to have it read again";
+        return Err(SourceError::Failed(reason.to_owned()));
+    }
+    let known = known(sink).await?;
+    let mut reader = in_time(reader::open(options)).await?;
+    let surveys = in_time(reader.survey(&known)).await?;
+    let moved = surveys.iter().filter_map(|survey| {
+        let known = known.get(&survey.track)?;
+        let fault = fault_of(survey, known);
+        (anew || fault.is_some()).then(|| moved(survey, known, fault.as_ref(), from))
+    });
+    let moved: Vec<Watermark> = moved
+        .map(|bookmark| bookmark.map(|it| Watermark::from(&it)))
+        .collect::<Result<_, _>>()?;
+    if moved.is_empty() {
+        let reason = "it waits for nothing; `--anew` moves it all the same";
+        return Err(SourceError::Failed(reason.to_owned()));
+    }
+    let advanced = sink.advance(moved.clone(), Vec::new()).await;
+    advanced.map_err(SourceError::Failed)?;
+    Ok(moved)
+}
+
+/// What the cluster knows of the source.
+pub(crate) async fn known(sink: &dyn Sink) -> Result<Bookmarks, SourceError> {
+    let watermarks = sink.watermarks().await.map_err(SourceError::Failed)?;
+    let bookmarks = watermarks.into_iter().map(|it| (it.track, it.into()));
+    Ok(bookmarks.collect())
+}
+
+/// Where each track goes on by itself.
+pub(crate) fn beginning(
+    options: &SourceOptions,
+    surveys: &[Survey],
+    known: &Bookmarks,
+) -> Result<Bookmarks, SourceError> {
+    let faults = surveys.iter();
+    let mut faults = faults.filter_map(|survey| fault_of(survey, known.get(&survey.track)?));
+    if let Some(fault) = faults.next() {
+        return Err(broken(options, &fault, faults.count()));
+    }
+    // A track that was added to a source has nothing from before its first start.
+    let skips = options.start == Start::Latest && known.is_empty();
+    let bookmarks = surveys.iter().map(|survey| {
+        let first = || {
+            at(
+                survey,
+                1,
+                if skips {
+                    survey.latest
+                } else {
+                    survey.earliest
+                },
+            )
+        };
+        let bookmark = known.get(&survey.track).cloned().unwrap_or_else(first);
+        (survey.track, bookmark)
+    });
+    Ok(bookmarks.collect())
+}
+
+fn fault_of(survey: &Survey, known: &Bookmark) -> Option<Fault> {
+    if survey.history == known.history {
+        return survey.fault.clone();
+    }
+    let (then, now) = (&known.history, &survey.history);
+    Some(Fault::Replaced(format!(
+        "it has read {then}, and this is {now}"
+    )))
+}
+
+fn broken(options: &SourceOptions, fault: &Fault, n_more: usize) -> SourceError {
+    let more = match n_more {
+        0 => String::new(),
+        n_more => format!(" (and {n_more} more like it)"),
+    };
+    let resume = format!("journeyctl source resume {} --from", options.name);
+    SourceError::Broken(match fault {
+        Fault::Cut(what) => format!(
+            "its history was cut: {what}{more}; `{resume} earliest` goes on with what is left"
+        ),
+        Fault::Replaced(what) => format!(
+            "its history was replaced: {what}{more}; `{resume} earliest` reads all that is there now, `--from latest` only what comes"
+        ),
+    })
+}
+
+fn moved(
+    survey: &Survey,
+    known: &Bookmark,
+    fault: Option<&Fault>,
+    from: Start,
+) -> Result<Bookmark, SourceError> {
+    let stood = (known.next.serial, known.next.part);
+    let place = match from {
+        Start::Earliest => survey.earliest,
+        Start::Latest => survey.latest,
+        Start::Same if (survey.earliest..=survey.latest).contains(&stood) => stood,
+        Start::Same => {
+            let reason =
+                "where it stood is not in what is there; go on from `earliest` or `latest`";
+            return Err(SourceError::Failed(reason.to_owned()));
+        }
+    };
+    if let Some(Fault::Cut(_)) = fault {
+        // Its numbers mean what they did, so partitions keep those that they have taken.
+        let mut bookmark = at(survey, known.next.epoch, place);
+        bookmark.next = bookmark.next.max(known.next);
+        return Ok(bookmark);
+    }
+    Ok(at(survey, known.next.epoch + 1, place))
+}
+
+fn at(survey: &Survey, epoch: u64, (serial, part): (u64, u64)) -> Bookmark {
+    Bookmark {
+        track: survey.track,
+        next: Position {
+            epoch,
+            serial,
+            part,
+            item: 0,
+        },
+        history: survey.history.clone(),
+        witness: None,
+    }
+}
