@@ -226,6 +226,21 @@ groups:
         annotations:
           summary: "no backup was taken for two days; the last one that succeeded is {{ $value | humanizeTimestamp }}"
           runbook_url: docs/runbooks.md#backupold
+      - alert: SourceStopped
+        expr: |
+          max by (job, source) (journey_source_state{state=~"failing|waiting"}) == 1
+            unless max by (job, source) (journey_source_state{state="reading"}) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "no node reads the source {{ $labels.source }}"
+          runbook_url: docs/runbooks.md#sourcestopped
+      - alert: SourceSetsAside
+        expr: sum by (job, source) (increase(journey_source_set_aside_total[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "records of the source {{ $labels.source }} gave no events"
+          runbook_url: docs/runbooks.md#sourcesetsaside
       - alert: CertificateEnds
         expr: journey_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 1h

@@ -485,6 +485,33 @@ tests:
             exp_annotations:
               summary: "no backup was taken for two days; the last one that succeeded is 1970-01-01 00:01:00 +0000 UTC"
               runbook_url: docs/runbooks.md#backupold
+  - name: SourceStopped
+    interval: 1m
+    input_series:
+      - { series: 'journey_source_state{job="journeyd",instance="n1",source="orders",state="waiting"}', values: '1x10' }
+      - { series: 'journey_source_state{job="journeyd",instance="n1",source="orders",state="reading"}', values: '0x10' }
+      - { series: 'journey_source_state{job="journeyd",instance="n1",source="clicks",state="failing"}', values: '1x10' }
+      - { series: 'journey_source_state{job="journeyd",instance="n2",source="clicks",state="reading"}', values: '1x10' }
+    alert_rule_test:
+      - alertname: SourceStopped
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { source: orders, job: journeyd, severity: critical }
+            exp_annotations:
+              summary: "no node reads the source orders"
+              runbook_url: docs/runbooks.md#sourcestopped
+  - name: SourceSetsAside
+    interval: 1m
+    input_series:
+      - { series: 'journey_source_set_aside_total{job="journeyd",instance="n1",source="orders"}', values: '0 0 3x9' }
+    alert_rule_test:
+      - alertname: SourceSetsAside
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { source: orders, job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "records of the source orders gave no events"
+              runbook_url: docs/runbooks.md#sourcesetsaside
   - name: CertificateEnds
     interval: 1m
     input_series:

@@ -11,6 +11,7 @@ mod connectors;
 mod identity;
 mod layers;
 mod security;
+mod sources;
 mod units;
 mod validate;
 
@@ -29,6 +30,7 @@ pub(crate) use connectors::{
 pub(crate) use identity::JwtConfig;
 pub(crate) use layers::{Layers, load};
 pub(crate) use security::{AuthConfig, TlsConfig};
+pub(crate) use sources::{SourceConfig, options as source_options};
 pub(crate) use units::{ByteCount, Listen, Millis, Rates, Share, Watermark};
 pub use validate::ConfigError;
 pub(crate) use validate::log_level_problem;
@@ -86,6 +88,8 @@ pub struct Config {
     pub log: LogConfig,
     /// Traces.
     pub traces: TracesConfig,
+    /// What the node reads events from, by name. Default none.
+    pub sources: BTreeMap<String, SourceConfig>,
     /// Endpoints that the node itself delivers to, by name. Default none.
     pub connectors: BTreeMap<String, ConnectorConfig>,
     /// Retry budgets of destinations that workers serve, by channel (`email`) or queue
@@ -244,6 +248,7 @@ impl Default for Config {
             backup: BackupConfig::default(),
             log: LogConfig::default(),
             traces: TracesConfig::default(),
+            sources: BTreeMap::new(),
             connectors: BTreeMap::new(),
             channels: BTreeMap::new(),
         }

@@ -9,6 +9,10 @@ use tracing_subscriber::{EnvFilter, Registry, reload};
 
 use crate::config::{LogConfig, log_level_problem};
 
+/// The libraries of sources log what they send and receive, logins and records too, at any level
+/// that is asked for. What fails is told by the sources themselves.
+const SILENCED: &str = "async_nats=off,rskafka=off,tokio_postgres=off";
+
 /// The level of the process's log, however many nodes run in it.
 static LEVEL: OnceLock<LogLevel> = OnceLock::new();
 
@@ -34,8 +38,8 @@ pub(crate) fn of(config: &LogConfig) -> reload::Layer<EnvFilter, Registry> {
 
 /// The filter of a level that was checked; what is refused counts as `info`.
 pub(crate) fn filter_of(level: &str) -> EnvFilter {
-    EnvFilter::try_new(format!("{LOG_FILTER},{level}"))
-        .unwrap_or_else(|_| EnvFilter::new(format!("{LOG_FILTER},info")))
+    EnvFilter::try_new(format!("{LOG_FILTER},{level},{SILENCED}"))
+        .unwrap_or_else(|_| EnvFilter::new(format!("{LOG_FILTER},info,{SILENCED}")))
 }
 
 /// Logs by another level from now on, or for so long; an empty one is that of the configuration.

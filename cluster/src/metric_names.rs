@@ -475,3 +475,34 @@ pub(crate) const CONNECTOR_UNSETTLED: MetricName = MetricName::counter(
     "journey_connector_unsettled_total",
     "Attempts of a connector whose outcome no partition took; their effects come again.",
 );
+
+/// The figures of sources have the label `source`, bounded by the configuration. This one has
+/// `state` too.
+pub(crate) const SOURCE_STATE: MetricName = MetricName::gauge(
+    "journey_source_state",
+    "1 for the state that the source is in on this node.",
+);
+pub(crate) const SOURCE_LAG: MetricName = MetricName::gauge(
+    "journey_source_lag",
+    "Records of a source that are still to be read, as last seen; of a folder, files.",
+);
+pub(crate) const SOURCE_HELD_BACK: MetricName = MetricName::gauge(
+    "journey_source_held_back_seconds",
+    "For how long an open transaction has held rows of an outbox back.",
+);
+pub(crate) const SOURCE_ACCEPTED: MetricName = MetricName::counter(
+    "journey_source_accepted_total",
+    "Events of a source that took effect.",
+);
+pub(crate) const SOURCE_DUPLICATES: MetricName = MetricName::counter(
+    "journey_source_duplicates_total",
+    "Events of a source that had taken effect before.",
+);
+pub(crate) const SOURCE_SET_ASIDE: MetricName = MetricName::counter(
+    "journey_source_set_aside_total",
+    "Records of a source that gave no event, and events that were refused for good.",
+);
+pub(crate) const SOURCE_ERRORS: MetricName = MetricName::counter(
+    "journey_source_errors_total",
+    "Attempts to read a source that failed.",
+);

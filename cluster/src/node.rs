@@ -48,6 +48,7 @@ mod routes;
 mod sealing;
 mod security;
 mod shredding;
+mod sources;
 mod start_partitions;
 mod state_hashes;
 mod survey_source;
@@ -89,6 +90,7 @@ use crate::node::members::LocalMember;
 use crate::node::observed_node::ObservedNode;
 use crate::node::observer::Observer;
 use crate::node::security::Security;
+use crate::node::sources::Sources;
 use crate::node::start_partitions::open_partitions;
 use crate::node::unready_api::UnreadyApi;
 use crate::test_hooks::TestHooks;
@@ -108,6 +110,7 @@ pub struct RunningNode {
     consensus: Arc<Consensus>,
     metadata: GroupHandle,
     connectors: Connectors,
+    sources: Sources,
     backups: Arc<Backups>,
     checkpointing: JoinHandle<()>,
     api: Api,
@@ -180,9 +183,8 @@ impl RunningNode {
         let connectors = Connectors::start(&config.connectors, &node)?;
         let (pulse, checkpointing) = begin_checkpointing(config, &context, &partitions, &failed);
         let compare_every = config.cluster.compare_replicas_every.duration();
-        let compared = (&context, &partitions);
-        let comparisons =
-            replica_comparison::spawn((&tasks, backups.stops()), compare_every, compared);
+        let (until, compared) = ((&tasks, backups.stops()), (&context, &partitions));
+        let comparisons = replica_comparison::spawn(until, compare_every, compared);
         observer.watch(ObservedNode {
             comparisons,
             node: Arc::clone(&node),
@@ -197,7 +199,7 @@ impl RunningNode {
         });
         let listener = unready.stop().await;
         health.set_phase(Phase::Serving);
-        let serving = health.serving();
+        let (serving, sources) = (health.serving(), Sources::start(&node));
         let api = Api::start(node, (listener, ports.api), serving, move |error| {
             failed.send_replace(Some(Arc::new(NodeError::Serve(error))));
         })?;
@@ -208,6 +210,7 @@ impl RunningNode {
             consensus: context.consensus,
             metadata: context.metadata.group().clone(),
             connectors,
+            sources,
             backups,
             checkpointing,
             api,
@@ -272,6 +275,7 @@ impl RunningNode {
     pub async fn stop(mut self) -> Result<(), NodeError> {
         self.health.set_phase(Phase::Draining);
         self.backups.stop();
+        self.sources.stop().await;
         // Whoever moves leaderships by the table ends with it.
         self.tasks.close();
         transfer_before_stop::transfer_all(&self.local_member, &self.partitions).await;
@@ -378,6 +382,7 @@ fn compose(
             &context.folder.keys(),
         )?,
         diagnostics: Arc::new(observer.diagnostics(config)),
+        sources: sources::hosted(config)?,
     });
     Ok((Arc::new(node), backups))
 }

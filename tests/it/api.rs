@@ -73,7 +73,9 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.JourneyService",
             "v1.OperationService",
             "v1.OwnViewService",
+            "v1.ProducerService",
             "v1.QuarantineService",
+            "v1.SourceService",
             "v1.WorkerService",
             "v1.WorkspaceService",
         ];

@@ -795,6 +795,54 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "operations::waits_move_and_come_back_exactly",
     ),
     (
+        "journeyctl source list",
+        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+    ),
+    (
+        "journeyctl source show",
+        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+    ),
+    (
+        "journeyctl source record",
+        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+    ),
+    (
+        "journeyctl source forget",
+        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+    ),
+    (
+        "journeyctl source resume",
+        "sources/nats::a_stream_that_was_cut_or_made_anew_says_so_and_waits",
+    ),
+    (
+        "SourceService/ListSources",
+        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+    ),
+    (
+        "SourceService/ReadSourceRecord",
+        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+    ),
+    (
+        "SourceService/ForgetSource",
+        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+    ),
+    (
+        "SourceService/ResumeSource",
+        "sources/nats::a_stream_that_was_cut_or_made_anew_says_so_and_waits",
+    ),
+    (
+        "ProducerService/Produce",
+        "sources/producers::positions_hold_over_a_merge_a_kill_and_a_month",
+    ),
+    (
+        "ProducerService/Advance",
+        "sources/producers::positions_hold_over_a_merge_a_kill_and_a_month",
+    ),
+    (
+        "ProducerService/ListProducers",
+        "sources/producers::positions_hold_over_a_merge_a_kill_and_a_month",
+    ),
+    (
         "journeyctl workspace list",
         "quotas::a_full_workspace_takes_no_new_customers_on_any_node",
     ),

@@ -78,6 +78,7 @@ mod scenarios;
 mod security;
 mod segments;
 mod simulate;
+mod sources;
 mod sre;
 mod stalls;
 mod stop;

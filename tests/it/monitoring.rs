@@ -148,11 +148,13 @@ variants: [ { channel: push, body: Hi } ]
 ";
     let folder = tempfile::tempdir()?;
     let receiver = ReceiverProcess::start(&programs(), &folder.path().join("receiver"), "200")?;
+    let dropped = tempfile::tempdir()?;
     let secret = write_file(folder.path(), "secret", "whsec_0123456789abcdef\n")?;
     let config = format!(
         "[connectors.crm]\nkind = \"webhook\"\nurl = \"{}/\"\nsecret-file = \"{secret}\"\nchannels = [\"push\"]\n\
-         allow-private = true\n{}",
+         allow-private = true\n[sources.drop]\nkind = \"folder\"\npath = \"{}\"\n{}",
         receiver.address(),
+        dropped.path().display(),
         certified(folder.path())?
     );
     let config = write_file(folder.path(), "node.toml", &config)?;

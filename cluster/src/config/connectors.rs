@@ -16,6 +16,7 @@ use serde::{Deserialize, Deserializer, de};
 
 pub(crate) use check::{channel_problems, problems};
 pub(crate) use endpoint::EndpointConfig;
+pub(super) use secrets::password_of_file;
 
 use self::keys::ConnectorKeys;
 use crate::config::Millis;
@@ -117,6 +118,13 @@ impl Default for BreakerConfig {
 #[derive(Clone, PartialEq, Eq, Deserialize)]
 #[serde(transparent)]
 pub struct HiddenText(String);
+
+impl HiddenText {
+    /// The text, for who has to show it to a server.
+    pub(super) fn reveal(&self) -> &str {
+        &self.0
+    }
+}
 
 impl fmt::Debug for HiddenText {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -90,13 +90,33 @@ fn parse_told(table: &mut Table, path: &str, text: &str) -> Result<(), toml::de:
 }
 
 fn malformed(origin: &str, error: &toml::de::Error) -> ConfigError {
-    let mut reason = error.to_string().trim_end().to_owned();
+    let told = error.to_string();
+    let lines: Vec<String> = told.trim_end().lines().map(without_secrets).collect();
+    let mut reason = lines.join("\n");
     if let Some(known) = suggestion(error.message()) {
         reason.push_str(&format!("; did you mean `{known}`?"));
     }
     ConfigError::Malformed {
         origin: origin.to_owned(),
         reason,
+    }
+}
+
+/// A line of an error, which may quote the file: the value of what looks like a password, and the
+/// login of a URL, are left out.
+fn without_secrets(line: &str) -> String {
+    let is_secret = |key: &str| {
+        let key = key.to_lowercase();
+        ["pas", "token", "secret"].iter().any(|it| key.contains(it)) && !key.contains("file")
+    };
+    let quoted = line.split_once(" | ").and_then(|_| line.split_once('='));
+    if let Some((key, _)) = quoted.filter(|(key, _)| is_secret(key)) {
+        return format!("{key}= …");
+    }
+    let url = line.split_once("://");
+    match url.and_then(|(scheme, rest)| Some((scheme, rest.rsplit_once('@')?.1))) {
+        Some((scheme, rest)) => format!("{scheme}://…@{rest}"),
+        None => line.to_owned(),
     }
 }
 

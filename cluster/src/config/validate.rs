@@ -104,6 +104,12 @@ impl Config {
         }
         problems.extend(telling_problems(self));
         problems.extend(connectors::problems(&self.connectors));
+        problems.extend(
+            super::source_options(&self.sources)
+                .err()
+                .into_iter()
+                .flatten(),
+        );
         let requests = self.limits.requests_per_partition;
         if !(2..=4_096).contains(&requests) {
             problems.push(format!(

@@ -94,6 +94,9 @@ pub enum NodeError {
         /// The last entry of the log.
         applied: Lsn,
     },
+    /// Sources of the configuration cannot be used.
+    #[error("{0}")]
+    Sources(String),
     /// A connector of the configuration cannot be used.
     #[error("connector {name}: {reason}")]
     Connector {

@@ -2,6 +2,7 @@
 
 mod cluster;
 mod journeys;
+mod sources;
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -44,6 +45,7 @@ pub(crate) fn text(observed: &ObserverState) -> String {
         consensus(&mut text, &watched, observed);
         cluster::export(&mut text, &watched, observed);
         connectors(&mut text, &(watched.connectors)());
+        sources::export(&mut text, watched.node.sources());
         backups(&mut text, &watched);
         let archive_bytes = watched.node.archives().size_bytes();
         gauge(&mut text, &names::ARCHIVE_SIZE, archive_bytes);

@@ -17,6 +17,7 @@ mod queue;
 mod schema;
 mod segment;
 mod set_aside;
+mod source;
 mod token;
 mod workspace;
 
@@ -55,6 +56,7 @@ pub(crate) use self::segment::SegmentCommand;
 pub(crate) use self::set_aside::{
     DeadLetterCommand, DeadLetterFilter, QuarantineCommand, SetAsideArguments,
 };
+pub(crate) use self::source::{ResumeFrom, SourceCommand};
 pub(crate) use self::token::{RoleName, TokenCommand};
 pub(crate) use self::workspace::WorkspaceCommand;
 use crate::node::NodeChoice;
@@ -211,6 +213,9 @@ pub enum Command {
     /// See what the customers of each workspace take, and say what they may.
     #[command(subcommand)]
     Workspace(WorkspaceCommand),
+    /// See how the topics, streams, tables and folders are doing that nodes read events from.
+    #[command(subcommand)]
+    Source(SourceCommand),
     /// Back the cluster up, and look at backups.
     #[command(subcommand)]
     Backup(BackupCommand),

@@ -24,7 +24,7 @@ pub(crate) use self::control::{confirm, held, people_text, standing};
 use crate::arguments::{InsideArguments, JourneyCommand, PublishArguments};
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, instant};
-use crate::{operation, sources};
+use crate::{document_files, operation};
 
 /// Journeys of one page.
 const PAGE_SIZE: u32 = 500;
@@ -50,9 +50,13 @@ pub(crate) async fn run(
             preview::run(arguments, nodes, workspace, output).await
         }
         JourneyCommand::Publish(arguments) => publish(arguments, nodes, output).await,
-        JourneyCommand::Plan { paths } => edit::plan(sources::read(&paths)?, nodes, output).await,
+        JourneyCommand::Plan { paths } => {
+            edit::plan(document_files::read(&paths)?, nodes, output).await
+        }
         JourneyCommand::Diff { id, from, to } => edit::diff(&id, (from, to), nodes, output).await,
-        JourneyCommand::Approve { paths } => approve(sources::read(&paths)?, nodes, output).await,
+        JourneyCommand::Approve { paths } => {
+            approve(document_files::read(&paths)?, nodes, output).await
+        }
         JourneyCommand::List => list(nodes, output).await,
         JourneyCommand::Show { id, version } => show(id, version, nodes, output).await,
         JourneyCommand::Enroll(arguments) => enroll::run(arguments, nodes, workspace, output).await,
@@ -103,7 +107,7 @@ async fn check(
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let files = sources::read(paths)?;
+    let files = document_files::read(paths)?;
     let response = if online {
         let request = wire::CheckJourneysRequest { files };
         nodes.connect().await?.check_journeys(request).await?
@@ -116,7 +120,7 @@ async fn check(
 /// Checks without a node, as if nothing were published yet.
 fn check_here(files: &[wire::SourceFile]) -> wire::CheckJourneysResponse {
     let report = journey_model::check(
-        &sources::for_model(files),
+        &document_files::for_model(files),
         &journey_model::Catalog::default(),
     );
     wire::CheckJourneysResponse {
@@ -239,7 +243,7 @@ async fn publish(
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let files = sources::read(&arguments.paths)?;
+    let files = document_files::read(&arguments.paths)?;
     let client = nodes.connect().await?;
     // The publish checks again on its own.
     if let Some(failure) = report_errors(&client, &files, output).await? {

@@ -17,10 +17,10 @@ pub(crate) use self::printed::changes_table;
 use self::printed::{describe, list, progress};
 use crate::arguments::{CareArguments, OperationCommand};
 use crate::asking::{CHANGE_MAX, LOOK_MAX, ask};
+use crate::document_files;
 use crate::journey::{confirm, held, people_text, standing};
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, remark};
-use crate::sources;
 
 /// Pause between two looks at customers that are visited one after another.
 const LOOK_INTERVAL: Duration = Duration::from_millis(200);
@@ -75,7 +75,7 @@ async fn apply(
         "{} is a folder; name the file of one change-set",
         file.display()
     );
-    let source = sources::for_model(&sources::read(&[file])?).remove(0);
+    let source = document_files::for_model(&document_files::read(&[file])?).remove(0);
     let changes = match read_change_set(&source) {
         Ok(changes) => changes,
         Err(problems) => {

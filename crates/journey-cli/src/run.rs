@@ -12,7 +12,7 @@ use crate::target::Target;
 use crate::{
     atlas, audit, backup, cluster, config, console, context, customer, deadletter, debug, decision,
     document, event, ingest, journey, log_level, mail, node, operation, partition, quarantine,
-    queue, schema, segment, simulate, token, top, upgrade, worker, workspace,
+    queue, schema, segment, simulate, source, token, top, upgrade, worker, workspace,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
@@ -70,6 +70,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Schema(command) => schema::run(command, nodes, workspace, output).await,
         Command::Queue(command) => queue::run(command, nodes, workspace, output).await,
         Command::Decision(command) => decision::run(command, nodes, workspace, output).await,
+        Command::Source(command) => source::run(command, nodes, output).await,
         Command::Atlas => atlas::run(nodes, output).await,
         Command::Segment(command) => segment::run(command, nodes, workspace, &output).await,
         Command::Context(command) => context::run(command, nodes, &output).await,

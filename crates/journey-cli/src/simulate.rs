@@ -16,10 +16,10 @@ use journey_rehearsal::{
 use journey_types::Timestamp;
 
 use crate::arguments::SimulateArguments;
+use crate::document_files;
 use crate::event_files::{bad_line_text, files_at, line_format, tell_remarks};
 use crate::nodes::Nodes;
 use crate::output::{Output, remark};
-use crate::sources;
 
 /// Faults printed; the rest is counted.
 const FAULTS_PRINTED_MAX: u64 = 20;
@@ -83,7 +83,7 @@ async fn draft_and_baseline(
     arguments: &SimulateArguments,
     nodes: &Nodes,
 ) -> anyhow::Result<(Compiled, Option<Compiled>)> {
-    let read = |paths| sources::read(paths).map(|files| sources::for_model(&files));
+    let read = |paths| document_files::read(paths).map(|files| document_files::for_model(&files));
     let draft = read(&arguments.journeys)?;
     match &arguments.compare {
         None => Ok((compile(&draft)?, None)),

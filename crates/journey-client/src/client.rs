@@ -58,6 +58,7 @@ macro_rules! unary {
 mod care;
 mod decisions;
 mod identity;
+mod sources;
 
 impl Client {
     /// Connects to a node at an address such as `http://127.0.0.1:7701` (`http://` may be left

@@ -22,6 +22,7 @@ mod encoded;
 mod error;
 mod ingest;
 pub mod limits;
+mod source_words;
 mod worker;
 
 pub use address::check_addresses;
@@ -38,4 +39,5 @@ pub use journey_wire::{
     ExactFault, event_to_wire, exact_map, exact_value, read_map, read_value, struct_from_map,
     timestamp_from_wire as wire_to_timestamp, timestamp_to_wire, value_from_wire, value_to_wire,
 };
+pub use source_words::{source_state_word, watermark_words};
 pub use worker::{WorkerMessage, WorkerSession};

@@ -89,6 +89,7 @@ fn make_pages(app: App) -> Router {
         .merge(queues::routes())
         .merge(policies::routes())
         .merge(cluster::routes())
+        .merge(crate::sources::routes())
         .merge(set_aside::routes())
         .merge(write::routes())
         .with_state(app)

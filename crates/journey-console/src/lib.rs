@@ -39,6 +39,7 @@ mod own_view;
 mod queues;
 mod set_aside;
 mod sign_in;
+mod sources;
 mod visit;
 mod write;
 

@@ -17,11 +17,12 @@ pub(crate) enum Section {
     Segments,
     Policies,
     Cluster,
+    Sources,
     SetAside,
 }
 
 /// Sections in the order in which they are shown.
-const SECTIONS: [(Section, &str, &str); 8] = [
+const SECTIONS: [(Section, &str, &str); 9] = [
     (Section::Journeys, "Journeys", "/console/journeys"),
     (Section::Atlas, "Atlas", "/console/atlas"),
     (Section::Customers, "Customers", "/console/customers"),
@@ -29,6 +30,7 @@ const SECTIONS: [(Section, &str, &str); 8] = [
     (Section::Segments, "Segments", "/console/segments"),
     (Section::Policies, "Policies", "/console/policies"),
     (Section::Cluster, "Cluster", "/console/cluster"),
+    (Section::Sources, "Sources", "/console/sources"),
     (Section::SetAside, "Dead letters", "/console/dead-letters"),
 ];
 

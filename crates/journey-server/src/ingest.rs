@@ -4,6 +4,7 @@
 mod batch;
 mod forward;
 mod lanes;
+mod numbered;
 mod results;
 mod route;
 mod shared_texts;
@@ -21,6 +22,9 @@ use tokio::time::timeout;
 use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Response, Status, Streaming};
+
+pub(crate) use self::batch::checked;
+pub(crate) use self::numbered::produce;
 
 use self::batch::{Batch, Routing};
 use self::forward::IN_ORDER;

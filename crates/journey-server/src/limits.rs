@@ -294,3 +294,14 @@ pub const LEARNED_SHARED_EVERY: Duration = Duration::from_secs(1);
 
 /// The sums of one node: some 30,000 arms with all features.
 pub const LEARNED_SIZE_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// Bytes of a producer's advance: it becomes one entry.
+pub const ADVANCE_SIZE_BYTES_MAX: usize = 1024 * 1024;
+
+/// Time between two looks at which sources other nodes read: with the wait for a node that is gone,
+/// how long its sources lie still.
+pub const SOURCE_LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// How long other nodes and partitions may take to tell of sources.
+pub const SOURCE_ANSWER_MAX: Duration = Duration::from_secs(2);
+/// Problems that are told of one record: it may hold thousands of events.
+pub const RECORD_PROBLEMS_MAX: usize = 20;

@@ -37,6 +37,7 @@ use crate::limits::{ANSWER_MAX, RETRY_AFTER_DISK};
 use crate::quotas::Quotas;
 use crate::rate_limit::{RateLimit, WorkspaceRates};
 use crate::router::{HopChannels, Routes};
+use crate::sources::HostedSources;
 use crate::survey_source::SurveySource;
 
 /// Commands of one partition's share of a request.
@@ -78,6 +79,8 @@ pub struct NodeParts {
     pub console: Option<Arc<dyn ConsoleLinks>>,
     /// What the node tells of itself.
     pub diagnostics: Arc<dyn Diagnostics>,
+    /// What it reads events from.
+    pub sources: HostedSources,
 }
 
 impl fmt::Debug for NodeParts {
@@ -166,6 +169,12 @@ impl Node {
     #[must_use]
     pub fn archives(&self) -> &Archives {
         &self.parts.archives
+    }
+
+    /// What it reads events from.
+    #[must_use]
+    pub const fn sources(&self) -> &HostedSources {
+        &self.parts.sources
     }
 
     /// Who takes backups.

@@ -21,7 +21,9 @@ use journey_proto::v1::ingest_service_server::IngestServiceServer;
 use journey_proto::v1::journey_service_server::JourneyServiceServer;
 use journey_proto::v1::operation_service_server::OperationServiceServer;
 use journey_proto::v1::own_view_service_server::OwnViewServiceServer;
+use journey_proto::v1::producer_service_server::ProducerServiceServer;
 use journey_proto::v1::quarantine_service_server::QuarantineServiceServer;
+use journey_proto::v1::source_service_server::SourceServiceServer;
 use journey_proto::v1::worker_service_server::WorkerServiceServer;
 use journey_proto::v1::workspace_service_server::WorkspaceServiceServer;
 use tokio::net::TcpListener;
@@ -51,7 +53,9 @@ use crate::limits::{CONNECTION_STREAMS_MAX, LINK_SIZE_BYTES_MAX, REQUEST_SIZE_BY
 use crate::node::Node;
 use crate::observe::Observe;
 use crate::operations::OperationApi;
+use crate::producers::ProducerApi;
 use crate::set_aside::{DeadLetterApi, QuarantineApi};
+use crate::sources::SourceApi;
 use crate::workers::WorkerApi;
 use crate::workspaces::WorkspaceApi;
 
@@ -207,6 +211,8 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         CareServiceServer::<CareApi>::NAME,
         IdentityServiceServer::<IdentityApi>::NAME,
         OwnViewServiceServer::<OwnViewApi>::NAME,
+        ProducerServiceServer::<ProducerApi>::NAME,
+        SourceServiceServer::<SourceApi>::NAME,
     ];
     for service in services {
         reporter.set_service_status(service, status).await;
@@ -218,6 +224,11 @@ fn services(node: &Arc<Node>) -> Routes {
     Routes::default()
         .add_service(DecisionServiceServer::new(DecisionApi(node())))
         .add_service(CareServiceServer::new(CareApi(node())))
+        .add_service(
+            ProducerServiceServer::new(ProducerApi(node()))
+                .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),
+        )
+        .add_service(SourceServiceServer::new(SourceApi(node())))
         .add_service(
             IngestServiceServer::new(IngestApi::new(node()))
                 .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),

@@ -16,6 +16,14 @@ pub(super) fn secret_of_file(path: &Path) -> Result<Secret, String> {
     Secret::from_file_content(&content).map_err(|error| format!("{}: {error}", path.display()))
 }
 
+/// The same as text.
+pub(in crate::config) fn password_of_file(path: &Path) -> Result<String, String> {
+    secret_of_file(path)?;
+    let text = String::from_utf8(read(path, SECRET_SIZE_BYTES_MAX as u64 + 3)?);
+    let text = text.map_err(|_| format!("{} holds no text in UTF-8", path.display()))?;
+    Ok(text.trim_end_matches(['\r', '\n']).to_owned())
+}
+
 pub(super) fn secret_of_text(text: &str) -> Result<Secret, String> {
     Secret::from_file_content(text.as_bytes()).map_err(|error| error.to_string())
 }

@@ -10,10 +10,10 @@ use journey_types::{CustomerId, Timestamp};
 use serde_json::json;
 
 use crate::arguments::{JsonObject, PreviewArguments};
+use crate::document_files;
 use crate::message_text::fields_text;
 use crate::nodes::Nodes;
 use crate::output::Output;
-use crate::sources;
 
 pub(super) async fn run(
     arguments: PreviewArguments,
@@ -21,7 +21,9 @@ pub(super) async fn run(
     workspace: &str,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let compiled = compile(&sources::for_model(&sources::read(&arguments.paths)?))?;
+    let compiled = compile(&document_files::for_model(&document_files::read(
+        &arguments.paths,
+    )?))?;
     anyhow::ensure!(
         !compiled.catalog.contents.is_empty(),
         "there is no `content` in these files"

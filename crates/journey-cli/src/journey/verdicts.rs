@@ -7,9 +7,9 @@ use journey_rehearsal::{Verdict, compile, never, run_tests};
 use serde::Serialize;
 use serde_json::json;
 
+use crate::document_files;
 use crate::message_text::sent_text;
 use crate::output::Output;
-use crate::sources;
 
 /// Runs every test of the files; the exit code is 1 when one of them fails, or when there is none.
 pub(super) fn run(
@@ -17,7 +17,7 @@ pub(super) fn run(
     shows_messages: bool,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
-    let compiled = compile(&sources::for_model(&sources::read(paths)?))?;
+    let compiled = compile(&document_files::for_model(&document_files::read(paths)?))?;
     let verdicts = run_tests(&compiled, &never())?;
     anyhow::ensure!(
         !verdicts.is_empty(),

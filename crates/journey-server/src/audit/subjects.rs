@@ -39,6 +39,8 @@ audited! {
         Some(with_reason(format!("{}{how}", names_of(&it.files)), &it.reason))
     };
     CancelOperationRequest: it => Some(format!("operation {}", it.number));
+    ResumeSourceRequest: it => Some(format!("{} {}", it.name, it.from().as_str_name()));
+    ForgetSourceRequest: it => Some(it.name.clone());
     SetQuotaRequest: it => Some(it.workspace.clone());
     ChangeNodeRequest: it => Some(format!("node {}", it.node));
     TransferLeaderRequest: it => Some(format!("partition {} to node {}", it.partition, it.to_node));

@@ -157,7 +157,7 @@ impl Batch {
 }
 
 /// Puts a partition's answer in the place of what is noted of the event.
-fn answer_event(
+pub(super) fn answer_event(
     node: &Node,
     result: &mut wire::EventResult,
     (partition, answer): (PartitionId, Answer),
@@ -266,7 +266,7 @@ fn is_left_apart(event: &CustomerEvent, catalog: &Catalog) -> bool {
 }
 
 /// An event as it is taken in; else the code and the words of its refusal.
-fn checked(
+pub(crate) fn checked(
     event: wire::CustomerEvent,
     received_at: Timestamp,
     catalog: &Catalog,

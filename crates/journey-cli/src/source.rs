@@ -1,0 +1,211 @@
+//! `journeyctl source`: list, show, record, resume, forget.
+
+use std::io::Write as _;
+use std::process::ExitCode;
+
+use anyhow::Context as _;
+use journey_client::wire::resume_source_request::From as WireFrom;
+use journey_client::{Client, source_state_word, watermark_words, wire};
+
+use crate::arguments::{ResumeFrom, SourceCommand};
+use crate::nodes::Nodes;
+use crate::output::{Output, counted, instant, remark};
+
+pub(crate) async fn run(
+    command: SourceCommand,
+    nodes: &Nodes,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let client = nodes.connect().await?;
+    match command {
+        SourceCommand::List => list(&client, output).await?,
+        SourceCommand::Show { name } => {
+            let source = one(&client, &name).await?;
+            match output.is_json() {
+                true => output.json(&source)?,
+                false => show(&source, output)?,
+            }
+        }
+        SourceCommand::Record { name, place } => {
+            let request = wire::ReadSourceRecordRequest { name, place };
+            record(&client.read_source_record(request).await?, output)?;
+        }
+        SourceCommand::Resume { name, from, anew } => {
+            let from = match from {
+                ResumeFrom::Earliest => WireFrom::Earliest,
+                ResumeFrom::Latest => WireFrom::Latest,
+                ResumeFrom::Same => WireFrom::Same,
+            };
+            let from = from.into();
+            resume(
+                &client,
+                wire::ResumeSourceRequest { name, from, anew },
+                output,
+            )
+            .await?;
+        }
+        SourceCommand::Forget { name } => {
+            let said = format!("{name} is forgotten");
+            let request = wire::ForgetSourceRequest { name };
+            let forgotten = client.forget_source(request).await?;
+            match output.is_json() {
+                true => output.json(&forgotten)?,
+                false => output.text(&said)?,
+            }
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn one(client: &Client, name: &str) -> anyhow::Result<wire::Source> {
+    let request = wire::ListSourcesRequest {
+        name: name.to_owned(),
+    };
+    let listed = client.list_sources(request).await?;
+    listed.gaps.iter().for_each(remark);
+    let source = listed.sources.into_iter().find(|it| it.name == name);
+    source.context("a source has a name; `journeyctl source list` names them all")
+}
+
+async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
+    let listed = client.list_sources(Default::default()).await?;
+    if output.is_json() {
+        return output.json(&listed);
+    }
+    listed.gaps.iter().for_each(remark);
+    if listed.sources.is_empty() {
+        return output
+            .text("no node has a source: they stand in its configuration, `[sources.<name>]`");
+    }
+    let row = |source: &wire::Source| {
+        let reading = source.nodes.iter();
+        let reading = reading.filter(|on| on.state() == wire::SourceState::Reading);
+        let reading: Vec<String> = reading.map(|on| on.node.to_string()).collect();
+        let first = source.nodes.first();
+        let producer = source.producer.as_ref();
+        vec![
+            source.name.clone(),
+            first.map_or_else(String::new, |on| on.reads.clone()),
+            source_state_word(source.state()),
+            reading.join(","),
+            source.lag.to_string(),
+            source.errors.to_string(),
+            producer.map_or(0, |it| it.set_aside_total).to_string(),
+        ]
+    };
+    let headings = [
+        "source",
+        "reads",
+        "state",
+        "node",
+        "lag",
+        "errors",
+        "set aside",
+    ];
+    output.table(&headings, listed.sources.iter().map(row).collect())?;
+    for source in &listed.sources {
+        for problem in &source.problems {
+            output.text(&format!("{}: {problem}", source.name))?;
+        }
+    }
+    Ok(())
+}
+
+fn show(source: &wire::Source, output: Output) -> anyhow::Result<()> {
+    let first = source.nodes.first().cloned().unwrap_or_default();
+    let producer = source.producer.clone().unwrap_or_default();
+    let mut lines = vec![
+        ("source", source.name.clone()),
+        ("state", source_state_word(source.state())),
+    ];
+    lines.extend(source.problems.iter().map(|it| ("problem", it.clone())));
+    if !source.nodes.is_empty() {
+        lines.push(("reads", format!("{} ({})", first.reads, first.kind)));
+        lines.push(("workspace", first.workspace));
+        let unit = if first.kind == "folder" {
+            "file"
+        } else {
+            "record"
+        };
+        lines.push(("lag", counted(source.lag, unit)));
+    }
+    let watermarks = producer.watermarks.iter();
+    lines.extend(watermarks.map(|it| ("stands at", watermark_words(&first.kind, it))));
+    lines.push(("set aside", producer.set_aside_total.to_string()));
+    let lines = lines
+        .iter()
+        .map(|(key, value)| format!("{key:<11}{value}\n"));
+    output.text(&lines.collect::<String>())?;
+    if !source.nodes.is_empty() {
+        let row = |on: &wire::SourceOnNode| {
+            let counts = [on.accepted, on.duplicates, on.errors].map(|n| n.to_string());
+            let state = [on.node.to_string(), source_state_word(on.state())];
+            [&state[..], &counts, std::slice::from_ref(&on.last_error)].concat()
+        };
+        let headings = [
+            "node",
+            "state",
+            "accepted",
+            "duplicates",
+            "errors",
+            "last error",
+        ];
+        output.text("\n")?;
+        output.table(&headings, source.nodes.iter().map(row).collect())?;
+    }
+    if !producer.set_aside.is_empty() {
+        let row = |it: &wire::SetAsideRecord| {
+            vec![instant(it.at.as_ref()), it.place.clone(), it.reason.clone()]
+        };
+        output.text("\n")?;
+        let rows = producer.set_aside.iter().map(row).collect();
+        output.table(&["set aside at", "place", "reason"], rows)?;
+        remark(format_args!(
+            "`journeyctl source record {} PLACE` prints one, with all that is wrong with it",
+            source.name
+        ));
+    }
+    Ok(())
+}
+
+/// The content goes to standard output byte by byte, so that it can be mended and sent again.
+fn record(record: &wire::SourceRecord, output: Output) -> anyhow::Result<()> {
+    if output.is_json() {
+        return output.json(record);
+    }
+    let mut out = std::io::stdout().lock();
+    if std::io::IsTerminal::is_terminal(&out) {
+        // Whoever wrote it does not get to steer the terminal.
+        let text = String::from_utf8_lossy(&record.content);
+        let steers = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
+        writeln!(out, "{}", text.trim_end().replace(steers, "\u{fffd}"))?;
+    } else {
+        out.write_all(&record.content)?;
+    }
+    out.flush()?;
+    for problem in &record.problems {
+        remark(problem.replace(char::is_control, "\u{fffd}"));
+    }
+    if record.problems.is_empty() {
+        remark("it can be read, and fits today's documents");
+    }
+    Ok(())
+}
+
+async fn resume(
+    client: &Client,
+    request: wire::ResumeSourceRequest,
+    output: Output,
+) -> anyhow::Result<()> {
+    let source = one(client, &request.name).await?;
+    let moved = client.resume_source(request).await?;
+    if output.is_json() {
+        return output.json(&moved);
+    }
+    let kind = source.nodes.first().map_or("", |on| &on.kind);
+    for watermark in &moved.watermarks {
+        let place = watermark_words(kind, watermark);
+        output.text(&format!("{} goes on with {place}", source.name))?;
+    }
+    Ok(())
+}

@@ -1,0 +1,107 @@
+//! The sources of the nodes: how each is doing, and what it has set aside.
+
+use axum::Router;
+use journey_client::wire::{ListSourcesRequest, ListSourcesResponse, Source, SourceState};
+use journey_client::{source_state_word, watermark_words};
+use maud::{Markup, html};
+
+use crate::address::with_query;
+use crate::app::App;
+use crate::fault::Fault;
+use crate::format::{count, instant};
+use crate::live::view;
+use crate::page::{Page, Section};
+use crate::prose::prose;
+use crate::visit::Visit;
+
+const SOURCES: &str = "/console/sources";
+
+pub(crate) fn routes() -> Router<App> {
+    Router::new().route(SOURCES, view(show))
+}
+
+async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    let request = ListSourcesRequest::default();
+    let listed = app.client.list_sources(request).await?;
+    let main = render(&listed, visit.asked("source"));
+    Ok(Page::new(Section::Sources, "Sources", main).live())
+}
+
+fn render(listed: &ListSourcesResponse, chosen: &str) -> Markup {
+    html! {
+        h1 { "Sources" }
+        @for gap in &listed.gaps { p.trouble { (gap) } }
+        @if listed.sources.is_empty() {
+            p { "No node has a source. They stand in its configuration, " code { "[sources.<name>]" } "." }
+        } @else {
+            div.scroll { table.stacked {
+                thead { tr {
+                    th { "Source" } th { "Reads" } th { "State" }
+                    th.n { "Lag" } th.n { "Errors" } th.n { "Set aside" }
+                } }
+                tbody { @for source in &listed.sources { (row(source)) } }
+            } }
+        }
+        @for source in &listed.sources {
+            @for problem in &source.problems { p.trouble { (source.name) ": " (prose(problem)) } }
+        }
+        @if let Some(source) = listed.sources.iter().find(|it| it.name == chosen) { (details(source)) }
+    }
+}
+
+fn row(source: &Source) -> Markup {
+    let n_set_aside = source.producer.as_ref().map_or(0, |it| it.set_aside_total);
+    html! { tr {
+        th scope="row" { a href=(with_query(SOURCES, &[("source", &source.name)])) { (source.name) } }
+        td data-label="Reads" { (source.nodes.first().map_or("–", |on| &on.reads)) }
+        td data-label="State" { (state(source.state())) }
+        td.n data-label="Lag" { (count(source.lag)) }
+        td.n data-label="Errors" { (count(source.errors)) }
+        td.n data-label="Set aside" { (count(n_set_aside)) }
+    } }
+}
+
+fn state(state: SourceState) -> Markup {
+    let is_bad = matches!(state, SourceState::Failing | SourceState::Waiting);
+    html! { span.bad[is_bad] { (source_state_word(state)) } }
+}
+
+fn details(source: &Source) -> Markup {
+    let producer = source.producer.clone().unwrap_or_default();
+    let kind = source.nodes.first().map_or("", |on| &on.kind);
+    html! {
+        h2 { (source.name) }
+        @if !source.nodes.is_empty() {
+            div.scroll { table.stacked {
+                thead { tr {
+                    th { "Node" } th { "Workspace" } th { "State" }
+                    th.n { "Accepted" } th.n { "Duplicates" } th.n { "Errors" } th { "Last error" }
+                } }
+                tbody { @for on in &source.nodes { tr {
+                    th scope="row" { "Node " (on.node) }
+                    td data-label="Workspace" { (on.workspace) }
+                    td data-label="State" { (state(on.state())) }
+                    td.n data-label="Accepted" { (count(on.accepted)) }
+                    td.n data-label="Duplicates" { (count(on.duplicates)) }
+                    td.n data-label="Errors" { (count(on.errors)) }
+                    td data-label="Last error" { (prose(&on.last_error)) }
+                } } }
+            } }
+        }
+        h3 { "Stands at" }
+        ul { @for watermark in &producer.watermarks { li { (watermark_words(kind, watermark)) } } }
+        h3 { "Set aside" }
+        @if producer.set_aside.is_empty() { p.quiet { "Nothing." } } @else {
+            p {
+                "The latest first. " code { "journeyctl source record " (source.name) " PLACE" }
+                " prints one, with all that is wrong with it."
+            }
+            div.scroll { table {
+                thead { tr { th { "When" } th { "Place" } th { "Reason" } } }
+                tbody { @for record in producer.set_aside.iter().rev() { tr {
+                    td { (instant(record.at.as_ref())) } td { code { (record.place) } } td { (record.reason) }
+                } } }
+            } }
+        }
+    }
+}

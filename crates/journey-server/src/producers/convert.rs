@@ -1,0 +1,118 @@
+//! Watermarks and what goes with them, in the wire form and back.
+
+use journey_proto::v1 as wire;
+use journey_types::limits::{
+    NOTE_SIZE_BYTES_MAX, SET_ASIDE_PER_ADVANCE_MAX, SET_ASIDE_TEXT_SIZE_BYTES_MAX, TRACKS_MAX,
+};
+use journey_types::{
+    Advance, Position, Producer, ProducerId, SetAsideRecord, Timestamp, Watermark,
+};
+use journey_wire::{timestamp_from_wire, timestamp_to_wire};
+
+use crate::error::ServerError;
+use crate::limits::ADVANCE_SIZE_BYTES_MAX;
+
+pub(crate) fn producer_id(name: &str) -> Result<ProducerId, ServerError> {
+    ProducerId::new(name).map_err(|error| ServerError::invalid("producer", error.to_string()))
+}
+
+pub(crate) fn position_from_wire(position: Option<wire::TrackPosition>) -> Position {
+    let position = position.unwrap_or_default();
+    Position {
+        epoch: position.epoch,
+        serial: position.serial,
+        part: position.part,
+        item: position.item,
+    }
+}
+
+pub(crate) const fn position_to_wire(position: Position) -> wire::TrackPosition {
+    wire::TrackPosition {
+        epoch: position.epoch,
+        serial: position.serial,
+        part: position.part,
+        item: position.item,
+    }
+}
+
+pub(crate) fn watermark_from_wire(watermark: wire::Watermark) -> Watermark {
+    Watermark {
+        track: watermark.track,
+        next: position_from_wire(watermark.next),
+        note: watermark.note,
+    }
+}
+
+pub(crate) fn watermark_to_wire(watermark: Watermark) -> wire::Watermark {
+    wire::Watermark {
+        track: watermark.track,
+        next: Some(position_to_wire(watermark.next)),
+        note: watermark.note,
+    }
+}
+
+pub(crate) fn set_aside_to_wire(record: &SetAsideRecord) -> wire::SetAsideRecord {
+    wire::SetAsideRecord {
+        track: record.track,
+        position: Some(position_to_wire(record.position)),
+        place: record.place.clone(),
+        reason: record.reason.clone(),
+        at: Some(timestamp_to_wire(record.at)),
+    }
+}
+
+pub(super) fn producer_to_wire((name, producer): (&ProducerId, &Producer)) -> wire::Producer {
+    let watermarks = producer.tracks.iter().map(|(track, it)| wire::Watermark {
+        track: *track,
+        next: Some(position_to_wire(it.next)),
+        note: it.note.clone(),
+    });
+    wire::Producer {
+        name: name.to_string(),
+        watermarks: watermarks.collect(),
+        set_aside_total: producer.n_set_aside,
+        set_aside: producer.set_aside.iter().map(set_aside_to_wire).collect(),
+    }
+}
+
+pub(super) fn advance_from_wire(request: &wire::AdvanceRequest) -> Result<Advance, ServerError> {
+    let notes = request.watermarks.iter().map(|it| it.note.len());
+    let texts = request.set_aside.iter();
+    let texts = texts.map(|it| it.place.len().max(it.reason.len()));
+    let (n_tracks, n_records) = (request.watermarks.len(), request.set_aside.len());
+    let (note, text) = (notes.max().unwrap_or(0), texts.max().unwrap_or(0));
+    let size_bytes = prost::Message::encoded_len(request);
+    let bounds = [
+        ("watermarks", "tracks", n_tracks, TRACKS_MAX),
+        ("watermarks", "bytes in a note", note, NOTE_SIZE_BYTES_MAX),
+        ("watermarks", "bytes", size_bytes, ADVANCE_SIZE_BYTES_MAX),
+        ("set_aside", "records", n_records, SET_ASIDE_PER_ADVANCE_MAX),
+        (
+            "set_aside",
+            "bytes in a text",
+            text,
+            SET_ASIDE_TEXT_SIZE_BYTES_MAX,
+        ),
+    ];
+    if let Some((field, what, n, n_max)) = bounds.into_iter().find(|(.., n, n_max)| n > n_max) {
+        let text = format!("has {n} {what}, at most {n_max} are allowed");
+        return Err(ServerError::invalid(field, text));
+    }
+    let set_aside = request.set_aside.iter().map(|record| SetAsideRecord {
+        track: record.track,
+        position: position_from_wire(record.position),
+        place: record.place.clone(),
+        reason: record.reason.clone(),
+        at: record
+            .at
+            .as_ref()
+            .map_or(Timestamp::EPOCH, timestamp_from_wire),
+    });
+    let watermarks = request.watermarks.iter().cloned();
+    Ok(Advance {
+        producer: producer_id(&request.producer)?,
+        watermarks: watermarks.map(watermark_from_wire).collect(),
+        set_aside: set_aside.collect(),
+        forgets: request.forget,
+    })
+}

@@ -1,0 +1,155 @@
+//! Files that are dropped into a folder.
+
+use std::fs;
+
+use journey_client::wire::SourceState;
+use tests::{http_get, metric};
+
+use super::{Feed, SOURCE, config_of, survives_kills, wait_for};
+use crate::world::{World, accept, event, publish, write_file};
+
+struct Folder {
+    folder: tempfile::TempDir,
+    n_files: u32,
+}
+
+impl Folder {
+    fn new() -> anyhow::Result<Self> {
+        let folder = tempfile::tempdir()?;
+        Ok(Self { folder, n_files: 0 })
+    }
+}
+
+impl Feed for Folder {
+    fn keys(&self) -> String {
+        let path = self.folder.path().display();
+        format!("kind = 'folder'\npath = '{path}'\nrest = '1ms'\n")
+    }
+
+    /// An empty list is no fault in a file, so another line stands for it.
+    async fn write(&mut self, records: &[(u64, String)]) -> anyhow::Result<()> {
+        let lines = records.iter().map(|(_, it)| it.replace("[]", "7") + "\n");
+        let written = self.folder.path().join("next.part");
+        fs::write(&written, lines.collect::<String>())?;
+        self.n_files += 1;
+        let name = format!("{:04}.jsonl", self.n_files);
+        Ok(fs::rename(written, self.folder.path().join(name))?)
+    }
+
+    /// A writer dies in the middle of a file.
+    async fn crash(&mut self) -> anyhow::Result<()> {
+        Ok(fs::write(
+            self.folder.path().join("next.part"),
+            "{\"customer_id\"",
+        )?)
+    }
+}
+
+#[tokio::test]
+async fn a_folder_is_read_once_over_kills() -> anyhow::Result<()> {
+    survives_kills(&mut Folder::new()?).await.map(drop)
+}
+
+const MAP: &str = r#"
+map: purchases
+format: { delimiter: ",", header: true }
+customer_id: { column: customer }
+occurred_at: { column: day }
+name: "{kind}"
+id: "{row}"
+"#;
+const SCHEMA: &str = "schema: shop\nevents: { refund: { amount: double } }";
+const ROWS: &str = "customer;day;kind\r\nann;2026-01-05;paid\r\nbob;zelda@example.org;paid\r\n\
+                    gone;2026-01-05;paid\r\ncy;2026-01-06;paid\r\n";
+const UNFIT: &str = r#"{"customer_id":"a","id":"1","name":"refund","occurred_at":"2026-01-05T09:00:00Z","properties":{"amount":"zelda"}}"#;
+
+#[tokio::test]
+async fn what_is_set_aside_is_shown_everywhere_and_kept_nowhere() -> anyhow::Result<()> {
+    let (feed, maps) = (Folder::new()?, tempfile::tempdir()?);
+    let map = write_file(maps.path(), "map.yaml", MAP)?;
+    let mut world =
+        World::start_with(&config_of(&format!("{}map-file = '{map}'", feed.keys()))).await?;
+    publish(&world.client, SCHEMA).await?;
+    accept(&world.client, event("gone", "1", "seen")).await?;
+    assert_eq!(
+        world.ctl.run(&["customer", "erase", "gone", "--yes"])?.code,
+        0
+    );
+    for (name, text) in [
+        ("a zelda.csv", ROWS),
+        ("b.json", UNFIT),
+        ("c.zip", "PK\u{3}\u{4}\n"),
+    ] {
+        let written = write_file(maps.path(), name, text)?;
+        fs::rename(written, feed.folder.path().join(name))?;
+    }
+    let source = wait_for(&world.client, "all to be read", |it| {
+        it.lag == 0
+            && it
+                .producer
+                .as_ref()
+                .is_some_and(|it| it.set_aside_total == 4)
+    })
+    .await?;
+    assert_eq!(source.nodes[0].accepted, 2);
+    let listed = source.producer.unwrap_or_default().set_aside;
+    let reasons = listed
+        .iter()
+        .map(|it| it.reason.split(':').next().unwrap_or_default());
+    let mut reasons: Vec<&str> = reasons.collect();
+    reasons.sort_unstable();
+    assert_eq!(
+        reasons,
+        ["ERASED", "bad_time", "schema_refused", "unreadable"]
+    );
+
+    let list = world.ctl.run(&["source", "list"])?.stdout;
+    let row: Vec<&str> = list
+        .lines()
+        .nth(1)
+        .unwrap_or_default()
+        .split_whitespace()
+        .collect();
+    assert_eq!(
+        row[3..],
+        ["reading", &source.nodes[0].node.to_string(), "0", "0", "4"]
+    );
+    let shown = world.ctl.run(&["source", "show", SOURCE])?.stdout;
+    let page = http_get(world.node.http(), "/console/sources?source=feed")?.body;
+    let mut told = String::new();
+    for record in &listed {
+        assert!(
+            shown.contains(&record.place) && page.contains(&record.place),
+            "{shown}{page}"
+        );
+        let printed = world
+            .ctl
+            .run(&["source", "record", SOURCE, &record.place])?;
+        told += &(printed.stdout + &printed.stderr);
+    }
+    for words in [
+        "a zelda.csv:3",
+        "zelda@example.org",
+        "schema_refused",
+        "zip",
+    ] {
+        assert!(told.contains(words), "{told}");
+    }
+    let n_set_aside = metric(&world.node, "journey_source_set_aside_total")?;
+    assert_eq!(n_set_aside.to_string(), "4");
+    let kept = format!("{shown} {page} {:?}", world.node.log());
+    assert!(!kept.contains("zelda"), "{kept}");
+
+    let refused = world.ctl.run(&["source", "forget", SOURCE])?;
+    assert!(refused.stderr.contains("take it out"), "{refused:?}");
+    world.file("node.toml", "")?;
+    world.crash().await?;
+    wait_for(&world.client, "no node", |it| {
+        it.state() == SourceState::Absent
+    })
+    .await?;
+    assert_eq!(world.ctl.run(&["source", "forget", SOURCE])?.code, 0);
+    let none = world.ctl.run(&["source", "show", SOURCE])?;
+    assert!(none.stderr.contains("there is no source"), "{none:?}");
+    Ok(())
+}

@@ -1,0 +1,230 @@
+//! A real server of Postgres, with TLS and a password for the source.
+
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+
+use anyhow::Context as _;
+use journey_client::wire::SourceState::{Failing, Reading, Waiting};
+use tests::{free_address, metric, wait_until};
+use tokio_postgres::{Client, NoTls};
+
+use super::{
+    Feed, PASSWORD, certificates, config_of, event, expect_no_password, expect_record_shown,
+    expect_taken, reconfigure, records, resume, survives_kills, wait_for_problem, wait_until_read,
+};
+use crate::world::World;
+
+/// A name that would end a statement if it were taken for SQL.
+const TABLE: &str = r#"Out"box; DROP TABLE x --"#;
+const QUOTED: &str = r#""Out""box; DROP TABLE x --""#;
+const ACCESS: &str =
+    "host all admin 127.0.0.1/32 trust\nhostssl all feed 127.0.0.1/32 scram-sha-256\n";
+
+struct Postgres {
+    process: Option<Child>,
+    programs: PathBuf,
+    port: String,
+    /// It refuses to run as root.
+    is_root: bool,
+    folder: tempfile::TempDir,
+}
+
+impl Postgres {
+    async fn start() -> anyhow::Result<Option<Self>> {
+        let releases = fs::read_dir("/usr/lib/postgresql").into_iter().flatten();
+        let mut programs = releases.filter_map(|it| Some(it.ok()?.path().join("bin")));
+        let Some(programs) = programs.find(|it| it.join("initdb").exists()) else {
+            eprintln!("skipped: there is no server of Postgres");
+            return Ok(None);
+        };
+        let folder = tempfile::tempdir()?;
+        certificates(folder.path())?;
+        fs::write(folder.path().join("access"), ACCESS)?;
+        let mut postgres = Self {
+            process: None,
+            programs,
+            port: free_address()?
+                .rsplit(':')
+                .next()
+                .context("no port")?
+                .to_owned(),
+            is_root: fs::metadata(folder.path())?.uid() == 0,
+            folder,
+        };
+        if postgres.is_root {
+            let mut chown = Command::new("chown");
+            chown
+                .args(["-R", "nobody"])
+                .arg(postgres.folder.path())
+                .status()?;
+        }
+        let mut initdb = postgres.command("initdb");
+        let made = initdb
+            .args(["--no-sync", "-U", "admin", "-E", "UTF8", "data"])
+            .output()?;
+        anyhow::ensure!(made.status.success(), "{made:?}");
+        postgres.crash().await?;
+        let password = PASSWORD.replace('\'', "''");
+        postgres
+            .run(&format!("CREATE USER feed PASSWORD '{password}'"))
+            .await?;
+        postgres.make_table().await?;
+        Ok(Some(postgres))
+    }
+
+    fn command(&self, program: &str) -> Command {
+        let mut command = Command::new(if self.is_root { "setpriv" } else { "env" });
+        if self.is_root {
+            command.args(["--reuid=nobody", "--regid=nogroup", "--clear-groups"]);
+        }
+        command.arg(self.programs.join(program));
+        command.current_dir(self.folder.path());
+        command
+    }
+
+    async fn connect(&self) -> anyhow::Result<Client> {
+        let way = format!(
+            "host=127.0.0.1 port={} user=admin dbname=postgres",
+            self.port
+        );
+        let (client, connection) = tokio_postgres::connect(&way, NoTls).await?;
+        tokio::spawn(connection);
+        Ok(client)
+    }
+
+    async fn run(&self, statements: &str) -> anyhow::Result<()> {
+        Ok(self.connect().await?.batch_execute(statements).await?)
+    }
+
+    async fn make_table(&self) -> anyhow::Result<()> {
+        self.run(&format!(
+            "DROP TABLE IF EXISTS {QUOTED};
+             CREATE TABLE {QUOTED} (id bigserial PRIMARY KEY, tx xid8 NOT NULL DEFAULT pg_current_xact_id(), body jsonb NOT NULL);
+             CREATE INDEX ON {QUOTED} (tx, id);
+             GRANT SELECT ON {QUOTED} TO feed"
+        ))
+        .await
+    }
+
+    /// Every process ends at once, and nothing is written; the next start recovers from the log.
+    fn end(&mut self) {
+        if let Some(mut process) = self.process.take() {
+            let quit = format!("kill -QUIT {}", process.id());
+            drop(Command::new("sh").args(["-c", &quit]).status());
+            drop(process.wait());
+        }
+    }
+}
+
+impl Drop for Postgres {
+    fn drop(&mut self) {
+        self.end();
+    }
+}
+
+fn insert(records: &[(u64, String)]) -> String {
+    let rows: Vec<String> = records.iter().map(|(_, it)| format!("('{it}')")).collect();
+    format!("INSERT INTO {QUOTED} (body) VALUES {};", rows.join(","))
+}
+
+impl Feed for Postgres {
+    fn keys(&self) -> String {
+        let (port, folder) = (&self.port, self.folder.path().display());
+        format!(
+            "kind = 'postgres'\nservers = ['localhost:{port}']\ndatabase = 'postgres'\ntable = 'public.{TABLE}'\n\
+             user = 'feed'\npassword = \"{PASSWORD}\"\nca-file = '{folder}/certs/ca.crt'\n"
+        )
+    }
+
+    /// In so many transactions that their numbers get a fourth digit.
+    async fn write(&mut self, records: &[(u64, String)]) -> anyhow::Result<()> {
+        let transactions = records
+            .chunks(5)
+            .map(|it| format!("BEGIN; {} COMMIT;", insert(it)));
+        self.run(&transactions.collect::<String>()).await
+    }
+
+    async fn crash(&mut self) -> anyhow::Result<()> {
+        self.end();
+        let mut command = self.command("postgres");
+        command.args(["-D", "data", "-p", &self.port, "-h", "127.0.0.1"]);
+        let access = format!("hba_file={}/access", self.folder.path().display());
+        let settings = [
+            "unix_socket_directories=",
+            "fsync=off",
+            "ssl=on",
+            "ssl_cert_file=../certs/localhost.crt",
+            "ssl_key_file=../certs/localhost.key",
+            &access,
+        ];
+        command.args(settings.iter().flat_map(|setting| ["-c", setting]));
+        self.process = Some(command.stderr(Stdio::null()).spawn()?);
+        wait_until("Postgres to serve", || async { self.connect().await.ok() }).await?;
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn an_outbox_is_read_once_over_kills_with_tls_and_a_password() -> anyhow::Result<()> {
+    let Some(mut postgres) = Postgres::start().await? else {
+        return Ok(());
+    };
+    let mut world = survives_kills(&mut postgres).await?;
+    expect_record_shown(&world).await?;
+    let mistakes = [
+        ("staple", "stable", "password authentication failed"),
+        ("ca-file", "tls = true\n#", "certificate"),
+        ("public.", "pubilc.", "does not exist"),
+    ];
+    for (right, wrong, words) in mistakes {
+        reconfigure(&mut world, &postgres.keys().replace(right, wrong)).await?;
+        wait_for_problem(&world.client, Failing, words).await?;
+    }
+    expect_no_password(&mut world, &postgres.keys()).await
+}
+
+#[tokio::test]
+async fn a_slow_commit_is_waited_for_and_a_table_cut_or_made_anew_says_so() -> anyhow::Result<()> {
+    let Some(mut postgres) = Postgres::start().await? else {
+        return Ok(());
+    };
+    let mut world = World::start_with(&config_of(&postgres.keys())).await?;
+    let slow = postgres.connect().await?;
+    slow.batch_execute(&format!("BEGIN; {}", insert(&[(0, event(0))])))
+        .await?;
+    postgres.write(&records(1..10)).await?;
+    wait_for_problem(&world.client, Reading, "of process").await?;
+    assert!(metric(&world.node, "journey_source_held_back_seconds")? >= 2.0);
+    slow.batch_execute("COMMIT").await?;
+    wait_until_read(&world.client, &mut postgres, 3).await?;
+
+    // Who deletes all that was read cuts nothing.
+    postgres.run(&format!("DELETE FROM {QUOTED}")).await?;
+    postgres.write(&records(10..20)).await?;
+    wait_until_read(&world.client, &mut postgres, 6).await?;
+
+    world.node.kill()?;
+    postgres.write(&records(100..110)).await?;
+    postgres.run(&format!("TRUNCATE {QUOTED}")).await?;
+    world.node.restart()?;
+    postgres.write(&records(20..30)).await?;
+    wait_for_problem(&world.client, Waiting, "are gone unread").await?;
+    resume(&world.ctl, "earliest")?;
+    wait_until_read(&world.client, &mut postgres, 9).await?;
+
+    postgres.make_table().await?;
+    postgres.write(&records(30..40)).await?;
+    wait_for_problem(&world.client, Waiting, "was replaced").await?;
+    resume(&world.ctl, "earliest")?;
+    wait_until_read(&world.client, &mut postgres, 12).await?;
+    expect_taken(&world.ctl, 0..40)?;
+
+    postgres
+        .run(&format!("ALTER TABLE {QUOTED} DROP COLUMN tx"))
+        .await?;
+    wait_for_problem(&world.client, Failing, "an outbox has").await?;
+    reconfigure(&mut world, &postgres.keys().replace("public.", "")).await?;
+    wait_for_problem(&world.client, Failing, "an outbox has").await
+}
