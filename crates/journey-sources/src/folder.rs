@@ -34,7 +34,7 @@ pub(crate) struct Folder {
     format: LineFormat,
     stage: Stage,
     /// Files that wait, as last seen.
-    n_waiting: u64,
+    waiting: Lag,
 }
 
 enum Stage {
@@ -50,7 +50,7 @@ impl Folder {
             tray: Arc::new(Mutex::new(Tray::at(path, rest))),
             format,
             stage: Stage::Idle,
-            n_waiting: 0,
+            waiting: Lag::default(),
         }
     }
 
@@ -71,8 +71,8 @@ impl Folder {
     async fn take_next(&mut self, next: Position, now: Timestamp) -> Result<(), SourceError> {
         // By the clock too: watermarks go back with a restore, and no serial may come twice.
         let serial = next.serial.max(now.unix_ms().unsigned_abs());
-        let (file, n_waiting) = self.with_tray(move |tray| tray.take(serial)).await?;
-        self.n_waiting = n_waiting;
+        let (file, waiting) = self.with_tray(move |tray| tray.take(serial)).await?;
+        self.waiting = waiting;
         let Some(file) = file else {
             sleep(POLL_WAIT).await;
             return Ok(());
@@ -146,8 +146,8 @@ impl Reader for Folder {
             }
         }
         reading.lag = reading.records.is_empty().then(|| Lag {
-            n_records: self.n_waiting + u64::from(!matches!(self.stage, Stage::Idle)),
-            held_back: None,
+            n_records: self.waiting.n_records + u64::from(!matches!(self.stage, Stage::Idle)),
+            held_back: self.waiting.held_back.clone(),
         });
         Ok(reading)
     }

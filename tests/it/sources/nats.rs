@@ -118,10 +118,7 @@ impl Feed for Nats {
             command.args(["--tlscert", "localhost.crt", "--tlskey", "localhost.key"]);
         }
         self.process = Some(Server(command.spawn()?));
-        wait_until("NATS to serve", || async {
-            self.connect().await.ok()?.query_account().await.ok()
-        })
-        .await?;
+        wait_until("NATS to serve", || async { self.connect().await.ok() }).await?;
         Ok(())
     }
 }

@@ -1,3 +1,5 @@
+//! What records give, and what is kept of those that give nothing.
+
 use journey_event_files::LineFormat;
 use journey_model::Source;
 use journey_types::{Position, Timestamp, WorkspaceId};

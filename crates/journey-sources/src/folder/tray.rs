@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use super::arrivals::Arrivals;
 use crate::limits::READ_FILES_WATCHED_MAX;
+use crate::reader::Lag;
 
 /// Holds the number of the folder's track, and is locked by who reads the folder.
 const LOCK: &str = ".journeyd";
@@ -42,6 +43,8 @@ pub(super) struct Tray {
     arrivals: Arrivals,
     /// The latest files that were put away, each with the size that was read.
     read: VecDeque<(PathBuf, u64)>,
+    /// Whether a file may not be moved, as that of another user in a sticky folder.
+    has_stuck_file: bool,
 }
 
 impl TakenFile {
@@ -64,6 +67,7 @@ impl Tray {
             lock: None,
             arrivals: Arrivals::default(),
             read: VecDeque::new(),
+            has_stuck_file: false,
         }
     }
 
@@ -102,12 +106,13 @@ impl Tray {
         Ok(Some(track))
     }
 
-    /// The file that was being read, or else the next that is ready, under that serial; and how many
-    /// more wait.
-    pub(super) fn take(&mut self, serial: u64) -> io::Result<(Option<TakenFile>, u64)> {
+    /// The file that was being read, or else the next that is ready, under that serial; and what
+    /// waits behind it.
+    pub(super) fn take(&mut self, serial: u64) -> io::Result<(Option<TakenFile>, Lag)> {
         // A folder that was made anew is another track.
         fs::metadata(self.path.join(LOCK))?;
         self.bring_back_grown()?;
+        let mut n_left_lying = 0;
         let mut file = self.left_over()?;
         if file.is_none()
             && let Some(name) = self.arrivals.next(&self.path, self.rest)?
@@ -117,6 +122,11 @@ impl Tray {
             match fs::rename(self.path.join(&name), own_folder.join(&name)) {
                 // Its writer has taken it back.
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
+                // It rests anew, and others are read meanwhile.
+                Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                    self.has_stuck_file = true;
+                    n_left_lying = 1;
+                }
                 moved => moved?,
             }
             for changed in [&own_folder, &self.path.join(READING), &self.path] {
@@ -124,7 +134,19 @@ impl Tray {
             }
             file = self.left_over()?;
         }
-        Ok((file, self.arrivals.n_files()))
+        let n_records = self.arrivals.n_files() + n_left_lying;
+        self.has_stuck_file &= n_records > 0;
+        let stuck = "a file is not read, since the node may not move it; make the node's user the owner of the folder";
+        let held_back = self
+            .has_stuck_file
+            .then(|| (Duration::ZERO, stuck.to_owned()));
+        Ok((
+            file,
+            Lag {
+                n_records,
+                held_back,
+            },
+        ))
     }
 
     /// Moves a file that is read to where it stays.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rskafka::client::{Credentials, SaslConfig};
-use rskafka::messenger::Messenger;
+use rskafka::messenger::{Messenger, RequestError};
 use rskafka::protocol::error::Error as Refusal;
 use rskafka::protocol::messages::{
     FetchRequest, FetchRequestPartition, FetchRequestTopic, FetchResponsePartition, IsolationLevel,
@@ -85,9 +85,10 @@ impl Broker {
             let socket = BufStream::new(socket);
             let mut messenger =
                 Messenger::new(socket, KAFKA_ANSWER_SIZE_BYTES_MAX, "journeyd".into());
-            if let Err(error) = messenger.sync_versions().await {
-                let attempt = format!("{address} does not answer as a broker (is `tls` right?)");
-                return Err(SourceError::of(&attempt, &error));
+            if messenger.sync_versions().await.is_err() {
+                let problem =
+                    "does not answer as a broker; are the port, `tls` and `cert-file` right?";
+                return Err(SourceError::Failed(format!("{address} {problem}")));
             }
             if let Some(login) = login(connection, sasl) {
                 let attempt = format!("logging in at {address}");
@@ -207,7 +208,11 @@ impl Broker {
         Ok(by_track.collect())
     }
 
-    fn failed(&self, error: &dyn Error) -> SourceError {
+    fn failed(&self, error: &RequestError) -> SourceError {
+        if matches!(error, RequestError::Poisoned(_) | RequestError::IO(_)) {
+            let problem = "has closed the connection: it has gone down, or wants a login";
+            return SourceError::Failed(format!("{} {problem}", self.address));
+        }
         if error.to_string().contains("Unimplemented compression") {
             return SourceError::Failed(ZSTD.to_owned());
         }

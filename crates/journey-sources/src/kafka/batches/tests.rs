@@ -1,3 +1,5 @@
+//! Batches as brokers send them of transactions and of compacted topics.
+
 use rskafka::protocol::messages::{FetchResponseAbortedTransaction, FetchResponsePartition};
 use rskafka::protocol::primitives::{Int32, Int64, Records};
 use rskafka::protocol::record::{
