@@ -54,6 +54,9 @@ tests:
       - { series: 'journey_runtime_delay_seconds_bucket{job="journeyd",instance="n1",le="0.001"}', values: '0+100x90' }
       - { series: 'journey_runtime_delay_seconds_bucket{job="journeyd",instance="n1",le="+Inf"}', values: '0+100x90' }
       - { series: 'journey_log_lines_lost_total{job="journeyd",instance="n1"}', values: '0x90' }
+      - { series: 'journey_source_state{job="journeyd",instance="n1",source="orders",state="reading"}', values: '1x90' }
+      - { series: 'journey_source_state{job="journeyd",instance="n1",source="orders",state="failing"}', values: '0x90' }
+      - { series: 'journey_source_set_aside_total{job="journeyd",instance="n1",source="orders"}', values: '2x90' }
     alert_rule_test:
       - { alertname: NodeDown, eval_time: 85m }
       - { alertname: NodeNotReady, eval_time: 85m }
@@ -85,6 +88,8 @@ tests:
       - { alertname: WritesBehind, eval_time: 85m }
       - { alertname: ClockSkew, eval_time: 85m }
       - { alertname: BackupOld, eval_time: 85m }
+      - { alertname: SourceStopped, eval_time: 85m }
+      - { alertname: SourceSetsAside, eval_time: 85m }
       - { alertname: CertificateEnds, eval_time: 85m }
       - { alertname: RuntimeOverloaded, eval_time: 85m }
       - { alertname: LogLinesLost, eval_time: 85m }
