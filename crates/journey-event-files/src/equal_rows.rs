@@ -9,22 +9,25 @@ use std::sync::Arc;
 use crate::error::ReadError;
 use crate::events::MappedRows;
 use crate::input_file::InputFile;
-use crate::sorted_pairs::{PairSorter, SortedPairs};
+use crate::sorter::{Sorted, Sorter};
 use crate::texts::{Kind, Texts};
 use crate::window::Window;
+
+/// What is sorted in memory: two million rows.
+const SORT_SIZE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// The rows of a file that have an equal one before them.
 #[derive(Debug)]
 pub(crate) struct EqualRows {
     /// Each with how many there are, in the order of rows.
-    repeated: Peekable<SortedPairs>,
+    repeated: Peekable<Sorted<(u64, u64)>>,
     n_rows: u64,
 }
 
 impl Default for EqualRows {
     fn default() -> Self {
         Self {
-            repeated: SortedPairs::default().peekable(),
+            repeated: Sorted::default().peekable(),
             n_rows: 0,
         }
     }
@@ -33,7 +36,7 @@ impl Default for EqualRows {
 impl EqualRows {
     /// Reads a whole file.
     pub(crate) fn find(mut texts: Texts<MappedRows>) -> Result<Self, ReadError> {
-        let mut by_hash = PairSorter::default();
+        let mut by_hash = Sorter::<(u64, u64)>::new(SORT_SIZE_BYTES_MAX);
         let mut n_rows = 0;
         texts.read(|(line, text), rows| {
             if let (Ok((Kind::Row, row)), Some(MappedRows(reader))) = (text, rows) {
@@ -44,7 +47,7 @@ impl EqualRows {
             }
             Ok::<(), ReadError>(())
         })?;
-        let mut repeated = PairSorter::default();
+        let mut repeated = Sorter::<(u64, u64)>::new(SORT_SIZE_BYTES_MAX);
         let (mut last, mut n_before) = (None, 0);
         for pair in by_hash.finish().map_err(aside)? {
             let (hash, row) = pair.map_err(aside)?;

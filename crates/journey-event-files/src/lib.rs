@@ -22,7 +22,7 @@ mod remark;
 
 mod equal_rows;
 mod json_extent;
-mod sorted_pairs;
+mod sorter;
 mod texts;
 mod window;
 
@@ -32,6 +32,7 @@ pub use events::{BadLine, read_events};
 pub use format::{LineFormat, MapError};
 pub use input_file::{InputFile, IsOver, ensure_readable, size_bytes};
 pub use remark::Remark;
+pub use sorter::{Sortable, Sorted, Sorter};
 
 #[cfg(test)]
 mod tests;

@@ -3,7 +3,9 @@
 use rand::rngs::SmallRng;
 use rand::{Rng as _, SeedableRng as _};
 
-use super::{Pair, PairSorter, RUNS_MAX};
+use super::{RUNS_MAX, Sorter};
+
+type Pair = (u64, u64);
 
 #[test]
 fn spilled_pairs_come_back_in_order() {
@@ -14,10 +16,10 @@ fn spilled_pairs_come_back_in_order() {
     let mut expected = pairs.clone();
     expected.sort_unstable();
     for n_in_memory_max in [10, 700, 10_000] {
-        let mut sorter = PairSorter::new(n_in_memory_max);
+        let mut sorter = Sorter::new(n_in_memory_max * size_of::<Pair>());
         for pair in &pairs {
             sorter.push(*pair).unwrap();
-            assert!(sorter.runs.len() < RUNS_MAX && sorter.pairs.len() < n_in_memory_max);
+            assert!(sorter.runs.len() < RUNS_MAX && sorter.in_memory.len() < n_in_memory_max);
         }
         let sorted: Vec<Pair> = sorter.finish().unwrap().map(Result::unwrap).collect();
         assert_eq!(sorted, expected, "{n_in_memory_max}");
