@@ -217,6 +217,12 @@ groups:
         annotations:
           summary: "the clock of {{ $labels.instance }} is wrong by {{ $value | humanizeDuration }}, by those of most nodes"
           runbook_url: docs/runbooks.md#clockskew
+      - alert: PeopleFail
+        expr: max by (job, kind) (journey_changes{kind=~"failure|stall"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "more people than in the weeks before meet a {{ $labels.kind }}; `journeyctl discover changes` says where"
+          runbook_url: docs/runbooks.md#peoplefail
       - alert: BackupOld
         expr: |
           max by (job) (journey_backup_last_success_timestamp_seconds) > 0

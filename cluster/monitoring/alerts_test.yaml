@@ -11,6 +11,7 @@ tests:
       - { series: 'raft_stalled_partitions{job="journeyd",instance="n1"}', values: '0x90' }
       - { series: 'raft_stopped_replicas{job="journeyd",instance="n1"}', values: '0x90' }
       - { series: 'meta_has_leader{job="journeyd",instance="n1"}', values: '1x90' }
+      - { series: 'journey_changes{job="journeyd",instance="n1",kind="failure"}', values: '0x90' }
       - { series: 'journey_shed_total{job="journeyd",instance="n1",cause="PARTITION_BUSY"}', values: '0x90' }
       - { series: 'journey_events_accepted_total{job="journeyd",instance="n1"}', values: '0+3000x90' }
       - { series: 'journey_hot_customer_rejections_total{job="journeyd",instance="n1"}', values: '0x90' }
@@ -87,6 +88,7 @@ tests:
       - { alertname: SlowFlushes, eval_time: 85m }
       - { alertname: WritesBehind, eval_time: 85m }
       - { alertname: ClockSkew, eval_time: 85m }
+      - { alertname: PeopleFail, eval_time: 85m }
       - { alertname: BackupOld, eval_time: 85m }
       - { alertname: SourceStopped, eval_time: 85m }
       - { alertname: SourceSetsAside, eval_time: 85m }
@@ -477,6 +479,19 @@ tests:
             exp_annotations:
               summary: "the clock of n1 is wrong by 900ms, by those of most nodes"
               runbook_url: docs/runbooks.md#clockskew
+  - name: PeopleFail
+    interval: 1m
+    input_series:
+      - { series: 'journey_changes{job="journeyd",instance="n1",kind="failure"}', values: '0 0 1x9' }
+      - { series: 'journey_changes{job="journeyd",instance="n1",kind="transition"}', values: '1x11' }
+    alert_rule_test:
+      - alertname: PeopleFail
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { job: journeyd, kind: failure, severity: warning }
+            exp_annotations:
+              summary: "more people than in the weeks before meet a failure; `journeyctl discover changes` says where"
+              runbook_url: docs/runbooks.md#peoplefail
   - name: BackupOld
     interval: 1m
     input_series:

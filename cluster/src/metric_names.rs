@@ -184,6 +184,12 @@ pub(crate) const ARCHIVE_SIZE: MetricName = MetricName::gauge(
     "Bytes of the event archive on this node.",
 );
 
+/// Label `kind`.
+pub(crate) const CHANGES: MetricName = MetricName::gauge(
+    "journey_changes",
+    "Steps behind which people fail, turn, wait or stall otherwise than in the weeks before; every node says the same.",
+);
+
 /// When the last backup that this node took began.
 pub(crate) const BACKUP_LAST_SUCCESS: MetricName = MetricName::gauge(
     "journey_backup_last_success_timestamp_seconds",

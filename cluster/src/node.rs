@@ -174,7 +174,7 @@ impl RunningNode {
         sealing::spawn(&tasks, &context, failed.clone());
         let beside = (&tasks, &observer, address, security);
         let (node, backups) = compose(config, &context, &partitions, beside)?;
-        spawn_chores(&tasks, &node);
+        spawn_chores(&tasks, &node, config);
         archiving::spawn(&node, &context);
         shredding::spawn(&tasks, &partitions);
         backups::schedule::spawn(&tasks, &backups);
@@ -336,13 +336,15 @@ fn partition_options(
 }
 
 /// What the API does without being called.
-fn spawn_chores(tasks: &TaskTracker, node: &Arc<Node>) {
+fn spawn_chores(tasks: &TaskTracker, node: &Arc<Node>, config: &Config) {
     tasks.spawn(follow_documents(Arc::clone(node)));
     tasks.spawn(follow_usage(Arc::clone(node)));
     tasks.spawn(carry_parcels(Arc::clone(node)));
     tasks.spawn(share_learned(Arc::clone(node)));
     tasks.spawn(erase_from_backups(Arc::clone(node)));
     tasks.spawn(guard_canaries(Arc::clone(node)));
+    let every = config.archive.watch_every.duration();
+    tasks.spawn(journey_server::watch_changes(Arc::clone(node), every));
 }
 
 /// The node as its services see it.

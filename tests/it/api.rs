@@ -68,6 +68,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.DeadLetterService",
             "v1.DecisionService",
             "v1.DiagnosticsService",
+            "v1.DiscoveryService",
             "v1.IdentityService",
             "v1.IngestService",
             "v1.JourneyService",

@@ -345,6 +345,38 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "customers::show_timeline_and_export",
     ),
     (
+        "journeyctl discover journey",
+        "discovery/cluster::the_archive_is_mapped_compared_and_erased_from",
+    ),
+    (
+        "journeyctl discover changes",
+        "discovery/cluster::a_cluster_tells_of_a_failing_payment_by_itself",
+    ),
+    (
+        "DiscoveryService/ListChanges",
+        "discovery/cluster::a_cluster_tells_of_a_failing_payment_by_itself",
+    ),
+    (
+        "DiscoveryService/GetEvidence",
+        "discovery/cluster::a_cluster_tells_of_a_failing_payment_by_itself",
+    ),
+    (
+        "journeyctl discover zones",
+        "discovery::aggregates_are_told_and_exported",
+    ),
+    (
+        "journeyctl discover credit",
+        "discovery::aggregates_are_told_and_exported",
+    ),
+    (
+        "journeyctl discover topics",
+        "discovery::aggregates_are_told_and_exported",
+    ),
+    (
+        "journeyctl discover preferences",
+        "discovery::aggregates_are_told_and_exported",
+    ),
+    (
         "journeyctl atlas",
         "atlas::every_line_says_why_and_its_command_can_be_typed",
     ),

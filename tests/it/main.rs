@@ -37,6 +37,7 @@ mod dead_letters;
 mod decisions;
 mod demo;
 mod dev;
+mod discovery;
 mod divergence;
 mod documents;
 mod effects;

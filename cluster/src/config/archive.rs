@@ -11,6 +11,8 @@ const DAY_MS: u64 = 86_400_000;
 const RETENTION_MAX: Millis = Millis::new(3_650 * DAY_MS);
 /// Less would not hold a block of each partition.
 const SIZE_BYTES_MIN: u64 = 1 << 20;
+/// A sudden change is looked for in the last five minutes.
+const WATCH_EVERY_MAX: Millis = Millis::new(5 * 60_000);
 
 /// `[archive]`
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -27,6 +29,9 @@ pub struct ArchiveConfig {
     /// What the archives of all partitions may take, each an equal part: a size from 1MiB, or a
     /// share of the disk (of `disk.budget`, where that is less). Default `20%`.
     pub size_max: Watermark,
+    /// How often the newest events are held against the weeks before, up to 5m, default 30s. `0s`
+    /// watches nothing.
+    pub watch_every: Millis,
 }
 
 impl Default for ArchiveConfig {
@@ -34,6 +39,7 @@ impl Default for ArchiveConfig {
         Self {
             retention: Millis::new(30 * DAY_MS),
             size_max: Watermark::Percent(20),
+            watch_every: Millis::new(30_000),
         }
     }
 }
@@ -55,6 +61,9 @@ impl ArchiveConfig {
         let mut problems = Vec::new();
         if self.retention > RETENTION_MAX {
             problems.push(format!("archive.retention is above {RETENTION_MAX}"));
+        }
+        if self.watch_every > WATCH_EVERY_MAX {
+            problems.push(format!("archive.watch-every is above {WATCH_EVERY_MAX}"));
         }
         if matches!(
             self.size_max,

@@ -49,6 +49,9 @@ pub(crate) fn text(observed: &ObserverState) -> String {
         backups(&mut text, &watched);
         let archive_bytes = watched.node.archives().size_bytes();
         gauge(&mut text, &names::ARCHIVE_SIZE, archive_bytes);
+        for (kind, n) in watched.node.n_changes() {
+            text.value(&names::CHANGES, &[("kind", kind)], as_f64(n));
+        }
         text.into_text()
     } else {
         text.into_text()

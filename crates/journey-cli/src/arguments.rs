@@ -7,6 +7,7 @@ mod context;
 mod customer;
 mod debug;
 mod decision;
+mod discover;
 mod document;
 mod event;
 mod given;
@@ -38,6 +39,10 @@ pub(crate) use self::customer::{
 };
 pub(crate) use self::debug::{DebugCommand, LogLevelCommand, TopArguments};
 pub(crate) use self::decision::DecisionCommand;
+pub(crate) use self::discover::{
+    CreditArguments, DiscoverArguments, DiscoverCommand, EventArguments, LivedArguments,
+    MapArguments, PreferenceArguments, Rule,
+};
 pub(crate) use self::document::DocumentCommand;
 pub(crate) use self::event::{EventCommand, ExportArguments, ExportFormat, PastInstant};
 pub(crate) use self::given::{Given, Said};
@@ -168,6 +173,8 @@ pub enum Command {
     Customer(CustomerCommand),
     /// Show all journeys side by side, and what to pause or restart, to accelerate, to launch.
     Atlas,
+    /// Find out what people really do, where they leave a journey, and what is different today.
+    Discover(Box<DiscoverArguments>),
     /// Look at segments and at who is in them.
     #[command(subcommand)]
     Segment(SegmentCommand),

@@ -4,21 +4,18 @@ mod archive_reader;
 mod json_lines;
 mod parquet_file;
 
-use std::fs::File;
 use std::io::{self, IsTerminal as _, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use journey_client::wire_to_timestamp;
 use serde_json::json;
-use tempfile::NamedTempFile;
 
 pub(crate) use self::archive_reader::{ArchiveReader, Selection};
 use self::archive_reader::{completeness, describe};
 use crate::arguments::{EventCommand, ExportArguments, ExportFormat};
+use crate::export_file::{ends_in, is_table, write_file};
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, remark};
 
@@ -54,7 +51,6 @@ async fn export(
     output: Output,
 ) -> anyhow::Result<()> {
     let to = arguments.to.as_deref().filter(|to| *to != Path::new("-"));
-    let is_table = |to: &Path| ["csv", "tsv", "xlsx"].iter().any(|it| ends_in(to, it));
     anyhow::ensure!(
         arguments.format.is_some() || !to.is_some_and(is_table),
         "events are exported as JSON Lines or Parquet; name a file that ends in .jsonl, .jsonl.gz or .parquet"
@@ -75,7 +71,7 @@ async fn export(
     };
     let mut reader = ArchiveReader::open(nodes, workspace, selection).await?;
     match to {
-        Some(to) => write_file(&mut reader, format, to)
+        Some(to) => write_file(to, async |out| write(&mut reader, format, out).await)
             .await
             .with_context(|| format!("exporting to {}", to.display()))?,
         None => write(&mut reader, format, &mut io::stdout()).await?,
@@ -96,46 +92,6 @@ async fn export(
     }
 }
 
-async fn write_file(
-    reader: &mut ArchiveReader,
-    format: ExportFormat,
-    to: &Path,
-) -> anyhow::Result<()> {
-    // A pipe, a device or a link is written to, not replaced.
-    let is_special = to.symlink_metadata().is_ok_and(|it| !it.is_file());
-    let (mut file, unfinished) = if is_special {
-        (File::create(to)?, None)
-    } else {
-        let folder = to.parent().unwrap_or(to);
-        anyhow::ensure!(
-            folder.join(".").is_dir(),
-            "there is no folder {}",
-            folder.display()
-        );
-        let (file, path) = NamedTempFile::new_in(folder)?.into_parts();
-        (file, Some(path))
-    };
-    let written = async {
-        if !ends_in(to, "gz") {
-            return write(reader, format, &mut file).await;
-        }
-        let mut packed = GzEncoder::new(&mut file, Compression::default());
-        write(reader, format, &mut packed).await?;
-        Ok(packed.try_finish()?)
-    };
-    tokio::select! {
-        biased;
-        // So that no hidden file with half of the events stays behind.
-        Ok(()) = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
-        written = written => written?,
-    }
-    if let Some(unfinished) = unfinished {
-        file.sync_all()?;
-        unfinished.persist(to)?;
-    }
-    Ok(())
-}
-
 async fn write(
     reader: &mut ArchiveReader,
     format: ExportFormat,
@@ -145,9 +101,4 @@ async fn write(
         ExportFormat::Jsonl => json_lines::write(reader, out).await,
         ExportFormat::Parquet => parquet_file::write(reader, out).await,
     }
-}
-
-fn ends_in(path: &Path, extension: &str) -> bool {
-    path.extension()
-        .is_some_and(|it| it.eq_ignore_ascii_case(extension))
 }

@@ -11,8 +11,8 @@ use crate::output::{Output, remark};
 use crate::target::Target;
 use crate::{
     atlas, audit, backup, cluster, config, console, context, customer, deadletter, debug, decision,
-    document, event, ingest, journey, log_level, mail, node, operation, partition, quarantine,
-    queue, schema, segment, simulate, source, token, top, upgrade, worker, workspace,
+    discover, document, event, ingest, journey, log_level, mail, node, operation, partition,
+    quarantine, queue, schema, segment, simulate, source, token, top, upgrade, worker, workspace,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
@@ -72,6 +72,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Decision(command) => decision::run(command, nodes, workspace, output).await,
         Command::Source(command) => source::run(command, nodes, output).await,
         Command::Atlas => atlas::run(nodes, output).await,
+        Command::Discover(command) => discover::run(*command, nodes, workspace, output).await,
         Command::Segment(command) => segment::run(command, nodes, workspace, &output).await,
         Command::Context(command) => context::run(command, nodes, &output).await,
         Command::Document(command) => document::run(command, nodes, &output).await,

@@ -1,5 +1,7 @@
 //! The events that a report looks at: those of files, or else of the cluster's archive.
 
+use std::path::{Path, PathBuf};
+
 use journey_event_files::read_events;
 use journey_types::CustomerEvent;
 
@@ -13,14 +15,28 @@ use crate::output::{counted, remark};
 pub(crate) async fn each_seen(
     (seen, name): (&SeenArguments, Option<&str>),
     (nodes, workspace): (&Nodes, &str),
+    take: impl FnMut(CustomerEvent) -> anyhow::Result<()>,
+) -> anyhow::Result<u64> {
+    let selection = Selection {
+        since: Some(seen.since),
+        names: name.iter().map(|it| (*it).to_owned()).collect(),
+        ..Selection::default()
+    };
+    let files = (&seen.files[..], seen.map.as_deref());
+    each_of(files, selection, (nodes, workspace), take).await
+}
+
+/// The same of files with their map, or without any of what is selected from the archive. In files
+/// only the names are selected.
+pub(crate) async fn each_of(
+    (files, map): (&[PathBuf], Option<&Path>),
+    selection: Selection,
+    (nodes, workspace): (&Nodes, &str),
     mut take: impl FnMut(CustomerEvent) -> anyhow::Result<()>,
 ) -> anyhow::Result<u64> {
-    if seen.files.is_empty() {
-        let selection = Selection {
-            since: Some(seen.since),
-            names: name.iter().map(|it| (*it).to_owned()).collect(),
-            ..Selection::default()
-        };
+    let names = selection.names.clone();
+    let is_named = |name: &str| names.is_empty() || names.iter().any(|it| it == name);
+    if files.is_empty() {
         let mut reader = ArchiveReader::open(nodes, workspace, selection).await?;
         while let Some(received) = reader.next().await? {
             take(received.into_event()?)?;
@@ -31,10 +47,10 @@ pub(crate) async fn each_seen(
             reader.completeness()
         ));
     }
-    let (format, mut n_bad) = (line_format(seen.map.as_deref(), workspace)?, 0);
-    for file in files_at(&seen.files) {
+    let (format, mut n_bad) = (line_format(map, workspace)?, 0);
+    for file in files_at(files) {
         let remarks = read_events(&file, &format, |_, read| match read {
-            Ok(event) if name.is_none_or(|it| it == event.name.as_str()) => take(event),
+            Ok(event) if is_named(event.name.as_str()) => take(event),
             Ok(_) => Ok(()),
             Err(bad) => {
                 n_bad += 1;

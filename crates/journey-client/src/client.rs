@@ -57,6 +57,7 @@ macro_rules! unary {
 
 mod care;
 mod decisions;
+mod discovery;
 mod identity;
 mod sources;
 

@@ -36,8 +36,9 @@ pub use ingest::{IngestAck, IngestSession};
 pub use journey_proto::v1 as wire;
 pub use journey_transport::{Dialer, TlsError};
 pub use journey_wire::{
-    ExactFault, event_to_wire, exact_map, exact_value, read_map, read_value, struct_from_map,
-    timestamp_from_wire as wire_to_timestamp, timestamp_to_wire, value_from_wire, value_to_wire,
+    EventUnreadable, ExactFault, event_from_archive, event_to_wire, exact_map, exact_value,
+    read_map, read_value, struct_from_map, timestamp_from_wire as wire_to_timestamp,
+    timestamp_to_wire, value_from_wire, value_to_wire,
 };
 pub use source_words::{source_state_word, watermark_words};
 pub use worker::{WorkerMessage, WorkerSession};

@@ -22,4 +22,6 @@ pub(crate) struct App {
     pub(crate) streams: Arc<Semaphore>,
     /// Pictures of journeys.
     pub(crate) layouts: Arc<Layouts>,
+    /// One permit for each reading of the archive that may go on.
+    pub(crate) surveys: Arc<Semaphore>,
 }

@@ -11,12 +11,12 @@ use tokio::sync::Semaphore;
 
 use crate::access::Access;
 use crate::app::App;
-use crate::limits::STREAMS_MAX;
+use crate::limits::{STREAMS_MAX, SURVEYS_AT_ONCE_MAX};
 use crate::notices::Notices;
 use crate::pages::{self, Pages};
 use crate::{
-    assets, atlas, cluster, customers, guard, journeys, own_view, policies, queues, segments,
-    set_aside, sign_in, write,
+    assets, atlas, cluster, customers, discovery, guard, journeys, own_view, policies, queues,
+    segments, set_aside, sign_in, write,
 };
 
 /// What a console needs to know.
@@ -52,6 +52,7 @@ impl Console {
             notices: Arc::new(Notices::default()),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             layouts: Arc::default(),
+            surveys: Arc::new(Semaphore::new(SURVEYS_AT_ONCE_MAX)),
         };
         let way = (options.api_address.clone(), options.dialer.clone());
         let pages = Pages::new(app.clone(), way, make_pages);
@@ -84,6 +85,7 @@ fn make_pages(app: App) -> Router {
         .merge(assets::routes())
         .merge(journeys::routes())
         .merge(atlas::routes())
+        .merge(discovery::routes())
         .merge(customers::routes())
         .merge(segments::routes())
         .merge(queues::routes())

@@ -8,6 +8,7 @@
 
 mod layout;
 mod layouts;
+mod lived;
 mod marks;
 mod picture;
 mod sketch;
@@ -18,6 +19,7 @@ use maud::{Markup, html};
 
 use self::layout::Layout;
 pub(crate) use self::layouts::Layouts;
+pub(crate) use self::lived::Detail;
 pub(crate) use self::marks::{Mark, Marks};
 use self::sketch::Sketch;
 

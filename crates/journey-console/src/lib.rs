@@ -18,6 +18,7 @@ mod atlas;
 mod cluster;
 mod console;
 mod customers;
+mod discovery;
 mod download;
 mod fault;
 mod format;

@@ -100,3 +100,19 @@ pub(crate) const SET_ASIDE_WAIT_MAX: Duration = Duration::from_secs(10);
 pub(crate) const FOLLOWED_MAX: usize = 25;
 /// Customers that are named where one is asked about many things: nobody reads on.
 pub(crate) const CUSTOMERS_NAMED_MAX: usize = 20;
+/// Readings of the archive that go on at once: each takes up to 100 MB.
+pub(crate) const SURVEYS_AT_ONCE_MAX: usize = 1;
+/// Events of one: they stay in memory, for nothing of a customer lies unsealed on a node's disk.
+pub(crate) const SURVEYED_EVENTS_MAX: u64 = 500_000;
+/// For how long the archive is read, and a turn to do so is waited for.
+pub(crate) const SURVEY_PATIENCE: Duration = Duration::from_secs(30);
+/// For how long its answer is kept: sliders need no new reading, and an erasure soon shows.
+pub(crate) const SURVEY_KEPT_FOR: Duration = Duration::from_secs(60);
+/// Rows of a table of discovery: nobody reads on.
+pub(crate) const DISCOVERED_ROWS_MAX: usize = 50;
+/// Cases that are named behind a figure.
+pub(crate) const CASES_NAMED_MAX: usize = 10;
+/// Events of a discovered map, and transitions beside the strongest of each: more are a tangle.
+pub(crate) const MAP_DRAWN_MAX: (usize, usize) = (25, 50);
+/// How long the layout of such a map is waited for.
+pub(crate) const MAP_LAYOUT_WAIT_MAX: Duration = Duration::from_secs(10);

@@ -12,6 +12,7 @@ pub(crate) enum Section {
     None,
     Journeys,
     Atlas,
+    Discovery,
     Customers,
     Queues,
     Segments,
@@ -25,6 +26,7 @@ pub(crate) enum Section {
 const SECTIONS: [(Section, &str, &str); 9] = [
     (Section::Journeys, "Journeys", "/console/journeys"),
     (Section::Atlas, "Atlas", "/console/atlas"),
+    (Section::Discovery, "Discovery", "/console/discovery"),
     (Section::Customers, "Customers", "/console/customers"),
     (Section::Queues, "Queues", "/console/queues"),
     (Section::Segments, "Segments", "/console/segments"),

@@ -12,7 +12,7 @@ mod draft;
 mod example;
 mod findings;
 mod layout;
-mod library;
+pub(crate) mod library;
 mod meaning;
 mod messages;
 mod opening;

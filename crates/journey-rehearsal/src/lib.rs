@@ -38,7 +38,7 @@ pub use sent_message::SentMessage;
 pub use simulation::{
     Comparison, CompletedDurations, CountDifference, Difference, Durations, Happening,
     JourneyReport, LineCounts, Notice, RecordedEvents, Recording, SentTo, SimulationOptions,
-    SimulationReport, StepReport, play, simulate,
+    SimulationReport, StepReport, follow, play, simulate,
 };
 
 /// For who waits until it is done, however long that takes.

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use journey_event_files::{BadLine, InputFile, LineFormat, Remark};
 use journey_model::StepKind;
-use journey_partition::{IsOver, PartitionError};
+use journey_partition::{FactObserver, IsOver, PartitionError};
 use journey_types::{StepId, Timestamp, Value};
 
 use crate::compile::Compiled;
@@ -149,6 +149,29 @@ pub fn play(
         Ok(report)
     };
     run().map_err(|error| stopped(error, n_played, lines.read - lines.rejected))
+}
+
+/// Plays events, shows every fact to an observer, and says what became of the events.
+///
+/// # Errors
+/// As [`simulate`].
+pub fn follow(
+    compiled: &Compiled,
+    recorded: RecordedEvents,
+    options: &SimulationOptions,
+    observer: FactObserver,
+) -> Result<LineCounts, RehearsalError> {
+    let events = recorded.sorter.finish();
+    let mut events = events.map_err(RehearsalError::LayingAside)?.peekable();
+    let first = events.peek().and_then(|placed| placed.as_ref().ok());
+    let start = first.map_or(Timestamp::EPOCH, |placed| placed.event.occurred_at);
+    let mut replay = Replay::begin(&compiled.catalog, start, options, recorded.lines)?;
+    replay.observe(observer);
+    for placed in events {
+        let placed = placed.map_err(RehearsalError::LayingAside)?;
+        replay.play(placed.event, placed.mode)?;
+    }
+    Ok(replay.finish()?.0.lines)
 }
 
 /// Refuses an answer for a step that asks nothing.

@@ -31,6 +31,7 @@ mod counts;
 mod customers;
 
 mod diagnostics;
+mod discovery;
 mod documents;
 mod enroll;
 mod error;
@@ -93,6 +94,7 @@ pub use convert::{EventFault, event_from_wire};
 pub use customers::CustomerApi;
 pub use decisions::share_learned;
 pub use diagnostics::{Diagnostics, DiagnosticsApi};
+pub use discovery::watch_changes;
 pub use error::{ServerError, Violation};
 pub use hosted::{Handles, HostedPartitions};
 pub use identity::{carry_parcels, erase_from_backups};

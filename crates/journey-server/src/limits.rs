@@ -305,3 +305,20 @@ pub const SOURCE_LOOK_INTERVAL: Duration = Duration::from_secs(1);
 pub const SOURCE_ANSWER_MAX: Duration = Duration::from_secs(2);
 /// Problems that are told of one record: it may hold thousands of events.
 pub const RECORD_PROBLEMS_MAX: usize = 20;
+
+/// Bytes of its archives that a node reads, all together, to learn what is usual: minutes of work,
+/// and some ten million events.
+pub const WATCH_LEARNS_SIZE_BYTES_MAX: u64 = 512 * 1024 * 1024;
+
+/// People of a workspace whose last step each partition remembers at least, and at most twice as
+/// many: 5 MB.
+pub const WATCHED_PEOPLE_MAX: usize = 28_000;
+
+/// Workspaces that a partition watches; those that sent first.
+pub const WATCHED_WORKSPACES_MAX: usize = 100;
+
+/// The sums of one node's watches: up to a megabyte for each workspace.
+pub const EVIDENCE_SIZE_BYTES_MAX: usize = 128 * 1024 * 1024;
+
+/// For how long a change that is over is still listed: until the next morning.
+pub const CHANGES_KEPT_FOR: TimeSpan = TimeSpan::from_days(1);

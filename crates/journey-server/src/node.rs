@@ -30,6 +30,7 @@ use crate::archive::PacedReader;
 use crate::backup_source::BackupSource;
 use crate::console_links::ConsoleLinks;
 use crate::diagnostics::Diagnostics;
+use crate::discovery::Watching;
 use crate::error::ServerError;
 use crate::hosted::{Handles, HostedPartitions};
 use crate::ingest_budget::{Budget, IngestLimits};
@@ -101,6 +102,7 @@ pub struct Node {
     access: Access,
     stopping: CancellationToken,
     pub(crate) archive_reader: PacedReader,
+    pub(crate) watching: parking_lot::Mutex<Watching>,
     /// One publish at a time on this node; others are refused by the compare-and-set on the
     /// revision.
     pub(crate) publishing: tokio::sync::Mutex<()>,
@@ -129,6 +131,7 @@ impl Node {
             parts,
             stopping: CancellationToken::new(),
             archive_reader: PacedReader::default(),
+            watching: parking_lot::Mutex::default(),
             publishing: tokio::sync::Mutex::new(()),
         }
     }

@@ -16,6 +16,7 @@ use journey_proto::v1::customer_service_server::CustomerServiceServer;
 use journey_proto::v1::dead_letter_service_server::DeadLetterServiceServer;
 use journey_proto::v1::decision_service_server::DecisionServiceServer;
 use journey_proto::v1::diagnostics_service_server::DiagnosticsServiceServer;
+use journey_proto::v1::discovery_service_server::DiscoveryServiceServer;
 use journey_proto::v1::identity_service_server::IdentityServiceServer;
 use journey_proto::v1::ingest_service_server::IngestServiceServer;
 use journey_proto::v1::journey_service_server::JourneyServiceServer;
@@ -45,6 +46,7 @@ use crate::connections::{CountCalls, Incoming};
 use crate::customers::CustomerApi;
 use crate::decisions::DecisionApi;
 use crate::diagnostics::DiagnosticsApi;
+use crate::discovery::DiscoveryApi;
 use crate::identity::{IdentityApi, OwnViewApi};
 use crate::ingest::IngestApi;
 use crate::ingest_admission::IngestAdmission;
@@ -205,6 +207,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         ArchiveServiceServer::<ArchiveApi>::NAME,
         BackupServiceServer::<BackupApi>::NAME,
         DiagnosticsServiceServer::<DiagnosticsApi>::NAME,
+        DiscoveryServiceServer::<DiscoveryApi>::NAME,
         WorkspaceServiceServer::<WorkspaceApi>::NAME,
         OperationServiceServer::<OperationApi>::NAME,
         DecisionServiceServer::<DecisionApi>::NAME,
@@ -251,6 +254,7 @@ fn services(node: &Arc<Node>) -> Routes {
         .add_service(AuditServiceServer::new(AuditApi::new(node())))
         .add_service(BackupServiceServer::new(BackupApi::new(node())))
         .add_service(DiagnosticsServiceServer::new(DiagnosticsApi::new(node())))
+        .add_service(DiscoveryServiceServer::new(DiscoveryApi(node())))
         .add_service(WorkspaceServiceServer::new(WorkspaceApi::new(node())))
         .add_service(OperationServiceServer::new(OperationApi::new(node())))
         .add_service(

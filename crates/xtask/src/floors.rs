@@ -18,7 +18,7 @@ const FLOORS: &[(&str, u8)] = &[
     ("journey-wire", 3),
     ("journey-delivery", 3),
     ("journey-traces", 3),
-    ("journey-discovery", 3),
+    ("journey-discovery", 4),
     ("journey-sources", 4),
     ("journey-partition", 4),
     ("journey-consensus", 5),

@@ -129,6 +129,11 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         "CustomerService/ListCustomers" list_customers ListCustomersRequest
         "DecisionService/GetLearned" get_learned GetLearnedRequest
     }
+    let request = wire::ListChangesRequest {
+        workspace: workspace.clone(),
+    };
+    let answer = shop.list_changes(request).await;
+    refused.expect("DiscoveryService/ListChanges", answer);
     let request = wire::DescribeArchiveRequest {
         workspace: workspace.clone(),
     };

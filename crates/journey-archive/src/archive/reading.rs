@@ -52,6 +52,18 @@ impl Archive {
         Ok(reading)
     }
 
+    /// From when on about the newest so many bytes of its files reach.
+    #[must_use]
+    pub fn newest_since(&self, size_bytes: u64) -> Timestamp {
+        let mut newer_bytes = 0;
+        let contents = self.contents.lock();
+        let last = contents.segments.values().rev().find(|it| {
+            newer_bytes += it.size_bytes;
+            newer_bytes > size_bytes
+        });
+        last.map_or(Timestamp::EPOCH, |it| it.from.stamp)
+    }
+
     /// The page that ends with that entry; `None` where the archive lacks it.
     ///
     /// # Errors

@@ -6,8 +6,8 @@ use std::collections::{BinaryHeap, VecDeque};
 use std::time::Duration;
 
 use journey_client::{Client, ClientError, timestamp_to_wire, wire, wire_to_timestamp};
-use journey_types::{CustomerEvent, EventId, EventName, SourceName, Timestamp};
-use journey_wire::{customer_of, read_map};
+use journey_types::{CustomerEvent, Timestamp};
+use journey_wire::event_from_archive;
 use tokio::time::{Instant, sleep};
 
 use crate::arguments::PastInstant;
@@ -190,16 +190,6 @@ pub(super) fn completeness(since: Option<Timestamp>) -> String {
 
 impl Received {
     pub(crate) fn into_event(self) -> anyhow::Result<CustomerEvent> {
-        let sent = self.event;
-        Ok(CustomerEvent {
-            customer: customer_of(&sent)?,
-            source: SourceName::new(&sent.source)?,
-            id: EventId::new(&sent.id)?,
-            name: EventName::new(&sent.name)?,
-            occurred_at: self.occurred_at,
-            channel: Some(sent.channel).filter(|it| !it.is_empty()),
-            device: Some(sent.device).filter(|it| !it.is_empty()),
-            properties: read_map(sent.properties, &sent.properties_json)?,
-        })
+        Ok(event_from_archive(self.event)?)
     }
 }

@@ -3,9 +3,8 @@
 use std::io::Write;
 use std::sync::Arc;
 
-use anyhow::Context as _;
 use parquet::basic::Compression;
-use parquet::data_type::{BoolType, ByteArrayType, DataType, Int64Type};
+use parquet::data_type::{BoolType, ByteArrayType, Int64Type};
 use parquet::file::metadata::KeyValue;
 use parquet::file::properties::WriterProperties;
 use parquet::file::writer::{SerializedFileWriter, SerializedRowGroupWriter};
@@ -13,6 +12,7 @@ use parquet::schema::parser::parse_message_type;
 use prost::Message as _;
 
 use super::archive_reader::{ArchiveReader, Received};
+use crate::export_file::write_column;
 
 /// What the rows of a group take in memory until it is written: about 100,000 small events.
 const ROW_GROUP_SIZE_BYTES: usize = 32 * 1024 * 1024;
@@ -82,28 +82,11 @@ fn write_group(
                 .filter(|it| !it.is_empty())
                 .map(Into::into)
         };
-        write_column::<ByteArrayType>(&mut group, rows, text)?;
+        write_column::<ByteArrayType, _>(&mut group, rows, text)?;
     }
-    write_column::<Int64Type>(&mut group, rows, |row| Some(row.occurred_at.unix_ms()))?;
-    write_column::<Int64Type>(&mut group, rows, |row| Some(row.received_at.unix_ms()))?;
-    write_column::<BoolType>(&mut group, rows, |row| Some(row.is_history))?;
+    write_column::<Int64Type, _>(&mut group, rows, |row| Some(row.occurred_at.unix_ms()))?;
+    write_column::<Int64Type, _>(&mut group, rows, |row| Some(row.received_at.unix_ms()))?;
+    write_column::<BoolType, _>(&mut group, rows, |row| Some(row.is_history))?;
     group.close()?;
     Ok(())
-}
-
-fn write_column<D: DataType>(
-    group: &mut SerializedRowGroupWriter<'_, impl Write + Send>,
-    rows: &[Received],
-    value_of: impl Fn(&Received) -> Option<D::T>,
-) -> anyhow::Result<()> {
-    let (mut values, mut levels) = (Vec::new(), Vec::new());
-    for value in rows.iter().map(value_of) {
-        levels.push(i16::from(value.is_some()));
-        values.extend(value);
-    }
-    let mut column = group.next_column()?.context("the schema lacks a column")?;
-    column
-        .typed::<D>()
-        .write_batch(&values, Some(&levels), None)?;
-    Ok(column.close()?)
 }

@@ -79,14 +79,14 @@ function follow() {
   });
 }
 
-/** Asks for the page once. */
-async function look() {
+/** Asks for the page once, and shows it or a part of it. */
+async function look(id = "main") {
   try {
     const answer = await fetch(location.href);
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
     if (!answer.ok) return told(page.querySelector("main")?.textContent || answer.statusText);
     told("");
-    show(main, page.getElementById("main").innerHTML);
+    show(document.getElementById(id), (page.getElementById(id) ?? page.querySelector("main .trouble"))?.innerHTML ?? "");
   } catch {
     told("No answer from the node. Trying again.");
   }
@@ -108,6 +108,24 @@ async function keepUp() {
   }
 }
 
+/** Draws a picture anew while its sliders move; one request at a time, the latest position last. */
+function slide(form) {
+  let [isBusy, hasMoved] = [false, false];
+  form.querySelector("button").hidden = true;
+  form.addEventListener("input", async ({ target }) => {
+    target.nextElementSibling.value = target.value;
+    hasMoved = true;
+    if (isBusy) return;
+    for (isBusy = true; hasMoved;) {
+      hasMoved = false;
+      history.replaceState(null, "", `?${new URLSearchParams(new FormData(form))}`);
+      await look("picture");
+    }
+    isBusy = false;
+  });
+}
+
+document.querySelectorAll("form.sliders").forEach(slide);
 localise(document);
 begin(document);
 if (main.hasAttribute("data-live")) keepUp();

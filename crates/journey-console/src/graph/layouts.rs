@@ -44,7 +44,7 @@ impl Layouts {
     }
 
     /// Made by a task of its own, whether anybody waits for it or not.
-    fn layout_of(&self, shape: Shape) -> Making {
+    pub(super) fn layout_of(&self, shape: Shape) -> Making {
         let mut kept = self.kept.lock();
         if let Some((_, making)) = kept.iter().find(|(known, _)| *known == shape) {
             return making.clone();

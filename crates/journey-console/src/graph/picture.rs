@@ -43,7 +43,7 @@ fn above(corner: Corner) -> Corner {
 }
 
 /// HTML in the picture: its texts break and are cut as the reader's letters need it.
-fn framed(corner: Corner, size: Size, content: &Markup) -> Markup {
+pub(super) fn framed(corner: Corner, size: Size, content: &Markup) -> Markup {
     html! {
         foreignObject x=(corner.x) y=(corner.y) width=(size.width) height=(size.height) {
             (content)

@@ -13,7 +13,7 @@ use crate::limits::{DOCUMENTS_KEPT_SIZE_BYTES_MAX, DOCUMENTS_READ_AT_ONCE_MAX, L
 
 /// Published documents by kind, id and version.
 #[derive(Debug, Default)]
-pub(super) struct Library {
+pub(crate) struct Library {
     kept: Mutex<Kept>,
 }
 
@@ -54,6 +54,11 @@ impl Library {
             found.extend(read);
         }
         Ok(found)
+    }
+
+    /// The newest version of everything.
+    pub(crate) async fn all(&self, client: &Client) -> Result<Vec<PublishedDocument>, ClientError> {
+        self.read_all(client, newest(client).await?).await
     }
 
     async fn read_all(

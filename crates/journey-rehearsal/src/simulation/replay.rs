@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_customer::{IngestMode, Reply};
 use journey_model::Catalog;
-use journey_partition::{Answer, AnsweredEffects, SoloOptions, SoloPartition};
+use journey_partition::{Answer, AnsweredEffects, FactObserver, SoloOptions, SoloPartition};
 use journey_types::{ClusterKey, CustomerEvent, EventName, TimeSpan, Timestamp};
 
 use super::comparison::Happening;
@@ -64,6 +64,11 @@ impl Replay {
             lines,
             event_names: BTreeMap::new(),
         })
+    }
+
+    /// Shows the facts to somebody else; the report then has no durations and no messages.
+    pub(super) fn observe(&mut self, observer: FactObserver) {
+        self.partition.observe(observer);
     }
 
     /// Gives an event in at its own time, unless that is behind the end; says why it is refused.

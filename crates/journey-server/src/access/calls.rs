@@ -92,6 +92,8 @@ const CALLS: &[Call] = &[
     call("DecisionService/GetSums", ADMIN, Everything),
     call("DiagnosticsService/Diagnose", OPERATOR, Everything),
     call("DiagnosticsService/SetLogLevel", OPERATOR, Everything),
+    call("DiscoveryService/GetEvidence", ADMIN, Everything),
+    call("DiscoveryService/ListChanges", PEOPLE, Workspaces),
     call("IdentityService/CreateLink", CARE, Workspaces),
     call("IdentityService/Erase", CARE, Workspaces),
     call("IdentityService/Export", CARE, Workspaces),

@@ -14,7 +14,7 @@ use crate::error::ServerError;
 pub(crate) struct PacedReader(Arc<Mutex<()>>);
 
 impl PacedReader {
-    pub(super) async fn read<T: Send + 'static>(
+    pub(crate) async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce() -> Result<T, ArchiveError> + Send + 'static,
     ) -> Result<T, ServerError> {

@@ -1,0 +1,144 @@
+//! `journeyctl discover`: what people really do, in the archive or in files.
+
+mod aggregates;
+mod changes;
+mod lived;
+mod map;
+mod preferences;
+
+use std::process::ExitCode;
+
+use anyhow::Context as _;
+use journey_discovery::limits::SORT_SIZE_BYTES_MAX;
+use journey_discovery::{Members, Selection, Study, Survey, Tally};
+use journey_types::limits::OCCURRED_AHEAD_MAX;
+use journey_types::{CustomerEvent, Timestamp};
+
+use crate::arguments::{DiscoverArguments, DiscoverCommand, EventArguments, PastInstant};
+use crate::event;
+use crate::nodes::Nodes;
+use crate::output::{Output, table_text};
+use crate::seen_events::each_of;
+
+/// Where events come from, and whether all of them could be read.
+struct Reader<'r> {
+    nodes: &'r Nodes,
+    workspace: &'r str,
+    n_bad_lines: u64,
+}
+
+pub(crate) async fn run(
+    arguments: DiscoverArguments,
+    nodes: &Nodes,
+    workspace: &str,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let reader = &mut Reader {
+        nodes,
+        workspace,
+        n_bad_lines: 0,
+    };
+    match arguments.command {
+        None => map::run(arguments.map, reader, output).await,
+        Some(DiscoverCommand::Journey(it)) => lived::run(it, reader, output).await,
+        Some(DiscoverCommand::Changes { files, map }) => {
+            changes::run(files, map, reader, output).await
+        }
+        Some(DiscoverCommand::Zones(it)) => aggregates::zones(it, reader, output).await,
+        Some(DiscoverCommand::Credit(it)) => aggregates::credit(it, reader, output).await,
+        Some(DiscoverCommand::Topics { events, by }) => {
+            aggregates::topics(events, by, reader, output).await
+        }
+        Some(DiscoverCommand::Preferences(it)) => preferences::run(it, reader, output).await,
+    }?;
+    Ok(match reader.n_bad_lines {
+        0 => ExitCode::SUCCESS,
+        _ => ExitCode::FAILURE,
+    })
+}
+
+impl Reader<'_> {
+    async fn survey<S: Study>(
+        &mut self,
+        events: &EventArguments,
+        study: S,
+    ) -> anyhow::Result<S::Report> {
+        let mut survey = Survey::new(study, SORT_SIZE_BYTES_MAX);
+        self.each(events, |event| Ok(survey.push(&event)?)).await?;
+        Ok(survey.finish()?)
+    }
+
+    async fn each(
+        &mut self,
+        events: &EventArguments,
+        mut take: impl FnMut(CustomerEvent) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let selection = self.selection(events).await?;
+        let received_since = selection.since.map(|it| it.minus(OCCURRED_AHEAD_MAX));
+        let archived = event::Selection {
+            since: received_since.map(PastInstant::At),
+            ..event::Selection::default()
+        };
+        let files = (&events.files[..], events.map.as_deref());
+        let take = |event| match selection.takes(&event) {
+            true => take(event),
+            false => Ok(()),
+        };
+        self.n_bad_lines += each_of(files, archived, (self.nodes, self.workspace), take).await?;
+        Ok(())
+    }
+
+    async fn selection(&self, events: &EventArguments) -> anyhow::Result<Selection> {
+        let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
+        let mut selection = Selection::default();
+        [selection.since, selection.until] =
+            [events.since, events.until].map(|it| Some(it?.seen_from(now)));
+        if let Some((since, until)) = selection.since.zip(selection.until) {
+            anyhow::ensure!(
+                since < until,
+                "--since ({since}) is not before --until ({until})"
+            );
+        }
+        for condition in &events.conditions {
+            selection.require(condition.clone());
+        }
+        if let Some(segment) = &events.segment {
+            let mut members = Members::default();
+            let client = self.nodes.connect().await.context("--segment")?;
+            let listed = client.each_member(self.workspace, segment, |id| members.insert(id));
+            listed.await.context("--segment")?;
+            selection.members = Some(members);
+        }
+        Ok(selection)
+    }
+}
+
+/// A table under its title, without the columns that are empty; nothing without rows.
+fn section(title: &str, headings: &[&str], rows: Vec<Vec<String>>) -> String {
+    if rows.is_empty() {
+        return String::new();
+    }
+    let is_filled = |idx: &usize| rows.iter().any(|row| !row[*idx].is_empty());
+    let filled: Vec<usize> = (0..headings.len()).filter(is_filled).collect();
+    let headings: Vec<&str> = filled.iter().map(|idx| headings[*idx]).collect();
+    let cells = |row: Vec<String>| filled.iter().map(|idx| row[*idx].clone()).collect();
+    let table = table_text(&headings, rows.into_iter().map(cells).collect());
+    format!("\n\n{title}\n{table}")
+}
+
+/// The cases that are named behind a figure.
+fn such_as(tally: &Tally) -> String {
+    let cases = tally.examples.iter().map(|case| match case.key() {
+        "" => case.customer().to_owned(),
+        key => format!("{} ({key})", case.customer()),
+    });
+    cases.collect::<Vec<_>>().join(", ")
+}
+
+/// `12 (40%)`; nothing for none.
+fn part(n: u64, whole: u64) -> String {
+    match n {
+        0 => String::new(),
+        _ => format!("{n} ({})", journey_discovery::words::share(n, whole)),
+    }
+}

@@ -1,0 +1,130 @@
+//! `journeyctl discover zones`, `credit` and `topics`.
+
+use journey_discovery::words::share;
+use journey_discovery::{CreditRule, CreditStudy, Grouping, HeatMap, TopicStudy, ZoneStudy};
+use serde_json::json;
+
+use super::{Reader, part, section};
+use crate::arguments::{CreditArguments, EventArguments, Rule};
+use crate::output::Output;
+
+const SHADES: [&str; 5] = ["··", "░░", "▒▒", "▓▓", "██"];
+
+pub(super) async fn zones(
+    events: EventArguments,
+    reader: &mut Reader<'_>,
+    output: Output,
+) -> anyhow::Result<()> {
+    let pages = reader.survey(&events, ZoneStudy::default()).await?;
+    if output.is_json() {
+        return output.json(&json!({ "pages": pages }));
+    }
+    if pages.is_empty() {
+        return output.text("no exposure and no click has the property `zone`");
+    }
+    let legend =
+        "of the people on a page, who saw a zone; of those, who clicked it (darker is more)";
+    let pages: String = pages.iter().map(heat_map).collect();
+    output.text(&format!("{legend}{pages}"))
+}
+
+fn heat_map(map: &HeatMap) -> String {
+    let devices = map.devices.iter().zip(&map.visitors);
+    let devices: Vec<String> = devices.map(|(name, n)| format!("{name} ({n})")).collect();
+    let headings = std::iter::once("zone").chain(devices.iter().map(String::as_str));
+    let rows = map.zones.iter().map(|zone| {
+        let cells = zone.cells.iter().zip(&map.visitors);
+        let cells = cells.map(|(cell, n_visitors)| match cell.saw {
+            0 => String::new(),
+            n_saw => format!(
+                "{} {} saw, {} clicked",
+                SHADES[map.heat(cell)],
+                share(n_saw, *n_visitors),
+                share(cell.clicked, n_saw)
+            ),
+        });
+        std::iter::once(zone.name.clone()).chain(cells).collect()
+    });
+    let title = if map.page.is_empty() {
+        "(no page)"
+    } else {
+        &map.page
+    };
+    section(title, &headings.collect::<Vec<_>>(), rows.collect())
+}
+
+pub(super) async fn credit(
+    arguments: CreditArguments,
+    reader: &mut Reader<'_>,
+    output: Output,
+) -> anyhow::Result<()> {
+    let rule = match arguments.rule {
+        Rule::Last => CreditRule::Last,
+        Rule::First => CreditRule::First,
+        Rule::Even => CreditRule::Even,
+    };
+    let has_values = arguments.value.is_some();
+    let goal = (arguments.goal, arguments.value);
+    let study = CreditStudy::new(goal, arguments.of, rule, arguments.within);
+    let credit = reader.survey(&arguments.events, study).await?;
+    if output.is_json() {
+        return output.json(&credit);
+    }
+    let mut text = format!("goals: {}; {}", credit.goals, credit.rule);
+    for rows in credit.rows.chunk_by(|one, next| one.field == next.field) {
+        let cells = rows.iter().map(|it| {
+            let touched = |n: u64| it.name.as_ref().map(|_| n.to_string()).unwrap_or_default();
+            vec![
+                it.name.clone().unwrap_or_else(|| "(none)".to_owned()),
+                format!("{:.1}", it.goals),
+                if has_values {
+                    format!("{:.2}", it.value)
+                } else {
+                    String::new()
+                },
+                touched(it.people),
+                touched(it.touches),
+            ]
+        });
+        let headings = [&rows[0].field, "goals", "value", "people", "touches"];
+        text += &section(&format!("By {}", rows[0].field), &headings, cells.collect());
+    }
+    output.text(&text)
+}
+
+pub(super) async fn topics(
+    events: EventArguments,
+    by: Option<Grouping>,
+    reader: &mut Reader<'_>,
+    output: Output,
+) -> anyhow::Result<()> {
+    let topics = reader.survey(&events, TopicStudy::new(by)).await?;
+    if output.is_json() {
+        return output.json(&json!({ "topics": topics }));
+    }
+    if topics.is_empty() {
+        return output
+            .text("no event is a mention, or has a `topic` beside a text or a `sentiment`");
+    }
+    let rows = topics.into_iter().map(|it| {
+        vec![
+            it.group.unwrap_or_default(),
+            it.topic.unwrap_or_else(|| "(none)".to_owned()),
+            it.mentions.to_string(),
+            it.people.to_string(),
+            part(it.negative, it.mentions),
+            it.sentiment
+                .map(|it| format!("{it:+.2}"))
+                .unwrap_or_default(),
+        ]
+    });
+    let headings = [
+        "group",
+        "topic",
+        "mentions",
+        "people",
+        "negative",
+        "sentiment",
+    ];
+    output.text(section("", &headings, rows.collect()).trim_start())
+}

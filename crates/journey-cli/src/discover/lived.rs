@@ -1,0 +1,205 @@
+//! `journeyctl discover journey`: a design beside what people made of it.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use anyhow::Context as _;
+use journey_client::wire;
+use journey_customer::IngestMode;
+use journey_discovery::words::{share, span};
+use journey_discovery::{Conformance, Lived, LivedStep};
+use journey_model::{EntryTrigger, Plan, Source};
+use journey_rehearsal::{Compiled, RecordedEvents, SimulationOptions, compile, follow, never};
+use journey_types::JourneyId;
+use serde_json::json;
+
+use super::{Reader, part, section, such_as};
+use crate::arguments::LivedArguments;
+use crate::output::{Output, counted, remark};
+use crate::simulate::live;
+use crate::sources;
+
+/// What people did instead, of each step; JSON has all.
+const INSTEAD_PRINTED_MAX: usize = 5;
+
+pub(super) async fn run(
+    arguments: LivedArguments,
+    reader: &mut Reader<'_>,
+    output: Output,
+) -> anyhow::Result<()> {
+    let (compiled, counts) = design(&arguments, reader).await?;
+    let id = JourneyId::new(&arguments.id)?;
+    let plan = compiled.catalog.newest_plan(&id);
+    let plan = plan.with_context(|| format!("these files have no journey `{id}`"))?;
+    let (mut events, mut until) = (RecordedEvents::named("events"), None);
+    let take = |event: journey_types::CustomerEvent| {
+        until = until.max(Some(event.occurred_at));
+        // What was loaded as history has been lived too.
+        Ok(events.push(event, IngestMode::Live)?)
+    };
+    reader.each(&arguments.events, take).await?;
+    let options = SimulationOptions {
+        until: Some(until.context("there are no such events")?),
+        answers: BTreeMap::new(),
+        events_max: None,
+        is_over: never(),
+    };
+    let conformance = Arc::new(Mutex::new(Conformance::new(Arc::clone(plan))));
+    let noting = Arc::clone(&conformance);
+    let lines = follow(
+        &compiled,
+        events,
+        &options,
+        Box::new(move |customer, fact| {
+            let mut noting = noting.lock().unwrap_or_else(PoisonError::into_inner);
+            noting.note(customer, fact);
+        }),
+    )?;
+    if lines.has_faults() {
+        let n_events = counted(lines.rejected, "event");
+        remark(format_args!(
+            "these documents refuse {n_events}; `journeyctl simulate` says why"
+        ));
+    }
+    remark_on_entries(plan);
+    let conformance = conformance.lock().unwrap_or_else(PoisonError::into_inner);
+    let lived = conformance.report(arguments.examples);
+    if !output.is_json() {
+        return output.text(&text(&lived, counts.as_ref()));
+    }
+    let mut document = serde_json::to_value(&lived)?;
+    if let Some(counts) = counts {
+        let came = counts.steps.iter().map(|(id, step)| (id, step.entered));
+        document["counted_live"] = json!(came.collect::<BTreeMap<_, _>>());
+    }
+    output.json(&document)
+}
+
+/// The documents, and what the cluster has counted of a published journey.
+async fn design(
+    arguments: &LivedArguments,
+    reader: &Reader<'_>,
+) -> anyhow::Result<(Compiled, Option<wire::JourneyCounts>)> {
+    if !arguments.journeys.is_empty() {
+        let files = sources::read(&arguments.journeys)?;
+        return Ok((compile(&sources::for_model(&files))?, None));
+    }
+    let client = reader.nodes.connect().await?;
+    let (id, version) = (arguments.id.clone(), arguments.version.unwrap_or(0));
+    let request = wire::GetDocumentRequest {
+        kind: "journey".to_owned(),
+        id: id.clone(),
+        version,
+    };
+    let document = client.get_document(request).await?.document;
+    let document = document.context("the node answered without a document")?;
+    let request = wire::GetJourneyCountsRequest {
+        id,
+        version: document.version,
+    };
+    let counts = client.get_journey_counts(request).await?.counts;
+    let mut compiled = live(reader.nodes).await?;
+    if arguments.version.is_some() {
+        compiled = compiled.with(&[Source {
+            name: document.file,
+            text: document.source,
+        }])?;
+    }
+    Ok((compiled, counts))
+}
+
+fn remark_on_entries(plan: &Plan) {
+    if plan.entry.iter().any(|it| it.trigger == EntryTrigger::Api) {
+        remark("enroll calls and launches are no events: whom they let in is left out");
+    }
+}
+
+fn text(lived: &Lived, counts: Option<&wire::JourneyCounts>) -> String {
+    let n_entered = lived.entered.cases;
+    if n_entered == 0 {
+        return format!(
+            "these events let nobody into {}; `journeyctl simulate` says why",
+            lived.journey
+        );
+    }
+    let left = lived.left_design.cases;
+    let mut text = format!(
+        "{}: {n_entered} entered, {left} ({}) left the design",
+        lived.journey,
+        share(left, n_entered)
+    );
+    if let Some(goal) = &lived.goal {
+        let n = lived.reached.cases;
+        text += &format!(", {n} ({}) reached `{goal}`", share(n, n_entered));
+    }
+    if lived.held_out > 0 {
+        text += &format!("; {} more were held out", lived.held_out);
+    }
+    let rows = lived.steps.iter().map(|step| {
+        let live = counts.map(|it| it.steps.get(&step.id).map_or(0, |it| it.entered));
+        vec![
+            step.id.clone(),
+            step.came.cases.to_string(),
+            part(step.left_design.cases, step.came.cases),
+            part(step.still_there.cases, step.came.cases),
+            span(step.stay.median_ms),
+            format!("{:.1}", step.effort),
+            live.map(|n| n.to_string()).unwrap_or_default(),
+        ]
+    });
+    let headings = [
+        "step",
+        "came",
+        "left design",
+        "still there",
+        "stay",
+        "events",
+        "counted live",
+    ];
+    text += &section("Steps", &headings, rows.collect());
+    text.extend(
+        lived
+            .steps
+            .iter()
+            .filter(|it| !it.ways.is_empty())
+            .map(ways),
+    );
+    if let Some(moment) = &lived.moment_of_truth {
+        text += &format!("\n\nMoment of truth\n{moment}");
+    } else if lived.goal.is_some() {
+        text += "\n\nNo moment of truth: no step has two outcomes of ten cases each that leave the goal open";
+    }
+    text
+}
+
+fn ways(step: &LivedStep) -> String {
+    let ways = step.ways.iter().map(|it| {
+        let mark = if it.leaves_design { "! " } else { "  " };
+        vec![
+            format!(
+                "{mark}{} → {}",
+                it.outcome,
+                it.to.as_deref().unwrap_or("end")
+            ),
+            part(it.tally.cases, step.came.cases),
+            part(it.reached, it.tally.cases),
+            such_as(&it.tally),
+        ]
+    });
+    let instead = step.instead.iter().take(INSTEAD_PRINTED_MAX).map(|it| {
+        vec![
+            format!("! instead: {}", it.event.as_deref().unwrap_or("nothing")),
+            part(it.tally.cases, step.came.cases),
+            String::new(),
+            such_as(&it.tally),
+        ]
+    });
+    let title = format!("{}: {}", step.id, step.designed);
+    let headings = [
+        "way (! leaves the design)",
+        "cases",
+        "reached goal",
+        "such as",
+    ];
+    section(&title, &headings, ways.chain(instead).collect())
+}

@@ -1,0 +1,52 @@
+//! What is different from the weeks before, and whom to look at.
+
+use journey_proto::v1 as wire;
+use journey_proto::v1::discovery_service_client::DiscoveryServiceClient;
+use journey_transport::CallChannel;
+
+use super::{Client, bounded};
+use crate::error::ClientError;
+
+/// As many as a node gives.
+const MEMBERS_PAGE_SIZE: u32 = 1_000;
+
+impl Client {
+    fn discovery_service(&self) -> DiscoveryServiceClient<CallChannel> {
+        DiscoveryServiceClient::new(self.channel.clone())
+    }
+
+    unary!(
+        /// What is different from the weeks before.
+        list_changes, discovery_service, ListChangesRequest => ListChangesResponse
+    );
+
+    /// Gives the id of every customer of a segment to `take`.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] with the node's reason and details.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn each_member(
+        &self,
+        workspace: &str,
+        segment: &str,
+        mut take: impl FnMut(&str),
+    ) -> Result<(), ClientError> {
+        let mut request = wire::ListCustomersRequest {
+            workspace: workspace.to_owned(),
+            segment: segment.to_owned(),
+            page_size: MEMBERS_PAGE_SIZE,
+            only_ids: true,
+            ..Default::default()
+        };
+        loop {
+            let page = self.list_customers(request.clone()).await?;
+            page.customers.iter().for_each(|it| take(&it.customer_id));
+            if page.next_page_token.is_empty() {
+                return Ok(());
+            }
+            request.page_token = page.next_page_token;
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! What people really do: the map, heat maps of pages, and what is different today.
+//!
+//! ```text
+//!   Question ─► the archive, as the caller may read it ─► Survey ─► kept for a minute ─► page
+//! ```
+
+mod changes;
+mod map;
+mod question;
+mod reading;
+mod zones;
+
+use std::sync::Arc;
+
+use axum::Router;
+use maud::{Markup, html};
+
+use self::question::Question;
+use crate::address::with_query;
+use crate::app::App;
+use crate::fault::Fault;
+use crate::live::view;
+use crate::page::{Page, Section};
+
+const MAP: &str = "/console/discovery";
+const ZONES: &str = "/console/discovery/zones";
+const CHANGES: &str = "/console/discovery/changes";
+
+/// Each caller has routes of its own, so nobody is shown what another has read.
+pub(crate) fn routes() -> Router<App> {
+    let (maps, zones) = (
+        Arc::new(map::State::default()),
+        Arc::new(zones::State::default()),
+    );
+    Router::new()
+        .route(
+            MAP,
+            view(move |app, visit| map::show(Arc::clone(&maps), app, visit)),
+        )
+        .route(
+            ZONES,
+            view(move |app, visit| zones::show(Arc::clone(&zones), app, visit)),
+        )
+        .route(CHANGES, view(changes::show))
+}
+
+/// Whoever may not read the archive, or has mistyped, still has the form and the other pages.
+fn refused(current: &str, question: &Question, fault: &Fault) -> Page {
+    let main = html! {
+        (heading(current, question.workspace()))
+        (question.form())
+        p.trouble role="alert" { (fault.text()) }
+    };
+    Page::new(Section::Discovery, "Discovery", main)
+}
+
+fn heading(current: &str, workspace: &str) -> Markup {
+    html! {
+        h1 { "Discovery" }
+        nav.tools aria-label="Discovery" {
+            @for (address, name) in [(MAP, "Map"), (ZONES, "Heat maps"), (CHANGES, "Changes")] {
+                a href=(with_query(address, &[("workspace", workspace)]))
+                    aria-current=[(address == current).then_some("page")] { (name) }
+            }
+        }
+    }
+}

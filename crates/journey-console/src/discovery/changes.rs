@@ -1,0 +1,55 @@
+//! What is different from the weeks before, as it happens.
+
+use journey_client::wire::{Change, ListChangesRequest};
+use maud::{Markup, html};
+
+use super::{CHANGES, heading};
+use crate::app::App;
+use crate::fault::Fault;
+use crate::format::{count, counted, instant};
+use crate::page::{Page, Section};
+use crate::prose::prose;
+use crate::visit::Visit;
+
+pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
+    let workspace = visit.asked("workspace");
+    let request = ListChangesRequest {
+        workspace: workspace.to_owned(),
+    };
+    let listed = app.client.list_changes(request).await?;
+    let main = html! {
+        (heading(CHANGES, workspace))
+        form.question data-keep {
+            label { "Workspace" input name="workspace" value=(workspace) placeholder="default"; }
+            button { "Show" }
+        }
+        p.quiet {
+            @if listed.looked_at.is_none() {
+                "The node has not looked yet."
+            } @else if listed.is_learning {
+                "It is still learning what is usual, which takes a day of events."
+            } @else {
+                "The last hour beside the events since " (instant(listed.usual_since.as_ref())) "."
+            }
+            @if listed.looked_at.is_some() && listed.partitions_missing > 0 {
+                " Without " (counted(listed.partitions_missing, "partition")) " that could not tell yet."
+            }
+        }
+        @if listed.changes.is_empty() { p { "No changes." } } @else {
+            div.scroll { table.stacked {
+                thead { tr { th { "What" } th.n { "People" } th { "Since" } th { "Until" } } }
+                tbody { @for change in &listed.changes { (row(change)) } }
+            } }
+        }
+    };
+    Ok(Page::new(Section::Discovery, "Changes", main).live())
+}
+
+fn row(change: &Change) -> Markup {
+    html! { tr {
+        th scope="row" { span.tag.bad[!change.is_over] { (change.kind) } " " (prose(&change.text)) }
+        td.n data-label="People" { (count(change.people)) }
+        td data-label="Since" { (instant(change.since.as_ref())) }
+        td data-label="Until" { @if change.is_over { (instant(change.last_seen.as_ref())) } @else { "now" } }
+    } }
+}

@@ -1,0 +1,256 @@
+//! The map: a picture with sliders, and tables in which each figure opens to its cases.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use journey_discovery::words::{span, walk};
+use journey_discovery::{Map, MapOptions, MapStudy, Tally, Touchpoint, Walk, touchpoints};
+use journey_rehearsal::Compiled;
+use maud::{Markup, html};
+use parking_lot::Mutex;
+use tokio::task::spawn_blocking;
+
+use super::question::{Field, Question};
+use super::reading::Kept;
+use super::{MAP, heading, refused};
+use crate::app::App;
+use crate::fault::Fault;
+use crate::format::{count, share};
+use crate::graph::Detail;
+use crate::limits::{CASES_NAMED_MAX, DISCOVERED_ROWS_MAX, MAP_DRAWN_MAX};
+use crate::links;
+use crate::page::{Page, Section};
+use crate::prose::prose;
+use crate::visit::Visit;
+use crate::write::library::Library;
+
+const FIELDS: [Field; 4] = [
+    ("goal", "Goal", "purchase"),
+    ("case", "A case for each", "session_id"),
+    ("gap", "New case after", "30m"),
+    ("detail", "Tell apart by", "page"),
+];
+/// Paths and loops.
+const WALKS_SHOWN: usize = 10;
+/// Events of the picture before a slider was moved.
+const EVENTS_DRAWN: usize = 10;
+
+type Touchpoints = BTreeMap<String, BTreeSet<Touchpoint>>;
+
+#[derive(Debug, Default)]
+pub(super) struct State {
+    kept: Kept<Map>,
+    library: Library,
+    /// With the hashes of the documents that they are of: a slider must not compile them all.
+    heard: Mutex<(Vec<String>, Arc<Touchpoints>)>,
+}
+
+impl State {
+    async fn touchpoints(&self, app: &App) -> Result<Arc<Touchpoints>, Fault> {
+        let documents = self.library.all(&app.client).await?;
+        let hashes: Vec<String> = documents.iter().map(|it| it.hash.clone()).collect();
+        if self.heard.lock().0 != hashes {
+            let heard =
+                spawn_blocking(|| Some(touchpoints(&Compiled::of(documents).ok()?.catalog)));
+            let heard = heard.await.ok().flatten().unwrap_or_default();
+            *self.heard.lock() = (hashes, Arc::new(heard));
+        }
+        Ok(Arc::clone(&self.heard.lock().1))
+    }
+}
+
+/// It stays as it is: reading the archive takes seconds.
+pub(super) async fn show(state: Arc<State>, app: App, visit: Visit) -> Result<Page, Fault> {
+    let question = Question::of(&visit, &FIELDS);
+    let page = page(&state, &app, &visit, &question).await;
+    Ok(page.unwrap_or_else(|fault| refused(MAP, &question, &fault)))
+}
+
+async fn page(state: &State, app: &App, visit: &Visit, question: &Question) -> Result<Page, Fault> {
+    let study = MapStudy::new(MapOptions {
+        goal: question.text("goal"),
+        case: question.text("case"),
+        gap: question.span("gap")?,
+        detail: question.text("detail"),
+        by: None,
+        n_examples: CASES_NAMED_MAX,
+        n_walks: WALKS_SHOWN,
+        drafts: true,
+    });
+    let answer = state.kept.answer(app, question, study).await?;
+    let (map, workspace) = (&answer.report, question.workspace());
+    let slid =
+        |name, unmoved: usize, n_max| visit.asked(name).parse().unwrap_or(unmoved).min(n_max);
+    let n_events_max = map.steps.len().min(MAP_DRAWN_MAX.0);
+    let detail = Detail {
+        n_events: slid("events", EVENTS_DRAWN, n_events_max).max(1),
+        n_further: slid("paths", 0, MAP_DRAWN_MAX.1),
+    };
+    let heard = state.touchpoints(app).await?;
+    let picture = app.layouts.draw_lived(map, detail).await;
+    let main = html! {
+        (heading(MAP, workspace))
+        (question.form())
+        (answer.caveat())
+        @if map.cases == 0 { p { "The archive has no such events." } } @else {
+            (summary(map))
+            form.sliders {
+                (question.hidden())
+                (slider("events", "Rare events", (1, detail.n_events, n_events_max)))
+                (slider("paths", "Rare paths", (0, detail.n_further, MAP_DRAWN_MAX.1)))
+                button { "Draw" }
+            }
+            div #picture { (picture) }
+            (steps(map, &heard, workspace))
+            (transitions(map, workspace))
+            (walks(map, workspace))
+            (draft(map))
+        }
+    };
+    Ok(Page::new(Section::Discovery, "Discovery", main))
+}
+
+fn slider(name: &str, label: &str, (min, value, max): (usize, usize, usize)) -> Markup {
+    html! { label {
+        (label) input type="range" name=(name) min=(min) max=(max) value=(value) aria-label=(label);
+        output { (value) }
+    } }
+}
+
+fn summary(map: &Map) -> Markup {
+    html! {
+        div.cards {
+            div.card { b { (count(map.cases)) } "cases" }
+            div.card { b { (count(map.people.unwrap_or_default())) } "customers" }
+            div.card { b { (count(map.events)) } "events" }
+            @if let Some(goal) = &map.goal {
+                div.card { b { (share(map.reached, map.cases)) } "reached " (goal) }
+            }
+            div.card { b { (count(map.open)) } "may still go on" }
+        }
+        @if map.events_without_case > 0 {
+            p.warn { (count(map.events_without_case)) " events lack the property of a case: those of a customer are one." }
+        }
+        @if let Some(moment) = &map.moment_of_truth {
+            p { b { "Moment of truth" } " at " (prose(&moment.to_string())) "." }
+        }
+    }
+}
+
+/// A number of cases that opens to some of them.
+fn cases(tally: &Tally, label: &str, workspace: &str) -> Markup {
+    html! { td.n data-label=[(tally.cases > 0).then_some(label)] { @if tally.cases > 0 { details {
+        summary { (count(tally.cases)) }
+        ul { @for case in &tally.examples {
+            li { (links::customer(workspace, case.customer())) " " span.quiet { (case.key()) } }
+        } }
+    } } } }
+}
+
+fn caption(n_rows: usize) -> Markup {
+    html! { @if n_rows > DISCOVERED_ROWS_MAX {
+        caption { "The " (DISCOVERED_ROWS_MAX) " most frequent of " (n_rows) }
+    } }
+}
+
+fn steps(map: &Map, heard: &Touchpoints, workspace: &str) -> Markup {
+    let ended = if map.goal.is_some() {
+        "Gave up"
+    } else {
+        "Ended"
+    };
+    html! {
+        h2 { "Steps" }
+        div.scroll { table.stacked {
+            (caption(map.steps.len()))
+            thead { tr {
+                th { "Event" } th.n { "Cases" } th.n { "Events" }
+                @if map.goal.is_some() { th.n { "Reached the goal" } }
+                th.n { (ended) } th.n { "Failure next" } th.n { "Stay" } th { "Heard by" }
+            } }
+            tbody { @for step in map.steps.iter().take(DISCOVERED_ROWS_MAX) { tr {
+                th scope="row" { (step.name) }
+                (cases(&step.tally, "Cases", workspace))
+                td.n data-label="Events" { (count(step.events)) }
+                @if map.goal.is_some() {
+                    td.n data-label="Reached the goal" { (share(step.reached, step.tally.cases)) }
+                }
+                (cases(&step.gave_up, ended, workspace))
+                (cases(&step.failed, "Failure next", workspace))
+                td.n data-label="Stay" { (span(step.stay.median_ms)) }
+                td { @for it in heard.get(&step.name).into_iter().flatten().take(CASES_NAMED_MAX) { div {
+                    (links::journey(&it.journey))
+                    @if let Some(step) = &it.step { " at " (links::step(&it.journey, step)) }
+                } } }
+            } } }
+        } }
+    }
+}
+
+fn transitions(map: &Map, workspace: &str) -> Markup {
+    html! {
+        h2 { "What follows what" }
+        div.scroll { table.stacked {
+            (caption(map.transitions.len()))
+            thead { tr {
+                th { "Transition" } th.n { "Count" } th.n { "Cases" } th.n { "Median" } th.n { "Nine of ten" }
+            } }
+            tbody { @for it in map.transitions.iter().take(DISCOVERED_ROWS_MAX) { tr {
+                th scope="row" { (it.from) " → " (it.to) }
+                td.n data-label="Count" { (count(it.count)) }
+                (cases(&it.tally, "Cases", workspace))
+                td.n data-label="Median" { (span(it.wait.median_ms)) }
+                td.n data-label="Nine of ten" { (span(it.wait.p90_ms)) }
+            } } }
+        } }
+    }
+}
+
+fn walks(map: &Map, workspace: &str) -> Markup {
+    let row = |it: &Walk, steps: Markup| {
+        html! { tr {
+            th scope="row" { (steps) }
+            (cases(&it.tally, "Cases", workspace))
+            td.n data-label="Mean" { (span(it.mean_ms)) }
+        } }
+    };
+    let lists = [
+        ("Paths without their loops, and variants", &map.paths),
+        ("Paths to the goal", &map.paths_to_goal),
+    ];
+    let head =
+        |what: &str| html! { thead { tr { th { (what) } th.n { "Cases" } th.n { "Mean" } } } };
+    html! {
+        @for (title, paths) in lists.into_iter().filter(|(_, it)| !it.is_empty()) {
+            h2 { (title) }
+            div.scroll { table.stacked { (head("Path")) tbody { @for path in paths {
+                (row(&path.walk, html! { (walk(&path.walk.steps)) }))
+                @for it in path.variants.iter().filter(|it| it.steps != path.walk.steps) {
+                    (row(it, html! { span.quiet { "as " (walk(&it.steps)) } }))
+                }
+            } } } }
+        }
+        @if !map.loops.is_empty() {
+            h2 { "Loops" }
+            div.scroll { table.stacked { (head("Loop")) tbody { @for it in &map.loops {
+                (row(it, html! { (walk(&it.round())) }))
+            } } } }
+        }
+        @if map.shortfall > 0 {
+            p.quiet { "Rare paths and loops were forgotten: a count may be lower by " (count(map.shortfall)) "." }
+        }
+    }
+}
+
+fn draft(map: &Map) -> Markup {
+    html! { @if let Some(draft) = &map.draft {
+        h2 { "A draft" }
+        @match draft {
+            Ok(yaml) => {
+                p { "It follows the common path. Copy it to " a href="/console/write" { "Write" } " to try and publish it." }
+                pre { (yaml) }
+            }
+            Err(reason) => p { "There is none: " (prose(reason)) "." },
+        }
+    } }
+}

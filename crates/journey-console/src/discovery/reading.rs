@@ -1,0 +1,136 @@
+//! Reads the archive for a study, within bounds, and keeps the answer for a moment.
+
+use std::sync::Arc;
+
+use journey_client::wire::{DescribeArchiveRequest, DescribeArchiveResponse, ReadArchiveRequest};
+use journey_client::{event_from_archive, timestamp_to_wire, wire_to_timestamp};
+use journey_discovery::{Study, Survey};
+use journey_types::limits::OCCURRED_AHEAD_MAX;
+use maud::{Markup, html};
+use parking_lot::Mutex;
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::question::Question;
+use crate::app::App;
+use crate::fault::Fault;
+use crate::format::count;
+use crate::limits::{SURVEY_KEPT_FOR, SURVEY_PATIENCE, SURVEYED_EVENTS_MAX};
+
+/// What a study has found.
+#[derive(Debug)]
+pub(super) struct Answer<R> {
+    question: Question,
+    pub(super) report: R,
+    /// Where not all was read: how many events, of how many partitions that were begun, of how many.
+    cut: Option<(u64, usize, usize)>,
+}
+
+/// The latest answer.
+#[derive(Debug)]
+pub(super) struct Kept<R>(Arc<Mutex<Option<Arc<Answer<R>>>>>);
+
+impl<R> Default for Kept<R> {
+    fn default() -> Self {
+        Self(Arc::default())
+    }
+}
+
+impl<R: Send + Sync + 'static> Kept<R> {
+    pub(super) async fn answer<S: Study<Report = R> + Send + 'static>(
+        &self,
+        app: &App,
+        question: &Question,
+        study: S,
+    ) -> Result<Arc<Answer<R>>, Fault> {
+        // Also for what is kept: a token may have been revoked.
+        let workspace = question.workspace().to_owned();
+        let request = DescribeArchiveRequest { workspace };
+        let archive = app.client.describe_archive(request).await?;
+        let kept = self.0.lock().clone();
+        if let Some(kept) = kept.filter(|it| it.question == *question) {
+            return Ok(kept);
+        }
+        let seat = timeout(SURVEY_PATIENCE, Arc::clone(&app.surveys).acquire_owned()).await;
+        let Ok(Ok(seat)) = seat else {
+            return Err(Fault::unusable(
+                "The archive is being read for somebody else. Try again.",
+            ));
+        };
+        let mut survey = Survey::new(study, usize::MAX);
+        let cut = read(app, &archive, question, &mut survey).await?;
+        let report = spawn_blocking(move || (survey.finish(), seat).0).await;
+        let answer = Arc::new(Answer {
+            question: question.clone(),
+            report: report.map_err(unusable)?.map_err(unusable)?,
+            cut,
+        });
+        self.keep(&answer);
+        Ok(answer)
+    }
+
+    fn keep(&self, answer: &Arc<Answer<R>>) {
+        *self.0.lock() = Some(Arc::clone(answer));
+        let (kept, answer) = (Arc::clone(&self.0), Arc::downgrade(answer));
+        tokio::spawn(async move {
+            sleep(SURVEY_KEPT_FOR).await;
+            kept.lock().take_if(|it| Arc::as_ptr(it) == answer.as_ptr());
+        });
+    }
+}
+
+impl<R> Answer<R> {
+    /// Says so where it is of a part of the events.
+    pub(super) fn caveat(&self) -> Markup {
+        html! { @if let Some((n_events, n_begun, n_partitions)) = self.cut { p.warn {
+            "This is a sample: the first " (count(n_events)) " events, of " (n_begun) " of "
+            (n_partitions) " partitions. Choose a shorter time, or ask " code { "journeyctl discover" }
+            ", which reads all."
+        } } }
+    }
+}
+
+/// Partition by partition, so that a part is a fair sample of people.
+async fn read<S: Study>(
+    app: &App,
+    archive: &DescribeArchiveResponse,
+    question: &Question,
+    survey: &mut Survey<S>,
+) -> Result<Option<(u64, usize, usize)>, Fault> {
+    let now = wire_to_timestamp(&archive.now.unwrap_or_default());
+    let selection = question.selection(app, now).await?;
+    let since = selection.since.map(|it| it.minus(OCCURRED_AHEAD_MAX));
+    let (deadline, mut n_events) = (Instant::now() + SURVEY_PATIENCE, 0);
+    for (n_begun, partition) in (1..).zip(&archive.partitions) {
+        let mut request = ReadArchiveRequest {
+            workspace: question.workspace().to_owned(),
+            partition: partition.partition,
+            last_index: partition.last_index,
+            since: since.map(timestamp_to_wire),
+            ..Default::default()
+        };
+        loop {
+            if n_events >= SURVEYED_EVENTS_MAX || Instant::now() >= deadline {
+                return Ok(Some((n_events, n_begun, archive.partitions.len())));
+            }
+            let page = app.client.read_archive(request.clone()).await?;
+            for archived in page.events {
+                let event = event_from_archive(archived.event.unwrap_or_default());
+                let event = event.map_err(unusable)?;
+                if selection.takes(&event) {
+                    n_events += 1;
+                    survey.push(&event).map_err(unusable)?;
+                }
+            }
+            if page.is_last {
+                break;
+            }
+            request.after_index = page.next_index;
+        }
+    }
+    Ok(None)
+}
+
+fn unusable(error: impl ToString) -> Fault {
+    Fault::unusable(error.to_string())
+}

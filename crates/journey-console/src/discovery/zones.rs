@@ -1,0 +1,65 @@
+//! Heat maps: the zones of each page, by device.
+
+use std::sync::Arc;
+
+use journey_discovery::{HeatMap, ZoneStudy};
+use maud::{Markup, html};
+
+use super::question::Question;
+use super::reading::Kept;
+use super::{ZONES, heading, refused};
+use crate::app::App;
+use crate::fault::Fault;
+use crate::format::{count, share};
+use crate::limits::DISCOVERED_ROWS_MAX;
+use crate::page::{Page, Section};
+use crate::visit::Visit;
+
+pub(super) type State = Kept<Vec<HeatMap>>;
+
+pub(super) async fn show(kept: Arc<State>, app: App, visit: Visit) -> Result<Page, Fault> {
+    let question = Question::of(&visit, &[]);
+    let answer = match kept.answer(&app, &question, ZoneStudy::default()).await {
+        Ok(answer) => answer,
+        Err(fault) => return Ok(refused(ZONES, &question, &fault)),
+    };
+    let pages = &answer.report;
+    let main = html! {
+        (heading(ZONES, question.workspace()))
+        (question.form())
+        (answer.caveat())
+        @if pages.is_empty() {
+            p { "No exposure and no click has the property " code { "zone" } "." }
+        } @else {
+            p.quiet { "Of the people who saw a zone, how many clicked it. The stronger the colour, the more." }
+        }
+        @for page in pages.iter().take(DISCOVERED_ROWS_MAX) { (heat_map(page)) }
+        @if pages.len() > DISCOVERED_ROWS_MAX || pages.iter().any(|it| it.zones.len() > DISCOVERED_ROWS_MAX) {
+            p.quiet { code { "journeyctl discover zones" } " has the rarer pages and zones too." }
+        }
+    };
+    Ok(Page::new(Section::Discovery, "Heat maps", main))
+}
+
+fn heat_map(map: &HeatMap) -> Markup {
+    html! {
+        h2 { @if map.page.is_empty() { "Without a page" } @else { (map.page) } }
+        div.scroll { table.heat {
+            thead { tr {
+                th { "Zone" }
+                @for (device, n) in map.devices.iter().zip(&map.visitors) {
+                    th.n { (device) " (" (count(*n)) ")" }
+                }
+            } }
+            tbody { @for zone in map.zones.iter().take(DISCOVERED_ROWS_MAX) { tr {
+                th scope="row" { (zone.name) }
+                @for (cell, n_visitors) in zone.cells.iter().zip(&map.visitors) {
+                    td class={ "n heat" (map.heat(cell)) } { @if cell.saw > 0 {
+                        b { (share(cell.clicked, cell.saw)) " clicked" }
+                        small { (share(cell.saw, *n_visitors)) " saw it" }
+                    } }
+                }
+            } } }
+        } }
+    }
+}

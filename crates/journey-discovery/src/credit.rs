@@ -1,0 +1,174 @@
+//! Goals credited to the features and contents that people touched before.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use journey_types::{CustomerEvent, TimeSpan, Timestamp};
+use serde::Serialize;
+
+use crate::error::DiscoveryError;
+use crate::fields::{field, number};
+use crate::names::{Name, Names};
+use crate::sighting::{Seen, Sighting};
+use crate::survey::Study;
+
+/// Which of the things that somebody touched gets her goal.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CreditRule {
+    /// The last.
+    Last,
+    /// The first.
+    First,
+    /// Each an equal part.
+    Even,
+}
+
+/// Finds the [`Credit`] of each of some fields.
+#[derive(Debug)]
+pub struct CreditStudy {
+    goal: String,
+    value: Option<String>,
+    rule: CreditRule,
+    within: TimeSpan,
+    /// Each field with its values; [`Name::NONE`] has the goals of who touched none.
+    fields: Vec<(String, BTreeMap<Name, Credited>)>,
+    all: Credited,
+}
+
+/// Who gets the goals.
+#[derive(Debug, Clone, Serialize)]
+pub struct Credit {
+    /// The rule, in words.
+    pub rule: String,
+    /// How often the goal was reached.
+    pub goals: f64,
+    /// What that was worth.
+    pub value: f64,
+    /// By field, most goals first. The rows of each field add up to all goals.
+    pub rows: Vec<Credited>,
+}
+
+/// One feature or content.
+#[derive(Debug, Clone, Default, PartialEq, Serialize)]
+pub struct Credited {
+    /// The field that names it.
+    pub field: String,
+    /// Its name; `None` for the goals that nothing is credited with.
+    pub name: Option<String>,
+    /// People who touched it.
+    pub people: u64,
+    /// How often.
+    pub touches: u64,
+    /// Its part of the goals.
+    pub goals: f64,
+    /// Its part of their value.
+    pub value: f64,
+}
+
+const GOAL: Name = Name(1);
+
+impl CreditStudy {
+    /// Credits the event `goal`, worth its property `value`, to the values of these fields.
+    #[must_use]
+    pub fn new(
+        (goal, value): (String, Option<String>),
+        fields: Vec<String>,
+        rule: CreditRule,
+        within: TimeSpan,
+    ) -> Self {
+        Self {
+            goal,
+            value,
+            rule,
+            within,
+            fields: fields.into_iter().map(|it| (it, BTreeMap::new())).collect(),
+            all: Credited::default(),
+        }
+    }
+}
+
+impl Study for CreditStudy {
+    type Report = Credit;
+
+    fn look_at(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
+        let labels = self.fields.iter();
+        let labels: Box<[Name]> = labels.map(|it| names.learn(&field(event, &it.0))).collect();
+        let is_goal = event.name.as_str() == self.goal;
+        let value = self.value.as_ref().and_then(|it| number(event, it));
+        (is_goal || labels.iter().any(|it| *it != Name::NONE)).then(|| Seen {
+            step: if is_goal { GOAL } else { Name::NONE },
+            mark: value.unwrap_or(0.0).to_bits(),
+            labels,
+            ..Seen::default()
+        })
+    }
+
+    fn take(&mut self, person: &[Sighting], _: &Names, _: Timestamp) -> Result<(), DiscoveryError> {
+        for (field_idx, (_, rows)) in self.fields.iter_mut().enumerate() {
+            let (mut touched, mut touches) = (BTreeSet::new(), Vec::new());
+            for Sighting { seen, at, .. } in person {
+                let name = seen.labels[field_idx];
+                if name != Name::NONE {
+                    let row = rows.entry(name).or_default();
+                    row.touches += 1;
+                    row.people += u64::from(touched.insert(name));
+                    touches.push((name, *at));
+                }
+                if seen.step != GOAL {
+                    continue;
+                }
+                let recent = touches.drain(..).filter(|it| at.since(it.1) <= self.within);
+                let mut recent = recent.map(|it| it.0);
+                let mut credited: BTreeSet<Name> = match self.rule {
+                    CreditRule::Last => recent.next_back().into_iter().collect(),
+                    CreditRule::First => recent.next().into_iter().collect(),
+                    CreditRule::Even => recent.collect(),
+                };
+                if credited.is_empty() {
+                    credited.insert(Name::NONE);
+                }
+                for name in &credited {
+                    let row = rows.entry(*name).or_default();
+                    row.goals += 1.0 / credited.len() as f64;
+                    row.value += f64::from_bits(seen.mark) / credited.len() as f64;
+                }
+            }
+        }
+        for goal in person.iter().filter(|it| it.seen.step == GOAL) {
+            self.all.goals += 1.0;
+            self.all.value += f64::from_bits(goal.seen.mark);
+        }
+        Ok(())
+    }
+
+    fn report(self, names: &Names) -> Credit {
+        let whom = match self.rule {
+            CreditRule::Last => "to the last",
+            CreditRule::First => "to the first",
+            CreditRule::Even => "in equal parts to all",
+        };
+        let mut all = Vec::new();
+        for (field, rows) in self.fields {
+            let rows = rows.into_iter().map(|(name, row)| Credited {
+                field: field.clone(),
+                name: (name != Name::NONE).then(|| names.text(name).to_owned()),
+                ..row
+            });
+            let mut rows: Vec<Credited> = rows.collect();
+            rows.sort_by(|a, b| {
+                b.goals
+                    .total_cmp(&a.goals)
+                    .then_with(|| a.name.cmp(&b.name))
+            });
+            all.extend(rows);
+        }
+        Credit {
+            rule: format!(
+                "each `{}` goes {whom} that the person touched within {} before it, and since her last one",
+                self.goal, self.within
+            ),
+            goals: self.all.goals,
+            value: self.all.value,
+            rows: all,
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! The sums behind a map. Each case adds its part, so those of any two sets of people add up to
+//! those of both.
+
+use std::collections::BTreeMap;
+
+use journey_types::TimeSpan;
+
+use crate::chance::Share;
+use crate::frequent::{Frequent, Passage};
+use crate::limits::{KINDS_MAX, LEAD_STEPS_MAX, LOOP_STEPS_MAX, WALK_STEPS_MAX};
+use crate::names::Name;
+use crate::sighting::Sighting;
+use crate::tally::Tally;
+use crate::waits::Waits;
+
+#[derive(Debug, Default)]
+pub(crate) struct Sums {
+    /// How long each case took.
+    pub(crate) cases: Waits,
+    pub(crate) n_reached: u64,
+    pub(crate) n_open: u64,
+    /// Events of cases without a key.
+    pub(crate) n_keyless: u64,
+    pub(crate) steps: BTreeMap<Name, StepSums>,
+    pub(crate) transitions: BTreeMap<(Name, Name), TransitionSums>,
+    /// From the first visit of one step to the first of a later one; kept for drafts.
+    pub(crate) leads: BTreeMap<(Name, Name), Lead>,
+    pub(crate) paths: Frequent,
+    pub(crate) variants: Frequent,
+    pub(crate) loops: Frequent,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct StepSums {
+    pub(crate) n_events: u64,
+    pub(crate) tally: Tally,
+    pub(crate) n_began: u64,
+    pub(crate) n_ended: u64,
+    pub(crate) n_reached: u64,
+    /// Cases that came by, and are over without the goal.
+    pub(crate) n_lost: u64,
+    pub(crate) gave_up: Tally,
+    /// A failure came next.
+    pub(crate) failed: Tally,
+    /// Thousandths of the way to the goal at which it was first visited, of all that reached it.
+    pub(crate) places: u64,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct TransitionSums {
+    pub(crate) tally: Tally,
+    pub(crate) waits: Waits,
+    /// Of the cases that left their first visit this way and are over, those that reached the goal.
+    pub(crate) outcome: Share,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Lead {
+    /// Of the cases that reached the goal.
+    pub(crate) waits: Waits,
+    pub(crate) n_lost: u64,
+}
+
+impl Sums {
+    /// Adds a case of at least one event.
+    pub(crate) fn count(&mut self, events: &[Sighting], passage: &Passage, keeps_leads: bool) {
+        let (case, n_examples) = (&passage.case, passage.n_examples);
+        let is_lost = !passage.has_reached && !passage.is_open;
+        let mut first_visits = Vec::new();
+        for (event_idx, event) in events.iter().enumerate() {
+            let step = self.steps.entry(event.seen.step).or_default();
+            step.n_events += 1;
+            step.n_began += u64::from(event_idx == 0);
+            let is_first = step.tally.count(case, n_examples);
+            if is_first && passage.has_reached {
+                step.n_reached += 1;
+                step.places += (1_000 * event_idx / events.len()) as u64;
+            }
+            step.n_lost += u64::from(is_first && is_lost);
+            if is_first && keeps_leads && first_visits.len() < LEAD_STEPS_MAX {
+                first_visits.push(event);
+            }
+            let Some(next) = events.get(event_idx + 1) else {
+                step.n_ended += 1;
+                if is_lost {
+                    step.gave_up.count(case, n_examples);
+                }
+                break;
+            };
+            if next.seen.mark != 0 {
+                step.failed.count(case, n_examples);
+            }
+            let transition = self.transitions.entry((event.seen.step, next.seen.step));
+            let transition = transition.or_default();
+            transition.tally.count(case, n_examples);
+            transition.waits.record(next.at.since(event.at));
+            if is_first && !passage.is_open {
+                transition.outcome.count(passage.has_reached);
+            }
+        }
+        let took = events[events.len() - 1].at.since(events[0].at);
+        self.cases.record(took);
+        self.n_reached += u64::from(passage.has_reached);
+        self.n_open += u64::from(passage.is_open);
+        self.n_keyless += events.len() as u64 * u64::from(events[0].case == Name::NONE);
+        self.count_walks(events, took, passage);
+        if !passage.is_open {
+            self.count_leads(&first_visits, passage.has_reached);
+        }
+    }
+
+    fn count_walks(&mut self, events: &[Sighting], took: TimeSpan, passage: &Passage) {
+        let steps: Vec<Name> = events.iter().map(|it| it.seen.step).collect();
+        let mut round = Vec::new();
+        let path = without_loops(&steps, |body, (from_idx, to_idx)| {
+            if body.len() <= LOOP_STEPS_MAX {
+                // It is one loop wherever it was entered.
+                let least_idx = (0..body.len()).min_by_key(|idx| body[*idx]);
+                body.clone_into(&mut round);
+                round.rotate_left(least_idx.unwrap_or(0));
+                let took = events[to_idx].at.since(events[from_idx].at);
+                self.loops.count(&round, took, passage);
+            }
+        });
+        self.paths.count(&path, took, passage);
+        if steps.len() <= WALK_STEPS_MAX {
+            self.variants.count(&steps, took, passage);
+        }
+    }
+
+    fn count_leads(&mut self, first_visits: &[&Sighting], has_reached: bool) {
+        for (visit_idx, visit) in first_visits.iter().enumerate() {
+            for later in &first_visits[visit_idx + 1..] {
+                let pair = (visit.seen.step, later.seen.step);
+                // The pairs of a common path have come long before.
+                if self.leads.len() >= KINDS_MAX && !self.leads.contains_key(&pair) {
+                    continue;
+                }
+                let lead = self.leads.entry(pair).or_default();
+                match has_reached {
+                    true => lead.waits.record(later.at.since(visit.at)),
+                    false => lead.n_lost += 1,
+                }
+            }
+        }
+    }
+
+    /// Adds those of other cases.
+    pub(crate) fn add(&mut self, other: &Self, n_examples: usize) {
+        self.cases.add(&other.cases);
+        self.n_reached += other.n_reached;
+        self.n_open += other.n_open;
+        self.n_keyless += other.n_keyless;
+        for (name, theirs) in &other.steps {
+            let ours = self.steps.entry(*name).or_default();
+            ours.n_events += theirs.n_events;
+            ours.n_began += theirs.n_began;
+            ours.n_ended += theirs.n_ended;
+            ours.n_reached += theirs.n_reached;
+            ours.n_lost += theirs.n_lost;
+            ours.places += theirs.places;
+            ours.tally.add(&theirs.tally, n_examples);
+            ours.gave_up.add(&theirs.gave_up, n_examples);
+            ours.failed.add(&theirs.failed, n_examples);
+        }
+        for (pair, theirs) in &other.transitions {
+            let ours = self.transitions.entry(*pair).or_default();
+            ours.tally.add(&theirs.tally, n_examples);
+            ours.waits.add(&theirs.waits);
+            ours.outcome.add(theirs.outcome);
+        }
+        for (pair, theirs) in &other.leads {
+            let ours = self.leads.entry(*pair).or_default();
+            ours.waits.add(&theirs.waits);
+            ours.n_lost += theirs.n_lost;
+        }
+        self.paths.add(&other.paths, n_examples);
+        self.variants.add(&other.variants, n_examples);
+        self.loops.add(&other.loops, n_examples);
+    }
+}
+
+/// Cuts out whatever leads back to a step. `cut` gets each loop with where it began and ended.
+pub(super) fn without_loops(
+    steps: &[Name],
+    mut cut: impl FnMut(&[Name], (usize, usize)),
+) -> Vec<Name> {
+    let (mut path, mut visited_at) = (Vec::new(), Vec::new());
+    for (step_idx, step) in steps.iter().enumerate() {
+        if let Some(back) = path.iter().rposition(|it| it == step) {
+            cut(&path[back..], (visited_at[back], step_idx));
+            path.truncate(back);
+            visited_at.truncate(back);
+        }
+        if path.len() < WALK_STEPS_MAX {
+            path.push(*step);
+            visited_at.push(step_idx);
+        }
+    }
+    path
+}

@@ -1,0 +1,81 @@
+//! Which events are looked at.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::str::FromStr;
+
+use journey_types::{CustomerEvent, Timestamp, nfc};
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::fields::field;
+
+/// All events, unless something is set.
+#[derive(Debug, Clone, Default)]
+pub struct Selection {
+    /// Those that occurred then or later.
+    pub since: Option<Timestamp>,
+    /// Those that occurred before.
+    pub until: Option<Timestamp>,
+    /// Those of these customers.
+    pub members: Option<Members>,
+    /// By field, the values of which it must have one, and those that it must not have.
+    fields: BTreeMap<String, [BTreeSet<String>; 2]>,
+}
+
+/// `channel=web` or `name!=identify`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Condition {
+    field: String,
+    is_negated: bool,
+    value: String,
+}
+
+/// Customers, eight bytes each.
+#[derive(Debug, Clone, Default)]
+pub struct Members(BTreeSet<u64>);
+
+impl Selection {
+    /// Adds a condition. Of several values for one field any will do.
+    pub fn require(&mut self, condition: Condition) {
+        let values = self.fields.entry(condition.field).or_default();
+        values[usize::from(condition.is_negated)].insert(condition.value);
+    }
+
+    /// Whether an event is among them.
+    #[must_use]
+    pub fn takes(&self, event: &CustomerEvent) -> bool {
+        let id = event.customer.customer.as_str().as_bytes();
+        self.since.is_none_or(|since| event.occurred_at >= since)
+            && self.until.is_none_or(|until| event.occurred_at < until)
+            && (self.members.as_ref()).is_none_or(|it| it.0.contains(&xxh3_64(id)))
+            && self.fields.iter().all(|(name, [wanted, unwanted])| {
+                let value = field(event, name);
+                (wanted.is_empty() || wanted.contains(&*value)) && !unwanted.contains(&*value)
+            })
+    }
+}
+
+impl Members {
+    /// Adds one.
+    pub fn insert(&mut self, customer_id: &str) {
+        self.0.insert(xxh3_64(customer_id.as_bytes()));
+    }
+}
+
+impl FromStr for Condition {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        const FORM: &str = "write FIELD=VALUE or FIELD!=VALUE, such as channel=web";
+        let text = nfc(text);
+        let (name, value) = text.split_once('=').ok_or(FORM)?;
+        let field = name.strip_suffix('!').unwrap_or(name).trim();
+        if field.is_empty() || value.starts_with('=') {
+            return Err(FORM);
+        }
+        Ok(Self {
+            field: field.to_owned(),
+            is_negated: name.ends_with('!'),
+            value: value.trim().to_owned(),
+        })
+    }
+}

@@ -1,0 +1,134 @@
+//! The little that is kept of an event until its person's turn comes.
+
+use std::io::{self, Read, Write};
+
+use journey_event_files::Sortable;
+use journey_types::{CustomerEvent, Timestamp};
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
+
+use crate::names::Name;
+
+/// What a study keeps of an event.
+#[derive(Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Seen {
+    pub(crate) step: Name,
+    /// A flag, or the bits of a number.
+    pub(crate) mark: u64,
+    pub(crate) labels: Box<[Name]>,
+    /// Whose it is, where cases are named.
+    pub(crate) whose: Box<str>,
+    /// Tells the cases of one person apart.
+    pub(crate) case: Name,
+}
+
+/// That with its place; the fields stand in the order by which it is sorted.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Sighting {
+    /// Those that are equal in it are looked at together.
+    pub(crate) turn: u64,
+    pub(crate) case: Name,
+    pub(crate) at: Timestamp,
+    /// The number that its id ends in.
+    counter: u64,
+    n_read: u64,
+    pub(crate) person: u64,
+    /// The same for a repeat.
+    pub(crate) fingerprint: u64,
+    pub(crate) seen: Seen,
+}
+
+/// What the allocator takes for a small block.
+const BLOCK_SIZE_BYTES: usize = 16;
+
+impl Sighting {
+    pub(crate) fn of(event: &CustomerEvent, seen: Seen, n_read: u64) -> Self {
+        let person = person_of(event);
+        let source = xxh3_64_with_seed(event.source.as_str().as_bytes(), person);
+        Self {
+            turn: person,
+            case: seen.case,
+            at: event.occurred_at,
+            counter: counter_of(event.id.as_str()),
+            n_read,
+            person,
+            fingerprint: xxh3_64_with_seed(event.id.as_str().as_bytes(), source),
+            seen,
+        }
+    }
+}
+
+pub(crate) fn person_of(event: &CustomerEvent) -> u64 {
+    let workspace = xxh3_64(event.customer.workspace.as_str().as_bytes());
+    xxh3_64_with_seed(event.customer.customer.as_str().as_bytes(), workspace)
+}
+
+/// The 7 of `7`, `e7` and `order-7`. Digits at the end of a UUID or a hash count nothing.
+fn counter_of(id: &str) -> u64 {
+    const DRAWN_LETTERS_MIN: usize = 12;
+    let is_uuid = id.len() == 36 && id.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
+    let mut words = id.rsplit(|letter: char| !letter.is_alphanumeric());
+    let word = words.next().unwrap_or(id);
+    let digits = word.trim_start_matches(char::is_alphabetic);
+    let is_drawn = is_uuid || digits.len() < word.len() && word.len() >= DRAWN_LETTERS_MIN;
+    digits.parse().ok().filter(|_| !is_drawn).unwrap_or(0)
+}
+
+impl Sortable for Sighting {
+    fn size_bytes(&self) -> usize {
+        let Seen { labels, whose, .. } = &self.seen;
+        size_of::<Self>() + BLOCK_SIZE_BYTES + size_of_val(&**labels) + whose.len()
+    }
+
+    fn write(&self, out: &mut impl Write) -> io::Result<()> {
+        let seen = &self.seen;
+        let words = [
+            self.turn,
+            self.case.0,
+            self.at.unix_ms().cast_unsigned(),
+            self.counter,
+            self.n_read,
+            self.person,
+            self.fingerprint,
+            seen.step.0,
+            seen.mark,
+            seen.labels.len() as u64,
+            seen.whose.len() as u64,
+        ];
+        out.write_all(words.map(u64::to_le_bytes).as_flattened())?;
+        for label in &seen.labels {
+            out.write_all(&label.0.to_le_bytes())?;
+        }
+        out.write_all(seen.whose.as_bytes())
+    }
+
+    fn read(run: &mut impl Read) -> io::Result<Self> {
+        let [turn, case, at, counter, n_read, person, fingerprint] = words(run)?;
+        let [step, mark, n_labels, whose_size_bytes] = words(run)?;
+        let labels = (0..n_labels).map(|_| words(run).map(|[label]| Name(label)));
+        let labels = labels.collect::<io::Result<_>>()?;
+        let mut whose = vec![0; usize::try_from(whose_size_bytes).map_err(io::Error::other)?];
+        run.read_exact(&mut whose)?;
+        Ok(Self {
+            turn,
+            case: Name(case),
+            at: Timestamp::from_unix_ms(at.cast_signed()),
+            counter,
+            n_read,
+            person,
+            fingerprint,
+            seen: Seen {
+                step: Name(step),
+                mark,
+                labels,
+                whose: String::from_utf8(whose).map_err(io::Error::other)?.into(),
+                case: Name(case),
+            },
+        })
+    }
+}
+
+fn words<const N: usize>(run: &mut impl Read) -> io::Result<[u64; N]> {
+    let mut words = [[0; 8]; N];
+    run.read_exact(words.as_flattened_mut())?;
+    Ok(words.map(u64::from_le_bytes))
+}

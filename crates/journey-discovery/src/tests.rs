@@ -1,0 +1,64 @@
+//! Studies of made-up events.
+
+mod aggregates;
+mod changes;
+mod map;
+
+use journey_types::{CustomerEvent, CustomerKey, Timestamp, Value, WorkspaceId};
+
+use crate::{Study, Survey};
+
+/// A Monday.
+const START_S: i64 = 1_767_571_200;
+
+fn at(second: i64) -> Timestamp {
+    Timestamp::from_unix_ms((START_S + second) * 1_000)
+}
+
+fn event(customer: &str, id: usize, name: &str, second: i64) -> CustomerEvent {
+    CustomerEvent {
+        customer: CustomerKey {
+            workspace: WorkspaceId::default_workspace(),
+            customer: customer.parse().unwrap(),
+        },
+        source: "test".parse().unwrap(),
+        id: format!("e{id}").parse().unwrap(),
+        name: name.parse().unwrap(),
+        occurred_at: at(second),
+        channel: None,
+        device: None,
+        properties: Default::default(),
+    }
+}
+
+/// What somebody did, a minute apart: `view cart,size=L buy`.
+fn did(customer: &str, script: &str) -> Vec<CustomerEvent> {
+    let events = script.split(' ').enumerate().map(|(id, words)| {
+        let mut words = words.split(',');
+        let second = 60 * i64::try_from(id).unwrap();
+        let mut event = event(customer, id, words.next().unwrap(), second);
+        for (name, value) in words.filter_map(|it| it.split_once('=')) {
+            event.properties.insert(name.to_owned(), Value::text(value));
+        }
+        event
+    });
+    events.collect()
+}
+
+/// So many people for each script.
+fn crowd(scripts: &[(usize, &str)]) -> Vec<CustomerEvent> {
+    let people = scripts
+        .iter()
+        .flat_map(|(n, script)| std::iter::repeat_n(script, *n));
+    let people = people.enumerate();
+    people
+        .flat_map(|(n, script)| did(&format!("c{n}"), script))
+        .collect()
+}
+
+/// With so little memory that events are laid aside.
+fn survey<S: Study>(study: S, events: &[CustomerEvent]) -> S::Report {
+    let mut survey = Survey::new(study, 32 * 1024);
+    events.iter().for_each(|it| survey.push(it).unwrap());
+    survey.finish().unwrap()
+}

@@ -1,0 +1,140 @@
+//! A shop that is watched: quiet, and with something planted.
+
+use journey_types::{CustomerEvent, Value};
+use rand::rngs::SmallRng;
+use rand::{Rng as _, SeedableRng as _};
+
+use super::{at, event};
+use crate::limits::SORT_SIZE_BYTES_MAX;
+use crate::{Alert, ChangeKind, ChangeStudy, Evidence, Survey, Watch};
+
+const HOUR: i64 = 3_600;
+const DAY: i64 = 24 * HOUR;
+/// In the third afternoon, within a slot.
+const PLANTED: i64 = 2 * DAY + 14 * HOUR + 190;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Trouble {
+    None,
+    Fails,
+    AnswersWithErrors,
+    Slow,
+    Silent,
+}
+
+/// Some 200 visits an hour by day, a tenth of that at night, half as many again at weekends. At night
+/// people browse more and buy less, and each day has a mood of its own.
+fn shop(seed: u64, until: i64, trouble: Trouble) -> Vec<CustomerEvent> {
+    let mut random = SmallRng::seed_from_u64(seed);
+    let moods: Vec<f64> = (0..=until / DAY)
+        .map(|_| random.random_range(0.85..1.15))
+        .collect();
+    let (mut events, mut arrival) = (Vec::new(), 0);
+    while arrival < until {
+        let is_night = !(7..23).contains(&(arrival % DAY / HOUR));
+        let apart = if is_night { 360 } else { 36 } * 2 / (2 + i64::from(arrival / DAY % 7 >= 5));
+        let mood =
+            moods[usize::try_from(arrival / DAY).unwrap()] * if is_night { 0.5 } else { 1.0 };
+        let customer = format!("c{}", random.random_range(0..200_000));
+        let (mut step, mut second) = ("home", arrival);
+        while !step.is_empty() && second < until {
+            let planted = if second >= PLANTED {
+                trouble
+            } else {
+                Trouble::None
+            };
+            let mut next = event(&customer, events.len(), step, second);
+            if step == "pay" && planted == Trouble::AnswersWithErrors {
+                next.properties.insert("status".to_owned(), Value::Int(503));
+            }
+            events.push(next);
+            let is_slow = step == "pay" && planted == Trouble::Slow;
+            second += random.random_range(3..40) * if is_slow { 6 } else { 1 };
+            step = match (step, random.random_range(0.0..1.0)) {
+                ("home", ..0.8) => "product",
+                ("product", draw) if draw < 0.6 * mood => "cart",
+                ("product", 0.85..) => "product",
+                ("cart", ..0.8) | ("pay_failed", ..0.5) => "pay",
+                ("pay", _) if planted == Trouble::Silent => "",
+                ("pay", ..0.8) if planted == Trouble::Fails => "pay_failed",
+                ("pay", ..0.03) => "pay_failed",
+                ("pay", ..0.95) => "purchase",
+                _ => "",
+            };
+        }
+        arrival += random.random_range(0..=apart);
+    }
+    events.sort_by_key(|it| it.occurred_at);
+    events
+}
+
+fn alerts(events: &[CustomerEvent]) -> Vec<Alert> {
+    let mut survey = Survey::new(ChangeStudy::default(), SORT_SIZE_BYTES_MAX);
+    events.iter().for_each(|it| survey.push(it).unwrap());
+    survey.finish().unwrap().all().to_vec()
+}
+
+#[test]
+fn what_is_planted_is_told_within_fifteen_minutes() {
+    for (trouble, kind, step) in [
+        (Trouble::Fails, ChangeKind::Failure, "pay"),
+        (Trouble::AnswersWithErrors, ChangeKind::Failure, "cart"),
+        (Trouble::Slow, ChangeKind::Wait, "pay"),
+        (Trouble::Silent, ChangeKind::Stall, "pay"),
+    ] {
+        let alerts = alerts(&shop(1, PLANTED + HOUR, trouble));
+        let [Alert { since, change, .. }] = &alerts[..] else {
+            panic!("{alerts:#?}");
+        };
+        let took_s = since.since(at(PLANTED)).ms() / 1_000;
+        println!("{kind:?}: told after {took_s} s: {}", change.text);
+        assert_eq!((change.kind, &*change.step), (kind, step));
+        assert!((0..=15 * 60).contains(&took_s), "{alerts:#?}");
+    }
+}
+
+#[test]
+#[expect(
+    clippy::disallowed_methods,
+    reason = "tests are configured by the environment"
+)]
+fn four_quiet_weeks_raise_at_most_one_alarm() {
+    let n_shops = if std::env::var("RUN_SLOW_TESTS").is_ok_and(|it| it == "1") {
+        10
+    } else {
+        1
+    };
+    for seed in 0..n_shops {
+        let events = shop(seed, 29 * DAY, Trouble::None);
+        let alerts = alerts(&events);
+        println!("alarms in {} events: {alerts:?}", events.len());
+        assert!(alerts.len() <= 1, "{alerts:#?}");
+    }
+}
+
+#[test]
+fn one_person_who_fails_again_and_again_is_no_change() {
+    let mut events = shop(2, PLANTED + HOUR, Trouble::None);
+    for (id, second) in (PLANTED..PLANTED + HOUR).enumerate() {
+        events.push(event("robot", id, ["pay", "pay_failed"][id % 2], second));
+    }
+    assert_eq!(alerts(&events), []);
+}
+
+#[test]
+fn partitions_add_up_to_what_one_watch_sees() {
+    let (events, now) = (shop(3, PLANTED + 900, Trouble::Fails), at(PLANTED + 900));
+    let mut watches = [(); 5].map(|()| Watch::new(100_000));
+    for event in &events {
+        let last_digit = event.customer.customer.as_str().bytes().last().unwrap();
+        watches[usize::from(last_digit % 4)].take(event, event.occurred_at);
+        watches[4].take(event, event.occurred_at);
+    }
+    let mut added = Evidence::default();
+    for watch in &mut watches[..4] {
+        let sent = serde_json::to_vec(&watch.evidence(now)).unwrap();
+        added.add(serde_json::from_slice(&sent).unwrap());
+    }
+    assert_eq!(added.changes(now).len(), 1);
+    assert_eq!(added.changes(now), watches[4].evidence(now).changes(now));
+}
