@@ -99,12 +99,22 @@ pub(crate) struct RunArguments {
     /// Seconds of measuring the floor before the scenario; 0 leaves it out.
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u32).range(0..=600))]
     pub(crate) floor_seconds: u32,
+    /// First have a peer do the same work on this machine, and tell the ratio.
+    #[arg(long, value_enum, value_name = "PEER")]
+    pub(crate) beside: Option<Peer>,
     /// Also write the result as one HTML file with plots.
     #[arg(long)]
     pub(crate) report: Option<PathBuf>,
     /// How to print the result.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Text)]
     pub(crate) output: OutputFormat,
+}
+
+/// What a team would build instead.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Peer {
+    /// Tables and pollers in a PostgreSQL that is started for the run; it must be installed.
+    Postgres,
 }
 
 impl RunArguments {

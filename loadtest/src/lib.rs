@@ -7,6 +7,7 @@
 //! ```text
 //!   scenario.toml ──► phases × connections ──► node ──► acks ──► ledger ──► latencies by phase and second
 //!                          └──► floor (same service, one file, group fsync) ──► share of floor
+//!                          └──► peer (the same work in PostgreSQL) ──► ratio
 //!   node: counts, instances, history, metrics ┐
 //!   own worker: effects by id ────────────────┴──► sums proven or not ──► report (text, JSON, HTML)
 //! ```
@@ -26,6 +27,7 @@ mod limits;
 mod measure;
 mod node;
 mod nodes;
+mod peer;
 mod phase_runner;
 mod progress;
 mod prove;

@@ -18,6 +18,8 @@ use crate::scenario::{Extent, PhaseKind, Rate, Scenario};
 use crate::schedule::{LoopKind, Segment};
 use crate::traffic::{EventGenerator, Run};
 
+pub(crate) use storm::Storm;
+
 /// What a phase took.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PhaseSpan {
@@ -28,8 +30,7 @@ pub(crate) struct PhaseSpan {
     pub(crate) first_ack: Option<Duration>,
     /// How long the node took to end.
     pub(crate) ending: Option<Duration>,
-    /// Timers that fired in a storm.
-    pub(crate) n_fired: Option<u64>,
+    pub(crate) storm: Option<Storm>,
 }
 
 /// Everything the phases work with.

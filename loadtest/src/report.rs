@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::latency::Latency;
+use crate::peer::PeerFigures;
 use crate::sampler::Sample;
 use crate::sums::Proof;
 
@@ -50,6 +51,12 @@ pub(crate) struct Report {
     /// What that one node did.
     #[serde(default)]
     pub(crate) one_node: Option<OneNode>,
+    /// What the peer made of the same work in the same run.
+    #[serde(default)]
+    pub(crate) peer: Option<PeerFigures>,
+    /// Events per second as a multiple of the peer's.
+    #[serde(default)]
+    pub(crate) peer_ratio: Option<f64>,
     /// Acknowledged events of that phase.
     pub(crate) events: u64,
     pub(crate) events_per_second: f64,
@@ -165,7 +172,8 @@ pub(crate) struct OneNode {
     pub(crate) phases: Vec<PhaseReport>,
 }
 
-/// Upper bounds of buckets in milliseconds.
+/// Upper bounds in milliseconds: of the buckets that the node counts in, or in a storm of the
+/// harness's own looks.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Lateness {
     pub(crate) p50: f64,
@@ -215,6 +223,16 @@ impl Report {
             phases: one_node.phases,
         });
         self
+    }
+
+    /// Lays what the peer did beside this.
+    pub(crate) fn beside_peer(self, peer: PeerFigures) -> Self {
+        let theirs = peer.events_per_second;
+        Self {
+            peer_ratio: (theirs > 0.0).then(|| self.events_per_second / theirs),
+            peer: Some(peer),
+            ..self
+        }
     }
 
     /// Sums that do not hold.

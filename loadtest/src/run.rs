@@ -8,8 +8,8 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use clap::Parser as _;
 
-use crate::arguments::{Arguments, Command, FloorArguments, OutputFormat, RunArguments};
-use crate::{compare, floor, launch, measure, report, scenario, suite};
+use crate::arguments::{Arguments, Command, FloorArguments, OutputFormat, Peer, RunArguments};
+use crate::{compare, floor, launch, measure, peer, report, scenario, suite};
 
 /// Seconds of measuring where only the floor is asked for.
 const FLOOR_SECONDS: u32 = 10;
@@ -90,7 +90,14 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
 async fn run_scenario(program_prefix: &[OsString], arguments: &RunArguments) -> anyhow::Result<()> {
     let mut scenario = scenario::load(&arguments.scenario)?;
     arguments.changes.apply(&mut scenario)?;
-    let found = measure::measure(program_prefix, arguments, &scenario).await?;
+    let peer = match arguments.beside {
+        Some(Peer::Postgres) => Some(tokio::task::block_in_place(|| peer::measure(&scenario))?),
+        None => None,
+    };
+    let mut found = measure::measure(program_prefix, arguments, &scenario).await?;
+    if let Some(peer) = peer {
+        found = found.beside_peer(peer);
+    }
     if let Some(path) = &arguments.report {
         std::fs::write(path, report::html(&found))
             .with_context(|| format!("writing {}", path.display()))?;

@@ -122,7 +122,7 @@ impl SampleSources {
         let second = self.ledger.take_second();
         let seconds = (at_s - last.at_s).max(1e-3);
         let process_ids = self.process_ids.lock().clone();
-        let processes = together(&process_ids);
+        let processes = ProcessFigures::together(&process_ids);
         if process_ids != last.process_ids {
             last.cpu_seconds = None;
         }
@@ -182,20 +182,6 @@ impl SampleSources {
         let walk = move || data_dirs.iter().map(|dir| disk_bytes(dir)).sum();
         tokio::task::spawn_blocking(walk).await.ok()
     }
-}
-
-/// Figures of several processes added up; `None` where one does not tell.
-fn together(ids: &[u32]) -> Option<ProcessFigures> {
-    let all = ids.iter().map(|id| ProcessFigures::of(*id));
-    all.reduce(|sum, one| {
-        let (sum, one) = (sum?, one?);
-        Some(ProcessFigures {
-            cpu_seconds: sum.cpu_seconds + one.cpu_seconds,
-            resident_bytes: sum.resident_bytes + one.resident_bytes,
-            written_bytes: sum.written_bytes + one.written_bytes,
-        })
-    })
-    .flatten()
 }
 
 fn backlog(scrape: &Scrape) -> f64 {

@@ -31,6 +31,17 @@ pub(crate) struct Scenario {
     pub(crate) sums: Vec<Sum>,
     /// How long nothing may move after the last phase, while the sums do not hold yet.
     pub(crate) settle: Duration,
+    /// What a peer does to be measured beside it.
+    pub(crate) peer_work: Option<PeerWork>,
+}
+
+/// The same work as a team would have a database do it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PeerWork {
+    /// Each event is remembered and moves the instance of its customer, in batches as the traffic's.
+    Events,
+    /// Every customer has a timer that is due, and ends the instance.
+    Timers,
 }
 
 /// How the nodes under test are started.

@@ -106,6 +106,7 @@ async fn one(
         data_dir: None,
         one_node_first: true,
         floor_seconds: if arguments.tiny { 1 } else { 4 },
+        beside: None,
         report: None,
         output: OutputFormat::Text,
     };

@@ -33,11 +33,15 @@ fn proven(scenario: &str, more: &[&str]) -> anyhow::Result<Value> {
 }
 
 /// The same with programs of a certain environment. On a busy machine a whole second may pass
-/// without an answer, from all nodes or from the one that is measured first: then it is run again.
+/// without an answer, from all nodes or from the one that is measured first, or a storm's timers may be
+/// due before all are armed: then it is run again.
 fn proven_by(programs: &Programs, scenario: &str, more: &[&str]) -> anyhow::Result<Value> {
     let arguments = [&["run", scenario], more, &TINY[..]].concat();
     loop {
         let output = programs.command("loadtest").args(&arguments).output()?;
+        if String::from_utf8_lossy(&output.stderr).contains("before the last one was armed") {
+            continue;
+        }
         let report = report_of(scenario, &output)?;
         let one_node = &report["one_node"];
         let speeds = [&report, one_node].map(|of| of["events_per_second"].as_f64());
@@ -121,6 +125,34 @@ fn the_shop_accounts_for_every_effect_duplicate_and_bad_event() -> anyhow::Resul
 fn a_storm_fires_every_timer_once() -> anyhow::Result<()> {
     let report = proven("timers", &NO_FLOOR)?;
     assert!(report["timer_lateness_ms"]["p99"].as_f64().unwrap() > 0.0);
+    let storm = phase(&report, "storm");
+    assert_eq!(storm["events"], 150);
+    assert!(storm["cpu_us_per_event"].is_number(), "{storm}");
+    Ok(())
+}
+
+#[test]
+fn postgres_does_the_same_work_beside_the_node() -> anyhow::Result<()> {
+    let beside = ["--beside", "postgres"];
+    let refused = run(&[&["run", "hot"], &beside[..]].concat())?;
+    let said = String::from_utf8_lossy(&refused.stderr).into_owned();
+    assert!(said.contains("names no `peer-work`"), "{said}");
+    if !Path::new("/usr/lib/postgresql").exists() {
+        eprintln!("skipped: no PostgreSQL; install postgresql to run this test");
+        return Ok(());
+    }
+    for (scenario, method) in [
+        ("unary", "one call an event, 2 clients"),
+        ("advance", "256 events a commit, 8 clients"),
+        ("timers", "4 pollers, 1000 timers a commit"),
+    ] {
+        let few = ["--connections", "2"];
+        let report = proven(scenario, &[&NO_FLOOR[..], &beside, &few].concat())?;
+        assert_eq!(report["peer"]["method"], method);
+        let rates = [&report, &report["peer"]].map(|of| of["events_per_second"].as_f64().unwrap());
+        let ratio = report["peer_ratio"].as_f64().unwrap();
+        assert!((ratio * rates[1] / rates[0] - 1.0).abs() < 1e-9, "{report}");
+    }
     Ok(())
 }
 

@@ -25,6 +25,20 @@ impl ProcessFigures {
         })
     }
 
+    /// Of several processes, added up; `None` where one does not tell.
+    pub(crate) fn together(ids: &[u32]) -> Option<Self> {
+        let all = ids.iter().map(|id| Self::of(*id));
+        all.reduce(|sum, one| {
+            let (sum, one) = (sum?, one?);
+            Some(Self {
+                cpu_seconds: sum.cpu_seconds + one.cpu_seconds,
+                resident_bytes: sum.resident_bytes + one.resident_bytes,
+                written_bytes: sum.written_bytes + one.written_bytes,
+            })
+        })
+        .flatten()
+    }
+
     /// The most that a process ever had resident.
     pub(crate) fn peak_bytes(id: u32) -> Option<u64> {
         memory_bytes(id, "VmHWM:")

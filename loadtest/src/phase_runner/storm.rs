@@ -7,11 +7,22 @@ use journey_client::Client;
 use journey_partition::Clock as _;
 
 use super::PhaseRunner;
+use crate::node::ProcessFigures;
+use crate::report::Lateness;
 
-/// Pause between two looks.
+/// Pause between two looks, and so how finely lateness is told.
 const LOOK_PAUSE: Duration = Duration::from_millis(100);
 /// How long a storm may stand still before the run fails.
 const STILL_MAX: Duration = Duration::from_secs(60);
+
+/// What a storm took, from the instant at which its timers were due.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Storm {
+    pub(crate) n_fired: u64,
+    /// Of the nodes, where they are ours.
+    pub(crate) cpu_seconds: Option<f64>,
+    pub(crate) lateness: Lateness,
+}
 
 impl PhaseRunner<'_> {
     /// Waits until the timers of all started customers have fired.
@@ -19,27 +30,45 @@ impl PhaseRunner<'_> {
         let client = self.nodes.connect().await?;
         let n_timers = u64::from(self.n_started.load(Ordering::Relaxed));
         let wait = self.run.due.since(cluster::SystemClock.now());
-        let wait = Duration::from_millis(u64::try_from(wait.ms()).unwrap_or(0));
-        let due = cluster::monotonic_now() + wait;
-        let n_before = self.n_fired(&client).await?;
-        let (mut n_fired, mut moved) = (n_before, due);
+        let wait = u64::try_from(wait.ms()).map_err(|_| {
+            anyhow::anyhow!(
+                "the timers were due {} ms before the last one was armed; \
+                 raise customers.due-after or customers.due-after-per-thousand",
+                -wait.ms()
+            )
+        })?;
+        let due = cluster::monotonic_now() + Duration::from_millis(wait);
+        tokio::time::sleep_until(due.into()).await;
+        let cpu_before = self.cpu_seconds();
+        // How many had fired by when.
+        let mut fired = Vec::new();
+        let (mut n_fired, mut took) = (0, Duration::ZERO);
         while n_fired < n_timers {
-            let now = cluster::monotonic_now();
             anyhow::ensure!(
-                now.saturating_duration_since(moved) < STILL_MAX,
+                due.elapsed() < took + STILL_MAX,
                 "{n_fired} of {n_timers} timers fired, then none for {} s",
                 STILL_MAX.as_secs()
             );
             tokio::time::sleep(LOOK_PAUSE).await;
             let n_now = self.n_fired(&client).await?;
             if n_now > n_fired {
-                (n_fired, moved) = (n_now, cluster::monotonic_now());
+                (n_fired, took) = (n_now, due.elapsed());
+                fired.push((n_fired, took));
             }
         }
+        let cpu = self.cpu_seconds().zip(cpu_before);
         let span = &mut self.spans[idx];
-        span.seconds = moved.saturating_duration_since(due).as_secs_f64();
-        span.n_fired = Some(n_fired - n_before);
+        span.seconds = took.as_secs_f64();
+        span.storm = Some(Storm {
+            n_fired,
+            cpu_seconds: cpu.map(|(after, before)| after - before),
+            lateness: lateness(&fired),
+        });
         Ok(())
+    }
+
+    fn cpu_seconds(&self) -> Option<f64> {
+        ProcessFigures::together(&self.nodes.ids()).map(|nodes| nodes.cpu_seconds)
     }
 
     async fn n_fired(&self, client: &Client) -> anyhow::Result<u64> {
@@ -49,5 +78,32 @@ impl PhaseRunner<'_> {
             n_fired += counts.timers_fired;
         }
         Ok(n_fired.saturating_sub(self.n_fired_before))
+    }
+}
+
+/// The first looks that saw each share of all timers fired.
+fn lateness(fired: &[(u64, Duration)]) -> Lateness {
+    let n_all = fired.last().map_or(0, |(n, _)| *n) as f64;
+    let by = |share: f64| {
+        let look = fired.iter().find(|(n, _)| *n as f64 >= share * n_all);
+        look.map_or(0.0, |(_, took)| took.as_secs_f64() * 1e3)
+    };
+    Lateness {
+        p50: by(0.5),
+        p99: by(0.99),
+        p999: by(0.999),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lateness_is_that_of_the_first_look_with_the_share_fired() {
+        let looks = [(499, 1), (500, 70), (989, 80), (995, 90), (1_000, 125)];
+        let late = lateness(&looks.map(|(n, seconds)| (n, Duration::from_secs(seconds))));
+        let found = [late.p50, late.p99, late.p999];
+        assert_eq!(found.map(|ms| ms.to_string()), ["70000", "90000", "125000"]);
     }
 }

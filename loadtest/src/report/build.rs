@@ -34,6 +34,7 @@ pub(crate) fn build(scenario: &Scenario, found: RunResults) -> Report {
         .map(|idx| phase(scenario, &found, idx))
         .collect();
     let first = &phases[headline];
+    let storm = found.spans[headline].storm;
     let events_per_second = first.events_per_second;
     let n_customers = f64::from(scenario.customers.count);
     let grown = found.resident_after.zip(found.resident_before);
@@ -60,6 +61,8 @@ pub(crate) fn build(scenario: &Scenario, found: RunResults) -> Report {
         replication_ratio: None,
         replication_cpu_ratio: None,
         one_node: None,
+        peer: None,
+        peer_ratio: None,
         events: first.events,
         events_per_second,
         share_of_floor: first.share_of_floor,
@@ -77,7 +80,9 @@ pub(crate) fn build(scenario: &Scenario, found: RunResults) -> Report {
         disk_bytes: found.disk_bytes,
         state_bytes,
         state_bytes_per_customer: state_bytes.map(|bytes| bytes as f64 / n_customers),
-        timer_lateness_ms: found.scrapes.as_ref().and_then(lateness),
+        timer_lateness_ms: storm
+            .map(|storm| storm.lateness)
+            .or_else(|| scrapes.and_then(lateness)),
         effects: found.seen.as_ref().map(|seen| EffectCounts {
             distinct: seen.by_content.values().sum(),
             again: seen.n_again,
@@ -132,7 +137,7 @@ fn phase(scenario: &Scenario, found: &RunResults, idx: usize) -> PhaseReport {
         &found.spans[idx],
         &found.totals.phases[idx],
     );
-    let events = span.n_fired.unwrap_or(tally.n_in_time);
+    let events = span.storm.map_or(tally.n_in_time, |storm| storm.n_fired);
     let ms = |span: std::time::Duration| span.as_secs_f64() * 1e3;
     let events_per_second = if span.seconds > 0.0 {
         events as f64 / span.seconds
@@ -142,7 +147,11 @@ fn phase(scenario: &Scenario, found: &RunResults, idx: usize) -> PhaseReport {
     // Timers and restarts have no floor.
     let floor = found.floor.as_ref().filter(|_| tally.n_in_time > 0);
     let share_of_floor = floor.map(|floor| events_per_second / floor.events_per_second.max(1.0));
-    let used = Usage::in_phase(&found.samples, idx);
+    // The samples of a storm's phase are mostly of the wait for it.
+    let used = match span.storm {
+        Some(storm) => Usage::of_storm(&storm, span.seconds),
+        None => Usage::in_phase(&found.samples, idx),
+    };
     PhaseReport {
         name: phase.name.clone(),
         kind: phase.kind.word().to_owned(),

@@ -87,6 +87,9 @@ fn more(report: &Report) -> String {
             report.nodes, one_node.events_per_second
         ));
     }
+    if let Some((ratio, peer)) = report.peer_ratio.zip(report.peer.as_ref()) {
+        parts.push(format!("{ratio:.2} × {peer}"));
+    }
     if let Some(late) = report.timer_lateness_ms {
         parts.push(format!("timers late p99 ≤ {} ms", ms(late.p99)));
     }

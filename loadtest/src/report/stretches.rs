@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::phase_runner::Storm;
 use crate::sampler::Sample;
 use crate::scenario::{Extent, PhaseKind};
 
@@ -33,7 +34,7 @@ pub(super) struct Usage {
     seconds: f64,
     n_events: f64,
     node_seconds: f64,
-    harness_seconds: f64,
+    harness_seconds: Option<f64>,
     /// One sample at least told of the nodes.
     is_known: bool,
 }
@@ -48,6 +49,19 @@ impl Usage {
         used
     }
 
+    /// In a storm that took so long: its events are timers.
+    pub(super) fn of_storm(storm: &Storm, seconds: f64) -> Self {
+        storm
+            .cpu_seconds
+            .map_or_else(Self::default, |node_seconds| Self {
+                seconds,
+                n_events: storm.n_fired as f64,
+                node_seconds,
+                harness_seconds: None,
+                is_known: true,
+            })
+    }
+
     fn add(&mut self, seconds: f64, sample: &Sample) {
         // An interval in which a node was started anew says nothing.
         let Some(percent) = sample.cpu_percent else {
@@ -58,7 +72,7 @@ impl Usage {
         self.seconds += seconds;
         self.n_events += sample.events_per_second * seconds;
         self.node_seconds += percent / 100.0 * seconds;
-        self.harness_seconds += harness / 100.0 * seconds;
+        *self.harness_seconds.get_or_insert(0.0) += harness / 100.0 * seconds;
     }
 
     pub(super) fn us_per_event(&self) -> Option<f64> {
@@ -74,7 +88,7 @@ impl Usage {
     }
 
     pub(super) fn harness_cores(&self) -> Option<f64> {
-        self.is_known.then(|| self.harness_seconds / self.seconds)
+        Some(self.harness_seconds? / self.seconds)
     }
 }
 

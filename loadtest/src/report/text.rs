@@ -35,8 +35,11 @@ impl fmt::Display for PhaseReport {
         if let Some(us) = self.cpu_us_per_event {
             write!(formatter, "; {us:.1} us of CPU per event")?;
         }
-        if let (Some(node), Some(harness)) = (self.node_cores, self.harness_cores) {
-            write!(formatter, "; cores: node {node:.2}, harness {harness:.2}")?;
+        if let Some(node) = self.node_cores {
+            write!(formatter, "; cores: node {node:.2}")?;
+        }
+        if let Some(harness) = self.harness_cores {
+            write!(formatter, ", harness {harness:.2}")?;
         }
         if let Some(latency) = &self.ack_latency_ms {
             write!(formatter, "; {latency}")?;
@@ -79,6 +82,9 @@ impl fmt::Display for Report {
             )?;
         }
         writeln!(formatter)?;
+        if let Some((ratio, peer)) = self.peer_ratio.zip(self.peer.as_ref()) {
+            writeln!(formatter, "  {ratio:.2} times {peer}")?;
+        }
         for phase in &self.phases {
             writeln!(formatter, "  {phase}")?;
         }

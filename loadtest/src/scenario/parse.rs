@@ -5,8 +5,8 @@ use toml::Table;
 
 use super::fields::Fields;
 use super::{
-    Customers, Ending, EventKind, Extent, NodeSettings, Phase, PhaseKind, Property, Rate, Scenario,
-    Traffic, Transport, WorkerSettings,
+    Customers, Ending, EventKind, Extent, NodeSettings, PeerWork, Phase, PhaseKind, Property, Rate,
+    Scenario, Traffic, Transport, WorkerSettings,
 };
 use crate::limits::{
     BATCH_MAX, CALLS_IN_FLIGHT_MAX, CONNECTIONS_MAX, CUSTOMERS_MAX, NODES_MAX, PHASE_EVENTS_MAX,
@@ -38,6 +38,12 @@ fn read(name: &str, table: Table, problems: &mut Vec<String>) -> Scenario {
     let about = fields.text("about", None);
     let journeys = fields.text("journeys", Some(""));
     let settle = fields.span("settle", "30s");
+    let peer_works = [
+        ("none", None),
+        ("events", Some(PeerWork::Events)),
+        ("timers", Some(PeerWork::Timers)),
+    ];
+    let peer_work = fields.word("peer-work", &peer_works).flatten();
     let (node, customers, traffic) = (
         fields.table("node"),
         fields.table("customers"),
@@ -75,6 +81,7 @@ fn read(name: &str, table: Table, problems: &mut Vec<String>) -> Scenario {
         phases: read_phases(phases, fields.problems()),
         sums,
         settle,
+        peer_work,
     };
     relations(&scenario, &mut fields);
     fields.end();
