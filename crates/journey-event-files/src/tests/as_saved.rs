@@ -185,6 +185,23 @@ fn a_list_of_any_length_is_read_event_by_event() {
 }
 
 #[test]
+fn fences_around_a_list_are_no_customers() {
+    for text in [
+        "```\nann\nben\n```\n",
+        "```text\r\nann\r\nben\r\n```",
+        "```csv\nname,customer_id\nAnn,ann\nBen,ben\n```\n",
+    ] {
+        let mut seen = Vec::new();
+        read_customers::<ReadError>(&written(text).input, |_, listed| {
+            seen.push(format!("{:?}", listed.unwrap()));
+            Ok(())
+        })
+        .unwrap();
+        assert_eq!(seen, [r#"Id("ann")"#, r#"Id("ben")"#], "{text}");
+    }
+}
+
+#[test]
 fn lists_of_customers_are_read_like_tables() {
     let text = "Kunden,,\nname,customer_id,city\nÄnne,ann,Köln am schönen Rhein\nBen,{ben},\n,,\n";
     for content in [text.as_bytes().to_vec(), encoded(text, WINDOWS_1252)] {

@@ -49,13 +49,14 @@ impl CustomerListReader {
     }
 
     /// The customer of a row, with or without its line end; `None` for the header and what stands
-    /// above it, and for empty rows.
+    /// above it, for empty rows, and for the fences of a list that was copied out of Markdown.
     ///
     /// # Errors
     /// When the row names none.
     pub fn read_row(&self, line: u64, row: &str) -> Result<Option<String>, LineProblem> {
         let row = row.trim_end_matches(['\r', '\n']);
         let customer_id = match &self.table {
+            _ if is_fence(row) => return Ok(None),
             None => match Delimiter::Character('\n').columns(row.trim()).as_deref() {
                 // A text in quotes, as spreadsheets may save it.
                 Ok([only]) => only.trim().to_owned(),
@@ -88,4 +89,11 @@ impl CustomerListReader {
         }
         Ok(Some(customer_id).filter(|id| !id.is_empty()))
     }
+}
+
+/// Whether a row is three or more backticks, with at most the word that names a language.
+fn is_fence(row: &str) -> bool {
+    let behind = row.trim().strip_prefix("```");
+    let language = behind.map(|behind| behind.trim_start_matches('`').trim());
+    language.is_some_and(|word| word.bytes().all(|byte| byte.is_ascii_alphanumeric()))
 }
