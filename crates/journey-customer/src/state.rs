@@ -24,8 +24,8 @@ use crate::standing::Standing;
 use crate::steering::Steering;
 use crate::timeline::Timeline;
 
-/// The texts of a customer's address and what sharing the state takes.
-const SHARED_TEXTS_SIZE_BYTES: usize = 96;
+/// What sharing the state takes, and the text of a customer id that is too long to lie in it.
+const SHARED_TEXTS_SIZE_BYTES: usize = 80;
 
 /// One customer.
 ///

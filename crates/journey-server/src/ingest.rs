@@ -7,7 +7,6 @@ mod lanes;
 mod numbered;
 mod results;
 mod route;
-mod shared_texts;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -13,6 +13,8 @@ use crate::error::StorageError;
 /// Behind each text.
 pub(crate) const TEXT_END: u8 = 0x00;
 const ESCAPE: u8 = 0x01;
+/// Most keys fit, so that they are written without growing.
+const USUAL_SIZE_BYTES: usize = 64;
 
 /// Puts a key together, part by part.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,7 +26,9 @@ impl KeyWriter {
     /// Begins with the byte of a table.
     #[must_use]
     pub fn new(table: u8) -> Self {
-        Self { bytes: vec![table] }
+        let mut bytes = Vec::with_capacity(USUAL_SIZE_BYTES);
+        bytes.push(table);
+        Self { bytes }
     }
 
     /// Adds one byte.

@@ -2,7 +2,8 @@
 
 use std::borrow::Cow;
 use std::fmt;
-use std::sync::Arc;
+
+use smol_str::SmolStr;
 
 use crate::error::InvalidId;
 use crate::limits::{AUTHORED_ID_SIZE_BYTES_MAX, EVENT_NAME_SIZE_BYTES_MAX, ID_SIZE_BYTES_MAX};
@@ -19,7 +20,9 @@ fn check_free(kind: &'static str, text: &str, size_bytes_max: usize) -> Result<(
             size_bytes_max,
         });
     }
-    if text.chars().any(char::is_control) {
+    // Nearly every id is printable ASCII, which is told without decoding.
+    let is_printable = text.bytes().all(|byte| matches!(byte, b' '..=b'~'));
+    if !is_printable && text.chars().any(char::is_control) {
         let form = "text without control characters";
         return Err(InvalidId::Malformed {
             kind,
@@ -60,9 +63,9 @@ macro_rules! text_id {
     ($(#[$doc:meta])* $name:ident, $check:expr, $form:expr) => {
         $(#[$doc])*
         ///
-        /// Cheap to clone: the text is shared.
+        /// Cheap to clone and to compare: up to 23 bytes lie in the id itself, a longer text is shared.
         #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        pub struct $name(Arc<str>);
+        pub struct $name(SmolStr);
 
         impl $name {
             /// Checks the text and makes the id.
@@ -77,10 +80,11 @@ macro_rules! text_id {
             fn checked(text: &str) -> Result<Self, InvalidId> {
                 let check: fn(&str) -> Result<(), InvalidId> = $check;
                 check(text)?;
-                Ok(Self(Arc::from(text)))
+                Ok(Self(SmolStr::new(text)))
             }
 
             /// The text.
+            #[inline]
             #[must_use]
             pub fn as_str(&self) -> &str {
                 &self.0
@@ -199,7 +203,7 @@ impl WorkspaceId {
     /// The workspace of events that name none.
     #[must_use]
     pub fn default_workspace() -> Self {
-        Self(Arc::from("default"))
+        Self(SmolStr::new_inline("default"))
     }
 }
 
@@ -217,7 +221,7 @@ impl StepId {
     /// The built-in last step, at which an instance completes.
     #[must_use]
     pub fn end() -> Self {
-        Self(Arc::from("end"))
+        Self(SmolStr::new_inline("end"))
     }
 }
 

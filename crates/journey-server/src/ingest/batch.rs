@@ -19,7 +19,6 @@ use super::forward::{ForwardedEvents, forward};
 use super::lanes::StreamLanes;
 use super::results::{event_result, failed_as, rejected};
 use super::route::{Route, current_route};
-use super::shared_texts::SharedTexts;
 use crate::access::Workspaces;
 use crate::convert::{event_from_wire, workspace_id};
 use crate::error::ServerError;
@@ -192,7 +191,6 @@ fn sort(
     let is_alone = node.routes().is_alone();
     let mut chosen: BTreeMap<PartitionId, Route> = BTreeMap::new();
     let mut sorted = Sorted::default();
-    let mut texts = SharedTexts::default();
     for (position, event) in events.into_iter().enumerate() {
         if let Err(refused) = routing.admit(&event) {
             results[position] = rejected(refused.reason(), refused.to_string(), false);
@@ -221,8 +219,7 @@ fn sort(
             }
         }
         match checked(event, received_at, &catalog) {
-            Ok(mut event) => {
-                texts.share(&mut event);
+            Ok(event) => {
                 if is_left_apart(&event, &catalog) {
                     // Joined with the answer, if that is `accepted`.
                     results[position].reason = NOT_MERGED_YET.to_owned();
