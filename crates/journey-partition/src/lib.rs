@@ -19,6 +19,7 @@ pub mod limits;
 mod own_hash;
 
 mod journal;
+mod prefetch;
 mod reader;
 
 pub mod core;

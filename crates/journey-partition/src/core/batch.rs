@@ -26,7 +26,7 @@ pub(crate) struct DecidedTurn {
     pub(crate) state: Arc<CustomerState>,
     /// The state before it, kept until the replica has let go of it: what this thread has allocated
     /// it also frees, which costs an allocator half of what it takes from another one.
-    pub(crate) _before: Option<Arc<CustomerState>>,
+    pub(crate) before: Option<Arc<CustomerState>>,
     /// What was decided, and for whom.
     pub(crate) mail: Mail,
     /// The answer, once it is applied.

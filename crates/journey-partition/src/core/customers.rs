@@ -10,6 +10,7 @@ use crate::core::active_customer::{ActiveCustomer, Lifecycle};
 use crate::core::limits::{COMMITS_BETWEEN_MEASURES, HOSTED_OVERHEAD_BYTES, PASSIVATION_LOOKS_MAX};
 use crate::core::ready::{FairQueue, Workspaces};
 use crate::own_hash::OwnHash;
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_states};
 
 /// A place in the table of active customers; stable while the customer is active.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,6 +44,8 @@ pub(crate) struct Customers {
     ready: FairQueue,
     /// Those of them that first must be read from rows, when more may be.
     cold: FairQueue,
+    /// So many of the next that are ready were fetched.
+    n_prefetched: usize,
     newest: Option<ActiveIdx>,
     oldest: Option<ActiveIdx>,
     hosted_max: usize,
@@ -62,6 +65,7 @@ impl Customers {
             workspaces: Workspaces::default(),
             ready: FairQueue::default(),
             cold: FairQueue::default(),
+            n_prefetched: 0,
             newest: None,
             oldest: None,
             hosted_max,
@@ -121,6 +125,38 @@ impl Customers {
             found = active.links.same_hash;
         }
         found
+    }
+
+    /// Fetches the places of some customers that are about to get mail.
+    pub(crate) fn prefetch_places<'a>(&self, keys: impl Iterator<Item = &'a CustomerKey>) {
+        let mut hashes = [None; CUSTOMERS_FETCHED_AT_ONCE];
+        for (hash, key) in hashes.iter_mut().zip(keys) {
+            *hash = Some(customer_hash(&self.cluster_key, key));
+        }
+        let found = hashes.map(|hash| self.by_hash.get(&hash?).copied());
+        let found = found.map(|idx| idx.map(|idx| self.get(idx)));
+        for active in found.iter().flatten() {
+            active.prefetch();
+        }
+        let neighbours = found.iter().flatten().map(|active| active.links);
+        for idx in neighbours.flat_map(|links| links.newer.into_iter().chain(links.older)) {
+            fetch(self.get(idx).links.hash);
+        }
+    }
+
+    /// Fetches the customers whose turns come next.
+    fn prefetch_ready(&self) {
+        let next = self.ready.next_in_turn().take(CUSTOMERS_FETCHED_AT_ONCE);
+        let next = next.filter_map(|place| self.places[place].as_deref());
+        next.clone().for_each(ActiveCustomer::prefetch);
+        for mail in next
+            .clone()
+            .filter_map(|active| active.mailbox.iter().next())
+        {
+            let event = mail.command.event().map(|(event, _)| event);
+            fetch(event.map(|event| (event.occurred_at, event.id.as_str().len())));
+        }
+        fetch_states(&next.filter_map(|active| active.head.as_deref()));
     }
 
     /// The place of a customer, made if need be.
@@ -246,6 +282,11 @@ impl Customers {
 
     /// The next customer in turn.
     pub(crate) fn next_ready(&mut self) -> Option<ActiveIdx> {
+        if self.n_prefetched == 0 {
+            self.n_prefetched = self.ready.len().min(CUSTOMERS_FETCHED_AT_ONCE);
+            self.prefetch_ready();
+        }
+        self.n_prefetched = self.n_prefetched.saturating_sub(1);
         while let Some(idx) = self.ready.pop() {
             let Some(active) = self.places[idx].as_mut() else {
                 continue;

@@ -10,6 +10,7 @@ use crate::core::customers::ActiveIdx;
 use crate::core::order::SubmissionOrder;
 use crate::core::replies::Held;
 use crate::core::session::Leadership;
+use crate::prefetch::CUSTOMERS_FETCHED_AT_ONCE;
 
 impl PartitionCore {
     pub(crate) fn submit(
@@ -23,7 +24,15 @@ impl PartitionCore {
             .open(ticket, &commands, order.clone(), &mut self.outputs);
         let refusal = self.refusal_of_role();
         let refusal = refusal.or_else(|| self.refusal_of_order(order.as_ref()));
-        for (position, (customer, command)) in commands.into_iter().enumerate() {
+        let mut commands = commands.into_iter();
+        for position in 0.. {
+            if position % CUSTOMERS_FETCHED_AT_ONCE == 0 && commands.len() > 1 {
+                let next = commands.as_slice().iter().map(|(customer, _)| customer);
+                self.customers.prefetch_places(next);
+            }
+            let Some((customer, command)) = commands.next() else {
+                break;
+            };
             if matches!(command, Command::Ingest { .. }) {
                 self.sweep_gently();
             }

@@ -71,6 +71,16 @@ impl FairQueue {
         self.n_waiting == 0
     }
 
+    pub(crate) const fn len(&self) -> usize {
+        self.n_waiting
+    }
+
+    /// Those of the workspace whose turn it is, in their order.
+    pub(crate) fn next_in_turn(&self) -> impl Iterator<Item = usize> + Clone {
+        let workspace = self.turns.front().into_iter();
+        workspace.flat_map(|workspace| self.by_workspace[*workspace].places.iter().copied())
+    }
+
     /// Puts a customer at the end of its workspace's queue.
     pub(crate) fn push(&mut self, WorkspaceIdx(workspace): WorkspaceIdx, place: usize) {
         if self.by_workspace.len() <= workspace {

@@ -15,6 +15,7 @@ use crate::core::batch::{DecidedTurn, InFlight};
 use crate::core::customers::ActiveIdx;
 use crate::core::limits::HAND_OVER_AFTER_TURN_MAX;
 use crate::core::session::Leadership;
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_states};
 
 impl PartitionCore {
     /// A batch of this session is applied as valid, and so is every one before it: the chain has no
@@ -44,9 +45,23 @@ impl PartitionCore {
         for held in batch.proven {
             self.replies.release(held, self.applied, &mut self.outputs);
         }
-        for turn in batch.turns {
-            self.turn_applied(turn, lsn);
+        let mut turns = batch.turns.into_iter();
+        while turns.len() > 0 {
+            self.prefetch_turns(turns.as_slice());
+            for turn in turns.by_ref().take(CUSTOMERS_FETCHED_AT_ONCE) {
+                self.turn_applied(turn, lsn);
+            }
         }
+    }
+
+    /// Fetches what the first of these turns touch when they are settled.
+    fn prefetch_turns(&self, turns: &[DecidedTurn]) {
+        let next = turns.iter().take(CUSTOMERS_FETCHED_AT_ONCE);
+        for turn in next.clone() {
+            self.customers.get(turn.customer).prefetch();
+        }
+        fetch_states(&next.clone().map(|turn| turn.state.as_ref()));
+        fetch_states(&next.filter_map(|turn| turn.before.as_deref()));
     }
 
     fn turn_applied(&mut self, turn: DecidedTurn, lsn: Lsn) {

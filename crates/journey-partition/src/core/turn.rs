@@ -253,7 +253,7 @@ impl PartitionCore {
         let decided = DecidedTurn {
             customer: idx,
             state,
-            _before: before,
+            before,
             mail,
             reply,
             turn_at: self.monotonic,

@@ -8,7 +8,9 @@ use journey_codec::{BackupMarked, Batch, JournalEntry, Record, Turn};
 use journey_customer::{
     CustomerState, Fact, FactBody, IdentityFact, IncidentFact, SetAside, StandingFact,
 };
-use journey_types::{BatchNumber, CustomerKey, Lsn, Sequence, SessionId, panic_words};
+use journey_types::{
+    BatchNumber, CustomerKey, Lsn, Sequence, SessionId, customer_hash, panic_words,
+};
 
 use super::Replica;
 use super::cache::CacheIdx;
@@ -17,6 +19,7 @@ use super::place::Place;
 use crate::decided::DecidedEntry;
 use crate::error::PartitionError;
 use crate::limits::ADOPTIONS_PER_CHECK;
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_states};
 
 /// An entry, with the states behind its turns where this process decided it.
 type WithStates<'a> = (&'a JournalEntry, &'a [Arc<CustomerState>]);
@@ -135,7 +138,10 @@ impl Replica {
         after: &[Arc<CustomerState>],
     ) -> Result<(), PartitionError> {
         let mut after = after.iter();
-        for record in &batch.records {
+        for (position, record) in batch.records.iter().enumerate() {
+            if position % CUSTOMERS_FETCHED_AT_ONCE == 0 {
+                self.prefetch(&batch.records[position..], after.as_slice());
+            }
             match record {
                 Record::CatalogAdopted(adopted) => {
                     self.control.stamp = self.control.stamp.max(adopted.stamp);
@@ -164,6 +170,30 @@ impl Replica {
             }
         }
         Ok(())
+    }
+
+    /// Fetches the customers of the first of these records: the states that were decided here, else
+    /// those that the facts are applied to.
+    fn prefetch(&self, records: &[Record], after: &[Arc<CustomerState>]) {
+        let mut hashes = [None; CUSTOMERS_FETCHED_AT_ONCE];
+        for (hash, record) in hashes.iter_mut().zip(records) {
+            if let Record::Turn(turn) = record {
+                *hash = Some(customer_hash(&self.cluster_key, &turn.customer));
+            }
+        }
+        let before = self.cache.prefetch(hashes);
+        let before = before.iter().flatten().copied();
+        if after.is_empty() {
+            fetch_states(&before);
+        } else {
+            before.for_each(|state| fetch(state.last_sequence));
+            fetch_states(
+                &after
+                    .iter()
+                    .take(CUSTOMERS_FETCHED_AT_ONCE)
+                    .map(Arc::as_ref),
+            );
+        }
     }
 
     fn apply_turn(

@@ -94,6 +94,19 @@ impl ReplicaCache {
         self.table.find(place)
     }
 
+    /// Fetches the customers with these hashes, and gives the states of those that are not packed.
+    pub(super) fn prefetch<const N: usize>(
+        &self,
+        hashes: [Option<u64>; N],
+    ) -> [Option<&CustomerState>; N] {
+        self.table
+            .prefetch(hashes)
+            .map(|cached| match &cached?.body {
+                Body::Live(state) => Some(state.as_ref()),
+                Body::Packed(_) => None,
+            })
+    }
+
     /// A customer's body, as it is.
     pub(super) fn body(&self, idx: CacheIdx) -> &Body {
         &self.table.get(idx).body

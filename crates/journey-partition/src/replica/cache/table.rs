@@ -6,6 +6,7 @@ use std::num::NonZeroU32;
 
 use super::cached_customer::CachedCustomer;
 use crate::own_hash::OwnHash;
+use crate::prefetch::fetch;
 use crate::replica::place::Place;
 
 /// A place in the table; stable while the customer is in it.
@@ -77,6 +78,27 @@ impl Table {
             found = cached.links.same_hash;
         }
         None
+    }
+
+    /// Fetches the first customer with each hash, and its neighbours in the order of use.
+    pub(super) fn prefetch<const N: usize>(
+        &self,
+        hashes: [Option<u64>; N],
+    ) -> [Option<&CachedCustomer>; N] {
+        let found = hashes.map(|hash| self.by_hash.get(&hash?).copied());
+        let found = found.map(|idx| idx.map(|idx| self.get(idx)));
+        for cached in found.iter().flatten() {
+            fetch(cached.place.hash);
+            fetch(cached.mark());
+            fetch(cached.links);
+        }
+        for cached in found.iter().flatten() {
+            fetch(cached.unwritten.as_ref().map(|unwritten| unwritten.last));
+            for idx in cached.links.newer.into_iter().chain(cached.links.older) {
+                fetch(self.get(idx).links);
+            }
+        }
+        found
     }
 
     pub(super) fn get(&self, idx: CacheIdx) -> &CachedCustomer {
