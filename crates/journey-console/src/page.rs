@@ -23,7 +23,7 @@ pub(crate) enum Section {
 }
 
 /// Sections in the order in which they are shown.
-const SECTIONS: [(Section, &str, &str); 9] = [
+const SECTIONS: [(Section, &str, &str); 10] = [
     (Section::Journeys, "Journeys", "/console/journeys"),
     (Section::Atlas, "Atlas", "/console/atlas"),
     (Section::Discovery, "Discovery", "/console/discovery"),

@@ -15,9 +15,9 @@ use serde_json::json;
 
 use super::{Reader, part, section, such_as};
 use crate::arguments::LivedArguments;
+use crate::document_files;
 use crate::output::{Output, counted, remark};
 use crate::simulate::live;
-use crate::sources;
 
 /// What people did instead, of each step; JSON has all.
 const INSTEAD_PRINTED_MAX: usize = 5;
@@ -81,8 +81,8 @@ async fn design(
     reader: &Reader<'_>,
 ) -> anyhow::Result<(Compiled, Option<wire::JourneyCounts>)> {
     if !arguments.journeys.is_empty() {
-        let files = sources::read(&arguments.journeys)?;
-        return Ok((compile(&sources::for_model(&files))?, None));
+        let files = document_files::read(&arguments.journeys)?;
+        return Ok((compile(&document_files::for_model(&files))?, None));
     }
     let client = reader.nodes.connect().await?;
     let (id, version) = (arguments.id.clone(), arguments.version.unwrap_or(0));
