@@ -77,16 +77,6 @@ impl PartitionCore {
         }
     }
 
-    /// Lets nothing overtake a numbered event that its customer cannot take just now.
-    pub(super) fn hold_back_behind(&self, origin: Origin) {
-        if let Origin::Caller { ticket, position } = origin
-            && let Some(order) = self.replies.order_of(ticket)
-            && order.numbers().is_some()
-        {
-            order.break_at(ticket, position, None);
-        }
-    }
-
     fn number_of(&self, origin: Origin) -> Option<&Taken> {
         let Origin::Caller { ticket, position } = origin else {
             return None;

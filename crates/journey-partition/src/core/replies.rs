@@ -47,6 +47,14 @@ struct Ticket {
     order: Option<(SubmissionOrder, Vec<Option<Arc<CustomerEvent>>>)>,
 }
 
+impl Ticket {
+    fn break_order(&self, ticket: TicketId, position: usize) {
+        if let Some((order, events)) = &self.order {
+            order.break_at(ticket, position, events[position].as_deref().map(key_of));
+        }
+    }
+}
+
 /// Submissions not yet answered in full.
 #[derive(Debug, Default)]
 pub(crate) struct Replies {
@@ -104,20 +112,18 @@ impl Replies {
         let Some(open) = self.tickets.get_mut(&ticket) else {
             return;
         };
-        let place = &mut open.answers[position];
         assert!(
-            place.is_none(),
+            open.answers[position].is_none(),
             "command {position} of ticket {ticket:?} was answered twice"
         );
         if let Answer::Refused(refusal) = &answer
             && refusal.is_retryable()
             // What is refused because of a break is not the event to send first.
             && *refusal != Refusal::RetryInOrder
-            && let Some((order, events)) = &open.order
         {
-            order.break_at(ticket, position, events[position].as_deref().map(key_of));
+            open.break_order(ticket, position);
         }
-        *place = Some(answer);
+        open.answers[position] = Some(answer);
         open.n_open -= 1;
         if open.n_open > 0 {
             return;
@@ -132,6 +138,13 @@ impl Replies {
     pub(crate) fn is_out_of_order(&self, ticket: TicketId, position: usize) -> bool {
         let order = self.order_of(ticket);
         order.is_some_and(|order| order.is_broken_before(ticket, position))
+    }
+
+    /// Lets nothing of its order overtake a command that has to be sent again.
+    pub(crate) fn break_order(&self, ticket: TicketId, position: usize) {
+        if let Some(open) = self.tickets.get(&ticket) {
+            open.break_order(ticket, position);
+        }
     }
 
     /// The order that a submission stands in, while it is open.

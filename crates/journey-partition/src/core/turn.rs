@@ -304,8 +304,11 @@ impl PartitionCore {
         stamp: Timestamp,
     ) {
         self.counters.n_rejected += 1;
-        if matches!(rejection, Rejection::NotNow { .. }) {
-            self.hold_back_behind(origin);
+        // At once, though the answer waits for proof: the next event may have its turn before that.
+        if let (Rejection::NotNow { .. }, Origin::Caller { ticket, position }) =
+            (&rejection, origin)
+        {
+            self.replies.break_order(ticket, position);
         }
         self.rest(idx, origin, stamp);
         self.answer_when_proven(idx, origin, Answer::Rejected(rejection));

@@ -582,7 +582,7 @@ pub(super) fn catalog_of(yaml: &str, revision: u64) -> Arc<Catalog> {
     Arc::new(Catalog::build(CatalogRevision::new(revision), &published).unwrap())
 }
 
-/// The real deciding, with events that panic, pause, grow, or put an effect into the outbox.
+/// The real deciding, with events that panic, find their customer busy, pause, grow, or put an effect into the outbox.
 fn scripted(
     state: &CustomerState,
     command: &Command,
@@ -593,6 +593,9 @@ fn scripted(
         _ => "",
     };
     assert!(name != "poison", "poisoned");
+    if name == "busy" {
+        return Err(Rejection::NotNow { reason: "busy" });
+    }
     let mut decision = decide(state, command, context)?;
     if decision.events.is_empty() {
         return Ok(decision);

@@ -75,6 +75,21 @@ fn events_behind_a_refused_one_of_the_same_submission_are_refused_with_it() {
 }
 
 #[test]
+fn nothing_overtakes_an_event_whose_customer_cannot_take_it_just_now() {
+    let mut harness = CoreHarness::leading();
+    let order = SubmissionOrder::default();
+    let names = ["busy", "seen"];
+    let commands = names.map(|name| ingest("ann", name, name, harness.now));
+    let ticket = submit(&mut harness, 1, &order, commands.to_vec());
+    harness.commit_all();
+    assert!(matches!(
+        harness.answers[&ticket][..],
+        [Answer::Rejected(_), Answer::Refused(Refusal::RetryInOrder)]
+    ));
+    assert!(order.is_resent_by(&commands));
+}
+
+#[test]
 fn a_final_refusal_does_not_break_the_order() {
     let mut harness = CoreHarness::leading();
     let order = SubmissionOrder::default();
