@@ -24,6 +24,8 @@ def compile_messages() -> list[FileDescriptorProto]:
     for module in GENERATED.rglob("*_pb2.py*"):
         # protoc takes `journey` for a package at the top.
         text = re.sub(r"(?m)^from journey\.", "from journeyd._generated.journey.", module.read_text())
+        # A field that is called like a keyword, such as `from`, is given as `**{"from": …}`, and has no type.
+        text = text.replace("**kwargs)", "**kwargs: object)")
         module.write_text(re.sub(r"(DESCRIPTOR, ')(?=[\w.]+_pb2')", r"\1journeyd._generated.", text))
     for folder in [GENERATED, *filter(Path.is_dir, GENERATED.rglob("*"))]:
         (folder / "__init__.py").touch()
