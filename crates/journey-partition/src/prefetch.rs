@@ -15,7 +15,7 @@ pub(crate) const CUSTOMERS_FETCHED_AT_ONCE: usize = 16;
 /// Instances of one customer that are fetched: whoever has more is rare, and costs more anyway.
 const INSTANCES_FETCHED_MAX: usize = 2;
 
-/// Reads a value for nothing.
+/// Reads a value only to bring it into the cache.
 pub(crate) fn fetch<T: Copy>(value: T) {
     black_box(value);
 }

@@ -1,5 +1,5 @@
-//! Change as it happens. Nothing of it lies on the way of an event, and nothing is stored: a new
-//! leader learns again from its archive.
+//! Change as it happens. No event waits for it, and nothing is stored: leaders read their
+//! archives behind the events, and a new one learns again from its own.
 //!
 //! ```text
 //!   archives of led partitions ─► Following ─► evidence ─┬─► added on every node ─► alerts
