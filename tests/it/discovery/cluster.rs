@@ -142,9 +142,12 @@ async fn a_cluster_tells_of_a_failing_payment_by_itself() -> anyhow::Result<()> 
     let mut usual = payments("old", 150, TimeSpan::from_days(3), "purchase");
     usual.extend(payments("first", 1, TimeSpan::from_days(9), "purchase"));
     client.ingest(usual, wire::IngestMode::History).await?;
+    // Each node looks at its own time, so the others may be told before the first is.
+    let week_ago = jiff::Timestamp::now().as_second() - 7 * 86_400;
     let quiet = wait_until("the usual to be learned", || async {
         let listed = changes(&addresses[0], "shop").await?;
-        (!listed.is_learning && listed.partitions_missing == 0).then_some(listed)
+        let has_first = listed.usual_since?.seconds < week_ago;
+        (has_first && !listed.is_learning && listed.partitions_missing == 0).then_some(listed)
     });
     let quiet = quiet.await?;
     assert_eq!(quiet.changes, []);
