@@ -18,10 +18,16 @@ pub struct SpanHistogram {
 impl SpanHistogram {
     /// Counts one span; one below zero counts as zero.
     pub fn record(&mut self, span: TimeSpan) {
+        self.record_many(span, 1);
+    }
+
+    /// Counts so many equal ones.
+    pub(crate) fn record_many(&mut self, span: TimeSpan, n_spans: u64) {
         let ms = span.ms().max(0);
         let bucket = BOUNDS_MS.partition_point(|bound| *bound < ms);
-        self.counts[bucket] += 1;
-        self.sum_ms = self.sum_ms.saturating_add(ms.unsigned_abs());
+        self.counts[bucket] += n_spans;
+        let sum_ms = ms.unsigned_abs().saturating_mul(n_spans);
+        self.sum_ms = self.sum_ms.saturating_add(sum_ms);
     }
 
     /// Adds what another one counted.

@@ -10,11 +10,14 @@
 //!   a workspace behind the horizon with little left: its next rows are loaded, as far as the horizon
 //! ```
 
+mod by_due;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use journey_storage::IndexPlace;
 use journey_types::{ClusterKey, CustomerKey, Timestamp, WorkspaceId};
 
+use self::by_due::ByDue;
 use crate::core::histogram::SpanHistogram;
 use crate::core::limits::{
     TIMER_PAGES_PER_LOAD_MAX, TIMERS_AHEAD_MAX, TIMERS_AHEAD_MIN, TIMERS_IN_MEMORY_MAX,
@@ -60,7 +63,7 @@ impl Horizon {
 /// The timers of one workspace.
 #[derive(Debug)]
 struct Due {
-    by_due: BTreeSet<Armed>,
+    by_due: ByDue,
     horizon: Horizon,
 }
 
@@ -221,9 +224,8 @@ impl TimerHeap {
     pub(crate) fn overdue(&self, stamp: Timestamp) -> SpanHistogram {
         let mut ages = SpanHistogram::default();
         for due in self.workspaces.values() {
-            let overdue = due.by_due.iter().take_while(|(due_at, _)| *due_at < stamp);
-            for (due_at, _) in overdue {
-                ages.record(stamp.since(*due_at));
+            for (due_at, n_timers) in due.by_due.counts_before(stamp) {
+                ages.record_many(stamp.since(due_at), n_timers);
             }
         }
         ages
@@ -380,7 +382,7 @@ impl TimerHeap {
         let customer = timer.1.customer.clone();
         let workspace = customer.workspace.clone();
         let due = self.workspaces.entry(workspace).or_insert_with(|| Due {
-            by_due: BTreeSet::new(),
+            by_due: ByDue::default(),
             horizon: Horizon::Everything,
         });
         due.by_due.insert(timer.clone());

@@ -208,6 +208,28 @@ fn a_timer_is_due_only_strictly_before_the_stamp() {
 }
 
 #[test]
+fn the_overdue_are_counted_as_they_are_armed_moved_fired_and_pressed_out() {
+    let mut heap = heap(4);
+    heap.load(&Rows::default(), at(0), &|_| false).unwrap();
+    let overdue = |heap: &TimerHeap| {
+        let ages = heap.overdue(at(60));
+        (ages.n(), ages.sum_ms())
+    };
+    let age_ms = |due_at| at(60).since(at(due_at)).ms().unsigned_abs();
+    for n in 1..=4 {
+        heap.arm(&key(n), Some(at(50)));
+    }
+    assert_eq!(overdue(&heap), (4, 4 * age_ms(50)));
+    heap.arm(&key(1), Some(at(40)));
+    heap.take(&key(2));
+    assert_eq!(overdue(&heap), (3, age_ms(40) + 2 * age_ms(50)));
+    for n in 5..=7 {
+        heap.arm(&key(n), Some(at(30)));
+    }
+    assert_eq!(overdue(&heap), (4, age_ms(40) + 3 * age_ms(30)));
+}
+
+#[test]
 fn customers_in_flight_are_not_loaded() {
     let mut rows = Rows::default();
     rows.arm(at(1), &key(1));

@@ -1,0 +1,68 @@
+//! Armed timers in the order in which they fire, with how many are due at each instant: a storm is
+//! counted by its instants, however many timers it has.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+
+use journey_types::Timestamp;
+
+use super::Armed;
+
+/// # Invariants
+/// `n_at` counts `timers` by their instants, and holds no 0.
+#[derive(Debug, Default)]
+pub(super) struct ByDue {
+    timers: BTreeSet<Armed>,
+    n_at: BTreeMap<Timestamp, u64>,
+}
+
+impl ByDue {
+    pub(super) fn len(&self) -> usize {
+        self.timers.len()
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.timers.is_empty()
+    }
+
+    pub(super) fn first(&self) -> Option<&Armed> {
+        self.timers.first()
+    }
+
+    pub(super) fn last(&self) -> Option<&Armed> {
+        self.timers.last()
+    }
+
+    /// The instants before that one at which timers are due, each with their number.
+    pub(super) fn counts_before(&self, end: Timestamp) -> impl Iterator<Item = (Timestamp, u64)> {
+        self.n_at.range(..end).map(|(due_at, n)| (*due_at, *n))
+    }
+
+    pub(super) fn insert(&mut self, timer: Armed) {
+        let due_at = timer.0;
+        if self.timers.insert(timer) {
+            *self.n_at.entry(due_at).or_default() += 1;
+        }
+    }
+
+    pub(super) fn remove(&mut self, timer: &Armed) {
+        if self.timers.remove(timer) {
+            self.count_out(timer.0);
+        }
+    }
+
+    pub(super) fn pop_last(&mut self) -> Option<Armed> {
+        let last = self.timers.pop_last()?;
+        self.count_out(last.0);
+        Some(last)
+    }
+
+    fn count_out(&mut self, due_at: Timestamp) {
+        if let Entry::Occupied(mut n_timers) = self.n_at.entry(due_at) {
+            *n_timers.get_mut() -= 1;
+            if *n_timers.get() == 0 {
+                n_timers.remove();
+            }
+        }
+    }
+}
