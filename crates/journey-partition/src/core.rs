@@ -28,6 +28,7 @@ mod mailbox;
 mod mailing;
 mod offers;
 mod order;
+mod passing;
 mod producers;
 mod quarantine;
 mod ready;

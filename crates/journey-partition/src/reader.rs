@@ -93,6 +93,11 @@ pub trait CommittedReader: Send {
         Some(0)
     }
 
+    /// Whether one more state would soon press another one out of the replica's memory.
+    fn is_crowded(&self) -> bool {
+        false
+    }
+
     /// These customers are not needed soon. Answers whether memory is nearly full of those who are not
     /// written.
     fn put_away(&self, _customers: &[CustomerKey]) -> bool {
@@ -196,6 +201,10 @@ impl CommittedReader for SharedReplica {
 
     fn load(&self, key: &CustomerKey) -> Result<Loaded, PartitionError> {
         self.lock().load(key)
+    }
+
+    fn is_crowded(&self) -> bool {
+        self.lock().is_crowded()
     }
 
     fn put_away(&self, customers: &[CustomerKey]) -> bool {

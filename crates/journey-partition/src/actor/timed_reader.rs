@@ -63,6 +63,10 @@ impl CommittedReader for TimedReader {
         Ok(loaded)
     }
 
+    fn is_crowded(&self) -> bool {
+        self.0.options.replica.is_crowded()
+    }
+
     fn put_away(&self, customers: &[CustomerKey]) -> bool {
         self.0.options.replica.put_away(customers)
     }

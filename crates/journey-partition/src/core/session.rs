@@ -342,7 +342,7 @@ impl PartitionCore {
         let reason = match result {
             ProposeResult::Applied { lsn } => {
                 match batch {
-                    Some(position) => self.batches_applied(position, lsn),
+                    Some(position) => self.batches_applied(position, lsn, now),
                     None => self.begin_session(lsn, now),
                 }
                 self.end_session_if_due(now);

@@ -20,14 +20,14 @@ use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_states};
 impl PartitionCore {
     /// A batch of this session is applied as valid, and so is every one before it: the chain has no
     /// gap.
-    pub(crate) fn batches_applied(&mut self, last: usize, lsn: Lsn) {
+    pub(crate) fn batches_applied(&mut self, last: usize, lsn: Lsn, now: Timestamp) {
         self.applied = self.applied.max(lsn);
         for batch in self.in_flight.drain(..=last).collect::<Vec<_>>() {
-            self.batch_applied(batch, lsn);
+            self.batch_applied(batch, lsn, now);
         }
     }
 
-    fn batch_applied(&mut self, batch: InFlight, lsn: Lsn) {
+    fn batch_applied(&mut self, batch: InFlight, lsn: Lsn, now: Timestamp) {
         if let Some(catalog) = batch.adopts {
             self.catalog = catalog;
             self.offers.pause(self.catalog.paused());
@@ -45,13 +45,15 @@ impl PartitionCore {
         for held in batch.proven {
             self.replies.release(held, self.applied, &mut self.outputs);
         }
-        let mut turns = batch.turns.into_iter();
+        let (mut turns, mut passing) = (batch.turns.into_iter(), Vec::new());
         while turns.len() > 0 {
             self.prefetch_turns(turns.as_slice());
             for turn in turns.by_ref().take(CUSTOMERS_FETCHED_AT_ONCE) {
+                passing.extend(turn.is_in_passing().then_some(turn.customer));
                 self.turn_applied(turn, lsn);
             }
         }
+        self.see_off(passing, now);
     }
 
     /// Fetches what the first of these turns touch when they are settled.

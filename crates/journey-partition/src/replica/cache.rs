@@ -261,6 +261,11 @@ impl ReplicaCache {
         (self.size_bytes_max / 4 * 3).saturating_sub(self.size_bytes)
     }
 
+    /// Whether hardly more room is left than the turns in flight take.
+    pub(super) const fn is_crowded(&self) -> bool {
+        self.room_size_bytes() < self.size_bytes_max / 16
+    }
+
     /// Packs the state unused for longest; false when there is none.
     fn pack_oldest(&mut self) -> bool {
         let oldest = self.table.oldest(UseList::Live);

@@ -46,6 +46,12 @@ impl Replica {
         Ok(customers)
     }
 
+    /// Whether one more state would soon press another one out of memory.
+    #[must_use]
+    pub const fn is_crowded(&self) -> bool {
+        self.cache.is_crowded()
+    }
+
     /// Packs customers who are not needed soon, or drops them where their rows have everything.
     /// Answers whether memory is nearly full of those who are not written.
     pub fn put_away(&mut self, customers: &[CustomerKey]) -> bool {

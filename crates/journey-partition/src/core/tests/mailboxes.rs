@@ -130,6 +130,44 @@ fn states_that_the_replica_has_room_for_stay_at_no_cost_until_it_has_none() {
 }
 
 #[test]
+fn where_memory_is_short_a_storm_passes_through_and_the_busy_stay() {
+    let mut harness = CoreHarness::leading();
+    for customer in ["ann", "bob"] {
+        harness.send(customer, "wait_a_minute", "1");
+    }
+    harness.commit_all();
+    assert_eq!(harness.core.status(harness.now).n_hosted, 2);
+
+    harness.pass(TimeSpan::from_secs(58));
+    harness.send("bob", "seen", "2");
+    harness.commit_all();
+    harness.committed.lock().is_crowded = true;
+    harness.pass(TimeSpan::from_secs(3));
+    harness.commit_all();
+    assert_eq!(harness.n_fired(), 2);
+    assert_eq!(harness.core.lifecycle(&key("ann")), Lifecycle::Passive);
+    assert_eq!(harness.core.lifecycle(&key("bob")), Lifecycle::Idle);
+    assert_eq!(harness.committed.lock().put_away, [key("ann")]);
+
+    // Who comes again soon stays.
+    harness.send("ann", "seen", "2");
+    harness.commit_all();
+    assert_eq!(harness.core.lifecycle(&key("ann")), Lifecycle::Idle);
+}
+
+#[test]
+fn nobody_is_put_away_whose_next_turn_is_on_its_way() {
+    let mut harness = CoreHarness::leading();
+    harness.committed.lock().is_crowded = true;
+    let tickets = ["1", "2", "3"].map(|id| harness.send("ann", "seen", id));
+    harness.commit();
+    assert_eq!(harness.committed.lock().put_away, []);
+    harness.commit_all();
+    assert!(tickets.iter().all(|it| harness.answer(*it).is_some()));
+    assert_eq!(harness.n_accepted(), 3);
+}
+
+#[test]
 fn a_turn_that_paused_goes_on_before_other_commands() {
     let mut harness = CoreHarness::leading();
     let commands = vec![
