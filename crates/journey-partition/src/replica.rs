@@ -61,7 +61,7 @@ use self::counts::Counts;
 pub use self::erasures::{ErasedCustomer, Erasures};
 use self::place::Place;
 pub use self::remembered::Remembered;
-use self::rows::{Floor, Rows};
+use self::rows::{Floor, Passed, Rows};
 pub use self::scan::ScannedState;
 pub use self::shredding::Shredding;
 pub(crate) use self::snapshot::MarkedSnapshot;
@@ -122,6 +122,8 @@ pub struct Replica {
     rows_through: Lsn,
     /// As it was when this replica was opened: rows of customers changed up to here may be torn.
     torn_through: Lsn,
+    /// As it was when this replica was opened: what of the journal its rows have for sure.
+    passed: Option<Passed>,
     pass: Option<Pass>,
     /// Up to where timers were read page by page: up to there each lies where it is due.
     timers_read: Option<timers::ReadThrough>,
@@ -180,6 +182,7 @@ impl Replica {
             floor,
             rows_through,
             torn_through: rows_through,
+            passed: rows.read_passed()?,
             pass: None,
             timers_read: None,
             stale_rows: Mutex::default(),

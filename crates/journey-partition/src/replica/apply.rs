@@ -203,7 +203,18 @@ impl Replica {
         after: Option<&Arc<CustomerState>>,
     ) -> Result<(), PartitionError> {
         let place = Place::of(&self.cluster_key, &turn.customer);
-        let idx = self.at_hand(&place)?;
+        self.usage.note_turn();
+        if self.passed.is_some_and(|it| it.covers(lsn, place.slot)) {
+            return Ok(());
+        }
+        // Whom this process has just decided to be born it has just looked for in the rows.
+        let is_new = after.is_some() && begins_life(turn) && self.cache.find(&place).is_none();
+        let idx = if is_new {
+            debug_assert!(!matches!(self.rows.head_index(&place), Ok(Some(_))));
+            self.keep_unborn(&place)
+        } else {
+            self.at_hand(&place)?
+        };
         // Also where the rows have the entry already: then they may be torn around the head, and
         // are written again.
         let cached = self.cache.change(idx, lsn);
@@ -238,7 +249,6 @@ impl Replica {
         }
         self.cache.index(idx, self.timers_far_from());
         self.cache.shrink();
-        self.usage.note_turn();
         Ok(())
     }
 
@@ -248,12 +258,15 @@ impl Replica {
             self.unpacked(idx, place)?;
             return Ok(idx);
         }
-        let read = self.rows.read_customer(place)?;
-        let (state, written) = read.map_or_else(
-            || (Arc::new(CustomerState::new(place.customer.clone())), None),
-            |read| (read.state, Some(read.written)),
-        );
-        Ok(self.cache.keep(place.clone(), state, written))
+        Ok(match self.rows.read_customer(place)? {
+            Some(read) => (self.cache).keep(place.clone(), read.state, Some(read.written)),
+            None => self.keep_unborn(place),
+        })
+    }
+
+    fn keep_unborn(&mut self, place: &Place) -> CacheIdx {
+        let unborn = Arc::new(CustomerState::new(place.customer.clone()));
+        self.cache.keep(place.clone(), unborn, None)
     }
 
     /// What the partition itself learns from a fact. It has no part in the customer's row mark:
@@ -311,6 +324,11 @@ fn check_order(turn: &Turn, state: &CustomerState) -> Result<(), Sequence> {
         last = event.sequence;
     }
     Ok(())
+}
+
+fn begins_life(turn: &Turn) -> bool {
+    let first = turn.events.first();
+    first.is_some_and(|first| first.sequence == Sequence::default().next())
 }
 
 fn apply_facts(state: &mut Arc<CustomerState>, turn: &Turn) {

@@ -7,7 +7,8 @@
 //!     ─► counts as of S ─► flush ─► floor = S with control as of S ─► flush ─► S may be purged up to
 //! ```
 //!
-//! Customers written in a pass may reflect entries behind S; their marks say so.
+//! Customers written in a pass may reflect entries behind S; their marks say so. Each step ends with
+//! how far the pass has come.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +21,7 @@ use super::archiving::sync_archive;
 use super::cache::{Sweep, Taken};
 use super::counts::CountsKey;
 use super::place::Place;
-use super::rows::{Floor, Rows, Tidying, Written};
+use super::rows::{Floor, Passed, Rows, Tidying, Written};
 use super::{Replica, SharedReplica};
 use crate::error::PartitionError;
 use crate::limits::{CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX};
@@ -68,6 +69,8 @@ enum Work {
         /// To be put down before rows that may reflect entries up to here.
         rows_through: Option<Lsn>,
         torn_through: Lsn,
+        /// To be put down behind them.
+        passed: Option<Passed>,
     },
     Floor(Box<Pass>),
 }
@@ -91,7 +94,8 @@ impl Checkpointer {
                 taken,
                 rows_through,
                 torn_through,
-            } => write_customers(&rows, &taken, rows_through, torn_through)
+                passed,
+            } => write_customers(&rows, &taken, (rows_through, passed), torn_through)
                 .and_then(|written| replica.lock().settle(&taken, &written, rows_through)),
             Work::Floor(pass) => sync_archive(replica)
                 .and_then(|()| write_floor(&rows, &pass))
@@ -146,11 +150,14 @@ impl Replica {
             (CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX),
         );
         if !taken.is_empty() {
+            let through = pass.floor.lsn;
+            let passed = pass.sweep.slot().map(|before| Passed { through, before });
             self.pass = Some(pass);
             return Ok(Work::Customers {
                 taken,
                 rows_through: (self.applied > self.rows_through).then_some(self.applied),
                 torn_through: self.torn_through,
+                passed,
             });
         }
         let removed = self.remove_stale_rows();
@@ -208,7 +215,7 @@ impl Replica {
 fn write_customers(
     rows: &Rows,
     taken: &[Taken],
-    rows_through: Option<Lsn>,
+    (rows_through, passed): (Option<Lsn>, Option<Passed>),
     torn_through: Lsn,
 ) -> Result<Vec<(Written, usize)>, PartitionError> {
     let mut puts = Vec::new();
@@ -223,6 +230,7 @@ fn write_customers(
         };
         written.push(rows.write_customer(customer, tidying, &mut puts)?);
     }
+    puts.extend(passed.map(Passed::put));
     rows.put(&puts)?;
     Ok(written)
 }

@@ -3,6 +3,7 @@
 //! ```text
 //!   m floor               control and consensus' blob as of the floor           marked with the floor
 //!   m through             how far rows may reflect
+//!   m passed              how far the last pass came: see `passed.rs`
 //!   a c <journey> <version>     counts                                          each with its own mark
 //!   s, r, t, o            customers: see `customer.rs`                          each with its own mark
 //!   d                     their event ids: see `ids.rs`                         written once
@@ -12,6 +13,7 @@
 mod customer;
 mod head;
 mod ids;
+mod passed;
 mod timeline;
 mod whole;
 
@@ -30,6 +32,7 @@ pub(super) use self::head::Form;
 pub(super) use self::head::{HeadIndex, Written};
 #[cfg(test)]
 pub(super) use self::ids::segment_key;
+pub(super) use self::passed::Passed;
 pub(super) use self::whole::{customer_of_whole, pack};
 use super::ReplicaOptions;
 use super::counts::{Counts, CountsKey};
@@ -264,11 +267,8 @@ impl Rows {
         parse().map_err(self.unreadable("counts"))
     }
 
-    pub(super) fn failed(
-        &self,
-        attempt: &'static str,
-    ) -> impl Fn(StorageError) -> PartitionError + use<> {
-        let (partition, database) = (self.partition, Arc::clone(&self.database));
+    pub(super) fn failed(&self, attempt: &'static str) -> impl Fn(StorageError) -> PartitionError {
+        let (partition, database) = (self.partition, &self.database);
         move |source| PartitionError::Storage {
             partition,
             database: database.to_string(),
@@ -280,8 +280,8 @@ impl Rows {
     pub(super) fn unreadable<E: ToString>(
         &self,
         table: &'static str,
-    ) -> impl Fn(E) -> PartitionError + use<E> {
-        let (partition, database) = (self.partition, Arc::clone(&self.database));
+    ) -> impl Fn(E) -> PartitionError {
+        let (partition, database) = (self.partition, &self.database);
         move |reason| PartitionError::UnreadableRow {
             partition,
             database: database.to_string(),

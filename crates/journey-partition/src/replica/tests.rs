@@ -19,14 +19,15 @@ use journey_storage::tables::{outbox_key, timer_key};
 use journey_storage::{
     CrashPoint, Engine as _, IndexPlace, MemoryEngine, Put, SledEngine, SledOptions,
 };
-use journey_types::{EffectKey, Lsn, Sequence, Timestamp};
+use journey_types::{EffectKey, Lsn, Sequence, Timestamp, slot_of};
 use proptest::prelude::*;
 
 use self::facts::Draw;
-use self::world::{Act, World};
+use self::world::{Act, CLUSTER_KEY, N_CUSTOMERS, World, customer};
 use super::{ApplyVerdict, CheckpointProgress, Checkpointer, Replica};
 use crate::decided::DecidedEntry;
 use crate::error::PartitionError;
+use crate::limits::CHECKPOINT_CUSTOMERS_MAX;
 
 /// So short that customers take many rows, and a head may not fit one. A segment of event ids does.
 const SHORT_ROW_SIZE_BYTES: usize = 400;
@@ -205,6 +206,50 @@ fn replaying_twice_from_the_same_floor_changes_nothing() {
 }
 
 #[test]
+fn what_an_unfinished_pass_has_written_is_not_replayed() {
+    let mut world = small_world();
+    for seed in 3..20 {
+        world.act(Act::Turns { seed });
+    }
+    let n_dirty = |world: &World<_>| world.replica.lock().stats().n_dirty;
+    assert!(n_dirty(&world) > 5);
+    world.act(Act::Checkpoint { n_steps: 1 });
+    world.crash(CrashPoint::Written);
+    assert_eq!(world.replica.lock().floor(), Lsn::new(0));
+    assert_eq!(n_dirty(&world), 1, "only the slot that it was at");
+    world.check();
+
+    // What came behind its beginning is.
+    world.act(Act::Turns { seed: 20 });
+    world.crash(CrashPoint::Written);
+    world.check();
+    world.audit_rows();
+}
+
+#[test]
+fn a_pass_that_is_cut_in_the_middle_of_a_slot_loses_nobody() {
+    let in_first_slots = |key: &_| slot_of(&CLUSTER_KEY, key).get() < 8;
+    let customers = (N_CUSTOMERS..).map(customer).filter(in_first_slots);
+    let customers: Vec<_> = customers.take(3 * CHECKPOINT_CUSTOMERS_MAX).collect();
+    for seed in 0..6 {
+        let mut world = World::in_memory(STATE_VALUE_SIZE_BYTES_MAX);
+        let mut draw = Draw::new(seed);
+        for n_steps in [1, 2, 0] {
+            world.turns_of(&customers, &mut draw);
+            world.act(Act::Checkpoint { n_steps });
+            world.turns_of(&customers[..20], &mut draw);
+            world.act(Act::Checkpoint { n_steps: 1 });
+            world.crash(match seed {
+                0 => CrashPoint::Written,
+                _ => CrashPoint::Seeded(draw.next()),
+            });
+            world.check();
+        }
+        world.audit_rows();
+    }
+}
+
+#[test]
 fn entries_are_taken_in_order_only() {
     let world = small_world();
     let mut replica = world.replica.lock();
@@ -349,7 +394,7 @@ fn stale_index_rows_are_passed_over_and_removed() {
     let mut world = small_world();
     world.act(Act::CheckpointToFloor);
     let tree = world.replica.lock().options().tree;
-    let place = |number| IndexPlace::of(&world::CLUSTER_KEY, &world::customer(number));
+    let place = |number| IndexPlace::of(&CLUSTER_KEY, &customer(number));
     let (known, unknown) = (place(1), place(77));
     let due_at = Timestamp::from_unix_ms(5);
     let rows = [

@@ -89,6 +89,11 @@ impl DirtySlots {
 }
 
 impl Sweep {
+    /// All customers of the slots before this one were given.
+    pub(in crate::replica) const fn slot(&self) -> Option<Slot> {
+        self.slot
+    }
+
     /// The next customer, in the order of head rows. One that is not dirty any more may be among
     /// them.
     pub(super) fn next(&mut self, dirty: &DirtySlots, table: &Table) -> Option<CacheIdx> {

@@ -488,20 +488,27 @@ impl<E: Engine + Clone> World<E> {
     fn draw_batch(&mut self, draw: &mut Draw) -> Batch {
         self.stamp = self.stamp.plus(TimeSpan::from_ms(100_001));
         let n_turns = 1 + draw.below(4);
-        let mut records = Vec::new();
-        for _ in 0..n_turns {
-            let key = customer(draw.below(N_CUSTOMERS));
-            let head = self.heads.entry(key.clone());
-            let head = head.or_insert_with(|| CustomerState::new(key.clone()));
-            // A paused turn goes on at its own stamp, however long ago that was.
-            let paused = head.paused_turn.as_ref().map(|paused| paused.stamp);
-            let events = draw_turn(head, paused.unwrap_or(self.stamp), draw);
-            records.push(Record::Turn(Turn {
-                customer: key,
-                events,
-            }));
-        }
+        let turns = (0..n_turns).map(|_| self.turn_of(customer(draw.below(N_CUSTOMERS)), draw));
+        let records = turns.collect();
         self.numbered(records)
+    }
+
+    /// A valid batch with a turn of each of them.
+    pub(super) fn turns_of(&mut self, customers: &[CustomerKey], draw: &mut Draw) {
+        let turns = customers.iter().map(|key| self.turn_of(key.clone(), draw));
+        let records = turns.collect();
+        let batch = self.numbered(records);
+        let verdict = self.append(Some(JournalEntry::Batch(batch)));
+        assert_eq!(verdict, ApplyVerdict::Applied);
+    }
+
+    fn turn_of(&mut self, customer: CustomerKey, draw: &mut Draw) -> Record {
+        let head = self.heads.entry(customer.clone());
+        let head = head.or_insert_with(|| CustomerState::new(customer.clone()));
+        // A paused turn goes on at its own stamp, however long ago that was.
+        let paused = head.paused_turn.as_ref().map(|paused| paused.stamp);
+        let events = draw_turn(head, paused.unwrap_or(self.stamp), draw);
+        Record::Turn(Turn { customer, events })
     }
 
     fn draw_busy_batch(&mut self, draw: &mut Draw) -> Batch {
