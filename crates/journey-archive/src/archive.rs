@@ -138,8 +138,15 @@ impl Archive {
     fn write_unwritten(&self, contents: &mut Contents) -> Result<(), ArchiveError> {
         let next = Page::empty_at(contents.unwritten.to);
         let page = std::mem::replace(&mut contents.unwritten, next);
-        self.write(contents, &page)
-            .inspect_err(|_| contents.unwritten = page)
+        if let Err(error) = self.write(contents, &page) {
+            contents.unwritten = page;
+            return Err(error);
+        }
+        // The next page grows as large: it takes the room, unless one long entry has made that.
+        contents.unwritten.records = page.records;
+        contents.unwritten.records.clear();
+        contents.unwritten.records.shrink_to(2 * BLOCK_SIZE_BYTES);
+        Ok(())
     }
 
     /// Appends a page to the segment that ends where it begins, or begins one with it.
