@@ -15,6 +15,7 @@ mod background_writer;
 mod certs;
 mod clock;
 mod config;
+mod cores;
 mod demo;
 mod dev;
 mod files;

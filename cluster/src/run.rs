@@ -9,6 +9,7 @@ use toml::Value;
 
 use crate::arguments::{Arguments, Command};
 use crate::config::{Config, Layers, load};
+use crate::cores::n_cores;
 use crate::test_hooks::TestHooks;
 use crate::{certs, demo, dev, logging, recover, restore, start};
 
@@ -91,9 +92,8 @@ fn carry_out(arguments: Arguments, test_hooks: &TestHooks) -> anyhow::Result<()>
 /// Runs to the end, and waits for nothing that is still under way then: what was to be waited for,
 /// was.
 fn run_async(main: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
-    let n_threads = std::thread::available_parallelism().map_or(WORKER_THREADS_MIN, usize::from);
     let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(n_threads.max(WORKER_THREADS_MIN))
+        .worker_threads(n_cores().max(WORKER_THREADS_MIN))
         .thread_name("journeyd")
         .enable_all()
         .build()?;

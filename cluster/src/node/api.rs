@@ -13,6 +13,7 @@ use tokio::task::JoinHandle;
 
 use super::DRAIN_MAX;
 use super::error::NodeError;
+use crate::cores::n_cores;
 
 /// Threads at least, so that one that converts a large batch does not keep all others waiting.
 const THREADS_MIN: usize = 2;
@@ -38,9 +39,8 @@ impl Api {
     where
         F: FnOnce(ServeError) + Send + 'static,
     {
-        let n_threads = std::thread::available_parallelism().map_or(THREADS_MIN, usize::from);
         let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(n_threads.max(THREADS_MIN))
+            .worker_threads(n_cores().max(THREADS_MIN))
             .thread_name("journeyd-api")
             .enable_all()
             .build()

@@ -28,6 +28,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::config::Config;
+use crate::cores::n_cores;
 use crate::metric_names::PARTITION_FIGURES;
 use crate::node::cluster_clock::ClusterClock;
 use crate::node::connectors;
@@ -41,9 +42,10 @@ const HOSTED_CUSTOMERS_MAX: usize = 8_192;
 /// Of the memory for customers, one part in so many is for those with work in hand or just done
 /// with it.
 const HOSTED_PART_OF_CUSTOMERS: usize = 6;
-/// Customers read from disk in a second, all partitions together: a read takes about 20 µs, so this
-/// is one core's worth. After a restart clients, timers and offers want everybody at once.
-const COLD_LOADS_PER_SECOND_MAX: u32 = 48_000;
+/// Customers read from disk in a second for each core, all partitions together: a read takes about
+/// 12 µs, so this is half of the cores. After a restart clients, timers and offers want everybody at
+/// once.
+const COLD_LOADS_PER_CORE_SECOND_MAX: u32 = 40_000;
 /// A forward step of the clock above this holds the timers until an operator accepts it: DESIGN
 /// section 5.
 const CLOCK_STEP_MAX: TimeSpan = TimeSpan::from_hours(24);
@@ -364,10 +366,12 @@ impl MemoryShare {
         let share = config.storage.customer_cache.get() / u64::from(n_partitions);
         let share = usize::try_from(share).unwrap_or(usize::MAX);
         let hosted_size_bytes = share / HOSTED_PART_OF_CUSTOMERS;
+        let n_cores = u32::try_from(n_cores()).unwrap_or(u32::MAX);
+        let cold_loads_per_second = COLD_LOADS_PER_CORE_SECOND_MAX.saturating_mul(n_cores);
         Self {
             hosted_size_bytes,
             replica_size_bytes: share - hosted_size_bytes,
-            cold_loads_per_second: (COLD_LOADS_PER_SECOND_MAX / n_partitions).max(1),
+            cold_loads_per_second: (cold_loads_per_second / n_partitions).max(1),
         }
     }
 }

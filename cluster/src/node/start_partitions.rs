@@ -1,20 +1,22 @@
 //! The partitions of a node when it starts: opened, and waited for where nobody else has them.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
 
 use crate::clock::monotonic_now;
+use crate::cores::n_cores;
 use crate::node::context::NodeContext;
 use crate::node::error::{NodeError, failure_of};
 use crate::node::local_partitions::{LocalPartition, LocalPartitions};
 use crate::node::reconciler;
 
-/// How long the start waits for every partition to lead: a long replay after a crash included.
-const LEADERS_WAIT_MAX: Duration = Duration::from_secs(300);
+/// How long the start waits for a partition to lead: a long replay after a crash included.
+const LEADER_WAIT_MAX: Duration = Duration::from_secs(300);
 /// Pause between two looks.
-const LEADERS_LOOK_INTERVAL: Duration = Duration::from_millis(5);
+const LEADER_LOOK_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Opens the partitions, and returns when each that is here alone can decide.
 pub(crate) async fn open_partitions(
@@ -22,26 +24,39 @@ pub(crate) async fn open_partitions(
     context: &NodeContext,
     failure: &watch::Receiver<Option<Arc<NodeError>>>,
 ) -> Result<(), NodeError> {
-    open_placed(partitions, context).await?;
-    // What is here alone leads in a moment; the API opens when all of it does.
     tokio::select! {
         biased;
         // A partition that stops while it replays never leads.
         reason = failure_of(failure) => return Err(NodeError::Part(reason)),
-        led = wait_for_leaders(partitions, context) => led?,
+        opened = open_placed(partitions, context) => opened?,
     }
     check_rows_against_log(partitions, context)
 }
 
 /// Opens the partitions whose replicas the table places on this node; those that it places there
 /// later are opened by whoever follows it.
+///
+/// What is here alone leads as soon as it has replayed its log, and the API opens when all of it
+/// does. One more of those replays at a time than there are cores: all together would press each
+/// other's pages out of the database's cache.
 async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Result<(), NodeError> {
     let metadata = context.metadata.current();
+    let mut replaying = VecDeque::new();
     for (partition, placed) in metadata.table().replicas_of(context.node) {
         let start = reconciler::start_of(placed.replica);
         let health = &context.local_member.health;
         health.awaits(format!("it opens partition {partition} and its log"));
         partitions.open(partition, placed.replica, start).await?;
+        let sole = sole(partitions, context).into_iter();
+        replaying.extend(sole.filter(|local| local.id() == partition));
+        if replaying.len() > n_cores()
+            && let Some(first) = replaying.pop_front()
+        {
+            wait_for_leader(&first, context).await?;
+        }
+    }
+    for local in replaying {
+        wait_for_leader(&local, context).await?;
     }
     Ok(())
 }
@@ -56,33 +71,27 @@ fn sole(partitions: &LocalPartitions, context: &NodeContext) -> Vec<Arc<LocalPar
     partitions.all().values().filter(is_sole).cloned().collect()
 }
 
-/// Waits until every partition that is here alone can prove that it leads, after replaying what a
+/// Waits until a partition that is here alone can prove that it leads, after replaying what a
 /// restart left to replay. Others have a leader elsewhere, or get one while this node serves
 /// already; one that has stopped never leads, says why (its callers hear it, and so does
 /// `/readyz`), and keeps nobody else waiting.
-async fn wait_for_leaders(
-    partitions: &LocalPartitions,
-    context: &NodeContext,
-) -> Result<(), NodeError> {
-    let deadline = monotonic_now() + LEADERS_WAIT_MAX;
-    for local in sole(partitions, context) {
-        while let Err(refusal) = local.handle.prove_leadership().await {
-            if local.handle.stopped().is_some() {
-                break;
-            }
-            let partition = local.id();
-            context.local_member.health.awaits(format!(
-                "it replays the log of partition {partition} until that leads: {refusal}"
-            ));
-            if monotonic_now() > deadline {
-                return Err(NodeError::NoLeader {
-                    partition: local.id(),
-                    waited: LEADERS_WAIT_MAX,
-                    reason: refusal.to_string(),
-                });
-            }
-            tokio::time::sleep(LEADERS_LOOK_INTERVAL).await;
+async fn wait_for_leader(local: &LocalPartition, context: &NodeContext) -> Result<(), NodeError> {
+    let (partition, deadline) = (local.id(), monotonic_now() + LEADER_WAIT_MAX);
+    while let Err(refusal) = local.handle.prove_leadership().await {
+        if local.handle.stopped().is_some() {
+            break;
         }
+        context.local_member.health.awaits(format!(
+            "it replays the log of partition {partition} until that leads: {refusal}"
+        ));
+        if monotonic_now() > deadline {
+            return Err(NodeError::NoLeader {
+                partition,
+                waited: LEADER_WAIT_MAX,
+                reason: refusal.to_string(),
+            });
+        }
+        tokio::time::sleep(LEADER_LOOK_INTERVAL).await;
     }
     Ok(())
 }
