@@ -88,7 +88,7 @@ fn write(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
 fn build(root: &Path) -> anyhow::Result<PathBuf> {
     crate::ci::step(
         root,
-        "cargo build --release --locked --package journeyd --package journey-cli --bins",
+        "cargo build --profile release-lto --locked --package journeyd --package journey-cli --bins",
     )?;
     let metadata = cargo_metadata::MetadataCommand::new()
         .current_dir(root)
@@ -98,7 +98,7 @@ fn build(root: &Path) -> anyhow::Result<PathBuf> {
     Ok(metadata
         .target_directory
         .into_std_path_buf()
-        .join("release"))
+        .join("release-lto"))
 }
 
 fn manifests(root: &Path, to: &Path) -> anyhow::Result<()> {
