@@ -27,6 +27,9 @@ fn run(arguments: &[&str]) -> anyhow::Result<std::process::Output> {
     Ok(programs().command("loadtest").args(arguments).output()?)
 }
 
+/// Runs that measure nothing before a test fails: so many are no chance, however busy the machine.
+const RUNS_MAX: usize = 20;
+
 /// Runs a scenario and expects its sums to be proven.
 fn proven(scenario: &str, more: &[&str]) -> anyhow::Result<Value> {
     proven_by(&programs(), scenario, more)
@@ -37,7 +40,7 @@ fn proven(scenario: &str, more: &[&str]) -> anyhow::Result<Value> {
 /// due before all are armed: then it is run again.
 fn proven_by(programs: &Programs, scenario: &str, more: &[&str]) -> anyhow::Result<Value> {
     let arguments = [&["run", scenario], more, &TINY[..]].concat();
-    loop {
+    for _ in 0..RUNS_MAX {
         let output = programs.command("loadtest").args(&arguments).output()?;
         if String::from_utf8_lossy(&output.stderr).contains("before the last one was armed") {
             continue;
@@ -49,6 +52,7 @@ fn proven_by(programs: &Programs, scenario: &str, more: &[&str]) -> anyhow::Resu
             return Ok(report);
         }
     }
+    anyhow::bail!("{scenario} measured nothing in {RUNS_MAX} runs")
 }
 
 fn report_of(scenario: &str, output: &std::process::Output) -> anyhow::Result<Value> {
