@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
 
@@ -13,8 +13,8 @@ use crate::node::error::{NodeError, failure_of};
 use crate::node::local_partitions::{LocalPartition, LocalPartitions};
 use crate::node::reconciler;
 
-/// How long the start waits for a partition to lead: a long replay after a crash included.
-const LEADER_WAIT_MAX: Duration = Duration::from_secs(300);
+/// How long the start waits for all partitions to lead: a long replay after a crash included.
+const LEADERS_WAIT_MAX: Duration = Duration::from_secs(300);
 /// Pause between two looks.
 const LEADER_LOOK_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -41,6 +41,7 @@ pub(crate) async fn open_partitions(
 /// other's pages out of the database's cache.
 async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Result<(), NodeError> {
     let metadata = context.metadata.current();
+    let deadline = monotonic_now() + LEADERS_WAIT_MAX;
     let mut replaying = VecDeque::new();
     for (partition, placed) in metadata.table().replicas_of(context.node) {
         let start = reconciler::start_of(placed.replica);
@@ -52,11 +53,11 @@ async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Res
         if replaying.len() > n_cores()
             && let Some(first) = replaying.pop_front()
         {
-            wait_for_leader(&first, context).await?;
+            wait_for_leader(&first, context, deadline).await?;
         }
     }
     for local in replaying {
-        wait_for_leader(&local, context).await?;
+        wait_for_leader(&local, context, deadline).await?;
     }
     Ok(())
 }
@@ -75,8 +76,12 @@ fn sole(partitions: &LocalPartitions, context: &NodeContext) -> Vec<Arc<LocalPar
 /// restart left to replay. Others have a leader elsewhere, or get one while this node serves
 /// already; one that has stopped never leads, says why (its callers hear it, and so does
 /// `/readyz`), and keeps nobody else waiting.
-async fn wait_for_leader(local: &LocalPartition, context: &NodeContext) -> Result<(), NodeError> {
-    let (partition, deadline) = (local.id(), monotonic_now() + LEADER_WAIT_MAX);
+async fn wait_for_leader(
+    local: &LocalPartition,
+    context: &NodeContext,
+    deadline: Instant,
+) -> Result<(), NodeError> {
+    let partition = local.id();
     while let Err(refusal) = local.handle.prove_leadership().await {
         if local.handle.stopped().is_some() {
             break;
@@ -87,7 +92,7 @@ async fn wait_for_leader(local: &LocalPartition, context: &NodeContext) -> Resul
         if monotonic_now() > deadline {
             return Err(NodeError::NoLeader {
                 partition,
-                waited: LEADER_WAIT_MAX,
+                waited: LEADERS_WAIT_MAX,
                 reason: refusal.to_string(),
             });
         }
