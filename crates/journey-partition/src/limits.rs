@@ -59,6 +59,10 @@ pub const LIVE_PART_OF_MEMORY: usize = 8;
 /// applied, a few batches later.
 pub const CLEAN_PART_OF_MEMORY: usize = 8;
 
+/// Memory is crowded where less than one part in so many is left for states: about what the turns in
+/// flight take.
+pub const CROWDED_PART_OF_MEMORY: usize = 16;
+
 /// Of the states that a replica takes over from its own leader, one in so many is held against its
 /// facts (in debug builds every one): a decision that is not what its facts make stops the
 /// partition instead of spreading unseen.

@@ -45,15 +45,15 @@ impl PartitionCore {
         for held in batch.proven {
             self.replies.release(held, self.applied, &mut self.outputs);
         }
-        let (mut turns, mut passing) = (batch.turns.into_iter(), Vec::new());
+        let (mut turns, mut guests) = (batch.turns.into_iter(), Vec::new());
         while turns.len() > 0 {
             self.prefetch_turns(turns.as_slice());
             for turn in turns.by_ref().take(CUSTOMERS_FETCHED_AT_ONCE) {
-                passing.extend(turn.is_in_passing().then_some(turn.customer));
+                guests.extend(turn.is_of_guest().then_some(turn.customer));
                 self.turn_applied(turn, lsn);
             }
         }
-        self.see_off(passing, now);
+        self.see_off(guests, now);
     }
 
     /// Fetches what the first of these turns touch when they are settled.

@@ -35,7 +35,7 @@ use self::table::{Table, UseList};
 use super::place::Place;
 use super::reads::was_born;
 use super::rows::{HeadIndex, Written, pack};
-use crate::limits::{CLEAN_PART_OF_MEMORY, LIVE_PART_OF_MEMORY};
+use crate::limits::{CLEAN_PART_OF_MEMORY, CROWDED_PART_OF_MEMORY, LIVE_PART_OF_MEMORY};
 
 /// # Invariants
 /// `due`, `set_aside` and `open` hold exactly what the dirty customers say, `due` those with far
@@ -263,7 +263,7 @@ impl ReplicaCache {
 
     /// Whether hardly more room is left than the turns in flight take.
     pub(super) const fn is_crowded(&self) -> bool {
-        self.room_size_bytes() < self.size_bytes_max / 16
+        self.room_size_bytes() < self.size_bytes_max / CROWDED_PART_OF_MEMORY
     }
 
     /// Packs the state unused for longest; false when there is none.
