@@ -43,8 +43,8 @@ const HOSTED_CUSTOMERS_MAX: usize = 8_192;
 /// with it.
 const HOSTED_PART_OF_CUSTOMERS: usize = 6;
 /// Customers read from disk in a second for each core, all partitions together: a read takes about
-/// 12 µs, so this is half of the cores. After a restart clients, timers and offers want everybody at
-/// once.
+/// 10 µs where rows come in order, as in a storm, and more where they do not. After a restart clients,
+/// timers and offers want everybody at once.
 const COLD_LOADS_PER_CORE_SECOND_MAX: u32 = 40_000;
 /// A forward step of the clock above this holds the timers until an operator accepts it: DESIGN
 /// section 5.
