@@ -42,6 +42,10 @@ impl Programs {
         self
     }
 
+    pub(crate) const fn is_of_a_release(&self) -> bool {
+        self.is_single
+    }
+
     /// The same with an environment variable set for every process.
     #[must_use]
     pub fn with_environment(mut self, name: &str, value: &str) -> Self {
@@ -87,6 +91,8 @@ impl Programs {
 const SIGKILL: i32 = 9;
 /// Lines of a log that are kept, for messages and for the search for warnings.
 const LOG_LINES_MAX: usize = 10_000;
+/// Lines of each node's log beside a failure: a screen.
+const LOG_LINES_SHOWN: usize = 60;
 
 /// A running node. Dropping it kills it.
 #[derive(Debug)]
@@ -393,6 +399,10 @@ impl Drop for NodeProcess {
         if self.child.kill().is_ok() {
             drop(self.child.wait());
         }
+        // The test runner shows this only for a test that failed.
+        let log = self.log();
+        let last = &log[log.len().saturating_sub(LOG_LINES_SHOWN)..];
+        eprintln!("the log of {} ends:\n{}", self.address, last.join("\n"));
     }
 }
 
