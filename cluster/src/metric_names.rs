@@ -380,7 +380,11 @@ pub(crate) const LEADER_PARTITIONS: MetricName =
     MetricName::gauge("raft_leader_partitions", "Partitions that this node leads.");
 pub(crate) const VOTING_REPLICAS: MetricName = MetricName::gauge(
     "raft_voting_replicas",
-    "Replicas of partitions on this node that vote.",
+    "Replicas of partitions on this node that vote, once the change that made them is complete.",
+);
+pub(crate) const METADATA_VOTERS: MetricName = MetricName::gauge(
+    "raft_metadata_voters",
+    "1 if this node votes on the cluster's metadata, else 0; three do where there are three.",
 );
 pub(crate) const LEADERLESS_PARTITIONS: MetricName = MetricName::gauge(
     "raft_leaderless_partitions",

@@ -112,7 +112,10 @@ impl NodesUnderTest {
             let of = |name| found.value(name).unwrap_or(0.0);
             let (n_led, n_voting) = (of("raft_leader_partitions"), of("raft_voting_replicas"));
             let n_leaderless = of("raft_leaderless_partitions");
-            if n_led > 0.0 && n_leaderless == 0.0 && n_voting >= n_led * n_replicas as f64 {
+            let has_metadata =
+                n_replicas < CLUSTER_REPLICAS || of("raft_metadata_voters") >= n_replicas as f64;
+            let has_replicas = n_led > 0.0 && n_voting >= n_led * n_replicas as f64;
+            if has_metadata && has_replicas && n_leaderless == 0.0 {
                 return Ok(());
             }
             anyhow::ensure!(

@@ -301,7 +301,7 @@ impl ClusterProcess {
     }
 
     /// Waits until three nodes (or all, where there are fewer) have a voting replica of each
-    /// partition.
+    /// partition, and three of three vote on the metadata: from then on one may be lost.
     ///
     /// # Errors
     /// When they never do.
@@ -311,8 +311,13 @@ impl ClusterProcess {
     pub async fn wait_whole(&self) -> anyhow::Result<()> {
         let n_replicas = self.nodes.len().min(3);
         let wanted = f64::from(self.n_partitions) * u8::try_from(n_replicas).map(f64::from)?;
-        let found = wait_until("every partition to have its replicas", || async {
-            (self.sum("raft_voting_replicas") >= wanted).then_some(())
+        // Nodes of another release may not tell.
+        let is_told = n_replicas == 3 && !self.programs.is_of_a_release();
+        let on_metadata = if is_told { 3.0 } else { 0.0 };
+        let found = wait_until("every group to have its voters", || async {
+            let is_whole = self.sum("raft_voting_replicas") >= wanted
+                && self.sum("raft_metadata_voters") >= on_metadata;
+            is_whole.then_some(())
         });
         found.await.with_context(|| self.logs())
     }

@@ -402,7 +402,7 @@ fn replica_report(own: &LocalMember, group: &GroupHandle) -> wire::ReplicaReport
         term: leadership.term,
         last_index: metrics.last_index,
         applied_index: metrics.applied_index,
-        voters: ids(&membership.voters),
+        voters: ids(&membership.settled_voters),
         learners: ids(&membership.learners),
         problem: problem.map_or_else(String::new, |reason| reason.to_string()),
         stored_format: stored_format.map_or(0, StoredFormat::get),

@@ -297,14 +297,16 @@ fn connectors(text: &mut Exposition, connectors: &[ConnectorStatus]) {
 fn consensus(text: &mut Exposition, watched: &ObservedNode, observed: &ObserverState) {
     let (mut n_led, mut n_voting, mut n_leaderless, mut lag_max) = (0, 0, 0, 0);
     let mut commit_lag_max = 0;
-    let mut log_bytes = watched.metadata.group().metrics().log_bytes;
+    let metadata = watched.metadata.group();
+    let mut log_bytes = metadata.metrics().log_bytes;
     for local in watched.partitions.all().values() {
         let leadership = local.group.leadership().borrow().clone();
         n_led += u64::from(leadership.is_leader);
         let own = local.group.replica();
-        let voters = local.group.membership().voters;
-        n_voting += u64::from(voters.contains(&own));
-        let lags = voters.iter().filter_map(|it| local.group.lag_of(*it));
+        let membership = local.group.membership();
+        n_voting += u64::from(membership.settled_voters.contains(&own));
+        let voters = membership.voters.iter();
+        let lags = voters.filter_map(|it| local.group.lag_of(*it));
         commit_lag_max = lags.max().unwrap_or(0).max(commit_lag_max);
         n_leaderless += u64::from(leadership.leader.is_none());
         let metrics = local.group.metrics();
@@ -313,6 +315,9 @@ fn consensus(text: &mut Exposition, watched: &ObservedNode, observed: &ObserverS
     }
     gauge(text, &names::LEADER_PARTITIONS, n_led);
     gauge(text, &names::VOTING_REPLICAS, n_voting);
+    let voters = metadata.membership().settled_voters;
+    let votes = u64::from(voters.contains(&metadata.replica()));
+    gauge(text, &names::METADATA_VOTERS, votes);
     gauge(text, &names::LEADERLESS_PARTITIONS, n_leaderless);
     gauge(
         text,

@@ -77,8 +77,7 @@ impl Model {
             leader: *voters.first().unwrap(),
             membership: GroupMembership {
                 voters,
-                learners: BTreeSet::new(),
-                is_joint: false,
+                ..GroupMembership::default()
             },
             goal: BTreeSet::new(),
             silent: BTreeSet::new(),

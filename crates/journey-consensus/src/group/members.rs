@@ -25,6 +25,9 @@ use crate::{ConsensusError, GroupId, ReplicaId};
 pub struct GroupMembership {
     /// Replicas that vote. While a change is under way, those before and those after it.
     pub voters: BTreeSet<ReplicaId>,
+    /// Those of them that no change is under way for. Only they count for what may be lost: until a
+    /// change is committed, a majority of the voters before it is needed too.
+    pub settled_voters: BTreeSet<ReplicaId>,
     /// Replicas that follow and do not vote.
     pub learners: BTreeSet<ReplicaId>,
     /// Whether a change of voters is under way: two sets must agree to everything.
@@ -106,7 +109,13 @@ async fn run(group: GroupId, raft: &RaftGroup, change: Change) -> Result<(), Con
         must_lead(group, raft)?;
         // Asked of the core itself: its metrics lag behind what it has just done.
         let now = raft
-            .with_raft_state(|state| described(state.membership_state.effective().membership()))
+            .with_raft_state(|state| {
+                let known = &state.membership_state;
+                described(
+                    known.effective().membership(),
+                    known.committed().membership(),
+                )
+            })
             .await
             .map_err(|fatal| ConsensusError::Stopped {
                 group,
@@ -233,14 +242,24 @@ fn must_lead(group: GroupId, raft: &RaftGroup) -> Result<(), ConsensusError> {
 fn membership_of(raft: &RaftGroup) -> GroupMembership {
     let metrics = raft.server_metrics();
     let metrics = metrics.borrow_watched();
-    described(metrics.membership_config.membership())
+    let committed = metrics.committed_membership_config.membership();
+    described(metrics.membership_config.membership(), committed)
 }
 
-fn described(membership: &Membership) -> GroupMembership {
+fn described(newest: &Membership, committed: &Membership) -> GroupMembership {
+    let sets = || {
+        [newest, committed]
+            .into_iter()
+            .flat_map(Membership::get_joint_config)
+    };
+    let settled = newest
+        .voter_ids()
+        .filter(|voter| sets().all(|set| set.contains(voter)));
     GroupMembership {
-        voters: membership.voter_ids().map(ReplicaId::new).collect(),
-        learners: membership.learner_ids().map(ReplicaId::new).collect(),
-        is_joint: membership.get_joint_config().len() > 1,
+        voters: newest.voter_ids().map(ReplicaId::new).collect(),
+        settled_voters: settled.map(ReplicaId::new).collect(),
+        learners: newest.learner_ids().map(ReplicaId::new).collect(),
+        is_joint: newest.get_joint_config().len() > 1,
     }
 }
 

@@ -62,6 +62,7 @@ async fn learner_is_promoted_and_another_retired() {
     assert_eq!(membership.voters, kept);
     assert_eq!(membership.learners, replicas([gone]));
     assert!(!membership.is_joint);
+    until(|| (cluster.group(4).membership().settled_voters == kept).then_some(())).await;
     let votes = group.remove_learner(ReplicaId::new(4)).await.unwrap_err();
     assert!(
         matches!(votes, ConsensusError::ChangeRefused { .. }),
@@ -81,6 +82,24 @@ async fn learner_is_promoted_and_another_retired() {
         panic!("{refused:?}");
     };
     assert_eq!(named, Some(ReplicaId::new(leader)));
+}
+
+#[tokio::test]
+async fn a_new_voter_counts_once_the_old_majority_is_needed_no_more() {
+    let mut cluster = TestCluster::with_voters(2).await;
+    let leader = cluster.leader_among(&[1, 2]).await;
+    cluster.start(3, GroupStart::Join).await;
+    let group = cluster.group(leader).clone();
+    group.add_learner(ReplicaId::new(3)).await.unwrap();
+    let index = applied(&group, "learned").await;
+    cluster.applied_on(3, index).await;
+
+    cluster.cut_off(&[3 - leader]);
+    // Begun, and never finished without the other one.
+    tokio::spawn(async move { group.change_voters(replicas(1..=3)).await });
+    let half_way = until(|| Some(cluster.group(3).membership()).filter(|it| it.is_joint)).await;
+    assert_eq!(half_way.voters, replicas(1..=3));
+    assert_eq!(half_way.settled_voters, replicas([1, 2]));
 }
 
 #[tokio::test]
