@@ -25,7 +25,7 @@ use std::collections::BTreeMap;
 use journey_model::{StepKind, WaitBranch, WaitTrigger};
 use journey_types::Value;
 
-use crate::instance::Departure;
+use crate::instance::{ArmedTimer, Departure};
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
 pub(crate) use moved::{moved_timers, timers_since_arrival};
@@ -35,13 +35,25 @@ pub(crate) type StepFailure = String;
 
 /// Runs a step from its start. Afterwards the instance has moved, waits, ended, is parked or holds
 /// an intent.
-pub(crate) fn run<'a>(turn: &mut Turn<'a>, position: &Position<'a>) {
+pub(crate) fn run<'a>(turn: &mut Turn<'a>, position: Position<'a>) {
+    match act(turn, &position) {
+        Ok(Some(timers)) => turn.wait_on(position, timers, None),
+        Ok(None) => {}
+        Err(reason) => turn.fail(&position, reason),
+    }
+}
+
+/// Does what the step says. One that does nothing but wait gives the timers to wait on.
+fn act<'a>(
+    turn: &mut Turn<'a>,
+    position: &Position<'a>,
+) -> Result<Option<Vec<ArmedTimer>>, StepFailure> {
     turn.forecast(position);
     if let Some(only_if) = &position.step.only_if {
         let subject = EvaluationSubject::of(&position.instance, position.plan);
         if !turn.holds(only_if, subject, ConditionPlace::Step(&position.step.id)) {
             turn.go(position, Departure::Skipped, position.step.next);
-            return;
+            return Ok(None);
         }
     }
     let done = match &position.step.kind {
@@ -51,8 +63,8 @@ pub(crate) fn run<'a>(turn: &mut Turn<'a>, position: &Position<'a>) {
         StepKind::Decide(decide) => decide::run(turn, position, decide),
         StepKind::Call(call) => work::call(turn, position, call),
         StepKind::Task(task) => work::task(turn, position, task),
-        StepKind::Delay(delay) => delay::run(turn, position, delay),
-        StepKind::WaitUntil(branches) => wait_until::run(turn, position, branches),
+        StepKind::Delay(delay) => return delay::run(turn, position, delay),
+        StepKind::WaitUntil(branches) => return wait_until::run(turn, position, branches),
         StepKind::Split(arms) => split::run(turn, position, arms),
         StepKind::Experiment(experiment) => {
             experiment::run(turn, position, experiment);
@@ -61,9 +73,7 @@ pub(crate) fn run<'a>(turn: &mut Turn<'a>, position: &Position<'a>) {
         StepKind::Update(assignments) => update::run(turn, position, assignments),
         StepKind::Emit(emit) => emit::run(turn, position, emit),
     };
-    if let Err(reason) = done {
-        turn.fail(position, reason);
-    }
+    done.map(|()| None)
 }
 
 /// The variables that count toward their bound: the events that ended waits do not, they have one

@@ -6,12 +6,12 @@ use super::{StepFailure, due};
 use crate::instance::{ArmedTimer, Departure, TimerKind};
 use crate::turn::{Position, Turn};
 
-/// Arms the timer; an instant already reached goes on at once and says so.
+/// Gives the timer; an instant already reached goes on at once and says so.
 pub(super) fn run<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,
     delay: &Delay,
-) -> Result<(), StepFailure> {
+) -> Result<Option<Vec<ArmedTimer>>, StepFailure> {
     let due_at = match delay {
         Delay::For { span, window } => due::after(turn, position, *span, window.as_ref()),
         Delay::Until { at, offset } => due::at(turn, position, at)?.plus(*offset),
@@ -26,9 +26,8 @@ pub(super) fn run<'a>(
             due_at,
         };
         turn.go(position, how, position.step.next);
-    } else {
-        let kind = TimerKind::Delay;
-        turn.wait_on(position, vec![ArmedTimer { due_at, kind }], None);
+        return Ok(None);
     }
-    Ok(())
+    let kind = TimerKind::Delay;
+    Ok(Some(vec![ArmedTimer { due_at, kind }]))
 }

@@ -9,12 +9,12 @@ use super::{StepFailure, due};
 use crate::instance::{ArmedTimer, Departure, EarlyMatch, Instance, TimerKind};
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
-/// Takes the first branch that holds already, else waits on all of them.
+/// Takes the first branch that holds already, else gives the timers of all of them.
 pub(super) fn run<'a>(
     turn: &mut Turn<'a>,
     position: &Position<'a>,
     branches: &'a [WaitBranch],
-) -> Result<(), StepFailure> {
+) -> Result<Option<Vec<ArmedTimer>>, StepFailure> {
     // That of an earlier round.
     keep_event(turn, position, None);
     let mut timers = Vec::new();
@@ -27,7 +27,7 @@ pub(super) fn run<'a>(
                 };
                 keep_event(turn, position, early.event.clone());
                 turn.go(position, Departure::Branch(branch_idx), branch.next);
-                return Ok(());
+                return Ok(None);
             }
             WaitTrigger::When {
                 condition,
@@ -39,7 +39,7 @@ pub(super) fn run<'a>(
             ) =>
             {
                 turn.go(position, Departure::Branch(branch_idx), branch.next);
-                return Ok(());
+                return Ok(None);
             }
             WaitTrigger::When { .. } => continue,
             WaitTrigger::After { .. } | WaitTrigger::At { .. } => {
@@ -52,15 +52,14 @@ pub(super) fn run<'a>(
                 due_at,
             };
             turn.go(position, how, branch.next);
-            return Ok(());
+            return Ok(None);
         }
         timers.push(ArmedTimer {
             due_at,
             kind: TimerKind::Branch(branch_idx),
         });
     }
-    turn.wait_on(position, timers, None);
-    Ok(())
+    Ok(Some(timers))
 }
 
 /// The event that a branch saw before its wait began.

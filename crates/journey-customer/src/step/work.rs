@@ -80,7 +80,11 @@ fn emit<'a>(turn: &mut Turn<'a>, position: &Position<'a>, asked: Asked) {
         due_at,
         kind: TimerKind::Sla,
     });
-    turn.wait_on(position, sla.into_iter().collect(), Some(effect.into()));
+    turn.wait_on(
+        position.clone(),
+        sla.into_iter().collect(),
+        Some(effect.into()),
+    );
 }
 
 pub(super) fn read_input(

@@ -153,7 +153,7 @@ impl Turn<'_> {
         match self.budget.spend_step_of(number) {
             Allowance::Step => {
                 let size_before = self.budget.size_bytes();
-                step::run(self, &position);
+                step::run(self, position);
                 self.charge(number, size_before);
             }
             Allowance::Pause => {

@@ -36,7 +36,7 @@ impl<'a> Turn<'a> {
             });
             self.make_ready(number);
         }
-        self.wait_on(at, Vec::new(), None);
+        self.wait_on(at.clone(), Vec::new(), None);
         Ok(())
     }
 

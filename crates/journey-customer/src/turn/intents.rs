@@ -118,7 +118,7 @@ impl<'a> Turn<'a> {
             due_at: until,
             kind: TimerKind::Deferral,
         };
-        self.wait_on(&position, vec![timer], None);
+        self.wait_on(position, vec![timer], None);
     }
 
     pub(super) fn refuse(&mut self, intent: &Intent<'a>, reason: &str) {
@@ -185,7 +185,7 @@ impl<'a> Turn<'a> {
         match intent.message.awaits {
             MessageAwait::Granted => self.go(&position, Departure::Done, position.step.next),
             MessageAwait::Sent | MessageAwait::Delivered => {
-                self.wait_on(&position, Vec::new(), Some(effect.into()));
+                self.wait_on(position, Vec::new(), Some(effect.into()));
             }
         }
     }

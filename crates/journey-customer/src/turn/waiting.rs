@@ -13,7 +13,7 @@ impl<'a> Turn<'a> {
     /// Lets an instance wait at its step on these timers, beside the step's own timeout.
     pub(crate) fn wait_on(
         &mut self,
-        position: &Position<'a>,
+        position: Position<'a>,
         mut timers: Vec<ArmedTimer>,
         awaited_effect: Option<EffectKey>,
     ) {
@@ -21,7 +21,7 @@ impl<'a> Turn<'a> {
             due_at,
             kind: TimerKind::StepTimeout,
         }));
-        let mut wait = self.with_conditions(position, timers, awaited_effect);
+        let mut wait = self.with_conditions(&position, timers, awaited_effect);
         if awaited_effect.is_some() {
             wait.depth = self.depth;
         }
@@ -30,8 +30,11 @@ impl<'a> Turn<'a> {
             let held = position.instance.wait.usage.clone();
             wait.usage = usage.cloned().map(Box::new).or(held);
         }
+        let number = position.instance.number;
+        // An instance that somebody else holds would be copied to be changed.
+        drop(position);
         self.record(InstanceFact::Waiting {
-            position: position.instance.number.into(),
+            position: number.into(),
             wait,
         });
     }
