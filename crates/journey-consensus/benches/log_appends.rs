@@ -16,6 +16,7 @@ use divan::counter::ItemsCount;
 use journey_consensus::LogAppends;
 use journey_storage::limits::{LOG_SEGMENT_SIZE_BYTES, LOG_VALUE_SIZE_BYTES_MAX};
 use journey_storage::{Engine, MemoryEngine, SledEngine, SledOptions};
+use sha2::{Digest as _, Sha256};
 
 /// Appends in flight, and bytes of an entry.
 const APPENDS: [(u64, usize); 5] = [
@@ -61,7 +62,9 @@ fn measure(
     engine: Arc<dyn Engine>,
 ) {
     let mut log = LogAppends::open(engine).unwrap();
-    let payload = Bytes::from(vec![7; size_bytes]);
+    // Without repeats, so that all of it is written.
+    let digests = (0..size_bytes).map(|n| Sha256::digest(n.to_be_bytes()));
+    let payload: Bytes = digests.flatten().take(size_bytes).collect();
     bencher
         .counter(ItemsCount::new(n_appends))
         .bench_local(|| log.append(n_appends, &payload).unwrap());

@@ -6,6 +6,9 @@ use std::time::Duration;
 /// section 3, sizes).
 pub const ENTRY_SIZE_BYTES_MAX: usize = 2 * 1_024 * 1_024;
 
+/// Shortest entry that is compressed in the log: a shorter one has a turn or two, and repeats little.
+pub(crate) const COMPRESSED_SIZE_BYTES_MIN: usize = 1_024;
+
 /// Largest value in one row of the log tree; longer entries lie in several rows. sled moves leaves
 /// (up to 17 rows) above a quarter of its 8 MiB segments to files it never syncs.
 pub const LOG_VALUE_SIZE_BYTES_MAX: usize = 60 * 1_024;

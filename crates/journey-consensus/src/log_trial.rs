@@ -464,9 +464,8 @@ fn found(log: &Arc<GroupLog>) -> Model {
             panic!("entry {} came back as another kind", entry.log_id);
         };
         let bytes = &proposal.0.bytes;
-        let fill = fill_of(entry.log_id.index());
         assert!(
-            bytes.iter().all(|byte| *byte == fill),
+            *bytes == filling(entry.log_id.index(), bytes.len()),
             "entry {} came back changed",
             entry.log_id
         );
@@ -511,8 +510,22 @@ fn n_rows_torn(memory: &MemoryEngine, before: usize) -> bool {
     n_rows(memory) < before
 }
 
-fn fill_of(index: u64) -> u8 {
-    u8::try_from(index % 251).expect("below 251")
+/// Bytes that follow from the seed, and that no compression shortens.
+pub(crate) fn noise(seed: u64, size_bytes: usize) -> Vec<u8> {
+    // Knuth's multiplier, whose high bits are the good ones.
+    const MULTIPLIER: u64 = 6_364_136_223_846_793_005;
+    let next = |state: &u64| Some(state.wrapping_mul(MULTIPLIER).wrapping_add(1));
+    let states = std::iter::successors(Some(seed), next).take(size_bytes);
+    states.map(|state| state.to_be_bytes()[0]).collect()
+}
+
+/// Every fourth entry is stored compressed; the others take all their room.
+fn filling(index: u64, size_bytes: usize) -> Vec<u8> {
+    if index.is_multiple_of(4) {
+        vec![index.to_le_bytes()[0]; size_bytes]
+    } else {
+        noise(index, size_bytes)
+    }
 }
 
 fn log_id(term: u64, index: u64) -> LogId {
@@ -521,7 +534,7 @@ fn log_id(term: u64, index: u64) -> LogId {
 }
 
 fn entry(term: u64, index: u64, size: usize) -> Entry {
-    let bytes = Bytes::from(vec![fill_of(index); size]);
+    let bytes = Bytes::from(filling(index, size));
     Entry {
         log_id: log_id(term, index),
         payload: EntryPayload::Normal(Proposal(Payload {

@@ -14,6 +14,7 @@ use openraft::EntryPayload;
 use prost::Message;
 
 use crate::Payload;
+use crate::limits::{COMPRESSED_SIZE_BYTES_MIN, ENTRY_SIZE_BYTES_MAX};
 use crate::raft_types::{Entry, LeaderId, LogId, Membership, Proposal, StoredMembership, Vote};
 
 /// First byte of every value written by this release.
@@ -78,7 +79,8 @@ struct MembershipRecord {
     replicas: Vec<u64>,
 }
 
-/// What an entry carries. Fields: 4 nothing, 5 a proposal's bytes, 6 a membership.
+/// What an entry carries. Fields: 4 nothing, 5 a proposal's bytes, 6 a membership, 7 a proposal's
+/// bytes as a block of LZ4 behind their length (4, little-endian).
 #[derive(Clone, PartialEq, Eq, prost::Oneof)]
 enum PayloadRecord {
     #[prost(bool, tag = "4")]
@@ -87,6 +89,8 @@ enum PayloadRecord {
     Normal(Bytes),
     #[prost(message, tag = "6")]
     Membership(MembershipRecord),
+    #[prost(bytes = "bytes", tag = "7")]
+    Compressed(Bytes),
 }
 
 /// One log entry. Fields: 1 term, 2 leader, 3 index, then one of [`PayloadRecord`].
@@ -98,7 +102,7 @@ struct EntryRecord {
     leader: u64,
     #[prost(uint64, tag = "3")]
     index: u64,
-    #[prost(oneof = "PayloadRecord", tags = "4, 5, 6")]
+    #[prost(oneof = "PayloadRecord", tags = "4, 5, 6, 7")]
     payload: Option<PayloadRecord>,
 }
 
@@ -145,7 +149,35 @@ impl Position {
     }
 }
 
+/// An entry as other nodes get it.
 pub(crate) fn encode_entry(entry: &Entry) -> Vec<u8> {
+    encode_entry_with(entry, |bytes| PayloadRecord::Normal(bytes.clone()))
+}
+
+/// An entry as it is stored. Its turns repeat the same names and instants, and what sled is given of
+/// a log stays in its memory long after it is written.
+pub(crate) fn encode_entry_compressed(entry: &Entry) -> Vec<u8> {
+    encode_entry_with(entry, |bytes| {
+        let is_long = bytes.len() >= COMPRESSED_SIZE_BYTES_MIN;
+        let block = is_long.then(|| lz4::block::compress(bytes, None, true));
+        match block {
+            Some(Ok(block)) if block.len() < bytes.len() => PayloadRecord::Compressed(block.into()),
+            Some(_) | None => PayloadRecord::Normal(bytes.clone()),
+        }
+    })
+}
+
+fn decompressed(block: &[u8]) -> Result<Bytes, RecordFault> {
+    let length = block.first_chunk().map(|it| u32::from_le_bytes(*it));
+    if length.is_none_or(|length| length as usize > ENTRY_SIZE_BYTES_MAX) {
+        let reason = "its length is none that an entry has".to_owned();
+        return Err(RecordFault::Damaged(reason));
+    }
+    let bytes = lz4::block::decompress(block, None).map(Bytes::from);
+    bytes.map_err(|error| RecordFault::Damaged(error.to_string()))
+}
+
+fn encode_entry_with(entry: &Entry, record_of: impl FnOnce(&Bytes) -> PayloadRecord) -> Vec<u8> {
     let id = log_id_record(&entry.log_id);
     with_format(&EntryRecord {
         term: id.term,
@@ -153,7 +185,7 @@ pub(crate) fn encode_entry(entry: &Entry) -> Vec<u8> {
         index: id.index,
         payload: Some(match &entry.payload {
             EntryPayload::Blank => PayloadRecord::Blank(true),
-            EntryPayload::Normal(proposal) => PayloadRecord::Normal(proposal.0.bytes.clone()),
+            EntryPayload::Normal(proposal) => record_of(&proposal.0.bytes),
             EntryPayload::Membership(membership) => {
                 PayloadRecord::Membership(membership_record(membership))
             }
@@ -163,12 +195,14 @@ pub(crate) fn encode_entry(entry: &Entry) -> Vec<u8> {
 
 pub(crate) fn decode_entry(bytes: Bytes) -> Result<Entry, RecordFault> {
     let record: EntryRecord = decode(bytes)?;
+    let normal = |bytes| {
+        let decoded = None;
+        EntryPayload::Normal(Proposal(Payload { bytes, decoded }))
+    };
     let payload = match record.payload {
         Some(PayloadRecord::Blank(_)) => EntryPayload::Blank,
-        Some(PayloadRecord::Normal(bytes)) => EntryPayload::Normal(Proposal(Payload {
-            bytes,
-            decoded: None,
-        })),
+        Some(PayloadRecord::Normal(bytes)) => normal(bytes),
+        Some(PayloadRecord::Compressed(block)) => normal(decompressed(&block)?),
         Some(PayloadRecord::Membership(membership)) => {
             EntryPayload::Membership(membership_of(&membership))
         }

@@ -49,7 +49,7 @@ async fn restart_on_sled_replays_from_the_floor_and_nothing_else() {
     led(&group).await;
     let term = group.leadership().borrow().term;
     let first = applied_index(&propose(&group, "one").await);
-    let big = Bytes::from(vec![7; 3 * LOG_VALUE_SIZE_BYTES_MAX]);
+    let big = Bytes::from(crate::log_trial::noise(1, 3 * LOG_VALUE_SIZE_BYTES_MAX));
     applied_index(&propose(&group, big.clone()).await);
     assert_eq!(
         propose(&group, "void").await,

@@ -3,10 +3,11 @@
 //! Chunks are written before their head and removed after it, so that over any crash a head that is
 //! there has all its chunks. Chunks without a head are leftovers that nobody reads.
 //!
-//! An entry is sealed under a key of its own, which goes when it is purged.
+//! An entry is compressed, and sealed under a key of its own, which goes when it is purged.
 
 use bytes::Bytes;
 use journey_storage::{Put, Row, SEALED, SealingKeys};
+use openraft::EntryPayload;
 
 use super::keys::{self, EntryKey};
 use crate::GroupId;
@@ -26,22 +27,32 @@ const _: () = assert!(
 /// How large one entry is in the log; kept in memory for each entry, so that reads and purges know
 /// without reading.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct EntrySize(u32);
+pub(super) struct EntrySize {
+    bytes: u32,
+    /// Rows beside the head row.
+    n_chunks: u16,
+}
 
 impl EntrySize {
-    /// Encoded bytes.
-    pub(super) fn bytes(self) -> u64 {
-        u64::from(self.0)
+    fn of(entry: &Entry, stored_size_bytes: usize) -> Self {
+        let carried = match &entry.payload {
+            EntryPayload::Normal(proposal) => proposal.0.bytes.len(),
+            EntryPayload::Blank | EntryPayload::Membership(_) => 0,
+        };
+        Self {
+            bytes: u32::try_from(carried.max(stored_size_bytes)).unwrap_or(u32::MAX),
+            n_chunks: n_chunks(stored_size_bytes),
+        }
     }
 
-    /// Rows beside the head row.
-    fn n_chunks(self) -> u16 {
-        n_chunks(self.0 as usize)
+    /// Bytes before compression, which is what memory, messages and a replay go by.
+    pub(super) fn bytes(self) -> u64 {
+        u64::from(self.bytes)
     }
 
     /// Keys of all rows of the entry, the head first.
     pub(super) fn keys(self, group: GroupId, index: u64) -> impl Iterator<Item = Vec<u8>> {
-        let chunks = (0..self.n_chunks()).map(move |chunk| keys::chunk(group, index, chunk));
+        let chunks = (0..self.n_chunks).map(move |chunk| keys::chunk(group, index, chunk));
         std::iter::once(keys::entry(group, index)).chain(chunks)
     }
 }
@@ -56,30 +67,31 @@ pub(super) fn encode(
 ) -> Option<EntrySize> {
     let index = entry.log_id.index();
     let key = keys.log_entry(group.get(), index)?;
-    let value = key.seal(&keys::entry(group, index), &record::encode_entry(entry));
-    let size = u32::try_from(value.len()).expect("an entry has at most 2 MiB and a header");
-    let n_chunks = n_chunks(value.len());
-    if n_chunks == 0 {
+    let record = record::encode_entry_compressed(entry);
+    let value = key.seal(&keys::entry(group, index), &record);
+    let size = EntrySize::of(entry, value.len());
+    if size.n_chunks == 0 {
         puts.push(Put {
             key: keys::entry(group, index),
             value: Some(value),
         });
-        return Some(EntrySize(size));
+        return Some(size);
     }
-    for (number, part) in (0..n_chunks).zip(value.chunks(LOG_VALUE_SIZE_BYTES_MAX)) {
+    for (number, part) in (0..size.n_chunks).zip(value.chunks(LOG_VALUE_SIZE_BYTES_MAX)) {
         puts.push(Put {
             key: keys::chunk(group, index, number),
             value: Some(part.to_vec()),
         });
     }
     let mut head = vec![CHUNKED];
-    head.extend_from_slice(&size.to_be_bytes());
+    let length = u32::try_from(value.len()).expect("an entry has at most 2 MiB and a header");
+    head.extend_from_slice(&length.to_be_bytes());
     head.extend_from_slice(&crc32c::crc32c(&value).to_be_bytes());
     puts.push(Put {
         key: keys::entry(group, index),
         value: Some(head),
     });
-    Some(EntrySize(size))
+    Some(size)
 }
 
 /// Puts entries together from rows in key order, skipping leftovers.
@@ -160,9 +172,7 @@ impl<'a> Assembler<'a> {
 
     fn push_head(&mut self, index: u64, value: Vec<u8>) -> Result<RowMeaning, Fault> {
         if value.first() != Some(&CHUNKED) {
-            let size =
-                u32::try_from(value.len()).map_err(|error| damaged(index, error.to_string()))?;
-            return self.decode(index, value, EntrySize(size));
+            return self.decode(index, value);
         }
         let (Some(size), Some(checksum)) = (u32_at(&value, 1), u32_at(&value, 5)) else {
             return Err(damaged(index, "its head is too short"));
@@ -192,10 +202,11 @@ impl<'a> Assembler<'a> {
         if open.value.len() != open.size as usize || crc32c::crc32c(&open.value) != open.checksum {
             return Err(damaged(index, "its checksum does not fit"));
         }
-        self.decode(index, open.value, EntrySize(open.size))
+        self.decode(index, open.value)
     }
 
-    fn decode(&self, index: u64, value: Vec<u8>, size: EntrySize) -> Result<RowMeaning, Fault> {
+    fn decode(&self, index: u64, value: Vec<u8>) -> Result<RowMeaning, Fault> {
+        let stored_size_bytes = value.len();
         let is_sealed = value.first() == Some(&SEALED);
         let value = if is_sealed {
             let Some(key) = self.keys.log_entry(self.group.get(), index) else {
@@ -212,8 +223,8 @@ impl<'a> Assembler<'a> {
             return Err(damaged(index, format!("its row holds entry {found}")));
         }
         Ok(RowMeaning::Entry {
+            size: EntrySize::of(&entry, stored_size_bytes),
             entry,
-            size,
             is_sealed,
         })
     }

@@ -18,6 +18,7 @@ use openraft::{
 
 use super::{GroupLog, LogStorage, RaftLog, keys};
 use crate::limits::{LOG_READ_SIZE_BYTES_MAX, LOG_VALUE_SIZE_BYTES_MAX};
+use crate::log_trial::noise;
 use crate::raft_types::{
     Entry, EntryResponder, LeaderId, LogId, Proposal, SnapshotMeta, StoredMembership, Types, Vote,
 };
@@ -129,10 +130,9 @@ fn log_id(term: u64, index: u64) -> LogId {
 }
 
 fn entry(term: u64, index: u64, size_bytes: usize) -> Entry {
-    let fill = u8::try_from(index % 251).unwrap();
     Entry {
         log_id: log_id(term, index),
-        payload: EntryPayload::Normal(Proposal(payload(vec![fill; size_bytes]))),
+        payload: EntryPayload::Normal(Proposal(payload(noise(index, size_bytes)))),
     }
 }
 
@@ -284,9 +284,9 @@ async fn any_prefix_of_the_writes_is_a_log_without_holes_and_holds_what_was_flus
             })
             .collect();
         for entry in &entries {
-            let fill = u8::try_from(entry.log_id.index()).unwrap();
+            let bytes = bytes_of(entry);
             assert!(
-                bytes_of(entry).iter().all(|byte| *byte == fill),
+                bytes == noise(entry.log_id.index(), bytes.len()),
                 "cut {cut}"
             );
         }
@@ -397,6 +397,30 @@ async fn purged_rows_leave_the_disk_and_come_back_after_no_crash() {
         empty + 1 + 3 * 50 + 1,
         "a chunk without a head is removed"
     );
+}
+
+#[tokio::test]
+async fn an_entry_that_repeats_itself_takes_little_room_and_counts_whole() {
+    let memory = memory();
+    let engine = engine_of(&memory);
+    let (storage, log) = open(&engine).await;
+    append_first(&log).await;
+    let before = log.size_bytes();
+    let long = Entry {
+        log_id: log_id(1, 1),
+        payload: EntryPayload::Normal(Proposal(payload(noise(1, 100).repeat(2_000)))),
+    };
+    append(&log, vec![long.clone()]).await.unwrap();
+    assert_eq!(log.size_bytes(), before + 200_000);
+    let tree = engine.tree("raft").unwrap();
+    assert_eq!(tree.get(&keys::chunk(GROUP, 1, 0)).unwrap(), None);
+    assert!(tree.get(&keys::entry(GROUP, 1)).unwrap().unwrap().len() < 2_000);
+
+    storage.close().await;
+    let (_storage, log) = open(&engine).await;
+    assert_eq!(log.size_bytes(), before + 200_000);
+    let read = log.read(1..2, u64::MAX).unwrap();
+    assert_eq!(bytes_of(&read[0]), bytes_of(&long));
 }
 
 #[tokio::test]

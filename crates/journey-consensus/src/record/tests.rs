@@ -84,3 +84,14 @@ fn unknown_format_is_refused_by_number() {
     assert_eq!(refusal, RecordFault::Format { found: 9 });
     assert!(decode_vote(Bytes::new()).is_err());
 }
+
+#[test]
+fn a_compressed_entry_that_is_cut_or_claims_too_much_is_damaged() {
+    let block = lz4::block::compress(&[7; 5_000], None, true).unwrap();
+    assert_eq!(super::decompressed(&block).unwrap(), [7; 5_000][..]);
+    let too_long = [&u32::MAX.to_le_bytes(), &block[4..]].concat();
+    for block in [&block[..2], &block[..block.len() - 1], &too_long] {
+        let read = super::decompressed(block);
+        assert!(matches!(read, Err(RecordFault::Damaged(_))), "{read:?}");
+    }
+}
