@@ -307,6 +307,7 @@ fn message_granted(key: CustomerKey) -> BoxedStrategy<FactBody> {
                     failed_channels,
                     fallback,
                     depth,
+                    launch: (depth % 2 == 1).then_some(u32::from(depth)),
                 })))
             },
         )

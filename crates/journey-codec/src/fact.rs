@@ -418,6 +418,7 @@ message! {
         16 => depth,
         17 => traits,
         18 => address,
+        19 => launch,
     }
 }
 

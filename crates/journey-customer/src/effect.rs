@@ -156,6 +156,8 @@ pub struct MessageGranted {
     pub fallback: Option<Arc<FallbackScope>>,
     /// How many raised events led to it: its failure raises one more.
     pub depth: u8,
+    /// The operation that launched its instance, which may have ended long ago.
+    pub launch: Option<u32>,
 }
 
 impl Measure for MessageGranted {

@@ -128,6 +128,7 @@ pub(super) fn granted() -> FactBody {
         failed_channels: vec![id("push")],
         fallback: Some(fallback()),
         depth: 0,
+        launch: None,
     })))
 }
 

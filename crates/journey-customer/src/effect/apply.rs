@@ -60,8 +60,6 @@ impl EffectFact {
 /// Puts a granted message into the outbox under the sequence of its own fact.
 fn grant(state: &mut CustomerState, granted: &MessageGranted) {
     let effect = state.last_sequence.into();
-    let sender = state.instances.get(&granted.position.instance);
-    let launch = sender.and_then(|instance| instance.entry.launch());
     let row = OutboxRow {
         effect,
         birth: state.birth,
@@ -93,7 +91,7 @@ fn grant(state: &mut CustomerState, granted: &MessageGranted) {
         attempts_returned: 0,
         returned_in_a_row: 0,
         withdrawn: None,
-        launch,
+        launch: granted.launch,
     };
     state.outbox.insert(effect, Arc::new(row));
 }

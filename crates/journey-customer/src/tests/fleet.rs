@@ -284,6 +284,37 @@ fn a_reverted_launch_withdraws_its_waiting_messages_and_no_others() {
 }
 
 #[test]
+fn a_reverted_launch_withdraws_what_went_to_its_next_channel_or_into_a_digest() {
+    let two_channels = NEWS
+        .replace("channels: [push]", "channels: [push, sms]")
+        .replace("Hey }", "Hey }, { channel: sms, body: Hey }");
+    let capped = format!(
+        "{NEWS}---\npolicy: house\ncaps: {{ few: {{ max: 1, per: 1d, then: digest, content: hi }} }}"
+    );
+    let launch = "ask { launch: news, everybody: true }\n visit";
+    let after_one = format!("event asked\n claim\n ack\n {launch}");
+    for (yaml, script) in [
+        (
+            &two_channels,
+            format!("event seen\n {launch}\n claim\n fail"),
+        ),
+        (&capped, after_one.clone()),
+        (&capped, format!("{after_one}\n advance 25h")),
+    ] {
+        let mut world = World::new(yaml);
+        world.script(&script);
+        let n_waiting =
+            |world: &World| world.state.outbox.len() + world.state.contact.digests.len();
+        assert_eq!(n_waiting(&world), 1, "{script}");
+        world.script("revert 1\n visit");
+        assert_eq!(n_waiting(&world), 0, "{script}");
+        let counts = world.counts().into_values().next().unwrap();
+        let counted = counts.operations[&2].instances.values();
+        assert_eq!(counted.sum::<u64>(), 1, "{script}");
+    }
+}
+
+#[test]
 fn a_reverted_skip_withdraws_the_message_that_it_led_to_and_no_earlier_one() {
     let mut world = World::new(&format!(
         "{NEWS}---

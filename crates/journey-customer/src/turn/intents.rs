@@ -177,6 +177,8 @@ impl<'a> Turn<'a> {
             failed_channels: intent.failed_channels.clone(),
             fallback,
             depth: intent.depth,
+            // A digest speaks for others too.
+            launch: intent.scope.entry.launch().filter(|_| !is_digest),
         })));
         self.charge(number, size_before);
         let Some(position) = position else {

@@ -3,11 +3,12 @@
 //! What time has done since is undone with it. What the customer or a worker has done since is not:
 //! whoever has paid is not put back to where they are reminded to.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use journey_model::{Operation, StepKind, WaitTrigger};
 use journey_types::{CustomerEvent, InstanceNumber, JourneyId, TimeSpan};
 
+use crate::contact::ContactFact;
 use crate::effect::OutboxRow;
 use crate::fact::InstanceRef;
 use crate::instance::{Departure, Ending, Instance};
@@ -91,17 +92,26 @@ impl<'a> Turn<'a> {
             row.launch == Some(of) && row.journey == *journey && row.withdrawn.is_none()
         };
         let since = format!("operation {of} was reverted");
-        let mut counted = BTreeSet::new();
+        let digests = self.state.contact.digests.values();
+        let mut withdrawn: BTreeMap<_, _> = digests
+            .flat_map(|digest| &digest.messages)
+            .filter(|it| it.scope.entry.launch() == Some(of) && it.instance.journey == *journey)
+            .map(|it| (it.instance.number, (it.instance.clone(), it.step.clone())))
+            .collect();
+        for &instance in withdrawn.keys() {
+            self.record(ContactFact::GatheredWithdrawn { instance });
+        }
         for row in message::withdraw_those(self, is_meant, &since) {
             let (number, journey, version) = (row.position.instance, row.journey, row.version);
-            if counted.insert(number) {
-                let instance = InstanceRef {
-                    number,
-                    journey,
-                    version,
-                };
-                self.touch_at(operation, (instance, row.step), InstanceChange::Withdrawn);
-            }
+            let instance = InstanceRef {
+                number,
+                journey,
+                version,
+            };
+            withdrawn.entry(number).or_insert((instance, row.step));
+        }
+        for place in withdrawn.into_values() {
+            self.touch_at(operation, place, InstanceChange::Withdrawn);
         }
     }
 

@@ -675,5 +675,6 @@ fn granted(channel: &str) -> MessageGranted {
         failed_channels: Vec::new(),
         fallback: None,
         depth: 0,
+        launch: None,
     }
 }

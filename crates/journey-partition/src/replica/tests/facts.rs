@@ -234,6 +234,7 @@ fn granted(state: &CustomerState, draw: &mut Draw) -> Option<FactBody> {
             failed_channels: Vec::new(),
             fallback: None,
             depth: 0,
+            launch: None,
         },
     ))))
 }
