@@ -33,13 +33,12 @@ pub(crate) fn spawn(
             let metadata = Arc::clone(&known.borrow_and_update());
             leaders.borrow_and_update();
             let newer = table(&partitions, &metadata, own);
-            routes.send_if_modified(|routes| {
-                let is_new = **routes != newer;
-                if is_new {
-                    *routes = Arc::new(newer);
-                }
-                is_new
-            });
+            let is_new = **routes.borrow() != newer;
+            if is_new {
+                let transfers = partitions.hosted().leadership_transfers();
+                let change = || drop(routes.send_replace(Arc::new(newer)));
+                transfers.between_passes(change).await;
+            }
             tokio::select! {
                 biased;
                 () = routes.closed() => return,

@@ -149,8 +149,14 @@ async fn submit_in_order(
     request: wire::IngestStreamRequest,
 ) -> InFlight {
     let mode = mode_of(request.mode)?;
-    lanes.follow_leaders().await;
-    let pass = node.pass(|| partitions_of(node, &request.events)).await;
+    let pass = loop {
+        lanes.follow_leaders().await;
+        let pass = node.pass(|| partitions_of(node, &request.events)).await;
+        // A pass that was waited for comes with a new leader, and the old one may have answers to give.
+        if lanes.has_followed_leaders() {
+            break pass;
+        }
+    };
     let routing = Routing::Stream(lanes);
     let batch = Batch::submit(node, request.events, mode, routing)?;
     drop(pass);

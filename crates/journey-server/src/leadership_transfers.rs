@@ -45,6 +45,16 @@ impl LeadershipTransfers {
             partition,
         }
     }
+
+    /// Changes the routes while nobody holds a pass: who has found a leader for each partition still
+    /// finds it when the commands are sent.
+    ///
+    /// # Cancel safety
+    /// Safe: nothing has changed.
+    pub async fn between_passes(&self, change: impl FnOnce()) {
+        let _none_held = self.moving.write().await;
+        change();
+    }
 }
 
 impl Drop for LeadershipTransfer {

@@ -48,6 +48,9 @@ pub(super) struct Shared {
     pub(super) options: PartitionOptions,
     /// The newest catalog the node has.
     pub(super) catalog: ArcSwapOption<Catalog>,
+    /// Set before the actor is told, so that one that starts anew meanwhile finds it.
+    is_elected: AtomicBool,
+    /// Set after the actor is told, so that no command gets there first.
     leads: AtomicBool,
     subscriptions: Mutex<Subscriptions>,
     actor: Mutex<Option<ActorRef<PartitionMessage>>>,
@@ -78,6 +81,7 @@ impl Shared {
             activation_us: Histogram::new(DURATION_BOUNDS_US),
             options,
             catalog: ArcSwapOption::empty(),
+            is_elected: AtomicBool::new(false),
             leads: AtomicBool::new(false),
             subscriptions: Mutex::default(),
             actor: Mutex::default(),
@@ -103,8 +107,8 @@ impl Shared {
         }
     }
 
-    pub(super) fn leads(&self) -> bool {
-        self.leads.load(Ordering::Acquire)
+    pub(super) fn is_elected(&self) -> bool {
+        self.is_elected.load(Ordering::Acquire)
     }
 
     pub(super) fn subscriptions(&self) -> Vec<(Subscription, mpsc::Sender<HandOver>)> {
@@ -170,7 +174,7 @@ impl PartitionHandle {
     /// Whether this replica leads, as far as the node knows.
     #[must_use]
     pub fn leads(&self) -> bool {
-        self.shared.leads()
+        self.shared.leads.load(Ordering::Acquire)
     }
 
     /// Why it refuses everything, if it does.
@@ -350,12 +354,14 @@ impl PartitionHandle {
 
     /// Tells the partition that this replica leads, or leads no more.
     pub fn set_leads(&self, leads: bool) {
-        self.shared.leads.store(leads, Ordering::Release);
-        self.input(if leads {
-            Input::LeadershipGained
+        self.shared.is_elected.store(leads, Ordering::Release);
+        if leads {
+            self.input(Input::LeadershipGained);
+            self.shared.leads.store(true, Ordering::Release);
         } else {
-            Input::LeadershipLost
-        });
+            self.shared.leads.store(false, Ordering::Release);
+            self.input(Input::LeadershipLost);
+        }
     }
 
     /// Lets everything that somebody waits for end, and begins nothing else: another replica is to

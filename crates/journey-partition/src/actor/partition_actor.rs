@@ -124,7 +124,7 @@ impl Driver {
         if let Some(catalog) = self.shared.catalog.load_full() {
             self.give(Input::CatalogOffered(catalog));
         }
-        if self.shared.leads() {
+        if self.shared.is_elected() {
             self.give(Input::LeadershipGained);
         }
         for (subscription, hand_overs) in self.shared.subscriptions() {

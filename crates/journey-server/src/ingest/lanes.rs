@@ -175,6 +175,11 @@ impl StreamLanes {
         self.followed = table;
     }
 
+    /// Whether no leader has moved since.
+    pub(super) fn has_followed_leaders(&self) -> bool {
+        Arc::ptr_eq(&self.node.routes().table(), &self.followed)
+    }
+
     /// Where the events of a partition go, of which this is the first of a batch.
     pub(super) fn route_of(
         &mut self,
