@@ -408,7 +408,7 @@ pub(crate) const APPLY_LAG: MetricName = MetricName::gauge(
 );
 pub(crate) const LOG_BYTES: MetricName = MetricName::gauge(
     "raft_log_bytes",
-    "Bytes of log entries not purged, all groups together.",
+    "Bytes of log entries not purged, before compression, all groups together.",
 );
 pub(crate) const COMMIT_LAG: MetricName = MetricName::gauge(
     "raft_commit_lag_entries",
