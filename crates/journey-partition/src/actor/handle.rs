@@ -3,6 +3,7 @@
 
 mod counts;
 mod identities;
+mod leadership;
 mod producers;
 mod scan;
 mod standing;
@@ -169,12 +170,6 @@ impl PartitionHandle {
     #[must_use]
     pub fn partition(&self) -> PartitionId {
         self.shared.partition()
-    }
-
-    /// Whether this replica leads, as far as the node knows.
-    #[must_use]
-    pub fn leads(&self) -> bool {
-        self.shared.leads.load(Ordering::Acquire)
     }
 
     /// Why it refuses everything, if it does.
@@ -350,37 +345,6 @@ impl PartitionHandle {
         let applied = options.applied.clone();
         let has_come = wait_control(&options.replica, applied, has_adopted).await;
         has_come.then_some(()).ok_or(Closed)
-    }
-
-    /// Tells the partition that this replica leads, or leads no more.
-    pub fn set_leads(&self, leads: bool) {
-        self.shared.is_elected.store(leads, Ordering::Release);
-        if leads {
-            self.input(Input::LeadershipGained);
-            self.shared.leads.store(true, Ordering::Release);
-        } else {
-            self.shared.leads.store(false, Ordering::Release);
-            self.input(Input::LeadershipLost);
-        }
-    }
-
-    /// Lets everything that somebody waits for end, and begins nothing else: another replica is to
-    /// lead. Submit no more before it does, or before [`Self::lead_on`].
-    ///
-    /// # Errors
-    /// [`Closed`] when the actor is gone.
-    ///
-    /// # Cancel safety
-    /// It steps down all the same.
-    pub async fn step_down(&self) -> Result<(), Closed> {
-        let (rest, rested) = oneshot::channel();
-        self.shared.send(PartitionMessage::StepDown(rest))?;
-        rested.await.map_err(|_| Closed)
-    }
-
-    /// No other replica has taken over: it decides as before.
-    pub fn lead_on(&self) {
-        self.input(Input::LeadOn);
     }
 
     /// Offers a newer catalog; the partition adopts it through its journal.
