@@ -16,8 +16,7 @@ const N_PARTITIONS: u32 = 6;
 /// Calls of each kind that are made before a node is told to stop, and after it has.
 const N_CALLS: u64 = 8;
 /// Stops of one node of which one must pass unnoticed. Nodes wait for each other only so long, and
-/// on a machine that is overloaded a call is refused now and then; without a hand-over each stop
-/// fails calls.
+/// on a machine that is overloaded a call is refused now and then.
 const STOPS_MAX: u32 = 3;
 
 /// Clients that make each call once, and what went wrong.
