@@ -1,55 +1,65 @@
 //! Instants and spans of time in whole milliseconds. Nothing here reads a clock.
 
 use std::fmt;
+use std::num::NonZeroI64;
 
 /// An instant: milliseconds since 1970-01-01T00:00:00Z, leap seconds not counted. There is no
 /// `now()`: every function that needs the time is given it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
-pub struct Timestamp(i64);
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Timestamp {
+    /// Counted from 1, so that an instant which may be missing takes no more memory than one that is
+    /// there: several are kept for each customer.
+    ms_from_one: NonZeroI64,
+}
 
 /// The last instant that can be named: 9999-12-31T00:00:00Z.
 const UNIX_MS_MAX: i64 = 253_402_214_400_000;
 
 impl Timestamp {
     /// 1970-01-01T00:00:00Z.
-    pub const EPOCH: Self = Self(0);
+    pub const EPOCH: Self = Self::from_unix_ms(0);
     /// 9999-12-31T00:00:00Z, later than anything a journey can wait for.
-    pub const MAX: Self = Self(UNIX_MS_MAX);
+    pub const MAX: Self = Self::from_unix_ms(UNIX_MS_MAX);
 
     /// Makes an instant; what lies outside 1970 to 9999 is clamped to the nearer end.
+    #[inline]
     #[must_use]
     pub const fn from_unix_ms(unix_ms: i64) -> Self {
-        if unix_ms < 0 {
-            Self(0)
+        let unix_ms = if unix_ms < 0 {
+            0
         } else if unix_ms > UNIX_MS_MAX {
-            Self(UNIX_MS_MAX)
+            UNIX_MS_MAX
         } else {
-            Self(unix_ms)
+            unix_ms
+        };
+        match NonZeroI64::new(unix_ms + 1) {
+            Some(ms_from_one) => Self { ms_from_one },
+            None => unreachable!(),
         }
     }
 
     /// Milliseconds since 1970, 0 to 253,402,214,400,000.
     #[must_use]
     pub const fn unix_ms(self) -> i64 {
-        self.0
+        self.ms_from_one.get() - 1
     }
 
     /// This instant moved later by the span, clamped to the range.
     #[must_use]
     pub const fn plus(self, span: TimeSpan) -> Self {
-        Self::from_unix_ms(self.0.saturating_add(span.0))
+        Self::from_unix_ms(self.unix_ms().saturating_add(span.0))
     }
 
     /// This instant moved earlier by the span, clamped to the range.
     #[must_use]
     pub const fn minus(self, span: TimeSpan) -> Self {
-        Self::from_unix_ms(self.0.saturating_sub(span.0))
+        Self::from_unix_ms(self.unix_ms().saturating_sub(span.0))
     }
 
     /// The span from `earlier` to this instant; negative when `earlier` is later.
     #[must_use]
     pub const fn since(self, earlier: Self) -> TimeSpan {
-        TimeSpan(self.0 - earlier.0)
+        TimeSpan(self.unix_ms() - earlier.unix_ms())
     }
 
     /// Reads RFC 3339 text such as `2026-01-05T09:00:00Z` or `2026-01-05T09:00:00.250+01:00`.
@@ -70,12 +80,25 @@ impl Timestamp {
     }
 }
 
+impl Default for Timestamp {
+    fn default() -> Self {
+        Self::EPOCH
+    }
+}
+
+impl fmt::Debug for Timestamp {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut tuple = formatter.debug_tuple("Timestamp");
+        tuple.field(&self.unix_ms()).finish()
+    }
+}
+
 impl fmt::Display for Timestamp {
     /// RFC 3339 in UTC with milliseconds only where they are not zero: `2026-01-05T09:00:00.250Z`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match jiff::Timestamp::from_millisecond(self.0) {
+        match jiff::Timestamp::from_millisecond(self.unix_ms()) {
             Ok(instant) => instant.fmt(formatter),
-            Err(_) => write!(formatter, "{} ms", self.0),
+            Err(_) => write!(formatter, "{} ms", self.unix_ms()),
         }
     }
 }
