@@ -89,14 +89,11 @@ impl BatchWriter {
     /// The bytes of the entry: those that [`encode_entry`] gives for the same batch.
     #[must_use]
     pub fn finish(self) -> Bytes {
-        let records = self.records.into_bytes();
-        stored::encode(None, |out| {
-            out.message(BATCH, |out| {
-                self.session.write(1, out);
-                self.number.write(2, out);
-                out.raw(&records);
-            });
-        })
+        let mut place = Writer::new(None);
+        self.session.write(1, &mut place);
+        self.number.write(2, &mut place);
+        let (place, records) = (place.into_bytes(), self.records.into_bytes());
+        stored::encode(None, |out| out.length_led_parts(BATCH, &[&place, &records]))
     }
 }
 

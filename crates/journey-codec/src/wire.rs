@@ -43,9 +43,14 @@ pub(crate) struct Writer<'c> {
 impl<'c> Writer<'c> {
     /// A writer of a customer's things, or of nobody's.
     pub(crate) fn new(customer: Option<&'c CustomerKey>) -> Self {
+        // Most turns and rows fit, so that they are written without growing.
+        Self::with_room(customer, 256)
+    }
+
+    /// The same for about so many bytes.
+    pub(crate) fn with_room(customer: Option<&'c CustomerKey>, size_bytes: usize) -> Self {
         Self {
-            // Most turns and rows fit, so that they are written without growing.
-            bytes: Vec::with_capacity(256),
+            bytes: Vec::with_capacity(size_bytes),
             customer,
             ..Self::default()
         }
@@ -85,6 +90,13 @@ impl<'c> Writer<'c> {
         self.raw(bytes);
     }
 
+    /// The same of bytes that lie apart.
+    pub(crate) fn length_led_parts(&mut self, number: u32, parts: &[&[u8]]) {
+        self.bare_varint(u64::from(number << 3 | LENGTH_LED));
+        self.bare_varint(parts.iter().map(|part| part.len() as u64).sum());
+        parts.iter().for_each(|part| self.raw(part));
+    }
+
     /// A field that is itself made of fields.
     pub(crate) fn message(&mut self, number: u32, write: impl FnOnce(&mut Self)) {
         self.bare_varint(u64::from(number << 3 | LENGTH_LED));
@@ -92,16 +104,19 @@ impl<'c> Writer<'c> {
         // Most messages are shorter than 128 bytes and their length takes this one byte.
         self.bytes.push(0);
         write(self);
-        let length = (self.bytes.len() - length_at - 1) as u64;
-        let (varint, n_bytes) = varint_bytes(length);
-        if n_bytes == 1 {
-            self.bytes[length_at] = varint[0];
-        } else {
-            let written = length_at + 1..self.bytes.len();
-            self.bytes.resize(self.bytes.len() + n_bytes - 1, 0);
-            self.bytes.copy_within(written, length_at + n_bytes);
-            self.bytes[length_at..length_at + n_bytes].copy_from_slice(&varint[..n_bytes]);
+        match u8::try_from(self.bytes.len() - length_at - 1) {
+            Ok(length @ ..0x80) => self.bytes[length_at] = length,
+            Ok(_) | Err(_) => self.lead_by_long_length(length_at),
         }
+    }
+
+    /// Makes the one byte there the length of all that follows it.
+    fn lead_by_long_length(&mut self, length_at: usize) {
+        let written = length_at + 1..self.bytes.len();
+        let (varint, n_bytes) = varint_bytes(written.len() as u64);
+        self.bytes.resize(self.bytes.len() + n_bytes - 1, 0);
+        self.bytes.copy_within(written, length_at + n_bytes);
+        self.bytes[length_at..length_at + n_bytes].copy_from_slice(&varint[..n_bytes]);
     }
 
     /// Writes things of a customer behind what is there.
@@ -174,11 +189,13 @@ pub(crate) enum Fault {
 
 impl Fault {
     /// A fault of the field itself.
+    #[cold]
     pub(crate) fn new(reason: impl Into<String>) -> Self {
         Self::Reason(reason.into())
     }
 
     /// Tells where.
+    #[cold]
     pub(crate) fn at(self, message: &'static str, field: u32) -> CodecError {
         match self {
             Self::Reason(reason) => CodecError::Malformed {
@@ -221,6 +238,7 @@ impl<'a> Fields<'a> {
     }
 
     /// The next field with its number, or `None` at the end.
+    #[inline(always)]
     pub(crate) fn next(
         &mut self,
         message: &'static str,
@@ -228,12 +246,34 @@ impl<'a> Fields<'a> {
         if self.bytes.is_empty() {
             return Ok(None);
         }
-        self.split_field()
-            .map(Some)
-            .map_err(|fault| fault.at(message, 0))
+        let (number, payload) = match self.split_short_field() {
+            Some(field) => field,
+            None => self.split_field().map_err(|fault| fault.at(message, 0))?,
+        };
+        let context = self.context;
+        Ok(Some((number, Wire { payload, context })))
     }
 
-    fn split_field(&mut self) -> Result<(u32, Wire<'a>), Fault> {
+    /// Takes the next field if its tag is one byte, and its length or value another: most are, and
+    /// nothing can be wrong with them.
+    #[inline(always)]
+    fn split_short_field(&mut self) -> Option<(u32, Payload<'a>)> {
+        let [tag @ 8..0x80, short @ ..0x80, rest @ ..] = self.bytes else {
+            return None;
+        };
+        let (payload, rest) = match u32::from(tag & 7) {
+            VARINT => (Payload::Varint(u64::from(*short)), rest),
+            LENGTH_LED => {
+                let (bytes, rest) = rest.split_at_checked(usize::from(*short))?;
+                (Payload::LengthLed(bytes), rest)
+            }
+            _ => return None,
+        };
+        self.bytes = rest;
+        Some((u32::from(tag >> 3), payload))
+    }
+
+    fn split_field(&mut self) -> Result<(u32, Payload<'a>), Fault> {
         let tag = take_varint(&mut self.bytes)?;
         let number = tag >> 3;
         if number == 0 || number > FIELD_NUMBER_MAX {
@@ -262,12 +302,12 @@ impl<'a> Fields<'a> {
             }
             other => return Err(Fault::new(format!("field {number} has wire type {other}"))),
         };
-        let context = self.context;
-        Ok((number, Wire { payload, context }))
+        Ok((number, payload))
     }
 }
 
 /// Takes a varint off the front.
+#[inline]
 pub(crate) fn take_varint(bytes: &mut &[u8]) -> Result<u64, Fault> {
     let mut value = 0_u64;
     for (byte_idx, byte) in bytes.iter().copied().enumerate().take(10) {

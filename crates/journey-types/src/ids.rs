@@ -20,8 +20,10 @@ fn check_free(kind: &'static str, text: &str, size_bytes_max: usize) -> Result<(
             size_bytes_max,
         });
     }
-    // Nearly every id is printable ASCII, which is told without decoding.
-    let is_printable = text.bytes().all(|byte| matches!(byte, b' '..=b'~'));
+    // Nearly every id is printable ASCII, which is told without decoding, and without a branch for
+    // each byte.
+    let are_printable = text.bytes().map(|byte| matches!(byte, b' '..=b'~'));
+    let is_printable = are_printable.fold(true, |all, one| all & one);
     if !is_printable && text.chars().any(char::is_control) {
         let form = "text without control characters";
         return Err(InvalidId::Malformed {
@@ -34,16 +36,15 @@ fn check_free(kind: &'static str, text: &str, size_bytes_max: usize) -> Result<(
 }
 
 fn check_authored(kind: &'static str, text: &str) -> Result<(), InvalidId> {
-    check_free(kind, text, AUTHORED_ID_SIZE_BYTES_MAX)?;
-    let part_is_fine = |part: &str| {
-        part.starts_with(|first: char| first.is_ascii_lowercase())
-            && part
-                .chars()
-                .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_')
+    let part_is_fine = |part: &[u8]| {
+        let is_allowed = |byte: &u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_');
+        part.first().is_some_and(u8::is_ascii_lowercase) && part.iter().all(is_allowed)
     };
-    if text.split('/').all(part_is_fine) {
+    let mut parts = text.as_bytes().split(|byte| *byte == b'/');
+    if text.len() <= AUTHORED_ID_SIZE_BYTES_MAX && parts.all(part_is_fine) {
         return Ok(());
     }
+    check_free(kind, text, AUTHORED_ID_SIZE_BYTES_MAX)?;
     let form = "[a-z][a-z0-9_]*(/[a-z][a-z0-9_]*)*";
     Err(InvalidId::Malformed {
         kind,

@@ -7,6 +7,7 @@ use journey_types::limits::{INSTANCE_STEPS_PER_TURN_MAX, TURN_SIZE_BYTES_MAX, TU
 use journey_types::{InstanceNumber, StepId};
 
 use crate::limits::{LOOP_MESSAGES_MAX, LOOP_SIZE_BYTES_MAX, LOOP_STEPS_MAX};
+use crate::packed_map::PackedMap;
 use crate::paused_turn::Usage;
 
 /// What a turn has spent.
@@ -15,7 +16,7 @@ pub(super) struct Budget {
     /// Since its last pause.
     n_steps: usize,
     size_bytes: usize,
-    instances: BTreeMap<InstanceNumber, Account>,
+    instances: PackedMap<InstanceNumber, Account>,
 }
 
 /// What one instance has spent.
@@ -73,7 +74,7 @@ impl Budget {
 
     /// Counts a step of an instance, if it may take one.
     pub(super) fn spend_step_of(&mut self, instance: InstanceNumber) -> Allowance {
-        let account = self.instances.entry(instance).or_default();
+        let account = self.instances.get_or_default(instance);
         let usage = &mut account.usage;
         if usage.n_steps >= LOOP_STEPS_MAX {
             let reason = format!("endless loop: {LOOP_STEPS_MAX} steps without a wait");
@@ -116,7 +117,7 @@ impl Budget {
         instance: InstanceNumber,
         step: &StepId,
     ) -> Result<(), String> {
-        let account = self.instances.entry(instance).or_default();
+        let account = self.instances.get_or_default(instance);
         let messages = &mut account.usage.messages;
         let n_granted = messages.get(step).copied().unwrap_or_default();
         if n_granted >= LOOP_MESSAGES_MAX {
@@ -137,7 +138,7 @@ impl Budget {
     /// Adds what an instance did before it came to wait, unless it did something in this turn
     /// already.
     pub(super) fn restore(&mut self, instance: InstanceNumber, usage: &Usage) {
-        let account = self.instances.entry(instance).or_default();
+        let account = self.instances.get_or_default(instance);
         if account.usage == Usage::default() {
             account.usage = usage.clone();
         }
@@ -145,9 +146,9 @@ impl Budget {
 
     /// What instances have done so far, to be kept over a pause.
     pub(super) fn into_usage(self) -> BTreeMap<InstanceNumber, Usage> {
-        let accounts = self.instances.into_iter();
+        let accounts = self.instances.iter();
         accounts
-            .map(|(number, account)| (number, account.usage))
+            .map(|(number, account)| (*number, account.usage.clone()))
             .collect()
     }
 }
