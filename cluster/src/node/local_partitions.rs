@@ -37,11 +37,11 @@ use crate::node::journal::GroupJournal;
 use crate::node::machine::PartitionMachine;
 use crate::node::probe::PartitionProbe;
 
-/// Customers hosted by one partition's actor; their state is shared with the replica's cache.
+/// Customers hosted by one partition's actor; most share their state with the replica's cache.
 const HOSTED_CUSTOMERS_MAX: usize = 8_192;
 /// Of the memory for customers, one part in so many is for those with work in hand or just done
 /// with it.
-const HOSTED_PART_OF_CUSTOMERS: usize = 6;
+const HOSTED_PART_OF_CUSTOMERS: usize = 16;
 /// Customers read from disk in a second for each core, all partitions together: a read takes about
 /// 10 µs where rows come in order, as in a storm, and more where they do not. After a restart clients,
 /// timers and offers want everybody at once.

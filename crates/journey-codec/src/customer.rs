@@ -12,6 +12,7 @@
 mod aggregate;
 mod ids;
 mod packed;
+mod packed_map;
 mod part;
 mod stamps;
 mod timeline;
@@ -26,6 +27,7 @@ use journey_types::{BirthIndex, CustomerKey, InstanceNumber, Lsn, Sequence, Time
 use xxhash_rust::xxh3::xxh3_64;
 
 pub use self::ids::{decode_id_segment, encode_id_segment};
+pub use self::packed::{Outline, PackedCustomer};
 pub use self::part::{PART_ID_SIZE_BYTES, PartId};
 pub use self::timeline::{decode_timeline_segment, encode_timeline_segment};
 

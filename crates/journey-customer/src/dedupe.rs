@@ -17,6 +17,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use journey_types::{Fingerprint, Timestamp};
 
 use crate::frozen::{DEDUPE_CHUNK_IDS_MAX, DEDUPE_OPEN_IDS_MAX, DEDUPE_WINDOW};
+use crate::part::Part;
 
 /// Segments of a full chunk.
 const CHUNK_SEGMENTS_MAX: u64 = (DEDUPE_CHUNK_IDS_MAX / DEDUPE_OPEN_IDS_MAX) as u64;
@@ -37,7 +38,7 @@ pub struct Dedupe {
     /// Segments that may not lie in rows yet, by number. No part of what the customer is: rows or
     /// memory have them. Shared, since a customer who is busy has many of them, and every turn
     /// works on a copy.
-    pub unwritten: Arc<Vec<Arc<IdSegment>>>,
+    pub unwritten: Part<Vec<Arc<IdSegment>>>,
 }
 
 /// What memory tells of an event id.
@@ -215,7 +216,7 @@ impl Dedupe {
             }
         };
         self.next_segment = number + 1;
-        Arc::make_mut(&mut self.unwritten).push(Arc::new(IdSegment::new(number, ids)));
+        self.unwritten.push(Arc::new(IdSegment::new(number, ids)));
     }
 
     /// Segments are written in the order of their numbers.
@@ -227,13 +228,8 @@ impl Dedupe {
             .first()
             .is_some_and(|oldest| !counts(&oldest))
         {
-            self.unwritten = Arc::new(
-                self.unwritten
-                    .iter()
-                    .filter(counts)
-                    .map(Arc::clone)
-                    .collect(),
-            );
+            let kept = self.unwritten.iter().filter(counts).map(Arc::clone);
+            self.unwritten = kept.collect::<Vec<_>>().into();
         }
     }
 
@@ -254,7 +250,7 @@ impl Clone for Dedupe {
             open,
             chunks: self.chunks.clone(),
             next_segment: self.next_segment,
-            unwritten: Arc::clone(&self.unwritten),
+            unwritten: self.unwritten.clone(),
         }
     }
 }
@@ -362,7 +358,9 @@ impl IdSegment {
         self.is_written.store(true, Ordering::Release);
     }
 
-    fn is_written(&self) -> bool {
+    /// Whether its row is known to hold it.
+    #[must_use]
+    pub fn is_written(&self) -> bool {
         self.is_written.load(Ordering::Acquire)
     }
 }

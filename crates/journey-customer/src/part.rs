@@ -30,6 +30,10 @@ impl<K: Clone + PartialEq + 'static, V: Clone + PartialEq + 'static> Empty for P
     const EMPTY: &'static Self = &Self::new();
 }
 
+impl<T: Clone + PartialEq + 'static> Empty for Vec<T> {
+    const EMPTY: &'static Self = &Self::new();
+}
+
 /// What a part takes, whatever it holds.
 pub(crate) trait PartSize {
     /// About how many bytes it takes when encoded.

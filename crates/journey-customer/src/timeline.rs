@@ -65,8 +65,8 @@ pub enum TimelineForm {
 }
 
 const _: () = assert!(TIMELINE_ENTRIES_MAX <= 255, "they are counted in a byte");
-/// Room behind the lines of a copy: every turn works on one, and adds a line or two.
-const ROOM_SIZE_BYTES: usize = 64;
+/// Room behind the lines of a copy: every turn works on one, and adds up to three or four.
+const ROOM_SIZE_BYTES: usize = 128;
 
 /// A line as it lies in memory.
 struct Line<'a> {
@@ -124,6 +124,18 @@ impl Timeline {
             ..TimelineMarks::default()
         };
         (timeline.len() <= TIMELINE_ENTRIES_MAX).then_some(timeline)
+    }
+
+    /// A timeline again, from [`Self::packed`], [`Self::len`] and [`Self::marks`] of one that never
+    /// left this process: its lines are not looked through.
+    #[must_use]
+    pub fn from_memory(packed: &[u8], n_entries: u8, marks: TimelineMarks) -> Self {
+        Self {
+            packed: packed.to_vec(),
+            n_entries,
+            marks,
+            unwritten: Vec::new(),
+        }
     }
 
     /// What it takes in memory.

@@ -5,12 +5,12 @@
 //! facts a second time: one state in memory for the leader's core and for the replica.
 
 use std::fmt;
-use std::sync::Arc;
 
 use journey_codec::{JournalEntry, Record};
-use journey_customer::CustomerState;
 use parking_lot::Mutex;
 use tracing::Span;
+
+use crate::body::Body;
 
 /// An entry with the state of each turn's customer behind that turn.
 ///
@@ -19,7 +19,7 @@ use tracing::Span;
 /// turn's facts on the state that the turn was decided on.
 pub struct DecidedEntry {
     entry: JournalEntry,
-    after: Vec<Arc<CustomerState>>,
+    after: Vec<Body>,
     /// Its way through the log, until it is applied.
     proposed_in: Mutex<Option<Span>>,
 }
@@ -29,7 +29,7 @@ impl DecidedEntry {
     ///
     /// # Panics
     /// When there is not one state for each turn.
-    pub(crate) fn new(entry: JournalEntry, after: Vec<Arc<CustomerState>>) -> Self {
+    pub(crate) fn new(entry: JournalEntry, after: Vec<Body>) -> Self {
         let n_turns = match &entry {
             JournalEntry::SessionOpened(_) => 0,
             JournalEntry::Batch(batch) => {
@@ -68,7 +68,7 @@ impl DecidedEntry {
         &self.entry
     }
 
-    pub(crate) fn after(&self) -> &[Arc<CustomerState>] {
+    pub(crate) fn after(&self) -> &[Body] {
         &self.after
     }
 }

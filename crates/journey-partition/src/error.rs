@@ -104,6 +104,14 @@ pub enum PartitionError {
         /// What does not fit.
         reason: String,
     },
+    /// A customer that was packed in memory does not read again.
+    #[error("{customer} does not read as it was packed in memory: {reason}")]
+    NotUnpacked {
+        /// Who.
+        customer: CustomerKey,
+        /// What does not fit.
+        reason: String,
+    },
     /// A snapshot cannot be read now, or one received is not taken over.
     #[error("partition {partition} refuses a snapshot: {reason}")]
     SnapshotRefused {

@@ -12,6 +12,7 @@
 //! Start at [`PartitionCore`] for the leader's side and at [`Replica`] for the other;
 //! [`SoloPartition`] runs both in virtual time.
 
+mod body;
 mod clock;
 mod decided;
 mod error;

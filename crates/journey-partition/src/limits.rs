@@ -42,26 +42,34 @@ pub const TIMERS_FILED_AT_ONCE: usize = 64;
 /// as an old data folder may hold, go with the next adoptions.
 pub const RETIRED_PER_ADOPTION_MAX: usize = 1_000;
 
-/// What a customer takes in memory beyond its state or its packed row: its place in the replica's
-/// table, its address, and its entries in the indexes of dirty customers.
-pub const RESIDENT_OVERHEAD_BYTES: usize = 448;
+/// What a customer takes in memory beyond its body: its place in the replica's table, its entries in
+/// the indexes of dirty customers, and what the allocator adds.
+pub const RESIDENT_OVERHEAD_BYTES: usize = 216;
 
-/// A customer in memory is measured after so many changes: measuring walks over the whole state,
-/// and one change adds little.
+/// A state in memory is measured after so many changes: measuring walks over all of it, and one
+/// change adds little.
 pub const CHANGES_BETWEEN_MEASURES: u8 = 4;
+
+/// After so long a silence a customer's turn is taken for its only one: whoever comes less often
+/// loses some microseconds each time, and a node cannot keep many who come more often.
+pub const GUEST_AFTER_SILENCE: TimeSpan = TimeSpan::from_ms(20);
+
+/// The largest state that is packed after each turn: beyond it that costs more than the turn.
+pub const GUEST_SIZE_BYTES_MAX: usize = 4 * 1024;
+
+/// Memory is crowded once there are more customers in it than one for each so many bytes, so that
+/// small states would take an eighth of it: among more of them, fetching a state costs nearly as much
+/// as unpacking it. By their number, since their size falls as they are packed.
+pub const CROWDED_BELOW_BYTES_EACH: usize = 24 * 1024;
 
 /// Of the memory that customers may take, one part in so many is kept for states, however many
 /// others press: those in hand must not be packed and unpacked at every step.
-pub const LIVE_PART_OF_MEMORY: usize = 8;
+pub const LIVE_PART_OF_MEMORY: usize = 64;
 
 /// Of the memory that customers may take, one part in so many is kept for those whose rows are up
 /// to date, however many others press: what a turn reads must still be there when its facts are
 /// applied, a few batches later.
-pub const CLEAN_PART_OF_MEMORY: usize = 8;
-
-/// Memory is crowded where less than one part in so many is left for states: about what the turns in
-/// flight take.
-pub const CROWDED_PART_OF_MEMORY: usize = 16;
+pub const CLEAN_PART_OF_MEMORY: usize = 16;
 
 /// Of the states that a replica takes over from its own leader, one in so many is held against its
 /// facts (in debug builds every one): a decision that is not what its facts make stops the

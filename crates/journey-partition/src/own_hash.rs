@@ -19,7 +19,11 @@ impl Hasher for OwnHash {
     }
 
     fn write_u64(&mut self, hash: u64) {
-        // Its low bits are the slot, of which a partition has few.
-        self.0 = hash.rotate_right(16);
+        self.0 = spread(hash);
     }
+}
+
+/// A customer's hash as a table wants it. Its low bits are the slot, of which a partition has few.
+pub(crate) const fn spread(hash: u64) -> u64 {
+    hash ^ (hash >> 32)
 }

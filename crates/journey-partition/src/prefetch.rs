@@ -9,8 +9,19 @@ use std::hint::black_box;
 
 use journey_customer::CustomerState;
 
+use crate::body::Body;
+
 /// Customers that are fetched together: about as many reads as a core has under way at once.
 pub(crate) const CUSTOMERS_FETCHED_AT_ONCE: usize = 16;
+
+/// The hashes of up to so many customers.
+pub(crate) type Hashes = [Option<u64>; CUSTOMERS_FETCHED_AT_ONCE];
+
+/// What a processor fetches at a time.
+const LINE_SIZE_BYTES: usize = 64;
+
+/// Lines of one packed customer that are fetched: by then the processor fetches ahead by itself.
+const LINES_FETCHED_MAX: usize = 16;
 
 /// Instances of one customer that are fetched: whoever has more is rare, and costs more anyway.
 const INSTANCES_FETCHED_MAX: usize = 2;
@@ -18,6 +29,34 @@ const INSTANCES_FETCHED_MAX: usize = 2;
 /// Reads a value only to bring it into the cache.
 pub(crate) fn fetch<T: Copy>(value: T) {
     black_box(value);
+}
+
+/// The first of these hashes.
+pub(crate) fn first_hashes(mut hashes: impl Iterator<Item = u64>) -> Hashes {
+    std::array::from_fn(|_| hashes.next())
+}
+
+/// Fetches customers in either form.
+pub(crate) fn fetch_bodies<'a>(bodies: &(impl Iterator<Item = &'a Body> + Clone)) {
+    for body in bodies.clone() {
+        if let Body::Packed(packed) = body {
+            let lines = packed.bytes().iter().step_by(LINE_SIZE_BYTES);
+            lines.take(LINES_FETCHED_MAX).for_each(|byte| fetch(*byte));
+        }
+    }
+    fetch_states(&bodies.clone().filter_map(|body| Some(&**body.live()?)));
+}
+
+/// Fetches no more of customers than their addresses and outlines.
+pub(crate) fn fetch_outlines<'a>(bodies: impl Iterator<Item = &'a Body>) {
+    for body in bodies {
+        match body {
+            Body::Live { state, .. } => {
+                fetch((state.last_sequence, state.key.customer.as_str().len()))
+            }
+            Body::Packed(packed) => fetch(packed.bytes().first().copied()),
+        }
+    }
 }
 
 /// Fetches what every turn reads or copies of its customer, and what dropping a state goes over.

@@ -14,6 +14,7 @@ use journey_types::{
 };
 
 use crate::error::PartitionError;
+use crate::prefetch::Hashes;
 use crate::replica::{SharedReplica, TimerPage};
 
 /// What the partition itself holds, as of the last applied entry.
@@ -93,7 +94,11 @@ pub trait CommittedReader: Send {
         Some(0)
     }
 
-    /// Whether one more state would soon press another one out of the replica's memory.
+    /// The customers with these hashes are about to be loaded.
+    fn prefetch(&self, _hashes: Hashes) {}
+
+    /// Whether the replica has so many customers in memory that guests are to be packed after their
+    /// turns.
     fn is_crowded(&self) -> bool {
         false
     }
@@ -201,6 +206,12 @@ impl CommittedReader for SharedReplica {
 
     fn load(&self, key: &CustomerKey) -> Result<Loaded, PartitionError> {
         self.lock().load(key)
+    }
+
+    fn prefetch(&self, hashes: Hashes) {
+        if let Some(replica) = self.try_lock() {
+            replica.prefetch_customers(hashes);
+        }
     }
 
     fn is_crowded(&self) -> bool {

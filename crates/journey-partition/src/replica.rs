@@ -54,7 +54,7 @@ use parking_lot::Mutex;
 
 pub use self::apply::ApplyVerdict;
 pub use self::cache::MemoryPressure;
-use self::cache::{Body, CacheIdx, ReplicaCache};
+use self::cache::ReplicaCache;
 use self::checkpoint::Pass;
 pub use self::checkpoint::{CheckpointProgress, Checkpointer};
 use self::counts::Counts;
@@ -78,6 +78,7 @@ pub use self::usage::{Usage, Usages};
 use crate::archive_sink::ArchiveSink;
 use crate::error::PartitionError;
 use crate::limits::RETIRED_PER_ADOPTION_MAX;
+use crate::prefetch::{Hashes, fetch_bodies};
 use crate::reader::Loaded;
 
 /// A replica as its applier, its checkpointer and its readers share it.
@@ -174,7 +175,7 @@ impl Replica {
         Ok(Self {
             partition: options.partition,
             cluster_key: options.cluster_key,
-            cache: ReplicaCache::new(options.customers_size_bytes_max, options.row_size_bytes_max),
+            cache: ReplicaCache::new(options.customers_size_bytes_max),
             counts: rows.read_counts()?,
             control,
             applied: floor.lsn,
@@ -314,12 +315,15 @@ impl Replica {
         self.check_running()?;
         let place = Place::of(&self.cluster_key, customer);
         let (state, was_read) = match self.cache.find(&place) {
-            Some(idx) => (Some(self.unpacked(idx, &place)?), false),
+            Some(idx) => {
+                self.cache.touch(idx);
+                (Some(self.cache.body(idx).state(customer)?), false)
+            }
             None => {
                 let read = self.rows.read_customer(&place)?;
                 let state = read.map(|read| {
                     let (state, written) = (read.state, read.written);
-                    self.cache.keep(place, Arc::clone(&state), Some(written));
+                    self.cache.keep(&place, Arc::clone(&state), Some(written));
                     state
                 });
                 (state, true)
@@ -333,19 +337,9 @@ impl Replica {
         Ok(Loaded { state, was_read })
     }
 
-    /// The state of a customer in memory, which is a use of it.
-    fn unpacked(
-        &mut self,
-        idx: CacheIdx,
-        place: &Place,
-    ) -> Result<Arc<CustomerState>, PartitionError> {
-        let state = self.rows.unpack(place, self.cache.body(idx))?;
-        if matches!(self.cache.body(idx), Body::Live(_)) {
-            self.cache.touch(idx);
-        } else {
-            self.cache.unpack(idx, Arc::clone(&state));
-        }
-        Ok(state)
+    /// Has the processor fetch the customers with these hashes, who are about to be loaded.
+    pub(crate) fn prefetch_customers(&self, hashes: Hashes) {
+        fetch_bodies(&self.cache.prefetch(hashes).into_iter().flatten());
     }
 
     /// How customers whose rows are behind press on the memory they may take.

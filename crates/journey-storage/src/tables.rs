@@ -158,6 +158,12 @@ impl IndexPlace {
         Self::new(slot_of(cluster_key, customer), customer.clone())
     }
 
+    /// Its slot; `None` before all others.
+    #[must_use]
+    pub const fn slot(&self) -> Option<Slot> {
+        self.slot
+    }
+
     pub(crate) fn slot_bytes(&self) -> [u8; INDEX_SLOT_SIZE_BYTES] {
         let number = self.slot.map_or(0, |slot| slot.get() + 1);
         number.to_be_bytes()

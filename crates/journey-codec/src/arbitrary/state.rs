@@ -73,7 +73,7 @@ fn dedupe() -> BoxedStrategy<Dedupe> {
                 open,
                 chunks,
                 next_segment,
-                unwritten: Arc::default(),
+                unwritten: Vec::new().into(),
             }
         })
         .boxed()

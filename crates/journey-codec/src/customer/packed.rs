@@ -1,27 +1,332 @@
-//! Maps that a customer's state packs for memory, stored as ordinary maps.
+//! A customer in one piece of memory. A state is a dozen allocations, and among many customers the
+//! processor waits for each of them; this takes a fraction of the room and is fetched in one go.
+//!
+//! ```text
+//!   address ─ outline ─ numbers ─ open event ids ─ timeline ─ the other parts, each as in its row
+//! ```
+//!
+//! It never leaves the process: it has no version, and may change with any release.
 
-use journey_customer::PackedMap;
+use std::sync::Arc;
 
-use crate::wire::field::{Field, Plain, read_entry};
-use crate::wire::{Fault, Wire, Writer};
+use journey_customer::{CustomerState, IdSegment, Timeline, TimelineMarks, TimelineSegment};
+use journey_types::{
+    BirthIndex, CustomerId, CustomerKey, Fingerprint, InstanceNumber, Sequence, Timestamp,
+    WorkspaceId,
+};
 
-impl<K: Plain + Ord, V: Field> Field for PackedMap<K, V> {
-    fn write(&self, number: u32, out: &mut Writer<'_>) {
-        for (key, value) in self.iter() {
-            out.message(number, |out| {
-                key.write(1, out);
-                value.write(2, out);
-            });
+use super::part::{self, PartId};
+use crate::error::CodecError;
+use crate::wire::field::{Field, Plain, unzigzag, zigzag};
+use crate::wire::{Fields, ReadContext, Writer, take_varint};
+
+const NAME: &str = "packed customer";
+/// The field with the number of the part that follows. Parts lie in the fields of their kinds.
+const PART_NUMBER: u32 = 11;
+/// The field that tells why a customer is parked. No kind of part that a head names has this
+/// number, nor the one above.
+const PARKED: u32 = 12;
+/// Room for all but the timeline while a customer is packed: most fit.
+const USUAL_SIZE_BYTES: usize = 640;
+
+/// A customer's state, packed. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct PackedCustomer {
+    bytes: Arc<[u8]>,
+    segments: Option<Arc<Segments>>,
+}
+
+/// What waits for rows of its own. It stays shared with other copies of the customer, so that all
+/// of them learn when it is written.
+#[derive(Debug)]
+struct Segments {
+    ids: Vec<Arc<IdSegment>>,
+    decisions: Vec<Arc<TimelineSegment>>,
+}
+
+/// What is told of a customer without unpacking it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Outline {
+    /// How many facts were applied.
+    pub last_sequence: Sequence,
+    /// The stamp of the last turn.
+    pub stamp: Timestamp,
+    /// After which instant it has something to do by itself.
+    pub wake_at: Option<Timestamp>,
+    /// Since when the oldest of what is set aside lies there.
+    pub set_aside_since: Option<Timestamp>,
+    /// Whether effects have no outcome yet.
+    pub has_open_effects: bool,
+}
+
+impl Outline {
+    /// That of a state, whose [`CustomerState::next_wake_at`] is known.
+    #[must_use]
+    pub fn of(state: &CustomerState, wake_at: Option<Timestamp>) -> Self {
+        Self {
+            last_sequence: state.last_sequence,
+            stamp: state.stamp,
+            wake_at,
+            set_aside_since: state.incidents.oldest_since(),
+            has_open_effects: !state.outbox.is_empty(),
         }
     }
 
-    fn read(slot: &mut Option<Self>, wire: Wire<'_>) -> Result<(), Fault> {
-        let (key, value) = read_entry(wire)?;
-        slot.get_or_insert_default().insert(key, value);
-        Ok(())
+    fn write(&self, out: &mut Writer<'_>) {
+        out.bare_varint(self.last_sequence.get());
+        write_instant(self.stamp, Timestamp::EPOCH, out);
+        for instant in [self.wake_at, self.set_aside_since] {
+            out.bare_varint(instant.map_or(0, |at| zigzag(at.since(self.stamp).ms()) + 1));
+        }
+        out.bare_varint(u64::from(self.has_open_effects));
+    }
+}
+
+impl Segments {
+    fn unwritten(
+        ids: impl Iterator<Item = Arc<IdSegment>>,
+        decisions: impl Iterator<Item = Arc<TimelineSegment>>,
+    ) -> Option<Arc<Self>> {
+        let ids: Vec<_> = ids.filter(|it| !it.is_written()).collect();
+        let decisions: Vec<_> = decisions.filter(|it| !it.is_written()).collect();
+        (ids.len() + decisions.len() > 0).then(|| Arc::new(Self { ids, decisions }))
+    }
+}
+
+impl PackedCustomer {
+    /// Packs a state.
+    #[must_use]
+    pub fn of(state: &CustomerState) -> Self {
+        let (key, timeline) = (&state.key, &state.timeline);
+        let mut out = Writer::with_room(Some(key), USUAL_SIZE_BYTES + timeline.size_bytes());
+        write_bytes(key.workspace.as_str().as_bytes(), &mut out);
+        write_bytes(key.customer.as_str().as_bytes(), &mut out);
+        Outline::of(state, state.next_wake_at()).write(&mut out);
+        out.bare_varint(state.birth.get());
+        out.bare_varint(state.next_instance.get());
+        out.bare_varint(state.dedupe.next_segment);
+        out.bare_varint(state.dedupe.open.len() as u64);
+        for (fingerprint, accepted_at) in &state.dedupe.open {
+            out.raw(fingerprint.bytes());
+            write_instant(*accepted_at, state.stamp, &mut out);
+        }
+        write_timeline(timeline, state.stamp, &mut out);
+        state.incidents.parked.write(PARKED, &mut out);
+        for part in part::parts_of(state) {
+            if part != PartId::Timeline {
+                let (kind, number) = part.kind_and_number();
+                number.write(PART_NUMBER, &mut out);
+                out.message(u32::from(kind), |out| part::write_part(state, part, out));
+            }
+        }
+        Self {
+            bytes: out.into_bytes().into(),
+            segments: Segments::unwritten(
+                state.dedupe.segments_to_write().cloned(),
+                timeline.segments_to_write().cloned(),
+            ),
+        }
     }
 
-    fn absent() -> Option<Self> {
-        Some(Self::new())
+    /// The state again. Whoever has its key gives it, so that a long id lies in memory once.
+    ///
+    /// # Errors
+    /// Where a part does not read as it was written, which its row would not either.
+    pub fn unpack(&self, key: &CustomerKey) -> Result<CustomerState, CodecError> {
+        let mut reader = Reader(&self.bytes);
+        let address = reader.address();
+        debug_assert_eq!(address, Self::address_of(key));
+        let outline = reader.outline();
+        let mut state = CustomerState::new(key.clone());
+        (state.last_sequence, state.stamp) = (outline.last_sequence, outline.stamp);
+        state.birth = BirthIndex::new(reader.number());
+        state.next_instance = InstanceNumber::new(reader.number());
+        state.dedupe.next_segment = reader.number();
+        let open = (0..reader.count::<usize>()).map(|_| reader.id(outline.stamp));
+        state.dedupe.open = open.collect();
+        state.timeline = reader.timeline(outline.stamp);
+        if let Some(segments) = &self.segments {
+            state.dedupe.unwritten = segments.ids.clone().into();
+            state.timeline.restore_segments(segments.decisions.clone());
+        }
+        let context = ReadContext {
+            customer: Some(key),
+            ..ReadContext::default()
+        };
+        read_parts(&mut state, Fields::new(reader.0, context))?;
+        Ok(state)
+    }
+
+    /// Its workspace and its id, in the order of keys.
+    #[must_use]
+    pub fn address(&self) -> [&[u8]; 2] {
+        Reader(&self.bytes).address()
+    }
+
+    /// What [`Self::address`] is of the customer with that key.
+    #[must_use]
+    pub fn address_of(key: &CustomerKey) -> [&[u8]; 2] {
+        [key.workspace.as_str(), key.customer.as_str()].map(str::as_bytes)
+    }
+
+    /// Its key.
+    #[must_use]
+    #[expect(clippy::missing_panics_doc, reason = "it was packed from a key")]
+    pub fn key(&self) -> CustomerKey {
+        let texts = self.address().map(std::str::from_utf8);
+        let [workspace, customer] = texts.map(|text| text.expect("it was a text"));
+        CustomerKey {
+            workspace: WorkspaceId::new(workspace).expect("it was a workspace"),
+            customer: CustomerId::new(customer).expect("it was an id"),
+        }
+    }
+
+    /// Its outline.
+    #[must_use]
+    pub fn outline(&self) -> Outline {
+        let mut reader = Reader(&self.bytes);
+        reader.address();
+        reader.outline()
+    }
+
+    /// What it is packed into.
+    #[must_use]
+    pub fn bytes(&self) -> &[u8] {
+        &self.bytes
+    }
+
+    /// About how many bytes it takes in memory.
+    #[must_use]
+    pub fn memory_size_bytes(&self) -> usize {
+        /// What a segment takes beside what it holds.
+        const SEGMENT_SIZE_BYTES: usize = 128;
+        let segments = self.segments.iter().flat_map(|segments| {
+            let ids = segments.ids.iter().map(|it| size_of_val(&it.ids[..]));
+            ids.chain(segments.decisions.iter().map(|it| it.packed.len()))
+        });
+        let segments = segments.map(|size_bytes| SEGMENT_SIZE_BYTES + size_bytes);
+        self.bytes.len() + segments.sum::<usize>()
+    }
+
+    /// Notes that rows hold its event ids and decisions from now on.
+    pub fn mark_written(&self) {
+        if let Some(segments) = &self.segments {
+            segments.ids.iter().for_each(|it| it.mark_written());
+            segments.decisions.iter().for_each(|it| it.mark_written());
+        }
+    }
+
+    /// Keeps no event ids and decisions that rows hold.
+    pub fn let_go_of_written(&mut self) {
+        self.segments = self.segments.take().and_then(|segments| {
+            Segments::unwritten(
+                segments.ids.iter().cloned(),
+                segments.decisions.iter().cloned(),
+            )
+        });
+    }
+}
+
+fn write_bytes(bytes: &[u8], out: &mut Writer<'_>) {
+    out.bare_varint(bytes.len() as u64);
+    out.raw(bytes);
+}
+
+/// Writes an instant by how far it lies from another.
+fn write_instant(instant: Timestamp, from: Timestamp, out: &mut Writer<'_>) {
+    out.bare_varint(zigzag(instant.since(from).ms()));
+}
+
+fn write_timeline(timeline: &Timeline, stamp: Timestamp, out: &mut Writer<'_>) {
+    let marks = timeline.marks();
+    out.bare_varint(timeline.len() as u64);
+    out.bare_varint(u64::from(marks.n_closed));
+    out.bare_varint(marks.next_segment);
+    write_instant(marks.complete_since, stamp, out);
+    write_bytes(timeline.packed(), out);
+}
+
+fn read_parts(state: &mut CustomerState, mut fields: Fields<'_>) -> Result<(), CodecError> {
+    let mut number = 0;
+    while let Some((field, wire)) = fields.next(NAME)? {
+        let at = |fault: crate::wire::Fault| fault.at(NAME, field);
+        match field {
+            PARKED => state.incidents.parked = Some(Plain::take(wire).map_err(at)?),
+            PART_NUMBER => number = wire.varint().map_err(at)?,
+            kind => {
+                let number = std::mem::take(&mut number);
+                let part = u8::try_from(kind)
+                    .ok()
+                    .and_then(|it| PartId::of(it, number));
+                let message = NAME;
+                let part = part.ok_or(CodecError::UnknownKind { message, kind })?;
+                part::read_part(state, part, wire.fields().map_err(at)?)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Takes off the front what [`PackedCustomer::of`] has written there.
+struct Reader<'a>(&'a [u8]);
+
+impl<'a> Reader<'a> {
+    #[inline]
+    fn number(&mut self) -> u64 {
+        take_varint(&mut self.0).expect("this process has packed it")
+    }
+
+    fn count<T: TryFrom<u64>>(&mut self) -> T {
+        let count = T::try_from(self.number()).ok();
+        count.expect("this process has counted them")
+    }
+
+    fn bytes(&mut self) -> &'a [u8] {
+        let size_bytes = self.count();
+        let (bytes, rest) = self.0.split_at(size_bytes);
+        self.0 = rest;
+        bytes
+    }
+
+    fn address(&mut self) -> [&'a [u8]; 2] {
+        [self.bytes(), self.bytes()]
+    }
+
+    fn instant(&mut self, from: Timestamp) -> Timestamp {
+        Timestamp::from_unix_ms(from.unix_ms() + unzigzag(self.number()))
+    }
+
+    fn instant_if_any(&mut self, from: Timestamp) -> Option<Timestamp> {
+        let ms = unzigzag(self.number().checked_sub(1)?);
+        Some(Timestamp::from_unix_ms(from.unix_ms() + ms))
+    }
+
+    fn outline(&mut self) -> Outline {
+        let last_sequence = Sequence::new(self.number());
+        let stamp = self.instant(Timestamp::EPOCH);
+        Outline {
+            last_sequence,
+            stamp,
+            wake_at: self.instant_if_any(stamp),
+            set_aside_since: self.instant_if_any(stamp),
+            has_open_effects: self.number() > 0,
+        }
+    }
+
+    fn id(&mut self, stamp: Timestamp) -> (Fingerprint, Timestamp) {
+        let taken = self.0.split_first_chunk();
+        let (fingerprint, rest) = taken.expect("this process has packed it");
+        self.0 = rest;
+        (Fingerprint::from_bytes(*fingerprint), self.instant(stamp))
+    }
+
+    fn timeline(&mut self, stamp: Timestamp) -> Timeline {
+        let n_entries = self.count();
+        let marks = TimelineMarks {
+            n_closed: self.count(),
+            next_segment: self.number(),
+            complete_since: self.instant(stamp),
+        };
+        Timeline::from_memory(self.bytes(), n_entries, marks)
     }
 }

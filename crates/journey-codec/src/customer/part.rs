@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    Care, Contact, CustomerState, DedupeChunk, Deletion, Empty, History, Identity, Instance,
-    Instances, Interest, Journeys, Learning, Outbox, Part, PausedTurn, Profile, Standing, Steering,
+    Care, Contact, CustomerState, DedupeChunk, Deletion, History, Identity, Instance, Instances,
+    Interest, Journeys, Learning, Outbox, Part, PausedTurn, Profile, Standing, Steering,
 };
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 
@@ -41,7 +41,7 @@ macro_rules! parts {
         }
 
         impl PartId {
-            fn kind_and_number(self) -> (u8, u64) {
+            pub(super) fn kind_and_number(self) -> (u8, u64) {
                 match self {
                     $(Self::$one => ($one_number, 0),)*
                     $(Self::$many(key) => ($many_number, Key::to_number(key)),)*
@@ -50,7 +50,7 @@ macro_rules! parts {
                 }
             }
 
-            fn of(kind: u8, number: u64) -> Option<Self> {
+            pub(super) fn of(kind: u8, number: u64) -> Option<Self> {
                 match kind {
                     $($one_number => (number == 0).then_some(Self::$one),)*
                     $($many_number => Some(Self::$many(Key::from_number(number))),)*
@@ -82,7 +82,7 @@ macro_rules! parts {
             parts
         }
 
-        fn write_part(state: &CustomerState, part: PartId, out: &mut Writer<'_>) {
+        pub(super) fn write_part(state: &CustomerState, part: PartId, out: &mut Writer<'_>) {
             match part {
                 $(PartId::$one => state.$($one_path).+.write_row(out),)*
                 $(PartId::$many(key) => state.$($many_path).+.write_row(key, out),)*
@@ -97,17 +97,25 @@ macro_rules! parts {
             bytes: &[u8],
         ) -> Result<(), CodecError> {
             let customer = state.key.clone();
-            let fields = |name| stored::fields(bytes, name, Some(&customer));
+            let name = match part {
+                $(PartId::$one => stringify!($one),)*
+                $(PartId::$many(_) => stringify!($many),)*
+                PartId::IdSegment(_) | PartId::TimelineSegment(_) => return Ok(()),
+            };
+            read_part(state, part, stored::fields(bytes, name, Some(&customer))?)
+        }
+
+        /// The same from what [`write_part`] wrote.
+        pub(super) fn read_part(
+            state: &mut CustomerState,
+            part: PartId,
+            fields: Fields<'_>,
+        ) -> Result<(), CodecError> {
             match part {
-                $(PartId::$one => {
-                    state.$($one_path).+.read_row(fields(stringify!($one))?)?;
-                })*
-                $(PartId::$many(key) => {
-                    state.$($many_path).+.read_row(key, fields(stringify!($many))?)?;
-                })*
-                PartId::IdSegment(_) | PartId::TimelineSegment(_) => {}
+                $(PartId::$one => state.$($one_path).+.read_row(fields),)*
+                $(PartId::$many(key) => state.$($many_path).+.read_row(key, fields),)*
+                PartId::IdSegment(_) | PartId::TimelineSegment(_) => Ok(()),
             }
-            Ok(())
         }
     };
 }
@@ -286,7 +294,7 @@ macro_rules! messages {
     ($($part:ty),*) => {$(
         impl OneRow for Part<$part> {
             fn is_there(&self) -> bool {
-                **self != *<$part>::EMPTY
+                *self != Self::default()
             }
 
             fn write_row(&self, out: &mut Writer<'_>) {

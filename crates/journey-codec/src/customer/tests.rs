@@ -70,6 +70,14 @@ proptest! {
     }
 
     #[test]
+    fn customers_are_unpacked_as_they_were_packed(state in arbitrary::state::customer()) {
+        let packed = PackedCustomer::of(&state);
+        prop_assert_eq!(&packed.key(), &state.key);
+        prop_assert_eq!(packed.outline(), Outline::of(&state, state.next_wake_at()));
+        prop_assert_eq!(packed.unpack(&state.key).unwrap(), state);
+    }
+
+    #[test]
     fn rows_are_what_the_proto_files_say(state in arbitrary::state::customer()) {
         let written = encode_customer(&state, Lsn::new(7), None);
         let head = decode_head(&through_generated(None, &written.head)).unwrap();

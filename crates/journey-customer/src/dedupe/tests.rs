@@ -127,7 +127,7 @@ fn an_id_is_forgotten_after_7_days_to_the_millisecond() {
             assert!(rows.contains(&dedupe, &fingerprint(0), at(0).plus(seven_days)));
             assert!(!rows.contains(&dedupe, &fingerprint(0), later));
             rows.write(&dedupe);
-            dedupe.unwritten = std::sync::Arc::default();
+            dedupe.unwritten = Vec::new().into();
         }
     }
     let mut dedupe = Dedupe::default();
@@ -206,7 +206,7 @@ proptest! {
                 // Read from its rows.
                 1 => {
                     rows.write(&dedupe);
-                    dedupe.unwritten = std::sync::Arc::default();
+                    dedupe.unwritten = Vec::new().into();
                 }
                 _ => {}
             }

@@ -52,7 +52,9 @@ impl TimelineSegment {
         self.is_written.store(true, Ordering::Release);
     }
 
-    fn is_written(&self) -> bool {
+    /// Whether its row is known to hold it.
+    #[must_use]
+    pub fn is_written(&self) -> bool {
         self.is_written.load(Ordering::Acquire)
     }
 }

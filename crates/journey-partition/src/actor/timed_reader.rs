@@ -11,6 +11,7 @@ use journey_types::{CustomerKey, DefinitionVersion, Fingerprint, JourneyId, Time
 
 use super::handle::Shared;
 use crate::error::PartitionError;
+use crate::prefetch::Hashes;
 use crate::reader::{CommittedControl, CommittedReader, Loaded};
 use crate::replica::TimerPage;
 
@@ -61,6 +62,10 @@ impl CommittedReader for TimedReader {
             self.0.activation_us.record(self.elapsed_us(since));
         }
         Ok(loaded)
+    }
+
+    fn prefetch(&self, hashes: Hashes) {
+        self.0.options.replica.prefetch(hashes);
     }
 
     fn is_crowded(&self) -> bool {

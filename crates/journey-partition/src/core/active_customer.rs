@@ -8,6 +8,7 @@ use journey_customer::{Command, CustomerState};
 use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 use journey_types::{BatchNumber, CustomerKey, EffectKey, Timestamp};
 
+use crate::body::Body;
 use crate::core::api::{TicketId, WorkerId};
 use crate::core::customers::Links;
 use crate::core::limits::{STRIKES_MAX, STRIKES_WINDOW};
@@ -73,8 +74,8 @@ pub(crate) struct ActiveCustomer {
     /// The place of its workspace.
     pub(crate) workspace: WorkspaceIdx,
     /// What its next command is decided on: the committed state, which lies in the replica, and
-    /// after it the turns on their way. `None` until it is loaded.
-    pub(crate) head: Option<Arc<CustomerState>>,
+    /// after it the turns on their way. `None` until it is loaded; that of a guest is packed.
+    pub(crate) head: Option<Body>,
     /// Turns in `head` that are not known to be applied.
     pub(crate) n_in_flight: usize,
     /// The batch of the last of them: whatever was decided on `head` depends on it.
@@ -140,16 +141,22 @@ impl ActiveCustomer {
 
     /// Decides on that state from now on; where it is parked, nothing but its release. Gives the
     /// head before it.
-    pub(crate) fn set_head(&mut self, state: Arc<CustomerState>) -> Option<Arc<CustomerState>> {
-        self.next_due_at = state.next_wake_at();
-        if state.incidents.parked.is_some() {
+    pub(crate) fn set_head(&mut self, head: Body) -> Option<Body> {
+        self.next_due_at = head.outline().wake_at;
+        if head.live().is_some_and(|it| it.incidents.parked.is_some()) {
             self.lifecycle = Lifecycle::Quarantined;
         } else if self.lifecycle == Lifecycle::Quarantined {
             // Released: as if it had never panicked.
             self.strikes.clear();
             self.lifecycle = self.at_rest();
         }
-        self.head.replace(state)
+        self.head.replace(head)
+    }
+
+    /// Its head, if that is loaded and not packed. One that is packed has nothing to offer, is not
+    /// parked, and has no turn to go on with.
+    pub(crate) fn live_head(&self) -> Option<&Arc<CustomerState>> {
+        self.head.as_ref()?.live()
     }
 
     /// A turn goes on its way with a batch.
@@ -186,7 +193,7 @@ impl ActiveCustomer {
 
     /// Whether a turn of it reached its budget and goes on before anything else.
     pub(crate) fn is_paused(&self) -> bool {
-        let head = self.head.as_ref();
+        let head = self.live_head();
         head.is_some_and(|head| head.paused_turn.is_some())
     }
 
@@ -200,7 +207,7 @@ impl ActiveCustomer {
 
     /// The panic by which it is parked.
     pub(crate) fn parked_for(&self) -> String {
-        let head = self.head.as_ref();
+        let head = self.live_head();
         let parking = head.and_then(|head| head.incidents.parked.as_ref());
         parking.map_or(String::new(), |parking| parking.reason.clone())
     }

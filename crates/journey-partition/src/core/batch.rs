@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use journey_codec::{BatchWriter, Record, Turn};
-use journey_customer::{CustomerState, Fact, Reply};
+use journey_customer::{Fact, Reply};
 use journey_model::Catalog;
 use journey_types::{BatchNumber, BirthIndex, CustomerKey, SessionId};
 
+use crate::body::Body;
 use crate::core::active_customer::{Mail, Origin};
 use crate::core::api::ProposalId;
 use crate::core::counters::FactFigures;
@@ -23,10 +24,10 @@ use crate::core::replies::Held;
 pub(crate) struct DecidedTurn {
     pub(crate) customer: ActiveIdx,
     /// The state after it: that of the replica when exactly this is applied.
-    pub(crate) state: Arc<CustomerState>,
+    pub(crate) after: Body,
     /// The state before it, kept until the replica has let go of it: what this thread has allocated
     /// it also frees, which costs an allocator half of what it takes from another one.
-    pub(crate) before: Option<Arc<CustomerState>>,
+    pub(crate) before: Option<Body>,
     /// What was decided, and for whom.
     pub(crate) mail: Mail,
     /// The answer, once it is applied.
@@ -47,13 +48,17 @@ pub(crate) struct OpenBatch {
     fires_size_bytes: usize,
     /// What the facts in it say.
     pub(crate) figures: FactFigures,
+    /// Whether memory is crowded, once somebody has asked.
+    pub(crate) is_crowded: Option<bool>,
 }
 
 impl OpenBatch {
-    pub(crate) fn new(session: SessionId, number: BatchNumber) -> Self {
+    /// An empty one, with room for so many turns.
+    pub(crate) fn new(session: SessionId, number: BatchNumber, n_turns: usize) -> Self {
         Self {
-            records: Vec::new(),
-            turns: Vec::new(),
+            records: Vec::with_capacity(n_turns),
+            turns: Vec::with_capacity(n_turns),
+            is_crowded: None,
             writer: BatchWriter::new(session, number),
             number,
             birth: BirthIndex::new(session.get() + number.get()),
@@ -80,6 +85,10 @@ impl OpenBatch {
 
     pub(crate) fn is_full(&self) -> bool {
         self.writer.size_bytes() >= BATCH_SIZE_BYTES_TARGET
+    }
+
+    pub(crate) const fn n_fires(&self) -> usize {
+        self.n_fires
     }
 
     /// Whether timers may still fire in it.

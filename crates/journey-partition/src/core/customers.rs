@@ -10,7 +10,8 @@ use crate::core::active_customer::{ActiveCustomer, Lifecycle};
 use crate::core::limits::{COMMITS_BETWEEN_MEASURES, HOSTED_OVERHEAD_BYTES, PASSIVATION_LOOKS_MAX};
 use crate::core::ready::{FairQueue, Workspaces};
 use crate::own_hash::OwnHash;
-use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_states};
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_bodies, first_hashes};
+use crate::reader::CommittedReader;
 
 /// A place in the table of active customers; stable while the customer is active.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -144,8 +145,8 @@ impl Customers {
         }
     }
 
-    /// Fetches the customers whose turns come next.
-    fn prefetch_ready(&self) {
+    /// Fetches the customers whose turns come next, and has the reader fetch those who are to be loaded.
+    fn prefetch_ready(&self, reader: &dyn CommittedReader) {
         let next = self.ready.next_in_turn().take(CUSTOMERS_FETCHED_AT_ONCE);
         let next = next.filter_map(|place| self.places[place].as_deref());
         next.clone().for_each(ActiveCustomer::prefetch);
@@ -156,7 +157,11 @@ impl Customers {
             let event = mail.command.event().map(|(event, _)| event);
             fetch(event.map(|event| (event.occurred_at, event.id.as_str().len())));
         }
-        fetch_states(&next.filter_map(|active| active.head.as_deref()));
+        fetch_bodies(&next.clone().filter_map(|active| active.head.as_ref()));
+        let unloaded = next.filter(|active| active.head.is_none());
+        if let hashes @ [Some(_), Some(_), ..] = first_hashes(unloaded.map(|it| it.links.hash)) {
+            reader.prefetch(hashes);
+        }
     }
 
     /// The place of a customer, made if need be.
@@ -280,11 +285,16 @@ impl Customers {
         !self.cold.is_empty()
     }
 
+    /// How many wait for their turn.
+    pub(crate) const fn n_ready(&self) -> usize {
+        self.ready.len()
+    }
+
     /// The next customer in turn.
-    pub(crate) fn next_ready(&mut self) -> Option<ActiveIdx> {
+    pub(crate) fn next_ready(&mut self, reader: &dyn CommittedReader) -> Option<ActiveIdx> {
         if self.n_prefetched == 0 {
             self.n_prefetched = self.ready.len().min(CUSTOMERS_FETCHED_AT_ONCE);
-            self.prefetch_ready();
+            self.prefetch_ready(reader);
         }
         self.n_prefetched = self.n_prefetched.saturating_sub(1);
         while let Some(idx) = self.ready.pop() {

@@ -1,8 +1,6 @@
 //! Effects on their way to workers: offers are found, claimed as commands of their customers, and
 //! handed over when the claim is applied (`settling`).
 
-use std::sync::Arc;
-
 use journey_customer::{Command, OutboxRow, Outcome};
 use journey_storage::IndexPlace;
 use journey_types::{CustomerKey, EffectKey, Timestamp};
@@ -143,7 +141,7 @@ impl PartitionCore {
     /// Offers to others what was to be claimed for a worker that has gone.
     pub(crate) fn offer_again(&mut self, idx: ActiveIdx) {
         let active = self.customers.get(idx);
-        if let Some(state) = &active.head {
+        if let Some(state) = active.live_head() {
             self.offers.update(state, Timestamp::EPOCH, &active.claims);
         }
     }
@@ -167,7 +165,7 @@ impl PartitionCore {
                 None => (None, Vec::new()),
             };
             let state = match head {
-                Some(state) => Some(state),
+                Some(head) => Some(head.state(customer)?),
                 None => {
                     let loaded = self.reader.load(customer)?;
                     if loaded.was_read {
@@ -177,8 +175,7 @@ impl PartitionCore {
                 }
             };
             if let Some(state) = state {
-                self.offers
-                    .update(&Arc::clone(&state), Timestamp::EPOCH, &claims);
+                self.offers.update(&state, Timestamp::EPOCH, &claims);
             }
         }
         let is_last = page.len() < OFFERS_LOADED_AT_ONCE;

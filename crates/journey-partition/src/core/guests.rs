@@ -1,45 +1,34 @@
-//! Guests are customers who come for one turn. Where memory is short, one who has a turn after a
-//! long silence is packed as soon as that is applied.
-//!
-//! Left to grow old, a storm of timers or an import would press out whoever is in use, and each of
-//! them would be packed only when the processor has long forgotten it.
+//! Guests are customers who come for one turn ([`Body::is_guest`]). Where memory is crowded they
+//! travel packed with their batch, and are active no longer than it takes.
 
 use journey_types::Timestamp;
 
+use crate::body::Body;
 use crate::core::PartitionCore;
-use crate::core::active_customer::Origin;
-use crate::core::batch::DecidedTurn;
+use crate::core::batch::{DecidedTurn, OpenBatch};
 use crate::core::customers::ActiveIdx;
-use crate::core::limits::GUEST_AFTER_SILENCE;
-
-impl DecidedTurn {
-    /// Whether nothing speaks for another turn soon. A sweep sees its own guests off.
-    pub(crate) fn is_of_guest(&self) -> bool {
-        let before = self.before.as_ref();
-        before.is_some_and(|before| self.state.stamp.since(before.stamp) > GUEST_AFTER_SILENCE)
-            && self.state.outbox.is_empty()
-            && self.mail.origin != Origin::Sweep
-    }
-}
 
 impl PartitionCore {
-    /// Lets those go that have nothing more to do, unless memory has room for them.
-    pub(crate) fn see_off(&mut self, mut guests: Vec<ActiveIdx>, now: Timestamp) {
-        if guests.is_empty() || !self.reader.is_crowded() {
-            return;
+    /// Packs the customer of a turn that was just decided, if it is a guest.
+    pub(crate) fn pack_guest(&mut self, turn: &mut DecidedTurn, batch: &mut OpenBatch) {
+        let before = turn.before.as_ref().and_then(Body::live);
+        let is_crowded = batch
+            .is_crowded
+            .get_or_insert_with(|| self.reader.is_crowded());
+        if *is_crowded && before.is_some_and(|before| turn.after.is_guest(before.stamp)) {
+            turn.after.pack();
+            turn.before = None;
+            self.customers.get_mut(turn.customer).head = Some(turn.after.clone());
         }
-        // A paused turn keeps its old stamp, so the one behind it may follow a silence too.
-        guests.sort_unstable();
-        guests.dedup();
-        let mut gone = Vec::with_capacity(guests.len());
-        for idx in guests {
-            let active = self.customers.get(idx);
-            if active.may_passivate(self.clock.peek(now)) {
-                gone.push(active.key.clone());
-                self.customers.drop_hosted(idx);
-            }
+    }
+
+    /// Lets a customer go whose turn is applied, if it is packed and has nothing more to do.
+    pub(crate) fn see_off(&mut self, idx: ActiveIdx, now: Timestamp) {
+        let active = self.customers.get(idx);
+        let is_packed = matches!(active.head, Some(Body::Packed(_)));
+        if is_packed && active.may_passivate(self.clock.peek(now)) {
+            self.customers.drop_hosted(idx);
+            self.counters.n_passivations_for_memory += 1;
         }
-        self.counters.n_passivations_for_memory += gone.len() as u64;
-        self.reader.put_away(&gone);
     }
 }

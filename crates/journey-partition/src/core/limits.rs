@@ -31,9 +31,6 @@ pub const COLD_LOADS_PER_CALL_MAX: usize = 512;
 /// Customers that one call looks at for passivation: more than one call brings in, and bounded
 /// where all are busy.
 pub const PASSIVATION_LOOKS_MAX: usize = 2_048;
-/// After so long a silence a customer's turn is taken for its only one: whoever comes less often
-/// loses some microseconds each time, and a node cannot keep many who come more often.
-pub const GUEST_AFTER_SILENCE: TimeSpan = TimeSpan::from_secs(5);
 /// Customers whose timers fire in one batch: DESIGN section 5.
 pub const TIMER_FIRES_PER_BATCH_MAX: usize = 256;
 /// Bytes of a batch that timers may take: half, so that a million timers due at once never starve

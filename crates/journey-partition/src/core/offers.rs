@@ -168,6 +168,10 @@ impl Offers {
 
     /// Takes a customer's offers out.
     pub(crate) fn remove(&mut self, customer: &CustomerKey) {
+        // Every turn comes here, and an empty map would hash the key all the same.
+        if self.by_customer.is_empty() {
+            return;
+        }
         let Some(offers) = self.by_customer.remove(customer) else {
             return;
         };

@@ -14,12 +14,13 @@ use crate::core::batch::{DecidedTurn, InFlight, OpenBatch, turn_size_bytes};
 use crate::core::customers::ActiveIdx;
 use crate::core::limits::{
     CLOCK_LOOK, CREDIT_POLL, ENTRY_SIZE_BYTES_MAX, GOALS_WEIGHED_FOR, HELD_CLOCK_LOOK,
-    PROPOSALS_IN_FLIGHT_MAX, TURNS_PER_CALL_MAX,
+    PROPOSALS_IN_FLIGHT_MAX, TIMER_FIRES_PER_BATCH_MAX, TURNS_PER_CALL_MAX,
 };
 use crate::core::session::Leadership;
 use crate::core::timers::TimerHeap;
 use crate::decided::DecidedEntry;
 use crate::error::PartitionError;
+use crate::prefetch::CUSTOMERS_FETCHED_AT_ONCE;
 
 /// A timer due at D fires in a turn stamped later, and stamps are whole milliseconds.
 const ONE_STAMP: TimeSpan = TimeSpan::from_ms(1);
@@ -159,7 +160,8 @@ impl PartitionCore {
     }
 
     /// Sends a decided turn on its way with a batch; the customer may have its next turn at once.
-    fn add(&mut self, (record, turn): (Turn, DecidedTurn), batch: &mut OpenBatch) {
+    fn add(&mut self, (record, mut turn): (Turn, DecidedTurn), batch: &mut OpenBatch) {
+        self.pack_guest(&mut turn, batch);
         let (idx, origin) = (turn.customer, turn.mail.origin);
         self.customers.get_mut(idx).sent(batch.number);
         batch.add(record, turn);
@@ -169,7 +171,10 @@ impl PartitionCore {
 
     fn open_batch(&self) -> OpenBatch {
         match &self.leadership {
-            Leadership::Leading(session) => OpenBatch::new(session.id, session.next),
+            Leadership::Leading(session) => {
+                let n_turns = self.customers.n_ready().min(TIMER_FIRES_PER_BATCH_MAX);
+                OpenBatch::new(session.id, session.next, n_turns)
+            }
             Leadership::Follower
             | Leadership::Waiting { .. }
             | Leadership::Opening { .. }
@@ -205,6 +210,10 @@ impl PartitionCore {
             return Ok(None);
         }
         while let Some(customer) = self.timers.next_due(stamp) {
+            if batch.n_fires() % CUSTOMERS_FETCHED_AT_ONCE == 1 {
+                let hashes = self.timers.prefetch(&customer.workspace, stamp);
+                self.reader.prefetch(hashes);
+            }
             let active = self.customers.find(&customer);
             let is_at_hand = active.is_some_and(|idx| self.customers.get(idx).head.is_some());
             if !is_at_hand && !self.activations.takes_more() {
@@ -235,7 +244,7 @@ impl PartitionCore {
         batch: &OpenBatch,
         stamp: Timestamp,
     ) -> Result<Option<(ActiveIdx, Mail)>, PartitionError> {
-        while let Some(idx) = self.customers.next_ready() {
+        while let Some(idx) = self.customers.next_ready(self.reader.as_ref()) {
             if !self.may_activate(idx) {
                 // Others, whose customers are in memory, need not wait for it.
                 self.customers.queue_cold(idx);
@@ -312,8 +321,7 @@ impl PartitionCore {
         let active = self.customers.get(idx);
         let reason = self.full_workspaces.get(&active.key.workspace)?;
         let is_known = active
-            .head
-            .as_ref()
+            .live_head()
             .is_some_and(|head| head.last_sequence.get() > 0);
         let reason = reason.clone();
         (!is_known).then_some(Refusal::WorkspaceFull { reason })
@@ -382,7 +390,7 @@ impl PartitionCore {
             number,
             records,
         });
-        let after = turns.iter().map(|turn| Arc::clone(&turn.state)).collect();
+        let after = turns.iter().map(|turn| turn.after.clone()).collect();
         let entry = Arc::new(DecidedEntry::new(entry, after));
         let proven = self.replies.take_unproven();
         self.in_flight.push(InFlight {

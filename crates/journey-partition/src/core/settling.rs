@@ -3,9 +3,10 @@
 
 use std::time::Instant;
 
-use journey_customer::{Command, CustomerState, Reply};
+use journey_customer::{Command, Reply};
 use journey_types::{CustomerKey, Lsn, Timestamp};
 
+use crate::body::Body;
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Origin};
 use crate::core::api::{
@@ -15,7 +16,7 @@ use crate::core::batch::{DecidedTurn, InFlight};
 use crate::core::customers::ActiveIdx;
 use crate::core::limits::HAND_OVER_AFTER_TURN_MAX;
 use crate::core::session::Leadership;
-use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_states};
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies, fetch_outlines};
 
 impl PartitionCore {
     /// A batch of this session is applied as valid, and so is every one before it: the chain has no
@@ -45,15 +46,15 @@ impl PartitionCore {
         for held in batch.proven {
             self.replies.release(held, self.applied, &mut self.outputs);
         }
-        let (mut turns, mut guests) = (batch.turns.into_iter(), Vec::new());
+        let mut turns = batch.turns.into_iter();
         while turns.len() > 0 {
             self.prefetch_turns(turns.as_slice());
             for turn in turns.by_ref().take(CUSTOMERS_FETCHED_AT_ONCE) {
-                guests.extend(turn.is_of_guest().then_some(turn.customer));
+                let idx = turn.customer;
                 self.turn_applied(turn, lsn);
+                self.see_off(idx, now);
             }
         }
-        self.see_off(guests, now);
     }
 
     /// Fetches what the first of these turns touch when they are settled.
@@ -62,30 +63,35 @@ impl PartitionCore {
         for turn in next.clone() {
             self.customers.get(turn.customer).prefetch();
         }
-        fetch_states(&next.clone().map(|turn| turn.state.as_ref()));
-        fetch_states(&next.filter_map(|turn| turn.before.as_deref()));
+        fetch_outlines(next.clone().map(|turn| &turn.after));
+        fetch_bodies(&next.filter_map(|turn| turn.before.as_ref()));
     }
 
     fn turn_applied(&mut self, turn: DecidedTurn, lsn: Lsn) {
         let DecidedTurn {
             customer: idx,
-            state,
+            after,
             mail,
             reply,
             turn_at,
             ..
         } = turn;
-        self.customers.measure(idx, &state);
+        if let Some(state) = after.live() {
+            self.customers.measure(idx, state);
+        }
         let active = self.customers.get_mut(idx);
         active.arrived();
         if active.lifecycle == Lifecycle::AwaitingCommit {
             active.lifecycle = active.at_rest();
         }
         if active.n_in_flight == 0 && active.lifecycle != Lifecycle::Quarantined {
-            self.index_committed(idx, &state);
+            self.index_committed(idx, &after);
         }
-        if !state.identity.outgoing.is_empty() {
-            self.outputs.push(Output::Parcels(state.key.clone()));
+        if after
+            .live()
+            .is_some_and(|it| !it.identity.outgoing.is_empty())
+        {
+            self.outputs.push(Output::Parcels(after.key()));
         }
         match mail.origin {
             Origin::Core => self.counters.n_fires += u64::from(reply != Reply::Parked),
@@ -94,7 +100,7 @@ impl PartitionCore {
                 self.counters.n_accepted += u64::from(reply == Reply::Accepted);
                 let answer = match (reply, mail.command) {
                     (Reply::Quarantined { birth, entry }, Command::Quarantine { reason, .. }) => {
-                        let customer = state.key.clone();
+                        let customer = after.key();
                         let kept = Some(Box::new(QuarantineEntry {
                             customer,
                             birth,
@@ -108,7 +114,7 @@ impl PartitionCore {
                     .answer(ticket, position, answer, &mut self.outputs);
             }
             Origin::Worker { worker, .. } => {
-                self.claim_applied((worker, reply), state.key.clone(), turn_at);
+                self.claim_applied((worker, reply), after.key(), turn_at);
             }
         }
     }
@@ -160,13 +166,15 @@ impl PartitionCore {
     /// What was armed and offered with the turn is in rows now. Where the heap or the index did not
     /// hold it, the rows are read for it, but maybe they were passed before it stood there: it is
     /// looked at once more.
-    fn index_committed(&mut self, idx: ActiveIdx, state: &CustomerState) {
+    fn index_committed(&mut self, idx: ActiveIdx, after: &Body) {
         let active = self.customers.get(idx);
-        let is_postponed = active.next_due_at != state.next_wake_at();
-        if !is_postponed {
-            self.timers.arm(&state.key, active.next_due_at);
+        let is_postponed = active.next_due_at != after.outline().wake_at;
+        // One that has no timer has lost it with the turn, and was not loaded since.
+        if !is_postponed && active.next_due_at.is_some() {
+            self.timers.arm(&active.key, active.next_due_at);
         }
-        if !state.outbox.is_empty() && !self.offers.holds(&state.key) {
+        let offering = after.live().filter(|state| !state.outbox.is_empty());
+        if let Some(state) = offering.filter(|state| !self.offers.holds(&state.key)) {
             self.offers.update(state, Timestamp::EPOCH, &active.claims);
         }
     }

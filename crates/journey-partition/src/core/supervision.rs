@@ -45,7 +45,7 @@ impl PartitionCore {
         };
         if let Some((command, decision)) = kept {
             let kept = self.turn_decided(idx, Mail { command, origin }, decision);
-            let head = self.customers.get(idx).head.clone();
+            let head = self.customers.get(idx).live_head().cloned();
             self.try_again_later(idx, head, stamp);
             return Some(kept);
         }
@@ -65,7 +65,7 @@ impl PartitionCore {
             return Some(self.turn_decided(idx, Mail { command, origin }, decision));
         }
         let active = self.customers.get_mut(idx);
-        let head = active.head.clone();
+        let head = active.live_head().cloned();
         if active.n_in_flight == 0 {
             // The next turn loads the committed state again. With turns on their way the head
             // stays: the deciding only borrowed it, and nothing else has what they made of it.

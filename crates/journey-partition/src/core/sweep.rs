@@ -302,7 +302,7 @@ impl PartitionCore {
             return Ok(false);
         }
         let state = match active.and_then(|active| active.head.as_ref()) {
-            Some(head) => Some(Arc::clone(head)),
+            Some(head) => Some(head.state(customer)?),
             None => {
                 let loaded = self.reader.load(customer)?;
                 if loaded.was_read {

@@ -10,13 +10,15 @@
 //!   a workspace behind the horizon with little left: its next rows are loaded, as far as the horizon
 //! ```
 
+mod by_customer;
 mod by_due;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 use journey_storage::IndexPlace;
 use journey_types::{ClusterKey, CustomerKey, Timestamp, WorkspaceId};
 
+use self::by_customer::ByCustomer;
 use self::by_due::ByDue;
 use crate::core::histogram::SpanHistogram;
 use crate::core::limits::{
@@ -24,6 +26,7 @@ use crate::core::limits::{
     TIMERS_LOADED_AT_ONCE,
 };
 use crate::error::PartitionError;
+use crate::prefetch::Hashes;
 use crate::reader::CommittedReader;
 use crate::replica::TimerPage;
 
@@ -77,8 +80,7 @@ pub(crate) struct TimerHeap {
     /// By which customers have their places.
     cluster_key: ClusterKey,
     workspaces: BTreeMap<WorkspaceId, Due>,
-    /// Only looked up, never gone through: its order is chance.
-    by_customer: HashMap<CustomerKey, Armed>,
+    by_customer: ByCustomer,
     horizon: Horizon,
     /// The workspace whose timer was taken to fire last: the next one comes after it.
     last_fired: Option<WorkspaceId>,
@@ -100,7 +102,7 @@ impl TimerHeap {
         Self {
             cluster_key,
             workspaces: BTreeMap::new(),
-            by_customer: HashMap::new(),
+            by_customer: ByCustomer::new(cluster_key),
             horizon: Horizon::Nothing,
             last_fired: None,
             postponed: BTreeSet::new(),
@@ -134,12 +136,11 @@ impl TimerHeap {
 
     /// Sets a customer's earliest timer; `None` disarms it.
     pub(crate) fn arm(&mut self, customer: &CustomerKey, due_at: Option<Timestamp>) {
-        let armed = self.by_customer.get(customer);
-        let armed_at = armed.map(|(armed_at, _)| *armed_at);
         let Some(due_at) = due_at else {
             self.take(customer);
             return;
         };
+        let armed_at = self.by_customer.due_at(customer);
         if armed_at == Some(due_at) {
             return;
         }
@@ -169,10 +170,9 @@ impl TimerHeap {
     fn move_armed(&mut self, customer: &CustomerKey, timer: Armed) {
         let due = self.workspaces.get_mut(&customer.workspace);
         let due = due.expect("a timer in the heap has its workspace there");
-        let held = self.by_customer.get_mut(customer);
-        let held = held.expect("both indexes hold the same timers");
-        due.by_due.remove(held);
-        held.clone_from(&timer);
+        let held = self.by_customer.insert(timer.clone());
+        due.by_due
+            .remove(&held.expect("both indexes hold the same timers"));
         due.by_due.insert(timer);
     }
 
@@ -198,6 +198,14 @@ impl TimerHeap {
         let (_, customer) = next?;
         self.last_fired = Some(customer.workspace.clone());
         Some(customer)
+    }
+
+    /// Fetches the timers of a workspace that fire next, and gives the hashes of their customers.
+    pub(crate) fn prefetch(&self, workspace: &WorkspaceId, stamp: Timestamp) -> Hashes {
+        let due = self.workspaces.get(workspace).into_iter();
+        let timers = due.flat_map(|due| due.by_due.iter());
+        self.by_customer
+            .prefetch(timers.take_while(|(due_at, _)| *due_at < stamp))
     }
 
     /// When the earliest timer is due.
@@ -379,14 +387,13 @@ impl TimerHeap {
     }
 
     fn insert(&mut self, timer: Armed) {
-        let customer = timer.1.customer.clone();
-        let workspace = customer.workspace.clone();
+        let workspace = timer.1.customer.workspace.clone();
         let due = self.workspaces.entry(workspace).or_insert_with(|| Due {
             by_due: ByDue::default(),
             horizon: Horizon::Everything,
         });
         due.by_due.insert(timer.clone());
-        self.by_customer.insert(customer, timer);
+        self.by_customer.insert(timer);
         if self.by_customer.len() > self.timers_max {
             self.evict_largest();
         }

@@ -12,6 +12,7 @@ use journey_types::{BatchNumber, CustomerKey, SessionId, Timestamp, with_sources
 use tracing::Span;
 use tracing::span::Id;
 
+use crate::body::Body;
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Mail, Origin};
 use crate::core::api::{Answer, Refusal};
@@ -58,7 +59,7 @@ impl PartitionCore {
         batch: &mut OpenBatch,
         now: Timestamp,
     ) -> Result<Option<(Turn, DecidedTurn)>, PartitionError> {
-        let state = self.customers.get(idx).head.clone();
+        let state = self.customers.get(idx).live_head().cloned();
         let state = state.expect("a customer is activated before its turn");
         let stamp = self.clock.stamp(now);
         let Mail { command, origin } = mail;
@@ -161,14 +162,11 @@ impl PartitionCore {
         self.customers.get(idx).head.is_some() || self.activations.takes_more()
     }
 
-    /// The customer's state to decide on, loaded when it is not in memory.
-    pub(crate) fn activate(
-        &mut self,
-        idx: ActiveIdx,
-    ) -> Result<Arc<CustomerState>, PartitionError> {
-        let active = self.customers.get(idx);
-        if let Some(head) = &active.head {
-            return Ok(Arc::clone(head));
+    /// Gives the customer a state to decide on, loaded when it is not in memory.
+    pub(crate) fn activate(&mut self, idx: ActiveIdx) -> Result<(), PartitionError> {
+        let active = self.customers.get_mut(idx);
+        if let Some(head) = &mut active.head {
+            return head.unpack(&active.key);
         }
         let loaded = self.reader.load(&active.key)?;
         if loaded.was_read {
@@ -178,9 +176,9 @@ impl PartitionCore {
         let unborn = || Arc::new(CustomerState::new(active.key.clone()));
         let state = loaded.state.unwrap_or_else(unborn);
         self.customers.measure(idx, &state);
-        drop(self.customers.get_mut(idx).set_head(Arc::clone(&state)));
+        drop(self.customers.get_mut(idx).set_head(Body::of(state)));
         self.counters.n_activations += 1;
-        Ok(state)
+        Ok(())
     }
 
     /// Fills in what only the turn's stamp tells.
@@ -240,19 +238,19 @@ impl PartitionCore {
         let state = Arc::new(state);
         let active = self.customers.get_mut(idx);
         let sequence_before = active
-            .head
-            .as_ref()
+            .live_head()
             .map_or(0, |head| head.last_sequence.get());
         assert!(
             state.last_sequence.get() == sequence_before + turn.events.len() as u64,
             "a decision's state is the state before it plus its facts"
         );
-        let before = active.set_head(Arc::clone(&state));
+        let after = Body::of(Arc::clone(&state));
+        let before = active.set_head(after.clone());
         self.timers.arm(&active.key, active.next_due_at);
         self.offers.update(&state, Timestamp::EPOCH, &active.claims);
         let decided = DecidedTurn {
             customer: idx,
-            state,
+            after,
             before,
             mail,
             reply,
@@ -330,7 +328,7 @@ impl PartitionCore {
                 self.counters.n_claims_refused += 1;
                 self.give_credit_back(worker);
                 let active = self.customers.get(idx);
-                if let Some(state) = &active.head {
+                if let Some(state) = active.live_head() {
                     let not_before = stamp.plus(REFUSED_CLAIM_PAUSE);
                     self.offers.update(state, not_before, &active.claims);
                 }

@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_codec::{BackupMarked, Batch, JournalEntry, Record, Turn};
+use journey_codec::{BackupMarked, Batch, JournalEntry, Outline, Record, Turn};
 use journey_customer::{
     CustomerState, Fact, FactBody, IdentityFact, IncidentFact, SetAside, StandingFact,
 };
@@ -14,15 +14,16 @@ use journey_types::{
 
 use super::Replica;
 use super::cache::CacheIdx;
-use super::graves::catch_up_with_exhumed;
+use super::graves::last_before;
 use super::place::Place;
+use crate::body::Body;
 use crate::decided::DecidedEntry;
 use crate::error::PartitionError;
 use crate::limits::ADOPTIONS_PER_CHECK;
-use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch, fetch_states};
+use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies, fetch_outlines, first_hashes};
 
 /// An entry, with the states behind its turns where this process decided it.
-type WithStates<'a> = (&'a JournalEntry, &'a [Arc<CustomerState>]);
+type WithStates<'a> = (&'a JournalEntry, &'a [Body]);
 
 /// What became of an entry, the same on every replica.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -135,7 +136,7 @@ impl Replica {
         &mut self,
         lsn: Lsn,
         batch: &Batch,
-        after: &[Arc<CustomerState>],
+        after: &[Body],
     ) -> Result<(), PartitionError> {
         let mut after = after.iter();
         for (position, record) in batch.records.iter().enumerate() {
@@ -174,25 +175,21 @@ impl Replica {
 
     /// Fetches the customers of the first of these records: the states that were decided here, else
     /// those that the facts are applied to.
-    fn prefetch(&self, records: &[Record], after: &[Arc<CustomerState>]) {
-        let mut hashes = [None; CUSTOMERS_FETCHED_AT_ONCE];
-        for (hash, record) in hashes.iter_mut().zip(records) {
-            if let Record::Turn(turn) = record {
-                *hash = Some(customer_hash(&self.cluster_key, &turn.customer));
-            }
-        }
-        let before = self.cache.prefetch(hashes);
-        let before = before.iter().flatten().copied();
+    fn prefetch(&self, records: &[Record], after: &[Body]) {
+        let hash_of = |record: &Record| match record {
+            Record::Turn(turn) => Some(customer_hash(&self.cluster_key, &turn.customer)),
+            Record::CatalogAdopted(_)
+            | Record::BackupMarked(_)
+            | Record::Advanced(_)
+            | Record::Taken(_) => None,
+        };
+        let next = records.iter().take(CUSTOMERS_FETCHED_AT_ONCE);
+        let before = self.cache.prefetch(first_hashes(next.filter_map(hash_of)));
+        let before = before.into_iter().flatten();
         if after.is_empty() {
-            fetch_states(&before);
+            fetch_bodies(&before);
         } else {
-            before.for_each(|state| fetch(state.last_sequence));
-            fetch_states(
-                &after
-                    .iter()
-                    .take(CUSTOMERS_FETCHED_AT_ONCE)
-                    .map(Arc::as_ref),
-            );
+            fetch_outlines(before.chain(after.iter().take(CUSTOMERS_FETCHED_AT_ONCE)));
         }
     }
 
@@ -200,7 +197,7 @@ impl Replica {
         &mut self,
         lsn: Lsn,
         turn: &Turn,
-        after: Option<&Arc<CustomerState>>,
+        after: Option<&Body>,
     ) -> Result<(), PartitionError> {
         let place = Place::of(&self.cluster_key, &turn.customer);
         self.usage.note_turn();
@@ -215,58 +212,74 @@ impl Replica {
         } else {
             self.at_hand(&place)?
         };
-        // Also where the rows have the entry already: then they may be torn around the head, and
-        // are written again.
-        let cached = self.cache.change(idx, lsn);
-        let is_behind_rows = lsn > cached.mark();
-        if let Some(state) = cached.state_mut().filter(|_| is_behind_rows) {
-            self.streams.before_change(&place, state);
-            catch_up_with_exhumed(state, turn);
-            check_order(turn, state).map_err(|found| PartitionError::FactOutOfOrder {
-                partition: self.partition,
+        let after = after.filter(|after| is_behind(after, turn));
+        self.n_adopted += u64::from(after.is_some());
+        let is_checked =
+            cfg!(debug_assertions) || self.n_adopted.is_multiple_of(ADOPTIONS_PER_CHECK);
+        let (partition, is_crowded) = (self.partition, self.cache.is_crowded());
+        self.change(lsn, (idx, &place), |body, before| {
+            let last = last_before(turn, before.last_sequence);
+            check_order(turn, last).map_err(|found| PartitionError::FactOutOfOrder {
+                partition,
                 lsn,
                 customer: turn.customer.clone(),
                 found,
-                last: state.last_sequence,
+                last,
             })?;
-            match after.filter(|after| is_behind(after, turn)) {
-                None => apply_facts(state, turn),
-                Some(after) => {
-                    let decided = Arc::clone(after);
-                    let before = std::mem::replace(state, decided);
-                    self.n_adopted += 1;
-                    let is_checked = cfg!(debug_assertions)
-                        || self.n_adopted.is_multiple_of(ADOPTIONS_PER_CHECK);
-                    if is_checked && !is_made_of(after, before, turn) {
-                        return Err(PartitionError::DecidedOtherwise {
-                            partition: self.partition,
-                            lsn,
-                            customer: turn.customer.clone(),
-                        });
-                    }
+            let Some(after) = after else {
+                apply_facts(body, turn)?;
+                if is_crowded && body.is_guest(before.stamp) {
+                    body.pack();
                 }
+                return Ok(());
+            };
+            let before = std::mem::replace(body, after.clone());
+            if is_checked && !is_made_of(after, before, turn)? {
+                let customer = turn.customer.clone();
+                return Err(PartitionError::DecidedOtherwise {
+                    partition,
+                    lsn,
+                    customer,
+                });
             }
-        }
-        self.cache.index(idx, self.timers_far_from());
+            Ok(())
+        })?;
         self.cache.shrink();
         Ok(())
     }
 
-    /// The customer in memory, with its state, to be changed.
+    /// Changes a customer by an entry, unless its rows have that already. It is dirty either way: they
+    /// may be torn around the head, and are written again.
+    pub(super) fn change(
+        &mut self,
+        lsn: Lsn,
+        (idx, place): (CacheIdx, &Place),
+        change: impl FnOnce(&mut Body, &Outline) -> Result<(), PartitionError>,
+    ) -> Result<(), PartitionError> {
+        let (is_behind_rows, far) = (lsn > self.cache.mark(idx), self.timers_far_from());
+        self.cache.change(idx, (lsn, far), |body, before| {
+            if !is_behind_rows {
+                return Ok(());
+            }
+            self.streams.before_change(place, body)?;
+            change(body, before)
+        })
+    }
+
+    /// The customer in memory, to be changed.
     pub(super) fn at_hand(&mut self, place: &Place) -> Result<CacheIdx, PartitionError> {
         if let Some(idx) = self.cache.find(place) {
-            self.unpacked(idx, place)?;
             return Ok(idx);
         }
         Ok(match self.rows.read_customer(place)? {
-            Some(read) => (self.cache).keep(place.clone(), read.state, Some(read.written)),
+            Some(read) => self.cache.keep(place, read.state, Some(read.written)),
             None => self.keep_unborn(place),
         })
     }
 
     fn keep_unborn(&mut self, place: &Place) -> CacheIdx {
         let unborn = Arc::new(CustomerState::new(place.customer.clone()));
-        self.cache.keep(place.clone(), unborn, None)
+        self.cache.keep(place, unborn, None)
     }
 
     /// What the partition itself learns from a fact. It has no part in the customer's row mark:
@@ -314,9 +327,8 @@ impl Replica {
     }
 }
 
-/// Whether the facts follow the state and one another; otherwise the one that does not.
-fn check_order(turn: &Turn, state: &CustomerState) -> Result<(), Sequence> {
-    let mut last = state.last_sequence;
+/// Whether the facts follow that one and one another; otherwise the one that does not.
+fn check_order(turn: &Turn, mut last: Sequence) -> Result<(), Sequence> {
     for event in &turn.events {
         if event.sequence != last.next() {
             return Err(event.sequence);
@@ -331,21 +343,22 @@ fn begins_life(turn: &Turn) -> bool {
     first.is_some_and(|first| first.sequence == Sequence::default().next())
 }
 
-fn apply_facts(state: &mut Arc<CustomerState>, turn: &Turn) {
-    let state = Arc::make_mut(state);
-    for event in &turn.events {
-        journey_customer::apply(state, event);
-    }
+fn apply_facts(body: &mut Body, turn: &Turn) -> Result<(), PartitionError> {
+    body.change(&turn.customer, |state| {
+        state.last_sequence = last_before(turn, state.last_sequence);
+        for event in &turn.events {
+            journey_customer::apply(state, event);
+        }
+    })
 }
 
 /// Whether the state stands right behind the turn.
-fn is_behind(after: &CustomerState, turn: &Turn) -> bool {
+fn is_behind(after: &Body, turn: &Turn) -> bool {
     let last = turn.events.last().map(|event| event.sequence);
-    last == Some(after.last_sequence) && after.key == turn.customer
+    last == Some(after.outline().last_sequence) && after.is_of(&turn.customer)
 }
 
-fn is_made_of(after: &CustomerState, before: Arc<CustomerState>, turn: &Turn) -> bool {
-    let mut applied = before;
-    apply_facts(&mut applied, turn);
-    *applied == *after
+fn is_made_of(after: &Body, mut before: Body, turn: &Turn) -> Result<bool, PartitionError> {
+    apply_facts(&mut before, turn)?;
+    Ok(before.state(&turn.customer)? == after.state(&turn.customer)?)
 }

@@ -5,63 +5,58 @@
 //!            load                    change                       rows written
 //!   rows ──────────► clean (LRU) ──────────► dirty, by slot ─────────────────────► clean
 //!                        │                        │
-//!                        ▼ byte budget            ▼ three quarters of it
+//!                        ▼ byte budget            ▼ seven eighths of it
 //!                  packed, dropped             packed
 //! ```
 //!
 //! A dirty customer stands before its rows in every read until the checkpointer reports the rows as
-//! written. Where memory grows scarce, customers unused for longest are packed into the row that
-//! they will be written as, which takes a fraction of a state; the first read or change unpacks
-//! them.
+//! written. Where memory is crowded guests come packed from their turns; where it grows scarce the
+//! states unused for longest are packed too. A read leaves a packed customer packed.
 
 mod cached_customer;
 mod dirty;
+mod indexes;
 mod table;
 
-use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
 
+use journey_codec::Outline;
 use journey_customer::CustomerState;
 use journey_storage::IndexPlace;
-use journey_types::{CustomerKey, Lsn, Timestamp, WorkspaceId};
+use journey_types::{CustomerKey, Lsn, Timestamp};
 
-pub(super) use self::cached_customer::{Body, CachedCustomer, Taken};
-use self::cached_customer::{Unwritten, index_of};
+pub(super) use self::cached_customer::Taken;
+use self::cached_customer::{CachedCustomer, Unwritten};
 use self::dirty::DirtySlots;
 pub(super) use self::dirty::Sweep;
+use self::indexes::DirtyIndexes;
 pub(super) use self::table::CacheIdx;
 use self::table::{Table, UseList};
 use super::place::Place;
-use super::reads::was_born;
-use super::rows::{HeadIndex, Written, pack};
-use crate::limits::{CLEAN_PART_OF_MEMORY, CROWDED_PART_OF_MEMORY, LIVE_PART_OF_MEMORY};
+use super::rows::{HeadIndex, Written};
+use crate::body::Body;
+use crate::limits::{CLEAN_PART_OF_MEMORY, CROWDED_BELOW_BYTES_EACH, LIVE_PART_OF_MEMORY};
 
 /// # Invariants
-/// `due`, `set_aside` and `open` hold exactly what the dirty customers say, `due` those with far
-/// timers at an earlier instant maybe. The live list holds every state but those that are dirty and
-/// do not fit a row; clean packed ones stand in theirs, dirty packed ones in none. The sums are
-/// those of the customers.
+/// The live list holds every state; clean packed customers stand in theirs, dirty packed ones in
+/// none. The sums are those of the customers.
 #[derive(Debug)]
 pub(super) struct ReplicaCache {
     table: Table,
     dirty: DirtySlots,
-    due: BTreeSet<(Timestamp, IndexPlace)>,
-    set_aside: BTreeSet<(Timestamp, CustomerKey)>,
-    open: BTreeSet<IndexPlace>,
+    indexes: DirtyIndexes,
     /// Of all of them.
     size_bytes: usize,
     dirty_size_bytes: usize,
     size_bytes_max: usize,
-    row_size_bytes_max: usize,
-    last_workspace: Option<WorkspaceId>,
 }
 
 /// How much of the memory that customers may take is taken by those that cannot be dropped before
 /// they are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MemoryPressure {
-    /// Up to three quarters: what changes often is written once, so writing takes its time.
+    /// Up to seven eighths: what changes often is written once, so writing takes its time.
     Low,
     /// More: to be written without pause.
     High,
@@ -75,18 +70,14 @@ impl ReplicaCache {
         self.size_bytes_max
     }
 
-    pub(super) fn new(size_bytes_max: usize, row_size_bytes_max: usize) -> Self {
+    pub(super) fn new(size_bytes_max: usize) -> Self {
         Self {
             table: Table::default(),
             dirty: DirtySlots::default(),
-            due: BTreeSet::new(),
-            set_aside: BTreeSet::new(),
-            open: BTreeSet::new(),
+            indexes: DirtyIndexes::default(),
             size_bytes: 0,
             dirty_size_bytes: 0,
             size_bytes_max,
-            row_size_bytes_max,
-            last_workspace: None,
         }
     }
 
@@ -94,17 +85,11 @@ impl ReplicaCache {
         self.table.find(place)
     }
 
-    /// Fetches the customers with these hashes, and gives the states of those that are not packed.
-    pub(super) fn prefetch<const N: usize>(
-        &self,
-        hashes: [Option<u64>; N],
-    ) -> [Option<&CustomerState>; N] {
+    /// Fetches the customers with these hashes, and gives their bodies, most likely.
+    pub(super) fn prefetch<const N: usize>(&self, hashes: [Option<u64>; N]) -> [Option<&Body>; N] {
         self.table
             .prefetch(hashes)
-            .map(|cached| match &cached?.body {
-                Body::Live(state) => Some(state.as_ref()),
-                Body::Packed(_) => None,
-            })
+            .map(|cached| Some(&cached?.body))
     }
 
     /// A customer's body, as it is.
@@ -112,50 +97,31 @@ impl ReplicaCache {
         &self.table.get(idx).body
     }
 
+    /// The last entry that a customer's rows reflect; 0 without rows.
+    pub(super) fn mark(&self, idx: CacheIdx) -> Lsn {
+        self.table.get(idx).mark()
+    }
+
     /// Notes a use of a customer.
     pub(super) fn touch(&mut self, idx: CacheIdx) {
         let cached = self.table.get(idx);
         match (&cached.body, &cached.unwritten) {
-            (Body::Live(_), _) => self.table.list(idx, UseList::Live),
+            (Body::Live { .. }, _) => self.table.list(idx, UseList::Live),
             (Body::Packed(_), None) => self.table.list(idx, UseList::PackedClean),
-            (Body::Packed(_), Some(_)) => {}
+            (Body::Packed(_), Some(_)) => self.table.unlist(idx),
         }
-    }
-
-    /// Gives a packed customer its state back, as decoded from its row.
-    pub(super) fn unpack(&mut self, idx: CacheIdx, state: Arc<CustomerState>) {
-        self.table.get_mut(idx).body = Body::Live(state);
-        self.table.list(idx, UseList::Live);
-        self.measure(idx);
-        self.table.get_mut(idx).changes_until_measured = 0;
     }
 
     /// Keeps a customer just read from its rows, or one that has none and is about to change.
     pub(super) fn keep(
         &mut self,
-        place: Place,
+        place: &Place,
         state: Arc<CustomerState>,
         written: Option<Written>,
     ) -> CacheIdx {
-        self.insert(place, Body::Live(state), written)
-    }
-
-    /// Keeps the one row of a customer who is about to be used.
-    pub(super) fn keep_packed(&mut self, place: Place, row: Box<[u8]>, written: Written) {
-        self.insert(place, Body::Packed(row), Some(written));
-    }
-
-    fn insert(&mut self, mut place: Place, body: Body, written: Option<Written>) -> CacheIdx {
-        debug_assert!(self.find(&place).is_none(), "memory is newer than rows");
-        let workspace = &mut place.customer.workspace;
-        // One text for all customers that come one after the other, of the same workspace nearly
-        // always.
-        match &self.last_workspace {
-            Some(last) if last == workspace => workspace.clone_from(last),
-            Some(_) | None => self.last_workspace = Some(workspace.clone()),
-        }
-        let cached = CachedCustomer::new(place, body, written);
-        self.size_bytes += cached.memory_size_bytes;
+        debug_assert!(self.find(place).is_none(), "memory is newer than rows");
+        let cached = CachedCustomer::new(place.hash, Body::of(state), written);
+        self.size_bytes += cached.memory_size_bytes();
         let idx = self.table.insert(cached);
         self.touch(idx);
         idx
@@ -166,65 +132,55 @@ impl ReplicaCache {
         found.is_some_and(|idx| self.table.get(idx).unwritten.is_some())
     }
 
-    /// Marks a live customer as changed by the entry, and gives it to be changed.
-    pub(super) fn change(&mut self, idx: CacheIdx, lsn: Lsn) -> &mut CachedCustomer {
-        self.table.list(idx, UseList::Live);
+    /// Marks a customer as changed by the entry, has its body changed, which had that outline, and
+    /// brings indexes and sums up to it. A timer that stands behind `far` in the index may stay there
+    /// when it moves further.
+    pub(super) fn change<T>(
+        &mut self,
+        idx: CacheIdx,
+        (lsn, far): (Lsn, Timestamp),
+        change: impl FnOnce(&mut Body, &Outline) -> T,
+    ) -> T {
+        let was_dirty = self.mark_dirty(idx, lsn);
         let cached = self.table.get_mut(idx);
-        assert!(cached.is_live(), "who changes a customer unpacks it");
-        let mark = cached.mark();
-        if let Some(unwritten) = &mut cached.unwritten {
-            unwritten.last = unwritten.last.max(lsn);
-            if unwritten.is_taken {
-                unwritten.first_since_taken.get_or_insert(lsn);
-            }
+        let (before, was_live) = (cached.body.outline(), cached.is_live());
+        let changed = change(&mut cached.body, &before);
+        let after = cached.body.outline();
+        let indexed = if was_dirty {
+            before
         } else {
-            let mut unwritten = Box::new(Unwritten::new(lsn, mark.max(lsn)));
-            unwritten.position = self.dirty.insert(cached.place.slot, idx);
-            cached.unwritten = Some(unwritten);
-            self.dirty_size_bytes += cached.memory_size_bytes;
-        }
-        self.table.get_mut(idx)
-    }
-
-    /// Brings the indexes and the sums up to the changed state. A timer that stands behind `far` in
-    /// the index may stay there when it moves further.
-    pub(super) fn index(&mut self, idx: CacheIdx, far: Timestamp) {
-        if self.table.get_mut(idx).is_to_be_measured() {
+            Outline::default()
+        };
+        self.indexes.follow(cached, (&indexed, &after));
+        let stays = cached.unwritten.and_then(|unwritten| unwritten.filed_at);
+        let stays = stays.filter(|at| *at > far && Some(*at) <= after.wake_at);
+        self.indexes.file(idx, cached, stays.or(after.wake_at));
+        if !(was_live && cached.is_live()) || cached.is_to_be_measured() {
             self.measure(idx);
         }
+        self.touch(idx);
+        changed
+    }
+
+    /// Notes that a customer's rows lack the entry; answers whether they lacked another.
+    fn mark_dirty(&mut self, idx: CacheIdx, lsn: Lsn) -> bool {
         let cached = self.table.get_mut(idx);
-        let (Body::Live(state), Some(unwritten)) = (&cached.body, &mut cached.unwritten) else {
-            return;
-        };
-        unwritten.is_born = was_born(state);
-        let index = index_of(state);
-        let place = &cached.place;
-        unwritten.due_at = index.due_at;
-        let stays = unwritten.filed_at;
-        let stays = stays.filter(|at| *at > far && Some(*at) <= index.due_at);
-        let filed_at = stays.or(index.due_at);
-        if filed_at != unwritten.filed_at {
-            move_key(
-                &mut self.due,
-                unwritten.filed_at,
-                filed_at,
-                place.in_index(),
-            );
-            unwritten.filed_at = filed_at;
-        }
-        if index.set_aside_since != unwritten.set_aside_since {
-            let (old, new) = (unwritten.set_aside_since, index.set_aside_since);
-            move_key(&mut self.set_aside, old, new, place.customer.clone());
-            unwritten.set_aside_since = new;
-        }
-        if index.has_open_effects != unwritten.has_open_effects {
-            if index.has_open_effects {
-                self.open.insert(place.in_index());
-            } else {
-                self.open.remove(&place.in_index());
+        if let Some(unwritten) = &mut cached.unwritten {
+            unwritten.last = unwritten.last.max(lsn);
+            if std::mem::take(&mut unwritten.is_taken) {
+                unwritten.first = lsn;
             }
-            unwritten.has_open_effects = index.has_open_effects;
+            return true;
         }
+        cached.unwritten = Some(Unwritten {
+            first: lsn,
+            last: cached.mark().max(lsn),
+            filed_at: None,
+            position: self.dirty.insert(cached.slot(), idx),
+            is_taken: false,
+        });
+        self.dirty_size_bytes += cached.memory_size_bytes();
+        false
     }
 
     /// Measures a customer anew and keeps the sums.
@@ -258,12 +214,17 @@ impl ReplicaCache {
 
     /// What states may still take before those unused for longest are packed.
     pub(super) const fn room_size_bytes(&self) -> usize {
-        (self.size_bytes_max / 4 * 3).saturating_sub(self.size_bytes)
+        self.calm_size_bytes_max().saturating_sub(self.size_bytes)
     }
 
-    /// Whether hardly more room is left than the turns in flight take.
-    pub(super) const fn is_crowded(&self) -> bool {
-        self.room_size_bytes() < self.size_bytes_max / CROWDED_PART_OF_MEMORY
+    /// Up to where nothing presses.
+    const fn calm_size_bytes_max(&self) -> usize {
+        self.size_bytes_max / 8 * 7
+    }
+
+    /// Whether there are so many customers that guests are to be packed after their turns.
+    pub(super) fn is_crowded(&self) -> bool {
+        self.table.len() > self.size_bytes_max / CROWDED_BELOW_BYTES_EACH
     }
 
     /// Packs the state unused for longest; false when there is none.
@@ -277,53 +238,38 @@ impl ReplicaCache {
         let cached = self.table.get(idx);
         if cached.unwritten.is_none() {
             self.drop_clean(idx);
-        } else if cached.is_live() && self.table.is_listed(idx) {
+        } else if cached.is_live() {
             self.pack(idx);
         }
     }
 
-    /// Packs a state, or drops it where it needs more than a row and its rows have it.
     fn pack(&mut self, idx: CacheIdx) {
-        let cached = self.table.get_mut(idx);
-        let Body::Live(state) = &cached.body else {
-            unreachable!("the live list holds states")
-        };
-        let through = match &cached.unwritten {
-            Some(unwritten) => unwritten.last,
-            None => cached.mark(),
-        };
-        let packed = pack(state, through, cached.written, self.row_size_bytes_max);
-        match (packed, cached.unwritten.is_some()) {
-            (Some(row), is_dirty) => {
-                cached.body = Body::Packed(row);
-                if is_dirty {
-                    self.table.unlist(idx);
-                } else {
-                    self.table.list(idx, UseList::PackedClean);
-                }
-                self.measure(idx);
-            }
-            // Written soon; then it is clean and goes.
-            (None, true) => self.table.unlist(idx),
-            (None, false) => self.drop_clean(idx),
-        }
+        self.table.get_mut(idx).body.pack();
+        self.touch(idx);
+        self.measure(idx);
     }
 
     fn drop_clean(&mut self, idx: CacheIdx) {
         let dropped = self.table.remove(idx);
-        self.size_bytes -= dropped.memory_size_bytes;
+        self.size_bytes -= dropped.memory_size_bytes();
     }
 
     /// Half way from [`MemoryPressure::High`] to [`MemoryPressure::Full`].
     pub(super) const fn is_nearly_full(&self) -> bool {
-        self.dirty_size_bytes > self.size_bytes_max / 16 * 13
+        let half_way = self
+            .calm_size_bytes_max()
+            .midpoint(self.dirty_size_bytes_max());
+        self.dirty_size_bytes > half_way
+    }
+
+    const fn dirty_size_bytes_max(&self) -> usize {
+        self.size_bytes_max - self.size_bytes_max / CLEAN_PART_OF_MEMORY
     }
 
     pub(super) const fn pressure(&self) -> MemoryPressure {
-        let full = self.size_bytes_max - self.size_bytes_max / CLEAN_PART_OF_MEMORY;
-        if self.dirty_size_bytes > full {
+        if self.dirty_size_bytes > self.dirty_size_bytes_max() {
             MemoryPressure::Full
-        } else if self.dirty_size_bytes > self.size_bytes_max / 4 * 3 {
+        } else if self.dirty_size_bytes > self.calm_size_bytes_max() {
             MemoryPressure::High
         } else {
             MemoryPressure::Low
@@ -346,20 +292,17 @@ impl ReplicaCache {
                 break;
             };
             let cached = self.table.get_mut(idx);
-            let Some(unwritten) = &mut cached.unwritten else {
+            let Some(unwritten) = cached.unwritten.as_mut().filter(|it| it.first <= through) else {
                 continue;
             };
-            if unwritten.first > through {
-                continue;
-            }
             unwritten.is_taken = true;
-            unwritten.first_since_taken = None;
-            size_bytes += cached.memory_size_bytes;
+            let Unwritten { first, last, .. } = *unwritten;
+            size_bytes += cached.memory_size_bytes();
             taken.push(Taken {
-                place: cached.place.clone(),
+                place: cached.place(),
                 body: cached.body.clone(),
-                through: unwritten.last,
-                first: unwritten.first,
+                through: last,
+                first,
                 written: cached.written,
                 timers_far_from: far,
             });
@@ -369,58 +312,40 @@ impl ReplicaCache {
 
     /// The rows of a taken customer are written.
     pub(super) fn settle(&mut self, taken: &Taken, written: Written) {
-        if let Body::Live(state) = &taken.body {
-            let segments = state.dedupe.unwritten.iter();
-            segments.for_each(|segment| segment.mark_written());
-            let decisions = state.timeline.segments_to_write();
-            decisions.for_each(|segment| segment.mark_written());
-        }
+        taken.body.mark_written();
         let Some(idx) = self.find(&taken.place) else {
             return;
         };
         let cached = self.table.get_mut(idx);
         cached.written = Some(written);
-        let Some(unwritten) = &mut cached.unwritten else {
+        // One that has changed since stays dirty.
+        let Some(unwritten) = cached.unwritten.filter(|it| it.is_taken) else {
             return;
         };
-        unwritten.is_taken = false;
-        if let Some(first) = unwritten.first_since_taken.take() {
-            unwritten.first = first;
-            return;
-        }
-        let (slot, position) = (cached.place.slot, unwritten.position);
-        let place = &cached.place;
-        move_key(&mut self.due, unwritten.filed_at, None, place.in_index());
-        let since = unwritten.set_aside_since;
-        move_key(&mut self.set_aside, since, None, place.customer.clone());
-        if unwritten.has_open_effects {
-            self.open.remove(&place.in_index());
-        }
-        self.dirty_size_bytes -= cached.memory_size_bytes;
+        self.indexes.file(idx, cached, None);
+        let indexed = cached.body.outline();
+        self.indexes.follow(cached, (&indexed, &Outline::default()));
+        self.dirty_size_bytes -= cached.memory_size_bytes();
         cached.unwritten = None;
-        let is_live = cached.is_live();
-        if let Some(moved) = self.dirty.remove(slot, position) {
-            let moved = self.table.get_mut(moved).unwritten.as_mut();
-            moved.expect("it stands among the dirty ones").position = position;
+        // Being written is no use: a state keeps its place in the order.
+        if let Body::Packed(packed) = &mut cached.body {
+            packed.let_go_of_written();
+            self.measure(idx);
+            self.touch(idx);
         }
-        // Being written is no use: one that waits for that as a state keeps its place in the order.
-        if !is_live {
-            self.table.list(idx, UseList::PackedClean);
-        } else if !self.table.is_listed(idx) {
-            self.table.list(idx, UseList::Live);
+        if let Some(moved) = self.dirty.remove(taken.place.slot, unwritten.position) {
+            let moved = self.table.get_mut(moved).unwritten.as_mut();
+            moved.expect("it stands among the dirty ones").position = unwritten.position;
         }
     }
 
     /// Dirty customers that somebody has heard of behind the place, in the order of head rows.
-    pub(super) fn dirty_after(
-        &self,
-        after: Bound<&Place>,
-    ) -> impl Iterator<Item = (&Place, &Body)> {
+    pub(super) fn dirty_after(&self, after: Bound<&Place>) -> impl Iterator<Item = (Place, &Body)> {
         let behind = self.dirty.behind(after, &self.table);
         let cache = behind.map(|idx| self.table.get(idx));
         cache
-            .filter(|cached| cached.unwritten.as_ref().is_some_and(|it| it.is_born))
-            .map(|cached| (&cached.place, &cached.body))
+            .filter(|cached| cached.body.outline().last_sequence.get() > 0)
+            .map(|cached| (cached.place(), &cached.body))
     }
 
     /// The body of a customer whose rows are behind.
@@ -429,18 +354,13 @@ impl ReplicaCache {
         cached.unwritten.as_ref().map(|_| &cached.body)
     }
 
-    /// Dirty customers with a timer that stand behind the given place in the index of timers.
-    pub(super) fn due_behind(
-        &self,
-        after: Bound<&(Timestamp, IndexPlace)>,
-    ) -> impl Iterator<Item = &(Timestamp, IndexPlace)> {
-        self.due.range((after, Bound::Unbounded))
-    }
-
-    /// When a dirty customer has something to do by itself.
-    pub(super) fn dirty_due_at(&self, place: &Place) -> Option<Timestamp> {
-        let cached = self.table.get(self.find(place)?);
-        cached.unwritten.as_ref()?.due_at
+    /// Dirty customers with a timer that stand behind the given place in the index of timers, each
+    /// with the instant at which it is due.
+    pub(super) fn due_after<'a>(
+        &'a self,
+        after: Option<&'a (Timestamp, IndexPlace)>,
+    ) -> impl Iterator<Item = ((Timestamp, IndexPlace), Timestamp)> {
+        self.indexes.due_after(after, &self.table)
     }
 
     /// Puts a customer whose timer is due later than it stands in the index, or in rows, where it
@@ -450,13 +370,9 @@ impl ReplicaCache {
             return false;
         };
         let cached = self.table.get_mut(idx);
-        let Some(unwritten) = &mut cached.unwritten else {
-            return false;
-        };
-        let (from, to) = (unwritten.filed_at, unwritten.due_at);
-        move_key(&mut self.due, from, to, cached.place.in_index());
-        unwritten.filed_at = unwritten.due_at;
-        true
+        let due_at = cached.body.outline().wake_at;
+        self.indexes.file(idx, cached, due_at);
+        cached.unwritten.is_some()
     }
 
     /// The timer row of a customer was moved.
@@ -473,8 +389,7 @@ impl ReplicaCache {
         &self,
         after: Option<&(Timestamp, CustomerKey)>,
     ) -> impl Iterator<Item = &(Timestamp, CustomerKey)> {
-        let after = after.map_or(Bound::Unbounded, Bound::Excluded);
-        self.set_aside.range((after, Bound::Unbounded))
+        self.indexes.set_aside_after(after)
     }
 
     /// Dirty customers with open effects behind the given one.
@@ -482,8 +397,7 @@ impl ReplicaCache {
         &self,
         after: Option<&IndexPlace>,
     ) -> impl Iterator<Item = &IndexPlace> {
-        let after = after.map_or(Bound::Unbounded, Bound::Excluded);
-        self.open.range((after, Bound::Unbounded))
+        self.indexes.open_after(after)
     }
 
     pub(super) const fn n_dirty(&self) -> usize {
@@ -500,24 +414,6 @@ impl ReplicaCache {
 
     pub(super) const fn clean_size_bytes(&self) -> usize {
         self.size_bytes - self.dirty_size_bytes
-    }
-}
-
-/// Moves a customer in an index from one instant to another.
-fn move_key<K: Ord>(
-    index: &mut BTreeSet<(Timestamp, K)>,
-    from: Option<Timestamp>,
-    to: Option<Timestamp>,
-    customer: K,
-) {
-    let mut key = (Timestamp::EPOCH, customer);
-    if let Some(from) = from {
-        key.0 = from;
-        index.remove(&key);
-    }
-    if let Some(to) = to {
-        key.0 = to;
-        index.insert(key);
     }
 }
 

@@ -6,7 +6,7 @@ use journey_customer::{CustomerState, Erasure, ParcelBody, Stretch};
 use journey_types::{ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
 
 use super::SharedReplica;
-use super::rows::pack;
+use super::rows::whole_of;
 use crate::error::PartitionError;
 use crate::limits::CUSTOMERS_SEARCHED_AT_ONCE;
 
@@ -37,13 +37,7 @@ impl ErasedCustomer {
             forgets_after: None,
             forgotten: Some((self.through, self.at)),
         };
-        let row = pack(
-            &state,
-            Lsn::default(),
-            None,
-            journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX,
-        );
-        row.expect("two ids and some numbers fit a row").into()
+        whole_of(&state, Lsn::default())
     }
 }
 

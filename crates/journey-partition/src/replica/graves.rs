@@ -15,6 +15,7 @@ use journey_types::{CustomerKey, Lsn, Sequence};
 use super::Replica;
 use super::place::Place;
 use super::reads::was_born;
+use crate::body::Body;
 use crate::error::PartitionError;
 
 impl Replica {
@@ -67,23 +68,20 @@ impl Replica {
     fn put_grave(&mut self, lsn: Lsn, grave: CustomerState) -> Result<(), PartitionError> {
         let place = Place::of(&self.cluster_key, &grave.key);
         let idx = self.at_hand(&place)?;
-        let cached = self.cache.change(idx, lsn);
-        let is_behind_rows = lsn > cached.mark();
-        if let Some(state) = cached.state_mut().filter(|_| is_behind_rows) {
-            self.streams.before_change(&place, state);
-            *state = Arc::new(grave);
-        }
-        self.cache.index(idx, self.timers_far_from());
-        Ok(())
+        self.change(lsn, (idx, &place), |body, _| {
+            *body = Body::of(Arc::new(grave));
+            Ok(())
+        })
     }
 }
 
-/// Lets a turn follow that begins with all that is left of its customer, whose rows are gone.
-pub(super) fn catch_up_with_exhumed(state: &mut Arc<CustomerState>, turn: &Turn) {
-    if let Some(first) = turn.events.first()
-        && matches!(first.body, FactBody::Identity(IdentityFact::Exhumed(_)))
-        && !was_born(state)
-    {
-        Arc::make_mut(state).last_sequence = Sequence::new(first.sequence.get().saturating_sub(1));
+/// The fact that a turn follows, of a customer with that last one. It is another where the turn begins
+/// with all that is left of its customer, whose rows are gone.
+pub(super) fn last_before(turn: &Turn, last: Sequence) -> Sequence {
+    let is_exhumed =
+        |fact: &&Fact| matches!(fact.body, FactBody::Identity(IdentityFact::Exhumed(_)));
+    match turn.events.first().filter(is_exhumed) {
+        Some(first) if last.get() == 0 => Sequence::new(first.sequence.get().saturating_sub(1)),
+        Some(_) | None => last,
     }
 }

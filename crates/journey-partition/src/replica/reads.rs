@@ -122,7 +122,7 @@ impl Replica {
         let after = after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
         let dirty = self.cache.dirty_after(after);
         let dirty = dirty.filter(|(place, _)| place.customer.workspace == *workspace);
-        let dirty = dirty.map(|(place, _)| place.clone());
+        let dirty = dirty.map(|(place, _)| place);
         let places = merged(rows, dirty).take(n_max);
         places.map(|place| Ok(place?.customer)).collect()
     }
@@ -160,7 +160,7 @@ impl Replica {
         place: &Place,
     ) -> Result<Option<Arc<CustomerState>>, PartitionError> {
         match self.cache.find(place) {
-            Some(idx) => self.rows.unpack(place, self.cache.body(idx)).map(Some),
+            Some(idx) => self.cache.body(idx).state(&place.customer).map(Some),
             None => Ok(self.rows.read_customer(place)?.map(|read| read.state)),
         }
     }

@@ -29,11 +29,11 @@ use journey_types::{ClusterKey, DefinitionVersion, JourneyId, Lsn, PartitionId, 
 pub(super) use self::customer::Tidying;
 #[cfg(test)]
 pub(super) use self::head::Form;
-pub(super) use self::head::{HeadIndex, Written};
+pub(super) use self::head::{HeadIndex, Written, is_whole};
 #[cfg(test)]
 pub(super) use self::ids::segment_key;
 pub(super) use self::passed::Passed;
-pub(super) use self::whole::{customer_of_whole, pack};
+pub(super) use self::whole::{customer_of_whole, whole_of};
 use super::ReplicaOptions;
 use super::counts::{Counts, CountsKey};
 use super::marked::{self, Marked};

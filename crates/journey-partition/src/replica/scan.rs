@@ -10,19 +10,26 @@ use journey_storage::{Scan, Table};
 use journey_types::CustomerKey;
 
 use super::Replica;
-use super::cache::Body;
 use super::place::Place;
 use super::reads::merged;
+use super::rows::is_whole;
+use crate::body::Body;
 use crate::error::PartitionError;
 
 /// A customer's place, and its head row where it has one.
 type Listed = (Place, Option<Vec<u8>>);
 
+/// All of a customer, to be decoded without the replica.
+enum Found {
+    Body(Body),
+    Row(Vec<u8>),
+}
+
 /// A customer's state, unless its row does not decode.
 pub type ScannedState = Result<Arc<CustomerState>, PartitionError>;
 
 impl Replica {
-    /// As [`Self::customers_after`], for whoever is about to load them: their rows stay in memory.
+    /// As [`Self::customers_after`], for whoever is about to load them: they stay in memory.
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read.
@@ -35,20 +42,21 @@ impl Replica {
         let after = after.map(|customer| Place::of(&self.cluster_key, customer));
         let mut customers = Vec::new();
         for (place, row) in self.heads_after(after.as_ref(), n_max)? {
-            customers.push(place.customer.clone());
-            if let Some(row) = row.filter(|_| self.cache.find(&place).is_none())
-                && let Some(written) = self.rows.written_whole(&row)?
+            // Large ones are read when their turn comes.
+            if let Some(row) = row.filter(|row| is_whole(row) && self.cache.find(&place).is_none())
             {
-                self.cache.keep_packed(place, row.into(), written);
+                let read = self.rows.decode_customer(&place, row)?;
+                self.cache.keep(&place, read.state, Some(read.written));
             }
+            customers.push(place.customer);
         }
         self.cache.shrink();
         Ok(customers)
     }
 
-    /// Whether one more state would soon press another one out of memory.
+    /// Whether guests are to be packed after their turns.
     #[must_use]
-    pub const fn is_crowded(&self) -> bool {
+    pub fn is_crowded(&self) -> bool {
         self.cache.is_crowded()
     }
 
@@ -75,21 +83,24 @@ impl Replica {
     ) -> Result<impl ExactSizeIterator<Item = ScannedState> + use<>, PartitionError> {
         self.check_running()?;
         let after = after.map(|customer| Place::of(&self.cluster_key, customer));
-        let mut bodies = Vec::new();
+        let mut all = Vec::new();
         for (place, row) in self.heads_after(after.as_ref(), n_max)? {
-            let body = match (self.cache.find(&place), row) {
-                (Some(idx), _) => self.cache.body(idx).clone(),
-                (None, Some(row)) if self.rows.written_whole(&row)?.is_some() => {
-                    Body::Packed(row.into())
-                }
+            let found = match (self.cache.find(&place), row) {
+                (Some(idx), _) => Found::Body(self.cache.body(idx).clone()),
+                (None, Some(row)) if is_whole(&row) => Found::Row(row),
                 // Its other rows may be gone later.
-                (None, Some(row)) => Body::Live(self.rows.decode_customer(&place, row)?.state),
+                (None, Some(row)) => {
+                    Found::Body(Body::of(self.rows.decode_customer(&place, row)?.state))
+                }
                 (None, None) => unreachable!("whoever has no row is listed from memory"),
             };
-            bodies.push((place, body));
+            all.push((place, found));
         }
-        let (rows, bodies) = (self.rows.clone(), bodies.into_iter());
-        Ok(bodies.map(move |(place, body)| rows.unpack(&place, &body)))
+        let rows = self.rows.clone();
+        Ok(all.into_iter().map(move |(place, found)| match found {
+            Found::Body(body) => body.state(&place.customer),
+            Found::Row(row) => Ok(rows.decode_customer(&place, row)?.state),
+        }))
     }
 
     /// Customers behind the place in the order of head rows, those that only memory has among them.
@@ -107,8 +118,8 @@ impl Replica {
         }
         let after = after.map_or(Bound::Unbounded, Bound::Excluded);
         let dirty = self.cache.dirty_after(after).map(|(place, _)| place);
-        let places = merged(heads.iter().map(|(place, _)| Ok(place)), dirty).take(n_max);
-        let places: Vec<Place> = places.map(|it| it.cloned()).collect::<Result<_, _>>()?;
+        let places = merged(heads.iter().map(|(place, _)| Ok(place.clone())), dirty);
+        let places: Vec<Place> = places.take(n_max).collect::<Result<_, _>>()?;
         let mut heads = heads.into_iter().peekable();
         let listed = places.into_iter().map(|place| {
             let head = heads.next_if(|(of, _)| *of == place);

@@ -46,6 +46,8 @@ pub use self::send::SnapshotSender;
 pub use self::wire::SnapshotChunk;
 use super::place::Place;
 use super::reads::is_in_state;
+use crate::body::Body;
+use crate::error::PartitionError;
 use crate::limits::SNAPSHOT_SAVED_OVERHEAD_BYTES;
 
 /// Names an open stream of one replica.
@@ -78,10 +80,15 @@ struct Stream {
 
 impl Streams {
     /// To be called before a customer changes, with its state so far.
-    pub(super) fn before_change(&mut self, place: &Place, state: &Arc<CustomerState>) {
-        for stream in self.open.values_mut() {
-            stream.save(place, state);
+    pub(super) fn before_change(
+        &mut self,
+        place: &Place,
+        body: &Body,
+    ) -> Result<(), PartitionError> {
+        for stream in self.open.values_mut().filter(|stream| stream.lacks(place)) {
+            stream.save(place, body.state(&place.customer)?);
         }
+        Ok(())
     }
 
     /// The first entry's predecessor that some stream still stands for: the log must be kept behind
@@ -108,12 +115,14 @@ impl Streams {
 }
 
 impl Stream {
-    fn save(&mut self, place: &Place, state: &Arc<CustomerState>) {
+    /// Whether it is still to read that customer, as it is now.
+    fn lacks(&self, place: &Place) -> bool {
         let is_past = self.has_read_all || self.cursor.as_ref().is_some_and(|at| place <= at);
-        if is_past || self.cancelled.is_some() || self.side_table.contains_key(place) {
-            return;
-        }
-        let state = is_in_state(state).then(|| Arc::clone(state));
+        !is_past && self.cancelled.is_none() && !self.side_table.contains_key(place)
+    }
+
+    fn save(&mut self, place: &Place, state: Arc<CustomerState>) {
+        let state = is_in_state(&state).then_some(state);
         self.side_table_bytes += saved_size_bytes(state.as_ref());
         self.side_table.insert(place.clone(), state);
         if self.side_table_bytes > self.side_table_bytes_max {

@@ -25,6 +25,7 @@ use proptest::prelude::*;
 use self::facts::Draw;
 use self::world::{Act, CLUSTER_KEY, N_CUSTOMERS, World, customer};
 use super::{ApplyVerdict, CheckpointProgress, Checkpointer, Replica};
+use crate::body::Body;
 use crate::decided::DecidedEntry;
 use crate::error::PartitionError;
 use crate::limits::CHECKPOINT_CUSTOMERS_MAX;
@@ -337,7 +338,7 @@ fn a_state_of_the_leader_is_taken_over_as_it_is_and_held_against_its_facts() {
     };
     let mut decided = replica.customer(&turn.customer).unwrap().unwrap();
     journey_customer::apply(Arc::make_mut(&mut decided), &turn.events[0]);
-    let entry = DecidedEntry::new(batch(&replica), vec![Arc::clone(&decided)]);
+    let entry = DecidedEntry::new(batch(&replica), vec![Body::of(Arc::clone(&decided))]);
     let next = replica.applied().next();
     replica.apply_decided(next, &entry, &Bytes::new()).unwrap();
     let held = replica.customer(&turn.customer).unwrap().unwrap();
@@ -353,7 +354,7 @@ fn a_state_of_the_leader_is_taken_over_as_it_is_and_held_against_its_facts() {
     if let JournalEntry::Batch(batch) = &mut entry {
         batch.records = vec![Record::Turn(turn)];
     }
-    let entry = DecidedEntry::new(entry, vec![otherwise]);
+    let entry = DecidedEntry::new(entry, vec![Body::of(otherwise)]);
     let next = replica.applied().next();
     let error = replica.apply_decided(next, &entry, &Bytes::new());
     let is_found_out = matches!(error, Err(PartitionError::DecidedOtherwise { .. }));

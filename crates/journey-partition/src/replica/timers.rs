@@ -213,9 +213,9 @@ impl Replica {
     }
 
     /// Timers behind a place, in the order in which they are filed.
-    fn filed_timers(
-        &self,
-        start: Option<&Armed>,
+    fn filed_timers<'a>(
+        &'a self,
+        start: Option<&'a Armed>,
     ) -> impl Iterator<Item = Result<Filed, PartitionError>> {
         let from = match start {
             Some((filed_at, place)) => Bound::Excluded(timer_key(*filed_at, place)),
@@ -242,17 +242,8 @@ impl Replica {
                 Some(Filed { filed, due_at })
             },
         );
-        let dirty = self
-            .cache
-            .due_behind(start.map_or(Bound::Unbounded, Bound::Excluded));
-        let dirty = dirty.filter_map(|filed| {
-            let place = Place::of(&self.cluster_key, &filed.1.customer);
-            Some(Filed {
-                filed: filed.clone(),
-                due_at: self.cache.dirty_due_at(&place)?,
-            })
-        });
-        merged(rows, dirty)
+        let dirty = self.cache.due_after(start);
+        merged(rows, dirty.map(|(filed, due_at)| Filed { filed, due_at }))
     }
 }
 

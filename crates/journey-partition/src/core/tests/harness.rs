@@ -50,8 +50,6 @@ pub(super) struct Committed {
     pub(super) producers: journey_types::Producers,
     pub(super) room_size_bytes: usize,
     pub(super) is_crowded: bool,
-    /// Whom the core has said not to need soon.
-    pub(super) put_away: Vec<CustomerKey>,
 }
 
 impl Committed {
@@ -157,11 +155,6 @@ impl CommittedReader for FakeReplica {
 
     fn is_crowded(&self) -> bool {
         self.0.lock().is_crowded
-    }
-
-    fn put_away(&self, customers: &[CustomerKey]) -> bool {
-        self.0.lock().put_away.extend_from_slice(customers);
-        false
     }
 
     fn accepted_at(
@@ -271,7 +264,6 @@ impl CoreHarness {
             n_void: 0,
             room_size_bytes: 0,
             is_crowded: false,
-            put_away: Vec::new(),
         }));
         let mut options = CoreOptions {
             decide: scripted,

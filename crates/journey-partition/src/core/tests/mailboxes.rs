@@ -130,7 +130,7 @@ fn states_that_the_replica_has_room_for_stay_at_no_cost_until_it_has_none() {
 }
 
 #[test]
-fn where_memory_is_short_a_storm_passes_through_and_the_busy_stay() {
+fn where_memory_is_crowded_a_storm_passes_through_and_the_busy_stay() {
     let mut harness = CoreHarness::leading();
     for customer in ["ann", "bob"] {
         harness.send(customer, "wait_a_minute", "1");
@@ -138,16 +138,15 @@ fn where_memory_is_short_a_storm_passes_through_and_the_busy_stay() {
     harness.commit_all();
     assert_eq!(harness.core.status(harness.now).n_hosted, 2);
 
-    harness.pass(TimeSpan::from_secs(58));
+    harness.pass(TimeSpan::from_ms(59_995));
     harness.send("bob", "seen", "2");
     harness.commit_all();
     harness.committed.lock().is_crowded = true;
-    harness.pass(TimeSpan::from_secs(3));
+    harness.pass(TimeSpan::from_ms(10));
     harness.commit_all();
     assert_eq!(harness.n_fired(), 2);
     assert_eq!(harness.core.lifecycle(&key("ann")), Lifecycle::Passive);
     assert_eq!(harness.core.lifecycle(&key("bob")), Lifecycle::Idle);
-    assert_eq!(harness.committed.lock().put_away, [key("ann")]);
 
     // Who comes again soon stays.
     harness.send("ann", "seen", "2");
@@ -156,14 +155,16 @@ fn where_memory_is_short_a_storm_passes_through_and_the_busy_stay() {
 }
 
 #[test]
-fn nobody_is_put_away_whose_next_turn_is_on_its_way() {
+fn a_guest_that_travels_packed_has_its_next_turns_on_that_state() {
     let mut harness = CoreHarness::leading();
     harness.committed.lock().is_crowded = true;
     let tickets = ["1", "2", "3"].map(|id| harness.send("ann", "seen", id));
+    let repeat = harness.send("ann", "seen", "1");
     harness.commit();
-    assert_eq!(harness.committed.lock().put_away, []);
+    assert_ne!(harness.core.lifecycle(&key("ann")), Lifecycle::Passive);
     harness.commit_all();
     assert!(tickets.iter().all(|it| harness.answer(*it).is_some()));
+    assert_eq!(harness.core.counters().n_duplicates, 1, "{repeat:?}");
     assert_eq!(harness.n_accepted(), 3);
 }
 

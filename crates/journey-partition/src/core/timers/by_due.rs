@@ -29,6 +29,10 @@ impl ByDue {
         self.timers.first()
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Armed> {
+        self.timers.iter()
+    }
+
     pub(super) fn last(&self) -> Option<&Armed> {
         self.timers.last()
     }

@@ -1,70 +1,60 @@
-//! One customer in memory: its state, or the row that it packs into, and what its rows hold.
+//! One customer in memory, and what its rows hold and lack. There may be millions: what its body
+//! tells is not kept here again.
 
-use std::sync::Arc;
-
-use journey_customer::CustomerState;
-use journey_types::{Lsn, Timestamp};
+use journey_types::{Lsn, Slot, Timestamp};
 
 use super::table::Links;
+use crate::body::Body;
 use crate::limits::{CHANGES_BETWEEN_MEASURES, RESIDENT_OVERHEAD_BYTES};
 use crate::replica::place::Place;
-use crate::replica::rows::{HeadIndex, Written};
-
-/// The two forms a customer has in memory.
-#[derive(Debug, Clone)]
-pub(in crate::replica) enum Body {
-    /// To be read and changed.
-    Live(Arc<CustomerState>),
-    /// As the one row that it fits into, at a fraction of the memory.
-    Packed(Box<[u8]>),
-}
+use crate::replica::rows::Written;
 
 /// A customer in memory.
 #[derive(Debug)]
-pub(in crate::replica) struct CachedCustomer {
-    pub(in crate::replica) place: Place,
+pub(super) struct CachedCustomer {
+    /// That of its [`Place`].
+    pub(super) hash: u64,
     pub(super) body: Body,
     /// What its rows hold; `None` without rows.
-    pub(in crate::replica) written: Option<Written>,
+    pub(super) written: Option<Written>,
     /// What lies behind its rows.
-    pub(super) unwritten: Option<Box<Unwritten>>,
+    pub(super) unwritten: Option<Unwritten>,
     /// What it takes in memory, about, as last measured.
-    pub(super) memory_size_bytes: usize,
+    memory_size_bytes: u32,
     /// Changes until it is measured again: measuring walks over the whole state.
-    pub(super) changes_until_measured: u8,
+    changes_until_measured: u8,
     pub(super) links: Links,
 }
 
-/// What a dirty customer's rows lack, and what the indexes of dirty customers hold of it.
-#[derive(Debug)]
+const _: () = assert!(
+    size_of::<Option<CachedCustomer>>() <= RESIDENT_OVERHEAD_BYTES * 2 / 3,
+    "the overhead that is counted leaves room for the indexes"
+);
+
+/// What a dirty customer's rows lack.
+#[derive(Debug, Clone, Copy)]
 pub(super) struct Unwritten {
-    /// The first entry that the rows lack.
+    /// The first entry that the rows lack, or will lack when what was taken is written.
     pub(super) first: Lsn,
     /// The last entry that the state reflects.
     pub(super) last: Lsn,
-    /// The first entry applied since the checkpointer took the state, if it has.
-    pub(super) first_since_taken: Option<Lsn>,
-    pub(super) is_taken: bool,
-    pub(super) is_born: bool,
-    pub(super) due_at: Option<Timestamp>,
-    /// Where it stands in the index of timers: at `due_at`, or before it.
+    /// Where it stands in the index of timers: where it is due, or before that.
     pub(super) filed_at: Option<Timestamp>,
-    pub(super) set_aside_since: Option<Timestamp>,
-    pub(super) has_open_effects: bool,
     /// Where it stands among the dirty ones of its slot.
-    pub(super) position: usize,
+    pub(super) position: u32,
+    /// Whether the checkpointer has taken it as it is now.
+    pub(super) is_taken: bool,
 }
 
 impl CachedCustomer {
     /// A customer as its rows have it.
-    pub(super) fn new(place: Place, body: Body, written: Option<Written>) -> Self {
-        let memory_size_bytes = size_bytes_of(&body);
+    pub(super) fn new(hash: u64, body: Body, written: Option<Written>) -> Self {
         Self {
-            place,
+            hash,
+            memory_size_bytes: size_bytes_of(&body),
             body,
             written,
             unwritten: None,
-            memory_size_bytes,
             // The first change is often the only one, and an entry makes a small state several times
             // as large.
             changes_until_measured: 0,
@@ -72,22 +62,30 @@ impl CachedCustomer {
         }
     }
 
+    pub(super) fn slot(&self) -> Slot {
+        Slot::of_hash(self.hash)
+    }
+
+    pub(super) fn place(&self) -> Place {
+        Place {
+            slot: self.slot(),
+            customer: self.body.key(),
+            hash: self.hash,
+        }
+    }
+
     /// The last entry that its rows reflect; 0 without rows.
-    pub(in crate::replica) fn mark(&self) -> Lsn {
+    pub(super) fn mark(&self) -> Lsn {
         self.written
             .map_or(Lsn::new(0), |written| written.index.mark)
     }
 
-    /// The state, for the applier to change.
-    pub(in crate::replica) const fn state_mut(&mut self) -> Option<&mut Arc<CustomerState>> {
-        match &mut self.body {
-            Body::Live(state) => Some(state),
-            Body::Packed(_) => None,
-        }
+    pub(super) const fn is_live(&self) -> bool {
+        self.body.live().is_some()
     }
 
-    pub(super) const fn is_live(&self) -> bool {
-        matches!(self.body, Body::Live(_))
+    pub(super) const fn memory_size_bytes(&self) -> usize {
+        self.memory_size_bytes as usize
     }
 
     /// Whether it has changed often enough to be measured anew.
@@ -99,36 +97,15 @@ impl CachedCustomer {
         is_due
     }
 
-    /// Measures it anew; gives what it took before.
-    pub(super) fn measure(&mut self) -> usize {
+    /// Measures it anew.
+    pub(super) fn measure(&mut self) {
         self.changes_until_measured = CHANGES_BETWEEN_MEASURES;
-        let size_bytes = size_bytes_of(&self.body);
-        std::mem::replace(&mut self.memory_size_bytes, size_bytes)
+        self.memory_size_bytes = size_bytes_of(&self.body);
     }
 }
 
-impl Unwritten {
-    pub(super) const fn new(first: Lsn, last: Lsn) -> Self {
-        Self {
-            first,
-            last,
-            first_since_taken: None,
-            is_taken: false,
-            is_born: false,
-            due_at: None,
-            filed_at: None,
-            set_aside_since: None,
-            has_open_effects: false,
-            position: 0,
-        }
-    }
-}
-
-fn size_bytes_of(body: &Body) -> usize {
-    match body {
-        Body::Live(state) => RESIDENT_OVERHEAD_BYTES + state.memory_size_bytes(),
-        Body::Packed(row) => RESIDENT_OVERHEAD_BYTES + row.len(),
-    }
+fn size_bytes_of(body: &Body) -> u32 {
+    u32::try_from(RESIDENT_OVERHEAD_BYTES + body.memory_size_bytes()).unwrap_or(u32::MAX)
 }
 
 /// A customer on its way into the rows.
@@ -144,9 +121,4 @@ pub(in crate::replica) struct Taken {
     pub(in crate::replica) written: Option<Written>,
     /// A timer row behind this instant may stay where it is when its timer moves further ahead.
     pub(in crate::replica) timers_far_from: Timestamp,
-}
-
-/// What the index rows of a dirty customer will be.
-pub(super) fn index_of(state: &CustomerState) -> HeadIndex {
-    HeadIndex::of(state, Lsn::new(0))
 }

@@ -31,15 +31,16 @@ pub(in crate::replica) struct Sweep {
 
 impl DirtySlots {
     /// Puts a customer in and gives its position.
-    pub(super) fn insert(&mut self, slot: Slot, idx: CacheIdx) -> usize {
+    pub(super) fn insert(&mut self, slot: Slot, idx: CacheIdx) -> u32 {
         let list = self.slots.entry(slot).or_default();
         list.push(idx);
         self.n_dirty += 1;
-        list.len() - 1
+        u32::try_from(list.len() - 1).expect("the table counts its customers in as many bits")
     }
 
     /// Takes the customer at the position out, and gives the one that stands there now instead.
-    pub(super) fn remove(&mut self, slot: Slot, position: usize) -> Option<CacheIdx> {
+    pub(super) fn remove(&mut self, slot: Slot, position: u32) -> Option<CacheIdx> {
+        let position = position as usize;
         let list = self.slots.get_mut(&slot);
         let list = list.expect("a dirty customer stands in its slot's list");
         list.swap_remove(position);
@@ -78,10 +79,11 @@ impl DirtySlots {
         let lists = self.slots.range((from, Bound::Unbounded));
         let all = lists.flat_map(|(_, list)| in_order(list, table));
         all.filter(move |idx| {
-            let place = &table.get(*idx).place;
+            let cached = table.get(*idx);
+            let place = (cached.slot(), cached.body.address());
             match &after {
-                Bound::Included(after) => place >= after,
-                Bound::Excluded(after) => place > after,
+                Bound::Included(after) => place >= after.in_order(),
+                Bound::Excluded(after) => place > after.in_order(),
                 Bound::Unbounded => true,
             }
         })
@@ -106,11 +108,12 @@ impl Sweep {
     }
 }
 
-fn in_order(list: &[CacheIdx], table: &Table) -> Vec<CacheIdx> {
-    let mut list = list.to_vec();
-    list.sort_unstable_by(|a, b| {
-        let (a, b) = (&table.get(*a).place, &table.get(*b).place);
-        a.customer.cmp(&b.customer)
-    });
-    list
+/// Customers of one slot, by their keys.
+pub(super) fn in_order(list: &[CacheIdx], table: &Table) -> Vec<CacheIdx> {
+    let addressed = list
+        .iter()
+        .map(|idx| (table.get(*idx).body.address(), *idx));
+    let mut addressed: Vec<_> = addressed.collect();
+    addressed.sort_unstable();
+    addressed.into_iter().map(|(_, idx)| idx).collect()
 }

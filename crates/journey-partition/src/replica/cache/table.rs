@@ -1,19 +1,22 @@
 //! Where customers lie in memory: found by hash, and in the order of their last use.
 
-use std::collections::HashMap;
-use std::hash::BuildHasherDefault;
 use std::num::NonZeroU32;
 
+use hashbrown::HashTable;
+
 use super::cached_customer::CachedCustomer;
-use crate::own_hash::OwnHash;
+use crate::own_hash::spread;
 use crate::prefetch::fetch;
 use crate::replica::place::Place;
 
 /// A place in the table; stable while the customer is in it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::replica) struct CacheIdx(NonZeroU32);
 
 impl CacheIdx {
+    /// Before all others.
+    pub(super) const FIRST: Self = Self(NonZeroU32::MIN);
+
     /// Counted from 1, so that a link that is not there takes no room of its own.
     fn new(position: usize) -> Self {
         let number = u32::try_from(position + 1).ok().and_then(NonZeroU32::new);
@@ -34,13 +37,12 @@ pub(super) enum UseList {
     PackedClean,
 }
 
-/// A customer's neighbours in the order of use, and the next one with the same hash.
+/// A customer's neighbours in the order of use.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Links {
     list: Option<UseList>,
     newer: Option<CacheIdx>,
     older: Option<CacheIdx>,
-    same_hash: Option<CacheIdx>,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -58,9 +60,8 @@ struct Ends {
 pub(super) struct Table {
     cache: Vec<Option<CachedCustomer>>,
     free: Vec<CacheIdx>,
-    /// The first customer with the hash, which is random already; looked up only, never gone
-    /// through.
-    by_hash: HashMap<u64, CacheIdx, BuildHasherDefault<OwnHash>>,
+    /// Looked up only, never gone through.
+    by_hash: HashTable<CacheIdx>,
     live: Ends,
     packed_clean: Ends,
     /// Of those in the live list.
@@ -69,31 +70,27 @@ pub(super) struct Table {
 
 impl Table {
     pub(super) fn find(&self, place: &Place) -> Option<CacheIdx> {
-        let mut found = self.by_hash.get(&place.hash).copied();
-        while let Some(idx) = found {
-            let cached = self.get(idx);
-            if cached.place == *place {
-                return Some(idx);
-            }
-            found = cached.links.same_hash;
-        }
-        None
+        let is_it = |idx: &CacheIdx| {
+            let cached = self.get(*idx);
+            cached.hash == place.hash && cached.body.is_of(&place.customer)
+        };
+        self.by_hash.find(spread(place.hash), is_it).copied()
     }
 
-    /// Fetches the first customer with each hash, and its neighbours in the order of use.
+    /// Fetches who is likely to have each hash, and the neighbours in the order of use.
     pub(super) fn prefetch<const N: usize>(
         &self,
         hashes: [Option<u64>; N],
     ) -> [Option<&CachedCustomer>; N] {
-        let found = hashes.map(|hash| self.by_hash.get(&hash?).copied());
+        let found = hashes.map(|hash| self.by_hash.iter_hash(spread(hash?)).next().copied());
         let found = found.map(|idx| idx.map(|idx| self.get(idx)));
         for cached in found.iter().flatten() {
-            fetch(cached.place.hash);
+            fetch(cached.hash);
             fetch(cached.mark());
+            fetch(cached.unwritten.map(|unwritten| unwritten.last));
             fetch(cached.links);
         }
         for cached in found.iter().flatten() {
-            fetch(cached.unwritten.as_ref().map(|unwritten| unwritten.last));
             for idx in cached.links.newer.into_iter().chain(cached.links.older) {
                 fetch(self.get(idx).links);
             }
@@ -112,12 +109,8 @@ impl Table {
     }
 
     /// Puts in a customer that is not in.
-    pub(super) fn insert(&mut self, mut cached: CachedCustomer) -> CacheIdx {
-        let hash = cached.place.hash;
-        cached.links = Links {
-            same_hash: self.by_hash.get(&hash).copied(),
-            ..Links::default()
-        };
+    pub(super) fn insert(&mut self, cached: CachedCustomer) -> CacheIdx {
+        let hash = spread(cached.hash);
         let idx = if let Some(idx) = self.free.pop() {
             self.cache[idx.position()] = Some(cached);
             idx
@@ -125,29 +118,20 @@ impl Table {
             self.cache.push(Some(cached));
             CacheIdx::new(self.cache.len() - 1)
         };
-        self.by_hash.insert(hash, idx);
+        let hash_of = |idx: &CacheIdx| {
+            let cached = self.cache[idx.position()].as_ref();
+            spread(cached.expect("whoever is found is in the table").hash)
+        };
+        self.by_hash.insert_unique(hash, idx, hash_of);
         idx
     }
 
     /// Takes a customer out, of its list as well.
     pub(super) fn remove(&mut self, idx: CacheIdx) -> CachedCustomer {
         self.unlist(idx);
-        let (hash, next) = {
-            let cached = self.get(idx);
-            (cached.place.hash, cached.links.same_hash)
-        };
-        let mut before = self.by_hash[&hash];
-        if before == idx {
-            match next {
-                Some(next) => self.by_hash.insert(hash, next),
-                None => self.by_hash.remove(&hash),
-            };
-        } else {
-            while let Some(behind) = self.get(before).links.same_hash.filter(|it| *it != idx) {
-                before = behind;
-            }
-            self.get_mut(before).links.same_hash = next;
-        }
+        let hash = spread(self.get(idx).hash);
+        let found = self.by_hash.find_entry(hash, |found| *found == idx);
+        found.expect("every customer is found").remove();
         self.free.push(idx);
         let removed = self.cache[idx.position()].take();
         removed.expect("it was there above")
@@ -166,14 +150,14 @@ impl Table {
         cached.links.list = Some(list);
         cached.links.older = newest;
         if list == UseList::Live {
-            self.live_size_bytes += self.get(idx).memory_size_bytes;
+            self.live_size_bytes += self.get(idx).memory_size_bytes();
         }
     }
 
     /// Takes a customer out of its list, if it is in one.
     pub(super) fn unlist(&mut self, idx: CacheIdx) {
         let cached = self.get_mut(idx);
-        let size_bytes = cached.memory_size_bytes;
+        let size_bytes = cached.memory_size_bytes();
         let links = &mut cached.links;
         let Some(list) = links.list.take() else {
             return;
@@ -195,8 +179,9 @@ impl Table {
     /// Measures a customer anew; gives what it took before and what it takes now.
     pub(super) fn measure(&mut self, idx: CacheIdx) -> (usize, usize) {
         let cached = self.get_mut(idx);
-        let before = cached.measure();
-        let now = cached.memory_size_bytes;
+        let before = cached.memory_size_bytes();
+        cached.measure();
+        let now = cached.memory_size_bytes();
         if cached.links.list == Some(UseList::Live) {
             self.live_size_bytes = self.live_size_bytes - before + now;
         }
@@ -205,10 +190,6 @@ impl Table {
 
     pub(super) const fn live_size_bytes(&self) -> usize {
         self.live_size_bytes
-    }
-
-    pub(super) fn is_listed(&self, idx: CacheIdx) -> bool {
-        self.get(idx).links.list.is_some()
     }
 
     pub(super) const fn oldest(&self, list: UseList) -> Option<CacheIdx> {

@@ -1,11 +1,10 @@
 //! What is dirty, what is clean, what is packed, and what each change does to the indexes.
 
-use journey_types::{ClusterKey, CustomerId, Value, WorkspaceId};
+use journey_customer::IdSegment;
+use journey_types::{ClusterKey, CustomerId, Fingerprint, WorkspaceId};
 
 use super::*;
 use crate::replica::rows::HeadIndex;
-
-const ROW_SIZE_BYTES_MAX: usize = 4_096;
 
 fn place(name: &str) -> Place {
     let customer = CustomerKey {
@@ -35,40 +34,49 @@ fn written(place: &Place, mark: u64) -> Written {
 }
 
 fn cache(size_bytes_max: usize) -> ReplicaCache {
-    ReplicaCache::new(size_bytes_max, ROW_SIZE_BYTES_MAX)
+    ReplicaCache::new(size_bytes_max)
 }
 
 /// Keeps a customer whose rows are as of the entry; 0 is without rows.
 fn keep(cache: &mut ReplicaCache, place: &Place, mark: u64) -> CacheIdx {
     let state = Arc::new(CustomerState::new(place.customer.clone()));
     let written = (mark > 0).then(|| written(place, mark));
-    let idx = cache.keep(place.clone(), state, written);
+    let idx = cache.keep(place, state, written);
     cache.shrink();
     idx
 }
 
 /// Changes a customer by the entry, as the applier does.
 fn change(cache: &mut ReplicaCache, place: &Place, number: u64) {
+    change_by(cache, (place, number), |_| {});
+}
+
+fn change_by(cache: &mut ReplicaCache, (place, number): (&Place, u64), by: impl Fn(&mut Body)) {
     let idx = cache.find(place).unwrap_or_else(|| {
         let state = Arc::new(CustomerState::new(place.customer.clone()));
-        cache.keep(place.clone(), state, None)
+        cache.keep(place, state, None)
     });
-    unpack(cache, idx);
-    let cached = cache.change(idx, lsn(number));
-    let state = Arc::make_mut(cached.state_mut().unwrap());
-    state.last_sequence = state.last_sequence.next();
-    cache.index(idx, Timestamp::MAX);
+    cache.change(idx, (lsn(number), Timestamp::MAX), |body, _| {
+        edit(body, |state| {
+            state.last_sequence = state.last_sequence.next()
+        });
+        by(body);
+    });
     cache.shrink();
 }
 
-/// As reading it does; what a packed customer holds does not matter here.
-fn unpack(cache: &mut ReplicaCache, idx: CacheIdx) {
-    if matches!(cache.body(idx), Body::Packed(_)) {
-        let customer = cache.table.get(idx).place.customer.clone();
-        cache.unpack(idx, Arc::new(CustomerState::new(customer)));
-    } else {
-        cache.touch(idx);
+fn edit(body: &mut Body, change: impl FnOnce(&mut CustomerState)) {
+    body.change(&body.key(), change).unwrap();
+}
+
+/// Writes everybody who is dirty.
+fn write_all(cache: &mut ReplicaCache) {
+    let taken = take(cache, &mut Sweep::default(), u64::MAX);
+    assert_eq!(taken.len(), cache.n_dirty());
+    for taken in &taken {
+        cache.settle(taken, written(&taken.place, taken.through.get()));
     }
+    cache.shrink();
 }
 
 fn is_packed(cache: &ReplicaCache, place: &Place) -> Option<bool> {
@@ -90,24 +98,24 @@ fn each() -> usize {
 
 #[test]
 fn customers_unused_for_longest_are_packed_and_then_dropped() {
-    let places = places(40);
-    let mut cache = cache(21 * each());
-    for place in &places[..12] {
+    let places = places(500);
+    let mut cache = cache(128 * each());
+    for place in &places[..100] {
         keep(&mut cache, place, 1);
     }
-    assert_eq!(cache.n_clean(), 12);
+    assert_eq!(cache.n_clean(), 100);
     assert!(
-        places[..12]
+        places[..100]
             .iter()
             .all(|place| is_packed(&cache, place) == Some(false))
     );
     let first = cache.find(&places[0]).unwrap();
-    cache.touch(first);
-    for place in &places[12..] {
+    for place in &places[100..] {
+        cache.touch(first);
         keep(&mut cache, place, 1);
     }
-    assert!(cache.n_clean() > 21, "packed ones take less");
-    assert!(cache.clean_size_bytes() <= 21 * each());
+    assert!(cache.n_clean() > 128, "packed ones take less");
+    assert!(cache.clean_size_bytes() <= 128 * each());
     let packed: Vec<_> = places
         .iter()
         .map(|place| is_packed(&cache, place))
@@ -116,7 +124,7 @@ fn customers_unused_for_longest_are_packed_and_then_dropped() {
     assert!(n_dropped > 0);
     assert_eq!(packed[1..=n_dropped], vec![None; n_dropped]);
     assert!(packed[0].is_some(), "it was used");
-    assert_eq!(packed[39], Some(false));
+    assert_eq!(packed[499], Some(false));
     assert_eq!(packed[n_dropped + 1], Some(true));
 }
 
@@ -138,45 +146,84 @@ fn dirty_customers_push_clean_ones_out_but_for_a_part_and_tell_when_they_fill_me
             break;
         }
     }
-    assert_eq!(pressures[..47], [MemoryPressure::Low; 47], "three quarters");
+    assert_eq!(pressures[..55], [MemoryPressure::Low; 55], "seven eighths");
     assert!(pressures.contains(&MemoryPressure::High));
     assert!(pressures.is_sorted());
-    assert!(cache.n_dirty() > 56, "most of them are packed");
-    assert!(cache.n_clean() > 0, "an eighth is theirs");
+    assert!(cache.n_dirty() > 120, "most of them are packed");
+    assert!(cache.n_clean() > 0, "a sixteenth is theirs");
 
-    let taken = take(&mut cache, &mut Sweep::default(), 999);
-    assert_eq!(taken.len(), cache.n_dirty());
-    for taken in &taken {
-        cache.settle(taken, written(&taken.place, taken.through.get()));
-    }
-    cache.shrink();
+    write_all(&mut cache);
     assert_eq!(cache.pressure(), MemoryPressure::Low);
     assert_eq!((cache.n_dirty(), cache.dirty_size_bytes()), (0, 0));
     assert!(cache.clean_size_bytes() <= cache.size_bytes_max);
 }
 
 #[test]
-fn dirty_customer_that_fits_no_row_stays_as_it_is_until_it_is_written() {
-    let large = place("large");
-    let mut cache = cache(1);
-    let mut state = CustomerState::new(large.customer.clone());
-    let notes = Value::Text("x".repeat(2 * ROW_SIZE_BYTES_MAX));
-    state.profile.traits = [("notes".to_owned(), notes)].into();
-    let idx = cache.keep(large.clone(), Arc::new(state), None);
-    cache.change(idx, lsn(1));
-    cache.index(idx, Timestamp::MAX);
-    for number in 2..9 {
-        change(&mut cache, &place(&number.to_string()), number);
+fn memory_is_crowded_long_before_it_is_full_and_stays_so_when_all_are_packed() {
+    let places = places(16);
+    let mut cache = cache(8 * CROWDED_BELOW_BYTES_EACH);
+    for (number, place) in (1..).zip(&places) {
+        change(&mut cache, place, number);
+        assert_eq!(cache.is_crowded(), number > 8, "{number} states");
     }
-    assert_eq!(is_packed(&cache, &large), Some(false));
-    let taken = take(&mut cache, &mut Sweep::default(), 9);
-    assert_eq!(taken.len(), 8);
-    for taken in &taken {
-        cache.settle(taken, written(&taken.place, taken.through.get()));
+    for place in &places {
+        change_by(&mut cache, (place, 17), Body::pack);
     }
-    cache.shrink();
-    assert_eq!(is_packed(&cache, &large), None, "its rows have it");
+    assert!(cache.is_crowded());
     assert_eq!(cache.table.live_size_bytes(), 0);
+    assert!(cache.dirty_size_bytes() < 8 * each());
+}
+
+#[test]
+fn packed_customer_keeps_event_ids_until_they_are_written_and_no_longer() {
+    let place = place("a");
+    let mut cache = cache(1_000_000);
+    let ids = vec![(Fingerprint::from_bytes([7; 16]), Timestamp::EPOCH); 16];
+    let segment = Arc::new(IdSegment::new(0, ids));
+    change_by(&mut cache, (&place, 1), |body| {
+        edit(body, |it| it.dedupe.unwritten.push(Arc::clone(&segment)));
+        body.pack();
+    });
+    let idx = cache.find(&place).unwrap();
+    let n_segments = |cache: &ReplicaCache| {
+        let state = cache.body(idx).state(&place.customer).unwrap();
+        state.dedupe.unwritten.len()
+    };
+    assert_eq!(n_segments(&cache), 1);
+    let with_ids = cache.dirty_size_bytes();
+    write_all(&mut cache);
+    assert!(segment.is_written(), "other copies learn it too");
+    assert_eq!(n_segments(&cache), 0);
+    assert!(cache.clean_size_bytes() + 16 * 24 < with_ids);
+}
+
+#[test]
+fn timers_of_one_instant_come_in_the_order_of_rows_from_wherever_one_begins() {
+    // So many that slots are shared.
+    let places = places(600);
+    let mut cache = cache(usize::MAX / 2);
+    let mut expected = Vec::new();
+    for (number, place) in (1..).zip(&places) {
+        let due_at = Timestamp::from_unix_ms(1 + i64::from(number % 5 == 0));
+        change_by(&mut cache, (place, number), |body| {
+            edit(body, |state| state.identity.resend_at = Some(due_at));
+            if number % 2 == 0 {
+                body.pack();
+            }
+        });
+        expected.push((due_at, place.in_index()));
+    }
+    expected.sort();
+    let shares_slot = |pair: &[(Timestamp, IndexPlace)]| pair[0].1.slot() == pair[1].1.slot();
+    assert!(expected.windows(2).any(shares_slot));
+    let all: Vec<_> = cache.due_after(None).map(|(filed, _)| filed).collect();
+    assert_eq!(all, expected);
+    for pair in expected.windows(2) {
+        let next = cache.due_after(Some(&pair[0])).next();
+        assert_eq!(next, Some((pair[1].clone(), pair[1].0)));
+    }
+    write_all(&mut cache);
+    assert_eq!(cache.due_after(None).count(), 0);
 }
 
 #[test]

@@ -24,7 +24,7 @@ use super::Rows;
 use super::head::{Form, HeadIndex, HeadRow, Written};
 use crate::error::PartitionError;
 use crate::limits::INLINE_AGAIN_PERCENT;
-use crate::replica::cache::{Body, Taken};
+use crate::replica::cache::Taken;
 use crate::replica::place::Place;
 
 /// Whether rows of a customer may be torn by a crash before this process.
@@ -186,11 +186,10 @@ impl Rows {
             };
             return Ok((written, 0));
         }
-        if let Body::Live(state) = &taken.body {
-            self.put_segments(place, state, puts);
-            self.put_timeline(place, state, puts)?;
-        }
-        let (mut head, stale) = self.head_of(taken, old.as_ref(), puts)?;
+        let state = taken.body.state(&place.customer)?;
+        self.put_segments(place, &state, puts);
+        self.put_timeline(place, &state, puts)?;
+        let (mut head, stale) = self.head_of((taken, &state), old.as_ref(), puts)?;
         if let Some(old) = &old {
             head.index.file_as(&old.index, taken.timers_far_from);
         }
@@ -220,7 +219,7 @@ impl Rows {
     /// old one names.
     fn head_of(
         &self,
-        taken: &Taken,
+        (taken, state): (&Taken, &CustomerState),
         old: Option<&OldRows>,
         puts: &mut Vec<Put>,
     ) -> Result<(HeadRow, Vec<(PartId, Lsn)>), PartitionError> {
@@ -229,17 +228,6 @@ impl Rows {
         let all_of = |list: &HeadList| {
             let parts = list.parts.iter();
             parts.map(|(part, row)| (*part, row.mark)).collect()
-        };
-        let state = match &taken.body {
-            Body::Live(state) => state,
-            Body::Packed(row) => {
-                let head = HeadRow::parse(row.to_vec()).map_err(self.unreadable("packed"))?;
-                if head.index.mark != mark {
-                    let reason = format!("{} is packed as of {}", place.customer, head.index.mark);
-                    return Err(self.unreadable("packed")(reason));
-                }
-                return Ok((head, previous.map(all_of).unwrap_or_default()));
-            }
         };
         let new = HeadIndex::of(state, mark);
         let rows = encode_customer(state, mark, previous);
@@ -407,7 +395,7 @@ impl IndexRow {
 }
 
 /// Whether the whole customer goes into its head row: most do, and one row costs a tenth of ten.
-pub(super) fn fits_inline(rows: &CustomerRows, has_rows: bool, row_size_bytes_max: usize) -> bool {
+fn fits_inline(rows: &CustomerRows, has_rows: bool, row_size_bytes_max: usize) -> bool {
     let parts = usize::try_from(rows.list.size_bytes()).unwrap_or(usize::MAX / 1_024);
     let size_bytes = HeadRow::inline_size_bytes(rows.head.len() + parts, rows.list.parts.len());
     // Not to and fro with every change of a customer that is just about as long as a row.

@@ -17,6 +17,7 @@ use journey_types::{Lsn, Timestamp};
 
 const FORMAT_VERSION: u8 = 1;
 const LIVING: u8 = 1;
+const INLINE: u8 = 0;
 const NEVER: u64 = u64::MAX;
 const HEADER_SIZE_BYTES: usize = 1 + 1 + 8 + 8 + 8 + 8 + 8 + 1 + 1;
 const LENGTH_SIZE_BYTES: usize = 4;
@@ -155,7 +156,7 @@ impl HeadRow {
         let first_segment = row.get_u64();
         let has_open_effects = row.get_u8() != 0;
         let form = match row.get_u8() {
-            0 => Form::Inline,
+            INLINE => Form::Inline,
             1 => Form::Parts,
             2 => Form::LongHead,
             form => return Err(format!("its form {form} is not known")),
@@ -187,6 +188,11 @@ impl HeadRow {
     }
 }
 
+/// Whether a head row has all of its customer in it.
+pub(in crate::replica) fn is_whole(row: &[u8]) -> bool {
+    row.get(HEADER_SIZE_BYTES - 1) == Some(&INLINE)
+}
+
 /// The whole customer in one row, as [`HeadRow::inline`] gives it, in one go.
 pub(super) fn inline_bytes(index: &HeadIndex, head: &[u8], parts: &[(PartId, Bytes)]) -> Vec<u8> {
     let size_bytes = head.len() + parts.iter().map(|(_, bytes)| bytes.len()).sum::<usize>();
@@ -209,7 +215,7 @@ fn push_header(row: &mut Vec<u8>, index: &HeadIndex, form: Form) {
     row.extend(index.first_segment.to_be_bytes());
     row.push(u8::from(index.has_open_effects));
     row.push(match form {
-        Form::Inline => 0,
+        Form::Inline => INLINE,
         Form::Parts => 1,
         Form::LongHead => 2,
     });

@@ -9,9 +9,10 @@ use journey_types::{Lsn, Timestamp};
 
 use super::generation::{self, partition_tree};
 use super::wire::{Header, Record, RecordReader, SnapshotChunk, Trailer};
+use crate::body::Body;
 use crate::error::PartitionError;
 use crate::limits::SNAPSHOT_ROWS_MAX;
-use crate::replica::cache::{Body, Taken};
+use crate::replica::cache::Taken;
 use crate::replica::place::Place;
 use crate::replica::rows::{Floor, Rows, Tidying};
 use crate::replica::{Replica, ReplicaOptions, SharedReplica};
@@ -220,7 +221,7 @@ impl SnapshotReceiver {
         }
         let taken = Taken {
             place: place.clone(),
-            body: Body::Live(read.state),
+            body: Body::of(read.state),
             through: self.at(),
             first: self.at(),
             // The tree is new, and no customer comes twice.

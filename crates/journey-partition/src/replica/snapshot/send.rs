@@ -404,7 +404,7 @@ impl Replica {
             return Ok(saved.clone());
         }
         let state = match (self.cache.dirty_body(place), row) {
-            (Some(body), _) => self.rows.unpack(place, body)?,
+            (Some(body), _) => body.state(&place.customer)?,
             (None, Some(row)) => self.rows.decode_customer(place, row)?.state,
             (None, None) => return Ok(None),
         };

@@ -29,6 +29,7 @@ use super::super::{
 use super::facts::{Draw, draw_turn};
 use super::ids::{AcceptedIds, draw_busy_turn};
 use super::interrupted::{InterruptedEngine, Interrupter};
+use crate::body::Body;
 use crate::decided::DecidedEntry;
 use crate::reader::CommittedReader as _;
 
@@ -597,7 +598,7 @@ impl<E: Engine + Clone> World<E> {
     }
 
     /// Decided on what the replica holds: event ids that lie in its rows are not in it.
-    fn decided_state(&self, turn: &Turn) -> Arc<CustomerState> {
+    fn decided_state(&self, turn: &Turn) -> Body {
         let key = &turn.customer;
         let committed = self.replica.lock().customer(key).unwrap();
         // What is decided on something else is void.
@@ -608,7 +609,12 @@ impl<E: Engine + Clone> World<E> {
         for event in &turn.events {
             journey_customer::apply(&mut state, event);
         }
-        Arc::new(state)
+        let is_packed = state.last_sequence.get() % 2 == 0;
+        let mut body = Body::of(Arc::new(state));
+        if is_packed {
+            body.pack();
+        }
+        body
     }
 
     /// Holds everything that can be read against the replica that never wrote or crashed.

@@ -3,20 +3,22 @@
 use std::sync::Arc;
 
 use journey_customer::CustomerState;
-use journey_types::{ClusterKey, CustomerId, CustomerKey, WorkspaceId};
+use journey_types::{CustomerId, CustomerKey, WorkspaceId};
 
-use super::super::Body;
 use super::*;
+use crate::body::Body;
 
 fn cached(name: &str, hash: u64) -> CachedCustomer {
     let customer = CustomerKey {
         workspace: WorkspaceId::default_workspace(),
         customer: CustomerId::new(name).unwrap(),
     };
-    let state = Arc::new(CustomerState::new(customer.clone()));
-    let mut place = Place::of(&ClusterKey::new([0; 16]), &customer);
-    place.hash = hash;
-    CachedCustomer::new(place, Body::Live(state), None)
+    let state = Arc::new(CustomerState::new(customer));
+    let mut body = Body::of(state);
+    if name == "b" {
+        body.pack();
+    }
+    CachedCustomer::new(hash, body, None)
 }
 
 #[test]
@@ -30,13 +32,13 @@ fn customers_whose_hashes_meet_are_found_in_whichever_order_they_go() {
         [2, 1, 0],
     ] {
         let mut table = Table::default();
-        let places = ["a", "b", "c"].map(|name| cached(name, 7).place);
-        let stranger = cached("d", 7).place;
+        let places = ["a", "b", "c"].map(|name| cached(name, 7).place());
+        let stranger = cached("d", 7).place();
         let idxs = ["a", "b", "c"].map(|name| table.insert(cached(name, 7)));
         let mut left = vec![0, 1, 2];
         for gone in order {
             assert_eq!(table.find(&stranger), None);
-            assert_eq!(table.remove(idxs[gone]).place, places[gone]);
+            assert_eq!(table.remove(idxs[gone]).place(), places[gone]);
             left.retain(|number| *number != gone);
             for number in 0..3 {
                 let found = left.contains(&number).then(|| idxs[number]);
@@ -58,7 +60,7 @@ fn list_gives_the_one_unused_for_longest_and_sums_up_the_live_ones() {
     for idx in &idxs {
         table.list(*idx, UseList::Live);
     }
-    let each = table.get(idxs[0]).memory_size_bytes;
+    let each = table.get(idxs[0]).memory_size_bytes();
     table.list(idxs[0], UseList::Live);
     table.unlist(idxs[2]);
     table.list(idxs[3], UseList::PackedClean);

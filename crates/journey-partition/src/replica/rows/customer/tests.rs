@@ -14,9 +14,9 @@ use journey_types::{
 };
 
 use super::*;
+use crate::body::Body;
 use crate::replica::ReplicaOptions;
 use crate::replica::rows::ids::segment_key;
-use crate::replica::rows::pack;
 
 /// So short that a head which names ten parts does not fit.
 const SHORT_ROW_SIZE_BYTES: usize = 300;
@@ -161,7 +161,7 @@ fn taken(rows: &Rows, state: &Arc<CustomerState>, mark: u64) -> Taken {
     let read = rows.read_customer(&place()).unwrap();
     Taken {
         place: place(),
-        body: Body::Live(Arc::clone(state)),
+        body: Body::of(Arc::clone(state)),
         through: Lsn::new(mark),
         first: Lsn::new(mark),
         written: read.map(|read| read.written),
@@ -327,17 +327,14 @@ fn timer_row_far_ahead_stays_when_its_timer_moves_further_and_is_filed_anew_with
 }
 
 #[test]
-fn packed_customer_is_written_as_the_row_that_it_is_packed_into() {
+fn packed_customer_is_written_as_its_state_is() {
     let engine = MemoryEngine::new(4_096);
     let rows = rows(&engine, 4_096);
-    let mut n_packed = 0;
     for (mark, state) in (1..).zip(life()) {
         let live = taken(&rows, &state, mark);
-        let packed = pack(&state, live.through, live.written, 4_096);
-        let body = packed.map(Body::Packed);
-        n_packed += usize::from(body.is_some());
-        let body = body.unwrap_or_else(|| live.body.clone());
-        assert_eq!(*rows.unpack(&place(), &body).unwrap(), *state);
+        let mut body = live.body.clone();
+        body.pack();
+        assert_eq!(body.state(&state.key).unwrap(), state);
         let [puts, packed_puts] = [live.clone(), Taken { body, ..live }].map(|taken| {
             let mut puts = Vec::new();
             rows.write_customer(&taken, Tidying::NotNeeded, &mut puts)
@@ -347,7 +344,6 @@ fn packed_customer_is_written_as_the_row_that_it_is_packed_into() {
         assert_eq!(packed_puts, puts, "state {mark}");
         rows.put(&puts).unwrap();
     }
-    assert!(n_packed > 3, "{n_packed} of them fit one row");
 }
 
 #[test]

@@ -1,0 +1,140 @@
+//! The two forms that a customer has in memory, and who is packed right after a turn.
+
+use std::sync::Arc;
+
+use journey_codec::{Outline, PackedCustomer};
+use journey_customer::CustomerState;
+use journey_types::{CustomerKey, Timestamp};
+
+use crate::error::PartitionError;
+use crate::limits::{GUEST_AFTER_SILENCE, GUEST_SIZE_BYTES_MAX};
+
+/// A customer in memory. Cheap to clone.
+#[derive(Debug, Clone)]
+pub(crate) enum Body {
+    /// To be read and changed.
+    Live {
+        state: Arc<CustomerState>,
+        /// That of the state, which is found in all of its instances: who has just made it finds it
+        /// sooner than who needs it.
+        wake_at: Option<Timestamp>,
+    },
+    /// In one piece, at a fraction of the memory.
+    Packed(PackedCustomer),
+}
+
+impl Body {
+    pub(crate) fn of(state: Arc<CustomerState>) -> Self {
+        let wake_at = state.next_wake_at();
+        Self::Live { state, wake_at }
+    }
+
+    /// Its state, unless it is packed.
+    pub(crate) const fn live(&self) -> Option<&Arc<CustomerState>> {
+        match self {
+            Self::Live { state, .. } => Some(state),
+            Self::Packed(_) => None,
+        }
+    }
+
+    /// The state of the customer with that key; the body stays as it is.
+    pub(crate) fn state(&self, key: &CustomerKey) -> Result<Arc<CustomerState>, PartitionError> {
+        match self {
+            Self::Live { state, .. } => Ok(Arc::clone(state)),
+            Self::Packed(packed) => packed.unpack(key).map(Arc::new).map_err(|error| {
+                let (customer, reason) = (key.clone(), error.to_string());
+                PartitionError::NotUnpacked { customer, reason }
+            }),
+        }
+    }
+
+    pub(crate) fn unpack(&mut self, key: &CustomerKey) -> Result<(), PartitionError> {
+        if self.live().is_none() {
+            *self = Self::of(self.state(key)?);
+        }
+        Ok(())
+    }
+
+    /// Unpacks it and changes its state, which is copied if others share it.
+    pub(crate) fn change(
+        &mut self,
+        key: &CustomerKey,
+        change: impl FnOnce(&mut CustomerState),
+    ) -> Result<(), PartitionError> {
+        self.unpack(key)?;
+        if let Self::Live { state, wake_at } = self {
+            change(Arc::make_mut(state));
+            *wake_at = state.next_wake_at();
+        }
+        Ok(())
+    }
+
+    pub(crate) fn pack(&mut self) {
+        if let Self::Live { state, .. } = self {
+            *self = Self::Packed(PackedCustomer::of(state));
+        }
+    }
+
+    /// Whether it is a guest: a small state that has just had its first turn since that stamp, a while
+    /// before, and nothing speaks for another one soon.
+    ///
+    /// Where memory is crowded a guest is packed at once, while the processor has all of it at hand.
+    /// Left to grow old, a storm of timers or an import would press out whoever is in use.
+    pub(crate) fn is_guest(&self, stamp_before: Timestamp) -> bool {
+        self.live().is_some_and(|state| {
+            state.stamp.since(stamp_before) > GUEST_AFTER_SILENCE
+                && state.outbox.is_empty()
+                && state.identity.outgoing.is_empty()
+                && state.paused_turn.is_none()
+                && state.incidents.parked.is_none()
+                && state.size_bytes() <= GUEST_SIZE_BYTES_MAX
+        })
+    }
+
+    pub(crate) fn outline(&self) -> Outline {
+        match self {
+            Self::Live { state, wake_at } => Outline::of(state, *wake_at),
+            Self::Packed(packed) => packed.outline(),
+        }
+    }
+
+    pub(crate) fn key(&self) -> CustomerKey {
+        match self {
+            Self::Live { state, .. } => state.key.clone(),
+            Self::Packed(packed) => packed.key(),
+        }
+    }
+
+    /// Orders as its key does.
+    pub(crate) fn address(&self) -> [&[u8]; 2] {
+        match self {
+            Self::Live { state, .. } => PackedCustomer::address_of(&state.key),
+            Self::Packed(packed) => packed.address(),
+        }
+    }
+
+    pub(crate) fn is_of(&self, key: &CustomerKey) -> bool {
+        self.address() == PackedCustomer::address_of(key)
+    }
+
+    /// About how many bytes it takes in memory. Walks over a whole state.
+    pub(crate) fn memory_size_bytes(&self) -> usize {
+        match self {
+            Self::Live { state, .. } => state.memory_size_bytes(),
+            Self::Packed(packed) => packed.memory_size_bytes(),
+        }
+    }
+
+    /// Notes that rows hold its event ids and decisions from now on.
+    pub(crate) fn mark_written(&self) {
+        match self {
+            Self::Live { state, .. } => {
+                let ids = state.dedupe.segments_to_write();
+                ids.for_each(|segment| segment.mark_written());
+                let decisions = state.timeline.segments_to_write();
+                decisions.for_each(|segment| segment.mark_written());
+            }
+            Self::Packed(packed) => packed.mark_written(),
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! Armed timers, found by their customers.
+
+use hashbrown::HashTable;
+use journey_types::{ClusterKey, CustomerKey, Timestamp, customer_hash};
+
+use super::Armed;
+use crate::own_hash::spread;
+use crate::prefetch::{Hashes, fetch, first_hashes};
+
+/// Only looked up, never gone through: its order is chance.
+#[derive(Debug)]
+pub(super) struct ByCustomer {
+    /// Salts the hashes: nobody outside can choose customers whose hashes meet.
+    cluster_key: ClusterKey,
+    timers: HashTable<Armed>,
+}
+
+impl ByCustomer {
+    pub(super) const fn new(cluster_key: ClusterKey) -> Self {
+        let timers = HashTable::new();
+        Self {
+            cluster_key,
+            timers,
+        }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.timers.len()
+    }
+
+    pub(super) fn clear(&mut self) {
+        self.timers.clear();
+    }
+
+    pub(super) fn due_at(&self, customer: &CustomerKey) -> Option<Timestamp> {
+        let found = self.timers.find(self.hash(customer)?, is_of(customer));
+        found.map(|(due_at, _)| *due_at)
+    }
+
+    /// Puts a timer in; gives the one that its customer had.
+    pub(super) fn insert(&mut self, timer: Armed) -> Option<Armed> {
+        let hash_of =
+            |(_, place): &Armed| spread(customer_hash(&self.cluster_key, &place.customer));
+        let hash = hash_of(&timer);
+        if let Some(held) = self.timers.find_mut(hash, is_of(&timer.1.customer)) {
+            return Some(std::mem::replace(held, timer));
+        }
+        self.timers.insert_unique(hash, timer, hash_of);
+        None
+    }
+
+    pub(super) fn remove(&mut self, customer: &CustomerKey) -> Option<Armed> {
+        let found = self
+            .timers
+            .find_entry(self.hash(customer)?, is_of(customer));
+        found.ok().map(|found| found.remove().0)
+    }
+
+    /// Fetches the first of these timers, and gives the hashes of their customers.
+    pub(super) fn prefetch<'a>(&self, timers: impl Iterator<Item = &'a Armed>) -> Hashes {
+        let hash_of = |(_, place): &Armed| customer_hash(&self.cluster_key, &place.customer);
+        let hashes = first_hashes(timers.map(hash_of));
+        let found = hashes.map(|hash| self.timers.iter_hash(spread(hash?)).next());
+        for (due_at, place) in found.into_iter().flatten() {
+            fetch((*due_at, place.customer.customer.as_str().len()));
+        }
+        hashes
+    }
+
+    /// `None` where there is nothing to find.
+    fn hash(&self, customer: &CustomerKey) -> Option<u64> {
+        (!self.timers.is_empty()).then(|| spread(customer_hash(&self.cluster_key, customer)))
+    }
+}
+
+fn is_of(customer: &CustomerKey) -> impl Fn(&Armed) -> bool {
+    move |(_, place)| place.customer == *customer
+}
