@@ -197,6 +197,16 @@ fn restarts_lose_nothing_and_tell_the_time_to_the_first_answer() -> anyhow::Resu
 }
 
 #[test]
+fn restarts_lose_nothing_of_customers_who_are_packed() -> anyhow::Result<()> {
+    // So little memory is crowded from 20 customers of a partition on.
+    let programs = programs().with_environment("JOURNEY__STORAGE__CUSTOMER_CACHE", "8MiB");
+    let mut command = programs.command("loadtest");
+    command.args(["run", "restart", "--customers", "4000", "-o", "json"]);
+    report_of("restart", &command.args(NO_FLOOR).output()?)?;
+    Ok(())
+}
+
+#[test]
 fn history_is_counted_in_events() -> anyhow::Result<()> {
     let report = proven("history", &NO_FLOOR)?;
     assert_eq!(phase(&report, "history")["events"], 1_000);
