@@ -15,8 +15,8 @@ pub(crate) enum Body {
     /// To be read and changed.
     Live {
         state: Arc<CustomerState>,
-        /// That of the state, which is found in all of its instances: who has just made it finds it
-        /// sooner than who needs it.
+        /// That of the state. Finding it goes over all instances, so it is done while the processor
+        /// has them at hand.
         wake_at: Option<Timestamp>,
     },
     /// In one piece, at a fraction of the memory.
@@ -75,8 +75,8 @@ impl Body {
         }
     }
 
-    /// Whether it is a guest: a small state that has just had its first turn since that stamp, a while
-    /// before, and nothing speaks for another one soon.
+    /// Whether it is a guest: a small state whose turn came after a silence since that stamp, with
+    /// nothing that speaks for another turn soon.
     ///
     /// Where memory is crowded a guest is packed at once, while the processor has all of it at hand.
     /// Left to grow old, a storm of timers or an import would press out whoever is in use.

@@ -54,7 +54,8 @@ pub const CHANGES_BETWEEN_MEASURES: u8 = 4;
 /// loses some microseconds each time, and a node cannot keep many who come more often.
 pub const GUEST_AFTER_SILENCE: TimeSpan = TimeSpan::from_ms(20);
 
-/// The largest state that is packed after each turn: beyond it that costs more than the turn.
+/// The largest state that is packed after each turn: packing goes over all of a state, and a turn
+/// over little of a large one.
 pub const GUEST_SIZE_BYTES_MAX: usize = 4 * 1024;
 
 /// Memory is crowded once there are more customers in it than one for each so many bytes, so that

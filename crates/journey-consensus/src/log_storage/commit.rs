@@ -100,7 +100,7 @@ impl Committer {
             let Some(first) = self.next_write(&mut removals) else {
                 return;
             };
-            // A flush costs as much processor time as a dozen events. Where others wait for a core they
+            // Each flush costs processor time, however little it holds. Where others wait for a core they
             // go first, and what they write shares this one; on an idle node nothing waits.
             std::thread::yield_now();
             let mut batch = Vec::new();

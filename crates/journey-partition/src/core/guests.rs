@@ -1,5 +1,5 @@
 //! Guests are customers who come for one turn ([`Body::is_guest`]). Where memory is crowded they
-//! travel packed with their batch, and are active no longer than it takes.
+//! travel packed with their batch, and are passivated when it is applied.
 
 use journey_types::Timestamp;
 
