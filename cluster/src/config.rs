@@ -124,8 +124,8 @@ pub struct RaftConfig {
     expecting = "a table of its keys"
 )]
 pub struct StorageConfig {
-    /// Page cache of the log database, 8MiB to 64GiB, default 16MiB: what is read of a log is
-    /// nearly always in memory.
+    /// Page cache for the one reading of a log that release 0.1.0 has written, 8MiB to 64GiB,
+    /// default 16MiB.
     pub log_cache: ByteCount,
     /// Page cache of the state database, 8MiB to 64GiB, default 48MiB. sled may take several times
     /// as much, and the same memory holds more customers in `customer-cache`.

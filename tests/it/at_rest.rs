@@ -4,10 +4,8 @@ use std::fs;
 use std::ops::Bound;
 use std::path::Path;
 
-use journey_storage::limits::{
-    LOG_SEGMENT_SIZE_BYTES, LOG_VALUE_SIZE_BYTES_MAX, STATE_SEGMENT_SIZE_BYTES,
-};
-use journey_storage::{Engine as _, Scan, SledEngine, SledOptions};
+use journey_storage::limits::{LOG_VALUE_SIZE_BYTES_MAX, STATE_SEGMENT_SIZE_BYTES};
+use journey_storage::{Engine, Scan, SledEngine, SledOptions, WalEngine, WalOptions};
 use journey_types::Value;
 use tests::JOURNEYS;
 
@@ -31,16 +29,14 @@ pub(crate) fn holds(bytes: &[u8], text: &str) -> bool {
 /// there are.
 pub(crate) fn expect_silent_rows(data: &Path, typed: &[&str]) -> anyhow::Result<usize> {
     let mut n_rows = 0;
-    for (database, segment_size_bytes) in [
-        ("log", LOG_SEGMENT_SIZE_BYTES),
-        ("state", STATE_SEGMENT_SIZE_BYTES),
-    ] {
-        let engine = SledEngine::open(SledOptions {
-            path: data.join(database),
-            segment_size_bytes,
-            value_size_bytes_max: LOG_VALUE_SIZE_BYTES_MAX,
-            cache_capacity_bytes: 16 << 20,
-        })?;
+    let log = WalEngine::open(WalOptions::of_log(data.join("log/wal")))?;
+    let state = SledEngine::open(SledOptions {
+        path: data.join("state"),
+        segment_size_bytes: STATE_SEGMENT_SIZE_BYTES,
+        value_size_bytes_max: LOG_VALUE_SIZE_BYTES_MAX,
+        cache_capacity_bytes: 16 << 20,
+    })?;
+    for (database, engine) in [("log", &log as &dyn Engine), ("state", &state)] {
         for name in engine.tree_names() {
             let tree = engine.tree(&name)?;
             for row in Scan::new(tree.as_ref(), Bound::Unbounded, Bound::Unbounded) {

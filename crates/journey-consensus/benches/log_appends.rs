@@ -14,8 +14,8 @@ use bytes::Bytes;
 use divan::Bencher;
 use divan::counter::ItemsCount;
 use journey_consensus::LogAppends;
-use journey_storage::limits::{LOG_SEGMENT_SIZE_BYTES, LOG_VALUE_SIZE_BYTES_MAX};
-use journey_storage::{Engine, MemoryEngine, SledEngine, SledOptions};
+use journey_storage::limits::LOG_VALUE_SIZE_BYTES_MAX;
+use journey_storage::{Engine, MemoryEngine, WalEngine, WalOptions};
 use sha2::{Digest as _, Sha256};
 
 /// Appends in flight, and bytes of an entry.
@@ -26,7 +26,6 @@ const APPENDS: [(u64, usize); 5] = [
     (16, 10_000),
     (1, 200_000),
 ];
-const CACHE_SIZE_BYTES: u64 = 64 * 1024 * 1024;
 
 fn main() {
     divan::main();
@@ -46,13 +45,7 @@ fn append_without_disk(bencher: Bencher<'_, '_>, appends: (u64, usize)) {
 #[divan::bench(args = APPENDS, max_time = 3)]
 fn append_durably(bencher: Bencher<'_, '_>, appends: (u64, usize)) {
     let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-    let engine = SledEngine::open(SledOptions {
-        path: folder.path().to_owned(),
-        segment_size_bytes: LOG_SEGMENT_SIZE_BYTES,
-        value_size_bytes_max: LOG_VALUE_SIZE_BYTES_MAX,
-        cache_capacity_bytes: CACHE_SIZE_BYTES,
-    })
-    .unwrap();
+    let engine = WalEngine::open(WalOptions::of_log(folder.path().to_owned())).unwrap();
     measure(bencher, appends, Arc::new(engine));
 }
 

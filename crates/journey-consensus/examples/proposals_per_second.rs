@@ -1,4 +1,4 @@
-//! Measures durable proposals per second: groups on sled with real fsyncs, closed loop, on one node
+//! Measures durable proposals per second: groups on disk with real fsyncs, closed loop, on one node
 //! or on several in this process that replicate over loopback.
 //!
 //! `cargo run --release -p journey-consensus --example proposals_per_second -- [GROUPS] [IN_FLIGHT]
@@ -19,8 +19,7 @@ use journey_consensus::{
     GroupStart, LogStorage, OpenSnapshot, Payload, PeerAddress, ProposeOutcome, ReplicaDirectory,
     ReplicaId, SnapshotSink, StateMachine,
 };
-use journey_storage::limits::{LOG_SEGMENT_SIZE_BYTES, LOG_VALUE_SIZE_BYTES_MAX};
-use journey_storage::{SealingKeys, SledEngine, SledOptions};
+use journey_storage::{SealingKeys, WalEngine, WalOptions};
 use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
 
@@ -175,12 +174,7 @@ impl ReplicaDirectory for Directory {
 
 async fn start_node(number: u64, directory: &Arc<Directory>) -> anyhow::Result<Node> {
     let folder = tempfile::tempdir_in(".")?;
-    let engine = SledEngine::open(SledOptions {
-        path: folder.path().to_owned(),
-        segment_size_bytes: LOG_SEGMENT_SIZE_BYTES,
-        value_size_bytes_max: LOG_VALUE_SIZE_BYTES_MAX,
-        cache_capacity_bytes: 64 * 1_024 * 1_024,
-    })?;
+    let engine = WalEngine::open(WalOptions::of_log(folder.path().to_owned()))?;
     let storage = LogStorage::open(Arc::new(engine), SealingKeys::for_memory())?;
     let options = ConsensusOptions {
         heartbeat: Duration::from_millis(50),

@@ -9,19 +9,9 @@ pub const ENTRY_SIZE_BYTES_MAX: usize = 2 * 1_024 * 1_024;
 /// Shortest entry that is compressed in the log: a shorter one has a turn or two, and repeats little.
 pub(crate) const COMPRESSED_SIZE_BYTES_MIN: usize = 1_024;
 
-/// Largest value in one row of the log tree; longer entries lie in several rows. sled moves leaves
-/// (up to 17 rows) above a quarter of its 8 MiB segments to files it never syncs.
+/// Largest value in one row of the log tree; longer entries lie in several rows. Part of the stored
+/// format: a chunk's number tells its place by it.
 pub const LOG_VALUE_SIZE_BYTES_MAX: usize = 60 * 1_024;
-
-/// sled's segment size of the log database and the rows a leaf may hold before it splits.
-const LOG_SEGMENT_SIZE_BYTES: usize = 8 * 1_024 * 1_024;
-const ROWS_PER_LEAF_MAX: usize = 17;
-const LOG_KEY_SIZE_BYTES_MAX: usize = 15;
-const _: () = assert!(
-    ROWS_PER_LEAF_MAX * (LOG_KEY_SIZE_BYTES_MAX + LOG_VALUE_SIZE_BYTES_MAX)
-        < LOG_SEGMENT_SIZE_BYTES / 4,
-    "a leaf of the log tree must stay inside the synced file"
-);
 const _: () = assert!(
     ENTRY_SIZE_BYTES_MAX / LOG_VALUE_SIZE_BYTES_MAX < u16::MAX as usize,
     "the chunks of an entry are numbered by u16"
@@ -50,9 +40,9 @@ pub(crate) const COMMIT_QUEUE_WRITES_MAX: usize = 1_024;
 /// Bytes written between two fsyncs: bounds how long the first of a batch waits for the last.
 pub(crate) const COMMIT_BATCH_BYTES_MAX: usize = 8 * 1_024 * 1_024;
 
-/// Rows of purged entries removed between two commits: about 1 ms in sled, so that a purge never
-/// stalls acks.
-pub(crate) const PURGE_SLICE_ROWS_MAX: usize = 64;
+/// Rows of purged entries removed between two commits: well below a millisecond, so that a purge
+/// never stalls acks.
+pub(crate) const PURGE_SLICE_ROWS_MAX: usize = 256;
 
 /// Proposals of one group that wait for their outcome. A partition keeps one or two batches in
 /// flight; this stops a caller that does not.

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!  group 1 ─ append, vote ─┐                        ┌─► IOFlushed of every waiting append
-//!  group 2 ─ append ───────┼─► bounded queue ─► commit thread: inserts, one flush_durable
+//!  group 2 ─ append ───────┼─► bounded queue ─► commit thread: one write, one flush_durable
 //!  group n ─ truncate ─────┘                        └─► durable index of every group
 //! ```
 //!

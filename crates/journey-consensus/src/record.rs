@@ -154,8 +154,8 @@ pub(crate) fn encode_entry(entry: &Entry) -> Vec<u8> {
     encode_entry_with(entry, |bytes| PayloadRecord::Normal(bytes.clone()))
 }
 
-/// An entry as it is stored. Its turns repeat the same names and instants, and what sled is given of
-/// a log stays in its memory long after it is written.
+/// An entry as it is stored. Its turns repeat the same names and instants, and once it is sealed
+/// nothing compresses it any more.
 pub(crate) fn encode_entry_compressed(entry: &Entry) -> Vec<u8> {
     encode_entry_with(entry, |bytes| {
         let is_long = bytes.len() >= COMPRESSED_SIZE_BYTES_MIN;

@@ -10,12 +10,10 @@
 
 use divan::Bencher;
 use divan::counter::BytesCount;
-use journey_storage::limits::{LOG_SEGMENT_SIZE_BYTES, LOG_VALUE_SIZE_BYTES_MAX};
-use journey_storage::{Engine as _, Put, SledEngine, SledOptions, Tree};
+use journey_storage::{Engine as _, Put, Tree, WalEngine, WalOptions};
 
 /// Rows in a batch, and bytes in a row.
 const BATCHES: [(u64, usize); 5] = [(1, 256), (1, 10_000), (10, 1_000), (2, 50_000), (25, 4_000)];
-const CACHE_SIZE_BYTES: u64 = 64 * 1024 * 1024;
 
 fn main() {
     divan::main();
@@ -55,7 +53,7 @@ fn commit(bencher: Bencher<'_, '_>, batch: (u64, usize)) {
 }
 
 struct Log {
-    engine: SledEngine,
+    engine: WalEngine,
     tree: std::sync::Arc<dyn Tree>,
     _folder: tempfile::TempDir,
 }
@@ -63,13 +61,7 @@ struct Log {
 impl Log {
     fn open() -> Self {
         let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        let engine = SledEngine::open(SledOptions {
-            path: folder.path().to_owned(),
-            segment_size_bytes: LOG_SEGMENT_SIZE_BYTES,
-            value_size_bytes_max: LOG_VALUE_SIZE_BYTES_MAX,
-            cache_capacity_bytes: CACHE_SIZE_BYTES,
-        })
-        .unwrap();
+        let engine = WalEngine::open(WalOptions::of_log(folder.path().to_owned())).unwrap();
         Self {
             tree: engine.tree("raft").unwrap(),
             engine,

@@ -1,4 +1,4 @@
-//! What every engine must do, as claims that any engine can be held to; sled and memory both are.
+//! What every engine must do, as claims that any engine can be held to; all of ours are.
 //!
 //! [`holds_the_contract`] runs the claims of [`Engine`]; [`crash`] is a workload whose every
 //! surviving state can be recognised, for engines that are killed or lose their power.

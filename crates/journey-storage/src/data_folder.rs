@@ -2,11 +2,11 @@
 //!
 //! ```text
 //!   <data>/LOCK     held by the process that uses the folder
-//!   <data>/FORMAT   `journeyd data format 3`
+//!   <data>/FORMAT   `journeyd data format 4`
 //!   <data>/KEYS     the keys under which everything of a customer lies in both databases
 //!   <data>/RESTORING there until a restore from backup is whole
 //!   <data>/UNSEALED there while rows of earlier formats wait to be sealed and moved
-//!   <data>/log/     Raft log and votes of all groups: flushed before anything is acknowledged
+//!   <data>/log/wal/ Raft log and votes of all groups: flushed before anything is acknowledged
 //!   <data>/state/   one tree per partition: written behind, flushed with the floor
 //!   <data>/archive/ accepted events, kept by `journey-archive`
 //! ```
@@ -14,6 +14,8 @@
 //! A restart needs keys and both databases as they are; never restore one without the others.
 //! `FORMAT` gets its name when all are there, so a folder that names a format and lacks one of them
 //! has lost it.
+
+mod sled_log;
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
@@ -26,18 +28,22 @@ use crate::engine::Engine;
 use crate::error::StorageError;
 use crate::files::{create_folder, io_error, lock_folder, remove_file, sync_folder};
 use crate::limits::{
-    LOG_SEGMENT_SIZE_BYTES, LOG_VALUE_SIZE_BYTES_MAX, SEALED_ROW_OVERHEAD_BYTES,
-    STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX,
+    SEALED_ROW_OVERHEAD_BYTES, STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX,
 };
 use crate::sealed::{SealedEngine, SealingPass};
 use crate::sealing_keys::SealingKeys;
 use crate::sled::{SledEngine, SledOptions};
+use crate::wal::{WalEngine, WalOptions};
 
 /// The format that this release writes, and the latest that it reads. In format 1 nothing was
-/// sealed, in format 2 the keys of rows named customers.
-pub const FORMAT_VERSION: u32 = 3;
+/// sealed, in format 2 the keys of rows named customers, up to format 3 the log lay in sled.
+pub const FORMAT_VERSION: u32 = 4;
 /// The first format with keys.
 const SEALED_SINCE: u32 = 2;
+/// The first whose rows name no customer.
+const HASHED_SINCE: u32 = 3;
+/// The first with a write-ahead log.
+const WAL_SINCE: u32 = 4;
 
 const FORMAT_PREFIX: &str = "journeyd data format ";
 const FORMAT: &str = "FORMAT";
@@ -46,6 +52,7 @@ const KEYS: &str = "KEYS";
 const UNSEALED: &str = "UNSEALED";
 const RESTORING: &str = "RESTORING";
 const LOG: &str = "log";
+const WAL: &str = "log/wal";
 const STATE: &str = "state";
 
 /// How to open a data folder.
@@ -53,7 +60,7 @@ const STATE: &str = "state";
 pub struct DataFolderOptions {
     /// The folder, created when it is not there.
     pub path: PathBuf,
-    /// Page cache of the log database; what is written is hardly ever read, so 64 MiB are plenty.
+    /// Page cache for reading, once, the log that an earlier format kept in sled.
     pub log_cache_bytes: u64,
     /// Page cache of the state database, 64 to 128 MiB.
     pub state_cache_bytes: u64,
@@ -92,12 +99,10 @@ impl DataFolder {
             begin_format(&path)?;
         }
         let keys = Arc::new(open_keys(&path, found)?);
-        let log = SledEngine::open(SledOptions {
-            path: path.join(LOG),
-            segment_size_bytes: LOG_SEGMENT_SIZE_BYTES,
-            value_size_bytes_max: LOG_VALUE_SIZE_BYTES_MAX,
-            cache_capacity_bytes: options.log_cache_bytes,
-        })?;
+        if found.is_some_and(|found| found < WAL_SINCE) {
+            sled_log::copy(&path.join(LOG), &path.join(WAL), options.log_cache_bytes)?;
+        }
+        let log = WalEngine::open(WalOptions::of_log(path.join(WAL)))?;
         let state = SledEngine::open(SledOptions {
             path: path.join(STATE),
             segment_size_bytes: STATE_SEGMENT_SIZE_BYTES,
@@ -107,6 +112,7 @@ impl DataFolder {
         if found != Some(FORMAT_VERSION) {
             finish_format(&path)?;
         }
+        sled_log::remove(&path.join(LOG))?;
         let state = SealedEngine::new(
             Arc::new(state),
             Arc::clone(&keys),
@@ -166,7 +172,7 @@ impl DataFolder {
         is_left.then(|| SealingPass::new(self.state.clone(), cluster_key, mark))
     }
 
-    /// The database of the Raft log: rows of up to [`LOG_VALUE_SIZE_BYTES_MAX`].
+    /// The database of the Raft log: rows of up to [`crate::limits::LOG_VALUE_SIZE_BYTES_MAX`].
     #[must_use]
     pub fn log(&self) -> Arc<dyn Engine> {
         Arc::clone(&self.log)
@@ -193,7 +199,7 @@ impl DataFolder {
 /// format is marked as such before anything is written.
 fn open_keys(folder: &Path, found: Option<u32>) -> Result<SealingKeys, StorageError> {
     let path = folder.join(KEYS);
-    if found.is_some_and(|found| found < FORMAT_VERSION) {
+    if found.is_some_and(|found| found < HASHED_SINCE) {
         let mark = folder.join(UNSEALED);
         File::create(&mark).map_err(io_error("creating", &mark))?;
     }
@@ -255,10 +261,15 @@ fn check_format(folder: &Path) -> Result<Option<u32>, StorageError> {
             supported: FORMAT_VERSION,
         });
     }
-    let is_missing = |name: &&&str| !folder.join(name).join("db").is_file();
-    match [LOG, STATE].iter().find(is_missing) {
+    let of_log = if found < WAL_SINCE {
+        "log/db"
+    } else {
+        "log/wal/synced"
+    };
+    let is_missing = |name: &&str| !folder.join(name).is_file();
+    match [of_log, "state/db"].into_iter().find(is_missing) {
         None => Ok(Some(found)),
-        Some(name) => Err(missing(folder, &format!("{name}/db"))),
+        Some(name) => Err(missing(folder, name)),
     }
 }
 

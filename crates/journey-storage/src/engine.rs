@@ -1,5 +1,6 @@
-//! The one boundary to a storage engine: a handful of synchronous calls that sled, and a memory
-//! engine that forgets what was not synced, both honour and that one conformance suite checks.
+//! The one boundary to a storage engine: a handful of synchronous calls that sled, the write-ahead
+//! log, and a memory engine that forgets what was not synced all honour, and that one conformance
+//! suite checks.
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -72,8 +73,8 @@ pub trait Engine: Send + Sync + std::fmt::Debug + 'static {
     ///
     /// # Errors
     /// The engine's own failure; the writes may or may not be durable then, and since a later fsync
-    /// could succeed without them, every later write and flush of this database fails with
-    /// [`StorageError::FlushFailed`] until it is opened again.
+    /// could succeed without them, every later write and flush of this database fails until it is
+    /// opened again.
     fn flush_durable(&self) -> Result<(), StorageError>;
 
     /// Bytes this database takes on disk (memory engine: bytes of live rows).

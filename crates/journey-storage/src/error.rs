@@ -31,6 +31,17 @@ pub enum StorageError {
         /// The folder of the database, or `memory`.
         database: String,
     },
+    /// An earlier write or flush failed, with the same consequence.
+    #[error(
+        "{} takes no more writes after a failure: {reason}; check the disk, then restart the node",
+        path.display()
+    )]
+    WritesEnded {
+        /// The folder of the database.
+        path: PathBuf,
+        /// The first failure.
+        reason: String,
+    },
     /// A key is longer than any row may have.
     #[error(
         "key of {size_bytes} bytes in tree {tree} is above the limit of {size_bytes_max} bytes"
@@ -89,6 +100,15 @@ pub enum StorageError {
         offset: u64,
         /// What does not fit.
         reason: String,
+    },
+    /// A database lacks a file that was written and synced.
+    #[error(
+        "{} is missing; acknowledged data is lost to this node, so restore its data from another replica or a backup, KEYS, log/ and state/ together",
+        path.display()
+    )]
+    MissingFile {
+        /// The file.
+        path: PathBuf,
     },
     /// The file with the keys of everything else does not hold what was written to it.
     #[error(

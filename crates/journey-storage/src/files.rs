@@ -13,7 +13,7 @@ use crate::error::StorageError;
 pub(crate) fn io_error(
     attempt: &'static str,
     path: &Path,
-) -> impl FnOnce(io::Error) -> StorageError {
+) -> impl FnOnce(io::Error) -> StorageError + use<> {
     let path = path.to_owned();
     move |source| StorageError::Io {
         attempt,

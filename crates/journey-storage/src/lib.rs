@@ -1,4 +1,4 @@
-//! Keeps bytes: named ordered trees over sled or over memory, durable when it says so.
+//! Keeps bytes: named ordered trees over sled, a write-ahead log or memory, durable when it says so.
 //!
 //! Never knows what a customer, a journey or a Raft entry is; holds no cache and no queue of its
 //! own; gives no promise before [`Engine::flush_durable`] has returned.
@@ -9,7 +9,8 @@
 //!                      └ state: checkpointer: put_ordered (new rows, then the row that names them),
 //!                               put_ordered (floor), flush_durable ─► the log may be purged
 //!
-//!   Put, bounds ──► Engine / Tree ──► sled: write ─► sled flush ─► fsync of its file
+//!   Put, bounds ──► Engine / Tree ──► log: a frame at the end of a file ─► fsync
+//!                                 ├─► sled: write ─► sled flush ─► fsync of its file
 //!                                 └─► memory: written ─► flushed; crash() keeps flushed + a prefix of the rest
 //! ```
 //!
@@ -35,6 +36,8 @@ mod data_folder;
 mod files;
 mod memory;
 mod sled;
+mod wal;
+mod witness;
 
 mod backup_keys;
 mod customer_row;
@@ -51,6 +54,8 @@ pub mod chunked;
 mod scan;
 
 pub mod conformance;
+#[cfg(test)]
+mod crash_tests;
 
 pub use backup_keys::{BACKUP_ADDRESS_SIZE_BYTES, BackupAddress, BackupKeys};
 pub use data_folder::{DataFolder, DataFolderOptions, FORMAT_VERSION};
@@ -67,3 +72,4 @@ pub use sled::{
     SledEngine, SledOptions, is_engine_thread, panic_is_contained, panic_stops_flushes,
 };
 pub use tables::{IndexPlace, Table};
+pub use wal::{WalEngine, WalOptions};

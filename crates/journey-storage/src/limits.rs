@@ -5,8 +5,7 @@
 /// room.
 pub const KEY_SIZE_BYTES_MAX: usize = 1_024;
 
-/// The log database holds Raft entries in pieces this long: few rows for an entry of 48 KiB, and a
-/// leaf of them still fits a quarter of a segment.
+/// The log holds Raft entries in pieces this long: one row for an entry of 48 KiB.
 pub const LOG_VALUE_SIZE_BYTES_MAX: usize = 64 * 1024;
 
 /// The state database holds rows of customers, most of them far shorter; a rewritten row costs its
@@ -29,8 +28,27 @@ pub(crate) const TREES_READ_AHEAD_MAX: usize = 16;
 /// some 60 µs each.
 pub(crate) const SEALING_ROWS_PER_STEP: usize = 64;
 
-/// Segment of the log database: [`leaf_fits`] needs more than 6 MiB for its values.
-pub const LOG_SEGMENT_SIZE_BYTES: usize = 8 * 1024 * 1024;
+/// A file of the write-ahead log: room is given back by whole files, and one is held in memory while
+/// the log is opened or cleaned.
+pub const WAL_SEGMENT_SIZE_BYTES: u64 = 16 * 1024 * 1024;
+
+/// From where on changes go into another frame: the cleaner keeps writers waiting for one frame.
+pub(crate) const WAL_FRAME_SIZE_BYTES_TARGET: usize = 1024 * 1024;
+
+/// Zeros written ahead of the log's end. An fsync takes half the time where the file has not grown
+/// since the last one; so many are written in a fraction of a millisecond.
+pub(crate) const WAL_ZEROED_AHEAD_BYTES: usize = 256 * 1024;
+
+/// The oldest segment is cleaned at once where one part in so many of it is in use at most: votes,
+/// and entries of groups that hardly write.
+pub(crate) const WAL_CLEANED_BELOW_PART: u64 = 16;
+
+/// Segments that the log may take beyond twice what is in use: the one that is written, and the one
+/// that is cleaned.
+pub(crate) const WAL_SPARE_SEGMENTS: u64 = 2;
+
+/// Segment of the sled database in which earlier formats kept the log.
+pub(crate) const SLED_LOG_SEGMENT_SIZE_BYTES: usize = 8 * 1024 * 1024;
 
 /// Segment of the state database: 2 MiB would do for its pages (an index page of [`INDEX_KEYS_MAX`]
 /// longest keys is the largest), but every half segment costs an fsync.
@@ -81,10 +99,6 @@ pub const fn leaf_fits(segment_size_bytes: usize, value_size_bytes_max: usize) -
 }
 
 const _: () = assert!(
-    leaf_fits(LOG_SEGMENT_SIZE_BYTES, LOG_VALUE_SIZE_BYTES_MAX),
-    "a leaf of the log database would be written to a side file that is never synced"
-);
-const _: () = assert!(
     leaf_fits(
         STATE_SEGMENT_SIZE_BYTES,
         STATE_VALUE_SIZE_BYTES_MAX + SEALED_ROW_OVERHEAD_BYTES
@@ -92,13 +106,11 @@ const _: () = assert!(
     "a leaf of the state database would be written to a side file that is never synced"
 );
 const _: () = assert!(
-    ATOMIC_BATCH_SIZE_BYTES_MAX * 8 <= STATE_SEGMENT_SIZE_BYTES
-        && ATOMIC_BATCH_SIZE_BYTES_MAX * 8 <= LOG_SEGMENT_SIZE_BYTES,
+    ATOMIC_BATCH_SIZE_BYTES_MAX * 8 <= STATE_SEGMENT_SIZE_BYTES,
     "an atomic batch would outrun the fsync that guards freed segments"
 );
 const _: () = assert!(
-    17 * (KEY_SIZE_BYTES_MAX + LOG_VALUE_SIZE_BYTES_MAX) < LOG_SEGMENT_SIZE_BYTES / 4
-        && 17 * (KEY_SIZE_BYTES_MAX + STATE_VALUE_SIZE_BYTES_MAX) < STATE_SEGMENT_SIZE_BYTES / 4,
+    17 * (KEY_SIZE_BYTES_MAX + STATE_VALUE_SIZE_BYTES_MAX) < STATE_SEGMENT_SIZE_BYTES / 4,
     "the rule of DESIGN section 7 is weaker than ours"
 );
 const _: () = assert!(

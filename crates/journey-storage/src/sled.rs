@@ -12,7 +12,6 @@ mod key;
 mod open;
 mod scrub;
 mod tree;
-mod witness;
 
 use std::fs;
 use std::ops::Bound;

@@ -9,6 +9,8 @@ use super::Left;
 
 /// Group of partition 0.
 const GROUP: u32 = 1;
+/// The first file of the log.
+const SEGMENT: &str = "log/wal/0000000000000000.wal";
 
 pub(super) fn open(folder: &Path) -> DataFolder {
     let opened = DataFolder::open(DataFolderOptions {
@@ -71,7 +73,7 @@ pub(super) const REFUSED: &[Case] = &[
         |folder| fs::remove_dir_all(folder.join("log")).unwrap(),
         &[
             "is not a data folder",
-            "log/db is missing",
+            "log/wal/synced is missing",
             "restore this one",
         ],
     ),
@@ -181,7 +183,7 @@ pub(super) const REFUSED: &[Case] = &[
         "newer-folder",
         Left::Stopped,
         |folder| fs::write(folder.join("FORMAT"), "journeyd data format 7\n").unwrap(),
-        &["data format 7", "reads up to 3", "start the release"],
+        &["data format 7", "reads up to 4", "start the release"],
     ),
     (
         "newer-row",
@@ -210,16 +212,26 @@ pub(super) const REFUSED: &[Case] = &[
         &["is not a data folder", "no FORMAT file"],
     ),
     (
-        "side-files-in-log",
-        Left::Stopped,
-        |folder| fs::write(folder.join("log/blobs/1"), b"x").unwrap(),
-        &["/log/blobs", "1 side files", "never synced"],
+        "file-of-the-log-lost",
+        Left::Killed,
+        |folder| fs::remove_file(folder.join(SEGMENT)).unwrap(),
+        &[SEGMENT, "is missing", "restore"],
+    ),
+    (
+        "file-of-the-log-damaged",
+        Left::Killed,
+        |folder| {
+            let mut bytes = fs::read(folder.join(SEGMENT)).unwrap();
+            bytes[500] ^= 1;
+            fs::write(folder.join(SEGMENT), bytes).unwrap();
+        },
+        &[SEGMENT, "is damaged at byte", "restore"],
     ),
     (
         "side-files-in-state",
         Left::Stopped,
         |folder| fs::write(folder.join("state/blobs/1"), b"x").unwrap(),
-        &["/state/blobs", "1 side files"],
+        &["/state/blobs", "1 side files", "never synced"],
     ),
     (
         "node-identity-damaged",
@@ -246,8 +258,8 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "index-of-sled",
         Left::Stopped,
-        |folder| damage_index(&folder.join("log")),
-        &["/log/snap.", "does not read", "move the file away"],
+        |folder| damage_index(&folder.join("state")),
+        &["/state/snap.", "does not read", "move the file away"],
     ),
 ];
 
@@ -282,17 +294,13 @@ pub(super) const MENDED: &[Case] = &[
         "half-written-index-of-sled",
         Left::Killed,
         |folder| {
-            for database in ["log", "state"] {
-                let path = folder
-                    .join(database)
-                    .join("snap.00000000FFFFFFFF.generating");
-                fs::write(path, b"half an ind").unwrap();
-            }
+            let path = folder.join("state/snap.00000000FFFFFFFF.generating");
+            fs::write(path, b"half an ind").unwrap();
         },
         &[
             " INFO ",
             "half-written index",
-            "/log/snap.00000000FFFFFFFF.generating",
+            "/state/snap.00000000FFFFFFFF.generating",
         ],
     ),
 ];

@@ -1,10 +1,10 @@
-//! One group over memory and over sled: what is acknowledged is there, what fails is seen, nothing
+//! One group in memory and on disk: what is acknowledged is there, what fails is seen, nothing
 //! runs ahead.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_storage::{CrashPoint, Engine, Fault, Put, SledEngine, SledOptions};
+use journey_storage::{CrashPoint, Engine, Fault, Put, WalEngine, WalOptions};
 use parking_lot::Mutex;
 
 use crate::limits::{ENTRY_SIZE_BYTES_MAX, LOG_VALUE_SIZE_BYTES_MAX};
@@ -26,21 +26,15 @@ fn applied_index(outcome: &ProposeOutcome) -> u64 {
     *index
 }
 
-fn sled(path: &std::path::Path) -> Arc<dyn Engine> {
-    let options = SledOptions {
-        path: path.to_owned(),
-        segment_size_bytes: journey_storage::limits::LOG_SEGMENT_SIZE_BYTES,
-        value_size_bytes_max: journey_storage::limits::LOG_VALUE_SIZE_BYTES_MAX,
-        cache_capacity_bytes: 16 * 1_024 * 1_024,
-    };
-    Arc::new(SledEngine::open(options).unwrap())
+fn wal(path: &std::path::Path) -> Arc<dyn Engine> {
+    Arc::new(WalEngine::open(WalOptions::of_log(path.to_owned())).unwrap())
 }
 
 #[tokio::test]
-async fn restart_on_sled_replays_from_the_floor_and_nothing_else() {
+async fn restart_on_disk_replays_from_the_floor_and_nothing_else() {
     let folder = tempfile::tempdir().unwrap();
     let machine = TestMachine::default();
-    let engine = sled(folder.path());
+    let engine = wal(folder.path());
     let (consensus, _) = consensus_on(engine);
     let group = consensus
         .start_group(GROUP, REPLICA, Box::new(machine.clone()))
@@ -65,7 +59,7 @@ async fn restart_on_sled_replays_from_the_floor_and_nothing_else() {
     consensus.shutdown().await;
 
     let again = machine.restarted();
-    let (consensus, _) = consensus_on(sled(folder.path()));
+    let (consensus, _) = consensus_on(wal(folder.path()));
     let group = consensus
         .start_group(GROUP, REPLICA, Box::new(again.clone()))
         .await
@@ -88,7 +82,7 @@ async fn restart_on_sled_replays_from_the_floor_and_nothing_else() {
     assert_eq!(group.applied_index(), *history.last().unwrap());
     consensus.shutdown().await;
     // Long entries must not have gone to side files, which are never synced.
-    sled(folder.path()).verify().unwrap();
+    wal(folder.path()).verify().unwrap();
 }
 
 #[tokio::test]

@@ -142,12 +142,12 @@ impl Committer {
         self.writes.blocking_recv()
     }
 
-    fn commit(&self, batch: Vec<Rows>) {
+    fn commit(&self, mut batch: Vec<Rows>) {
         if batch.is_empty() {
             return;
         }
         let failed = self.failure.borrow().clone();
-        let outcome = failed.map_or_else(|| self.write_guarded(&batch), Err);
+        let outcome = failed.map_or_else(|| self.write_guarded(&mut batch), Err);
         if let Err(reason) = &outcome {
             self.fail(reason);
         }
@@ -168,7 +168,7 @@ impl Committer {
 
     /// Writes and syncs; a panic inside the engine is a failure like any other, since its state is
     /// unknown then.
-    fn write_guarded(&self, batch: &[Rows]) -> Result<(), Arc<str>> {
+    fn write_guarded(&self, batch: &mut [Rows]) -> Result<(), Arc<str>> {
         let written = std::panic::catch_unwind(AssertUnwindSafe(|| self.write(batch)));
         match written {
             Ok(Ok(())) => Ok(()),
@@ -177,15 +177,16 @@ impl Committer {
         }
     }
 
-    fn write(&self, batch: &[Rows]) -> Result<(), StorageError> {
+    fn write(&self, batch: &mut [Rows]) -> Result<(), StorageError> {
         let begun = Instant::now();
         self.counters
             .n_flushes_begun
             .fetch_add(1, Ordering::Relaxed);
-        for rows in batch {
-            if !rows.puts.is_empty() {
-                self.tree.put_ordered(&rows.puts)?;
-            }
+        // In one call, which is one write of the file.
+        let puts = batch.iter_mut().flat_map(|rows| rows.puts.drain(..));
+        let puts: Vec<Put> = puts.collect();
+        if !puts.is_empty() {
+            self.tree.put_ordered(&puts)?;
         }
         self.engine.flush_durable()?;
         self.counters.n_flushes.fetch_add(1, Ordering::Relaxed);

@@ -1,7 +1,10 @@
 //! The data folder: layout, format, lock.
 
+use std::ops::Bound::Unbounded;
+
 use super::*;
 use crate::engine::Put;
+use crate::limits::LOG_VALUE_SIZE_BYTES_MAX;
 
 fn options(path: &Path) -> DataFolderOptions {
     DataFolderOptions {
@@ -13,6 +16,15 @@ fn options(path: &Path) -> DataFolderOptions {
 
 fn open(path: &Path) -> Result<DataFolder, StorageError> {
     DataFolder::open(options(path))
+}
+
+/// Gives a folder the log and the name of an earlier format.
+fn make_earlier(folder: &Path, format: u32, rows: &[Put]) {
+    fs::remove_dir_all(folder.join(LOG)).unwrap();
+    let log = sled_log::open(&folder.join(LOG), 8 << 20).unwrap();
+    log.tree("raft").unwrap().put_ordered(rows).unwrap();
+    log.flush_durable().unwrap();
+    fs::write(folder.join(FORMAT), format!("{FORMAT_PREFIX}{format}\n")).unwrap();
 }
 
 #[test]
@@ -37,7 +49,7 @@ fn folder_is_made_with_those_above_it_and_keeps_what_is_flushed() {
     data.verify().unwrap();
     drop(data);
     let format = fs::read_to_string(path.join("FORMAT")).unwrap();
-    assert_eq!(format, "journeyd data format 3\n");
+    assert_eq!(format, "journeyd data format 4\n");
     let data = open(&path).unwrap();
     assert_eq!(data.log().tree_names(), ["raft"]);
     assert_eq!(data.state().tree_names(), ["p1"]);
@@ -65,9 +77,9 @@ fn second_opening_is_told_that_the_folder_is_in_use() {
 #[test]
 fn later_format_is_refused_by_name() {
     let folder = tempfile::tempdir().unwrap();
-    fs::write(folder.path().join("FORMAT"), "journeyd data format 4\n").unwrap();
+    fs::write(folder.path().join("FORMAT"), "journeyd data format 5\n").unwrap();
     let message = open(folder.path()).unwrap_err().to_string();
-    let expected = "has data format 4, and this release reads up to 3; start the release that wrote it, or a later one";
+    let expected = "has data format 5, and this release reads up to 4; start the release that wrote it, or a later one";
     assert!(message.ends_with(expected), "{message}");
     assert!(!folder.path().join(LOG).exists());
 }
@@ -109,12 +121,12 @@ fn path_that_is_a_file_is_an_error_that_names_it() {
 
 #[test]
 fn folder_that_lost_a_database_is_refused_rather_than_founded_anew() {
-    for name in [LOG, STATE] {
+    for (name, file) in [(LOG, "wal/synced"), (STATE, "db")] {
         let folder = tempfile::tempdir().unwrap();
         drop(open(folder.path()).unwrap());
         fs::remove_dir_all(folder.path().join(name)).unwrap();
         let message = open(folder.path()).unwrap_err().to_string();
-        let expected = format!("says that data was written, and {name}/db is missing");
+        let expected = format!("says that data was written, and {name}/{file} is missing");
         assert!(message.contains(&expected), "{message}");
         assert!(!folder.path().join(name).exists());
     }
@@ -134,7 +146,7 @@ fn crash_while_the_databases_are_made_does_not_block_the_folder() {
 #[test]
 fn folder_of_an_earlier_format_knows_what_is_to_be_sealed_and_moved() {
     const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
-    for earlier in 1..FORMAT_VERSION {
+    for earlier in 1..HASHED_SINCE {
         let folder = tempfile::tempdir().unwrap();
         let (keys, format) = (folder.path().join(KEYS), folder.path().join(FORMAT));
         let data = open(folder.path()).unwrap();
@@ -144,7 +156,7 @@ fn folder_of_an_earlier_format_knows_what_is_to_be_sealed_and_moved() {
         fs::remove_file(&keys).unwrap();
         let message = open(folder.path()).unwrap_err().to_string();
         assert!(message.contains("and KEYS is missing"), "{message}");
-        fs::write(&format, format!("journeyd data format {earlier}\n")).unwrap();
+        make_earlier(folder.path(), earlier, &[]);
         if earlier >= SEALED_SINCE {
             assert!(open(folder.path()).is_err(), "its keys are gone");
             fs::write(&keys, made).unwrap();
@@ -154,7 +166,7 @@ fn folder_of_an_earlier_format_knows_what_is_to_be_sealed_and_moved() {
             assert!(data.sealing_pass(CLUSTER_KEY).is_some() && keys.exists());
             assert_eq!(
                 fs::read_to_string(&format).unwrap(),
-                "journeyd data format 3\n"
+                "journeyd data format 4\n"
             );
         }
         let data = open(folder.path()).unwrap();
@@ -162,4 +174,54 @@ fn folder_of_an_earlier_format_knows_what_is_to_be_sealed_and_moved() {
         while pass.step().unwrap() {}
         assert!(data.sealing_pass(CLUSTER_KEY).is_none());
     }
+}
+
+#[test]
+fn log_in_sled_is_taken_over_whole_wherever_an_earlier_try_was_cut_off() {
+    let row = |number: u8| Put::set([number], vec![number; usize::from(number) * 200]);
+    let rows: Vec<Put> = (0..=u8::MAX).map(row).collect();
+    let cuts: [fn(&Path); 4] = [
+        |_| {},
+        // In the copy; the earlier release has run since, and has purged this row.
+        |folder| {
+            let wal = WalEngine::open(WalOptions::of_log(folder.join(WAL))).unwrap();
+            let purged = Put::set("purged", "since");
+            wal.tree("raft").unwrap().put_ordered(&[purged]).unwrap();
+            wal.flush_durable().unwrap();
+        },
+        // Behind the change of the format, with all of sled's files left or only some.
+        copy_and_name,
+        |folder| {
+            copy_and_name(folder);
+            fs::remove_file(folder.join("log/db")).unwrap();
+        },
+    ];
+    for cut in cuts {
+        let folder = tempfile::tempdir().unwrap();
+        drop(open(folder.path()).unwrap());
+        make_earlier(folder.path(), 3, &rows);
+        fs::create_dir(folder.path().join("log/lost+found")).unwrap();
+        cut(folder.path());
+        for _ in 0..2 {
+            let data = open(folder.path()).unwrap();
+            let tree = data.log().tree("raft").unwrap();
+            let found = tree.range(Unbounded, Unbounded, 999).unwrap().into_iter();
+            assert!(
+                found
+                    .map(|(key, value)| Put::set(key, value))
+                    .eq(rows.clone())
+            );
+            assert!(data.sealing_pass(ClusterKey::new([7; 16])).is_none());
+        }
+        let left = fs::read_dir(folder.path().join(LOG)).unwrap();
+        let mut left: Vec<_> = left.map(|entry| entry.unwrap().file_name()).collect();
+        left.sort();
+        assert_eq!(left, ["lost+found", "wal"]);
+    }
+}
+
+fn copy_and_name(folder: &Path) {
+    sled_log::copy(&folder.join(LOG), &folder.join(WAL), 8 << 20).unwrap();
+    begin_format(folder).unwrap();
+    finish_format(folder).unwrap();
 }

@@ -8,10 +8,10 @@ use parking_lot::Mutex;
 
 use super::barrier::Barrier;
 use super::contained::contained;
-use super::witness::Witness;
 use crate::engine::Put;
 use crate::error::StorageError;
 use crate::files::io_error;
+use crate::witness::Witness;
 
 /// The fields are dropped in this order, so that the lock goes last.
 pub(super) struct Database {
@@ -22,7 +22,7 @@ pub(super) struct Database {
     pub(super) value_size_bytes_max: usize,
     barrier: Mutex<Barrier>,
     /// sled's log position up to which everything has been fsynced.
-    pub(super) synced_lsn: AtomicI64,
+    synced_lsn: AtomicI64,
     flush_failed: AtomicBool,
     witness: Mutex<Witness>,
     _lock: File,

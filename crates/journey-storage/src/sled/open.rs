@@ -7,10 +7,10 @@ use super::SledOptions;
 use super::contained::contained_open;
 use super::database::{Database, Opened, written_lsn};
 use super::scrub::{Known, scrub};
-use super::witness::Witness;
 use crate::error::StorageError;
 use crate::files::{create_folder, io_error, lock_folder, poll_lock, sync_folder};
 use crate::limits::leaf_fits;
+use crate::witness::Witness;
 
 /// Opens the database in the options' folder, alone.
 pub(super) fn open(options: SledOptions) -> Result<Database, StorageError> {

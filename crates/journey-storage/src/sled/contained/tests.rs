@@ -26,7 +26,7 @@ fn sled_writes_on_threads_of_that_name() {
     let folder = tempfile::tempdir().unwrap();
     let engine = SledEngine::open(SledOptions {
         path: folder.path().to_owned(),
-        segment_size_bytes: crate::limits::LOG_SEGMENT_SIZE_BYTES,
+        segment_size_bytes: crate::limits::STATE_SEGMENT_SIZE_BYTES,
         value_size_bytes_max: crate::limits::LOG_VALUE_SIZE_BYTES_MAX,
         cache_capacity_bytes: 16 * 1_024 * 1_024,
     })

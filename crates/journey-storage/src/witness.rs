@@ -21,7 +21,7 @@ const SLOT_SIZE_BYTES: usize = 8 + 4;
 
 /// The file, and what it says.
 #[derive(Debug)]
-pub(super) struct Witness {
+pub(crate) struct Witness {
     file: File,
     path: PathBuf,
     synced_lsn: Option<i64>,
@@ -30,7 +30,7 @@ pub(super) struct Witness {
 
 impl Witness {
     /// Opens the file of a database's folder, or makes it.
-    pub(super) fn open(folder: &Path) -> Result<Self, StorageError> {
+    pub(crate) fn open(folder: &Path) -> Result<Self, StorageError> {
         let path = folder.join(FILE_NAME);
         let file = OpenOptions::new()
             .read(true)
@@ -52,12 +52,12 @@ impl Witness {
     }
 
     /// The highest position that was noted; `None` when nothing was.
-    pub(super) const fn synced_lsn(&self) -> Option<i64> {
+    pub(crate) const fn synced_lsn(&self) -> Option<i64> {
         self.synced_lsn
     }
 
     /// Notes that everything up to the position is on disk.
-    pub(super) fn note(&mut self, lsn: i64) -> Result<(), StorageError> {
+    pub(crate) fn note(&mut self, lsn: i64) -> Result<(), StorageError> {
         if self.synced_lsn.is_some_and(|noted| noted >= lsn) {
             return Ok(());
         }

@@ -4,17 +4,28 @@ use std::env;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::sync::Arc;
 
-use super::open;
+use super::{KIND, Kind};
+use crate::Engine;
 use crate::conformance::crash;
+use crate::limits::STATE_SEGMENT_SIZE_BYTES;
 
-const CHILD: &str = "sled::tests::killed::writes_rounds_until_killed";
+const CHILD: &str = "crash_tests::killed::writes_rounds_until_killed";
 const FOLDER: &str = "JOURNEY_STORAGE_CRASH_FOLDER";
 const ACKNOWLEDGED: &str = "JOURNEY_STORAGE_CRASH_ACKNOWLEDGED";
 /// A child ends by itself after so many rounds, should the one that kills it have died.
 const CHILD_ROUNDS_MAX: u64 = 2_000;
 const OPENING: &str = "crash child opens the database";
 const ROUND: &str = "crash child acknowledges round ";
+
+fn open(kind: Kind, folder: &Path) -> Arc<dyn Engine> {
+    match kind {
+        Kind::Sled => kind.open(folder, STATE_SEGMENT_SIZE_BYTES),
+        // About a round each, so that the cleaner is at work when the kill comes.
+        Kind::Wal => kind.open(folder, 32 * 1024),
+    }
+}
 
 /// The child's side; run as an ordinary test it does ten rounds and lives.
 #[test]
@@ -31,24 +42,25 @@ fn writes_rounds_until_killed() {
         None => Box::new(std::io::sink()),
     };
     writeln!(out, "{OPENING}").unwrap();
-    let engine = open(Path::new(&folder)).unwrap();
-    crash::check_survivor(&engine, acknowledged).unwrap();
+    let engine = open(Kind::told(), Path::new(&folder));
+    crash::check_survivor(&*engine, acknowledged).unwrap();
     for round in acknowledged + 1..=acknowledged + n_rounds {
-        crash::write_round(&engine, round).unwrap();
+        crash::write_round(&*engine, round).unwrap();
         writeln!(out, "{ROUND}{round}").unwrap();
     }
     assert_eq!(
-        crash::check_survivor(&engine, acknowledged + n_rounds).unwrap(),
+        crash::check_survivor(&*engine, acknowledged + n_rounds).unwrap(),
         acknowledged + n_rounds
     );
 }
 
 /// Starts a child, kills it after it has printed so many lines, and gives the last round that it
 /// acknowledged.
-fn kill_after(folder: &Path, n_lines: usize, acknowledged: u64) -> u64 {
+fn kill_after((kind, folder): (Kind, &Path), n_lines: usize, acknowledged: u64) -> u64 {
     let mut child = Command::new(env::current_exe().unwrap())
         .args([CHILD, "--exact", "--nocapture", "--test-threads=1"])
         .env(FOLDER, folder)
+        .env(KIND, kind.word())
         .env(ACKNOWLEDGED, acknowledged.to_string())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -86,7 +98,16 @@ fn kill_after(folder: &Path, n_lines: usize, acknowledged: u64) -> u64 {
 }
 
 #[test]
-fn killed_process_leaves_every_acknowledged_round() {
+fn killed_process_leaves_every_acknowledged_round_in_sled() {
+    kill_often(Kind::Sled);
+}
+
+#[test]
+fn killed_process_leaves_every_acknowledged_round_in_the_wal() {
+    kill_often(Kind::Wal);
+}
+
+fn kill_often(kind: Kind) {
     let n_kills = if env::var_os("RUN_SLOW_TESTS").is_some() {
         200
     } else {
@@ -97,10 +118,10 @@ fn killed_process_leaves_every_acknowledged_round() {
     for kill in 0..n_kills {
         // 1 is while it opens, above that after some round; multiples of 7 spread the rest.
         let n_lines = [1, 2, 1 + kill * 7 % 40][kill % 3];
-        acknowledged = kill_after(folder.path(), n_lines, acknowledged);
+        acknowledged = kill_after((kind, folder.path()), n_lines, acknowledged);
         if kill % 2 == 0 {
-            let engine = open(folder.path()).unwrap();
-            crash::check_survivor(&engine, acknowledged).unwrap();
+            let engine = open(kind, folder.path());
+            crash::check_survivor(&*engine, acknowledged).unwrap();
         }
     }
     // Two thirds of them come after at least one round.

@@ -1,4 +1,4 @@
-//! Cuts the power of a real sled database, by replaying its recorded writes.
+//! Cuts the power of a real database, by replaying its recorded writes.
 //!
 //! A child process writes and acknowledges rounds while a preloaded library records what reaches
 //! the data file. For a cut somewhere in the recording, everything before the last fsync is kept,
@@ -10,21 +10,36 @@ use std::fs;
 use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::sync::atomic::Ordering;
+use std::sync::Arc;
 
-use super::super::witness::Witness;
-use super::open_with_segments;
+use super::{KIND, Kind};
+use crate::Engine;
 use crate::conformance::crash;
+use crate::witness::Witness;
 
-const CHILD: &str = "sled::tests::power_cut::writes_rounds_for_the_recorder";
+const CHILD: &str = "crash_tests::power_cut::writes_rounds_for_the_recorder";
 const DATA_FILE: &str = "RECORDER_DATA_FILE";
-/// The smallest that is safe, so that many are written, freed and used again.
-const SEGMENT_SIZE_BYTES: usize = 2 * 1024 * 1024;
 /// Enough rounds to use segments again, and so few flushes that several segments are written
 /// between two.
 const N_ROUNDS: u64 = 600;
 const ROUNDS_PER_FLUSH: u64 = 150;
 const ACKNOWLEDGED: &str = "recorded child acknowledges round ";
+
+fn open(kind: Kind, folder: &Path) -> Arc<dyn Engine> {
+    match kind {
+        // The smallest segments that are safe, so that many are written, freed and used again.
+        Kind::Sled => kind.open(folder, 2 * 1024 * 1024),
+        // One file is recorded.
+        Kind::Wal => kind.open(folder, usize::MAX >> 8),
+    }
+}
+
+const fn data_file(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Sled => "db",
+        Kind::Wal => "0000000000000000.wal",
+    }
+}
 
 /// The child's side; run as an ordinary test it writes one flush's worth of rounds in a folder of
 /// its own.
@@ -40,18 +55,18 @@ fn writes_rounds_for_the_recorder() {
     let folder = told
         .as_deref()
         .map_or(own.path(), |file| Path::new(file).parent().unwrap());
-    let engine = open_with_segments(folder, SEGMENT_SIZE_BYTES).unwrap();
-    for round in 1..=n_rounds {
-        crash::write_unflushed_round(&engine, round).unwrap();
+    let engine = open(Kind::told(), folder);
+    for round in crash::check_survivor(&*engine, 0).unwrap() + 1..=n_rounds {
+        crash::write_unflushed_round(&*engine, round).unwrap();
         if round % ROUNDS_PER_FLUSH == 0 {
-            crate::Engine::flush_durable(&engine).unwrap();
+            engine.flush_durable().unwrap();
             if told.is_some() {
-                let lsn = engine.database.synced_lsn.load(Ordering::Acquire);
+                let lsn = Witness::open(folder).unwrap().synced_lsn().unwrap();
                 writeln!(std::io::stdout(), "{ACKNOWLEDGED}{round} synced to {lsn}").unwrap();
             }
         }
     }
-    assert_eq!(crash::check_survivor(&engine, n_rounds).unwrap(), n_rounds);
+    assert_eq!(crash::check_survivor(&*engine, n_rounds).unwrap(), n_rounds);
 }
 
 enum Record<'a> {
@@ -96,7 +111,7 @@ impl Record<'_> {
         }
     }
 
-    /// A round, and the position in sled's log up to which it was synced.
+    /// A round, and the position in the engine's log up to which it was synced.
     fn acknowledged(&self) -> Option<(u64, i64)> {
         let Self::Printed(bytes) = self else {
             return None;
@@ -177,7 +192,7 @@ fn xorshift(mut state: u64) -> u64 {
 }
 
 /// Runs the child under the recorder, or says why that cannot be.
-fn record(folder: &Path) -> Result<Vec<u8>, String> {
+fn record(kind: Kind, folder: &Path) -> Result<Vec<u8>, String> {
     let (library, source) = (folder.join("recorder.so"), folder.join("recorder.c"));
     fs::write(&source, include_str!("power_cut/recorder.c")).unwrap();
     let compiled = Command::new("cc")
@@ -195,7 +210,8 @@ fn record(folder: &Path) -> Result<Vec<u8>, String> {
     let ran = Command::new(env::current_exe().unwrap())
         .args([CHILD, "--exact", "--nocapture", "--test-threads=1"])
         .env("LD_PRELOAD", &library)
-        .env(DATA_FILE, folder.join("database").join("db"))
+        .env(DATA_FILE, folder.join("database").join(data_file(kind)))
+        .env(KIND, kind.word())
         .env("RECORDER_RECORDING", &recording)
         .stdin(Stdio::null())
         .output()
@@ -219,19 +235,33 @@ fn copy_files(from: &Path, to: &Path) {
 }
 
 /// Opens what a cut leaves: everything that was acknowledged is there.
-fn expect_survivor(disk: &Disk<'_>, (database, left): (&Path, &Path), kept: Kept, seed: u64) {
+fn expect_survivor(
+    disk: &Disk<'_>,
+    (kind, database, left): (Kind, &Path, &Path),
+    kept: Kept,
+    seed: u64,
+) {
     copy_files(database, left);
-    fs::write(left.join("db"), disk.cut(kept, seed)).unwrap();
+    fs::write(left.join(data_file(kind)), disk.cut(kept, seed)).unwrap();
     fs::remove_file(left.join("synced")).unwrap();
     Witness::open(left).unwrap().note(disk.synced_lsn).unwrap();
-    let engine = open_with_segments(left, SEGMENT_SIZE_BYTES).unwrap();
-    crash::check_survivor(&engine, disk.acknowledged).unwrap();
+    let engine = open(kind, left);
+    crash::check_survivor(&*engine, disk.acknowledged).unwrap();
     drop(engine);
     fs::remove_dir_all(left).unwrap();
 }
 
 #[test]
-fn power_cut_leaves_every_acknowledged_round() {
+fn power_cut_leaves_every_acknowledged_round_in_sled() {
+    cut_often(Kind::Sled);
+}
+
+#[test]
+fn power_cut_leaves_every_acknowledged_round_in_the_wal() {
+    cut_often(Kind::Wal);
+}
+
+fn cut_often(kind: Kind) {
     // Places of the recording, and how many kinds of cuts at each.
     let (n_places, n_kinds) = if env::var_os("RUN_SLOW_TESTS").is_some() {
         (700, 3)
@@ -243,14 +273,14 @@ fn power_cut_leaves_every_acknowledged_round() {
     // What the child finds, so that it starts as nodes do: with sled's index of what an earlier
     // process wrote.
     let database = folder.join("database");
-    let engine = open_with_segments(&database, SEGMENT_SIZE_BYTES).unwrap();
-    (1..=40).for_each(|round| crash::write_round(&engine, round).unwrap());
+    let engine = open(kind, &database);
+    (1..=40).for_each(|round| crash::write_round(&*engine, round).unwrap());
     drop(engine);
     let mut disk = Disk {
-        synced: fs::read(database.join("db")).unwrap(),
+        synced: fs::read(database.join(data_file(kind))).unwrap(),
         ..Disk::default()
     };
-    let recording = match record(&folder) {
+    let recording = match record(kind, &folder) {
         Ok(recording) => recording,
         Err(reason) => return println!("skipped: {reason}"),
     };
@@ -270,7 +300,7 @@ fn power_cut_leaves_every_acknowledged_round() {
             let kept = [Kept::Half, Kept::Overwrites, Kept::Nothing][(number / step + turn) % 3];
             // Shown when it panics.
             println!("cut {seed} after record {number}, {kept:?} kept");
-            expect_survivor(&disk, (&database, &folder.join("left")), kept, seed);
+            expect_survivor(&disk, (kind, &database, &folder.join("left")), kept, seed);
         }
     }
     println!("{seed} cuts");

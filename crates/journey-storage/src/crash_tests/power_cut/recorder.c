@@ -1,4 +1,4 @@
-/* Preloaded into a process that writes a sled database: records every write, truncation and sync of its data file, and
+/* Preloaded into a process that writes a database: records every write, truncation and sync of its data file, and
  * what the process prints, in order. Syncs are recorded and not made: the process is not the one that loses power.
  *
  * Record: three little-endian u64 (kind, a, b), then b bytes of data for kinds 1 and 4.

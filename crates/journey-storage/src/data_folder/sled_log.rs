@@ -1,0 +1,76 @@
+//! Moves the Raft log out of the sled database in which earlier formats kept it.
+//!
+//! ```text
+//!   copy to log/wal ─► flush ─► FORMAT names the new format ─► sled's files go
+//! ```
+//!
+//! Until `FORMAT` changes the copy counts for nothing and is begun anew, so a crash may come at any
+//! moment.
+
+use std::fs;
+use std::io;
+use std::ops::Bound;
+use std::path::Path;
+
+use crate::engine::{Engine as _, Put};
+use crate::error::StorageError;
+use crate::files::io_error;
+use crate::limits::{LOG_VALUE_SIZE_BYTES_MAX, SLED_LOG_SEGMENT_SIZE_BYTES};
+use crate::scan::Scan;
+use crate::sled::{SledEngine, SledOptions};
+use crate::wal::{WalEngine, WalOptions};
+
+/// What lies in a database's folder beside its indexes, which begin with `snap.`.
+const FILES: [&str; 5] = ["db", "conf", "blobs", "synced", "LOCK"];
+
+/// Makes a write-ahead log that holds, durably, what the database holds.
+pub(super) fn copy(database: &Path, wal: &Path, cache_bytes: u64) -> Result<(), StorageError> {
+    let from = open(database, cache_bytes)?;
+    remove_whole(wal)?;
+    tracing::info!(log = %database.display(), "copying the log into the files of this release");
+    let to = WalEngine::open(WalOptions::of_log(wal.to_owned()))?;
+    for name in from.tree_names() {
+        let (from, to) = (from.tree(&name)?, to.tree(&name)?);
+        for row in Scan::new(from.as_ref(), Bound::Unbounded, Bound::Unbounded) {
+            let (key, value) = row?;
+            to.put_ordered(&[Put::set(key, value)])?;
+        }
+    }
+    to.flush_durable()
+}
+
+/// Removes what is left of the database, and nothing else of its folder.
+pub(super) fn remove(database: &Path) -> Result<(), StorageError> {
+    for entry in fs::read_dir(database).map_err(io_error("listing", database))? {
+        let entry = entry.map_err(io_error("listing", database))?;
+        let name = entry.file_name();
+        let name = name.to_string_lossy();
+        if FILES.contains(&&*name) || name.starts_with("snap.") {
+            remove_whole(&entry.path())?;
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn open(database: &Path, cache_capacity_bytes: u64) -> Result<SledEngine, StorageError> {
+    SledEngine::open(SledOptions {
+        path: database.to_owned(),
+        segment_size_bytes: SLED_LOG_SEGMENT_SIZE_BYTES,
+        value_size_bytes_max: LOG_VALUE_SIZE_BYTES_MAX,
+        cache_capacity_bytes,
+    })
+}
+
+/// Removes a file or a folder, if it is there.
+fn remove_whole(path: &Path) -> Result<(), StorageError> {
+    let removed = match path.is_dir() {
+        true => fs::remove_dir_all(path),
+        false => fs::remove_file(path),
+    };
+    match removed {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => {
+            Err(io_error("removing", path)(error))
+        }
+        Ok(()) | Err(_) => Ok(()),
+    }
+}

@@ -1,0 +1,62 @@
+//! Reads a write-ahead log from its first frame to its last, and tells what a crash leaves from
+//! damage. Nothing is changed before all of it was looked at.
+
+use super::WalOptions;
+use super::contents::Contents;
+use super::segment::{self, Segment};
+use super::store::Store;
+use super::writer::Writer;
+use crate::error::StorageError;
+use crate::files::{create_folder, lock_folder};
+use crate::witness::Witness;
+
+pub(super) fn open(options: WalOptions) -> Result<Store, StorageError> {
+    let folder = &options.path;
+    create_folder(folder)?;
+    let lock = lock_folder(folder)?;
+    let witness = Witness::open(folder)?;
+    let synced = witness.synced_lsn().map_or(0, i64::cast_unsigned);
+    let starts = segment::list(folder)?;
+    let missing = |start| StorageError::MissingFile {
+        path: segment::path(folder, start),
+    };
+    let (mut contents, mut segment) = (Contents::default(), Segment::default());
+    for (number, start) in starts.iter().enumerate() {
+        segment.load(folder, *start)?;
+        contents.enter_segment(*start);
+        while let Some((frame, end)) = segment.next_frame()? {
+            contents.take(frame, end);
+        }
+        let (end, next) = (contents.end(), starts.get(number + 1).copied());
+        if next.map_or(end >= synced, |next| end == next) {
+            continue;
+        }
+        // A segment is followed by another only when it is full.
+        let is_whole = end - start >= options.segment_size_bytes && !segment.has_torn_tail();
+        if is_whole && next.is_none_or(|next| end < next) {
+            return Err(missing(end));
+        }
+        let written = next.unwrap_or(synced) - start;
+        let reason = format!("it was written and synced up to byte {written}");
+        return Err(segment.damaged(reason));
+    }
+    if starts
+        .first()
+        .map_or(synced > 0, |first| *first > contents.begins_at())
+    {
+        return Err(missing(contents.begins_at()));
+    }
+    let last = starts.last().copied().unwrap_or(0);
+    if segment.has_torn_tail() {
+        tracing::info!(
+            file = %segment::path(folder, last).display(),
+            offset = contents.end() - last,
+            "dropped a torn tail of the log: a crash cut its writing off before it was acknowledged"
+        );
+    }
+    if starts.is_empty() {
+        contents.enter_segment(0);
+    }
+    let writer = Writer::open(folder, last, contents.end())?;
+    Ok(Store::new(options, (witness, lock), writer, contents))
+}

@@ -1,0 +1,81 @@
+//! The files of a write-ahead log: their names, and their frames one after the other.
+
+use std::fs::{self, File};
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+use super::frame::{self, Frame};
+use crate::error::StorageError;
+use crate::files::io_error;
+
+const SUFFIX: &str = ".wal";
+
+/// The file of the segment that begins at that position.
+pub(super) fn path(folder: &Path, start: u64) -> PathBuf {
+    folder.join(format!("{start:016x}{SUFFIX}"))
+}
+
+/// Where the segments of a folder begin, in order. Other files are nobody's business here.
+pub(super) fn list(folder: &Path) -> Result<Vec<u64>, StorageError> {
+    let mut starts = Vec::new();
+    for entry in fs::read_dir(folder).map_err(io_error("listing", folder))? {
+        let found = entry.map_err(io_error("listing", folder))?.path();
+        let name = found.file_name().and_then(|name| name.to_str());
+        let start = name.and_then(|name| u64::from_str_radix(name.strip_suffix(SUFFIX)?, 16).ok());
+        starts.extend(start.filter(|start| path(folder, *start) == found));
+    }
+    starts.sort_unstable();
+    Ok(starts)
+}
+
+/// A segment in memory. One is used for several files in turn, so that its memory is.
+#[derive(Debug, Default)]
+pub(super) struct Segment {
+    path: PathBuf,
+    start: u64,
+    bytes: Vec<u8>,
+    /// Behind the frames that were given.
+    offset: usize,
+}
+
+impl Segment {
+    /// Becomes the one that begins at that position.
+    pub(super) fn load(&mut self, folder: &Path, start: u64) -> Result<(), StorageError> {
+        (self.path, self.start, self.offset) = (path(folder, start), start, 0);
+        self.bytes.clear();
+        let read = File::open(&self.path).and_then(|mut file| file.read_to_end(&mut self.bytes));
+        read.map(drop).map_err(io_error("reading", &self.path))
+    }
+
+    /// The next frame and where it ends; `None` where no whole one follows.
+    pub(super) fn next_frame(&mut self) -> Result<Option<(Frame<'_>, u64)>, StorageError> {
+        let position = self.position();
+        let Some(whole) = frame::whole(&self.bytes[self.offset..], position) else {
+            return Ok(None);
+        };
+        let Some(frame) = frame::read(whole, position) else {
+            return Err(self.damaged("a frame is of no known form".to_owned()));
+        };
+        self.offset += whole.len();
+        Ok(Some((frame, position + whole.len() as u64)))
+    }
+
+    /// Behind the frames that were given.
+    pub(super) const fn position(&self) -> u64 {
+        self.start + self.offset as u64
+    }
+
+    /// Whether more than zeros follows them.
+    pub(super) fn has_torn_tail(&self) -> bool {
+        self.bytes[self.offset..].iter().any(|byte| *byte != 0)
+    }
+
+    /// That it is damaged behind them.
+    pub(super) fn damaged(&self, reason: String) -> StorageError {
+        StorageError::DamagedFile {
+            path: self.path.clone(),
+            offset: self.offset as u64,
+            reason,
+        }
+    }
+}
