@@ -73,17 +73,16 @@ impl Applier {
         let apply = tracing::debug_span!(parent: parent, "apply", partition_id = Empty);
         let _inside = apply.enter();
         self.make_room()?;
-        // Decoded before anything is applied: a floor must never stand inside a call, where
-        // `consensus` does not fit.
-        let ready: Result<Vec<_>, PartitionError> = entries.iter().map(make_ready).collect();
         let mut replica = self.replica.lock();
-        let ready = ready.map_err(|error| replica.halt(error))?;
         apply.record("partition_id", replica.partition().get());
         let mut verdicts = Vec::with_capacity(entries.len());
-        for (committed, ready) in entries.iter().zip(&ready) {
+        for committed in entries {
             let lsn = committed.lsn;
-            tell(lsn, ready);
-            verdicts.push(match ready {
+            // One at a time, so that its facts are still at the processor's hand. One that does not
+            // decode halts the replica: a floor must never stand inside a call.
+            let ready = make_ready(committed).map_err(|error| replica.halt(error))?;
+            tell(lsn, &ready);
+            verdicts.push(match &ready {
                 Ready::OfConsensus => replica.apply(lsn, None, consensus)?,
                 Ready::Decided(decided) => replica.apply_decided(lsn, decided, consensus)?,
                 Ready::Decoded(entry) => replica.apply(lsn, Some(entry), consensus)?,

@@ -121,6 +121,8 @@ pub struct Replica {
     floor: Floor,
     /// The last entry that any row may reflect.
     rows_through: Lsn,
+    /// Nobody who was born behind it has rows: a pass takes only those who had changed when it began.
+    taken_through: Lsn,
     /// As it was when this replica was opened: rows of customers changed up to here may be torn.
     torn_through: Lsn,
     /// As it was when this replica was opened: what of the journal its rows have for sure.
@@ -182,6 +184,7 @@ impl Replica {
             consensus: floor.consensus.clone(),
             floor,
             rows_through,
+            taken_through: rows.read_taken_through()?.unwrap_or(rows_through),
             torn_through: rows_through,
             passed: rows.read_passed()?,
             pass: None,

@@ -204,8 +204,8 @@ impl Replica {
         if self.passed.is_some_and(|it| it.covers(lsn, place.slot)) {
             return Ok(());
         }
-        // Whom this process has just decided to be born it has just looked for in the rows.
-        let is_new = after.is_some() && begins_life(turn) && self.cache.find(&place).is_none();
+        let may_have_rows = lsn <= self.taken_through || !begins_life(turn);
+        let is_new = !may_have_rows && self.cache.find(&place).is_none();
         let idx = if is_new {
             debug_assert!(!matches!(self.rows.head_index(&place), Ok(Some(_))));
             self.keep_unborn(&place)

@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use journey_codec::Control;
 use journey_customer::JourneyCounts;
+use journey_storage::Put;
 use journey_types::Lsn;
 
 use super::archiving::sync_archive;
@@ -66,8 +67,10 @@ enum Work {
     Idle,
     Customers {
         taken: Vec<Taken>,
-        /// To be put down before rows that may reflect entries up to here.
-        rows_through: Option<Lsn>,
+        /// To be put down before their rows: how far these may reach.
+        ahead: Vec<Put>,
+        /// The last entry that they may reflect.
+        rows_through: Lsn,
         torn_through: Lsn,
         /// To be put down behind them.
         passed: Option<Passed>,
@@ -92,10 +95,11 @@ impl Checkpointer {
             Work::Idle => return Ok(CheckpointProgress::Idle),
             Work::Customers {
                 taken,
+                ahead,
                 rows_through,
                 torn_through,
                 passed,
-            } => write_customers(&rows, &taken, (rows_through, passed), torn_through)
+            } => write_customers(&rows, &taken, (ahead, passed), torn_through)
                 .and_then(|written| replica.lock().settle(&taken, &written, rows_through)),
             Work::Floor(pass) => sync_archive(replica)
                 .and_then(|()| write_floor(&rows, &pass))
@@ -155,7 +159,8 @@ impl Replica {
             self.pass = Some(pass);
             return Ok(Work::Customers {
                 taken,
-                rows_through: (self.applied > self.rows_through).then_some(self.applied),
+                ahead: self.marks_ahead(through),
+                rows_through: self.applied,
                 torn_through: self.torn_through,
                 passed,
             });
@@ -165,13 +170,26 @@ impl Replica {
         Ok(Work::Floor(Box::new(pass)))
     }
 
+    /// What is not said yet of how far the rows of a pass that began there reach.
+    fn marks_ahead(&mut self, through: Lsn) -> Vec<Put> {
+        let mut puts = Vec::new();
+        if self.applied > self.rows_through {
+            puts.push(Rows::put_rows_through(self.applied));
+        }
+        if through > self.taken_through {
+            self.taken_through = through;
+            puts.push(Rows::put_taken_through(through));
+        }
+        puts
+    }
+
     fn settle(
         &mut self,
         taken: &[Taken],
         written: &[(Written, usize)],
-        rows_through: Option<Lsn>,
+        rows_through: Lsn,
     ) -> Result<CheckpointProgress, PartitionError> {
-        self.rows_through = self.rows_through.max(rows_through.unwrap_or_default());
+        self.rows_through = self.rows_through.max(rows_through);
         for (taken, (written, _)) in taken.iter().zip(written) {
             self.cache.settle(taken, *written);
             self.file_written_timer(&taken.place, &written.index)?;
@@ -215,11 +233,9 @@ impl Replica {
 fn write_customers(
     rows: &Rows,
     taken: &[Taken],
-    (rows_through, passed): (Option<Lsn>, Option<Passed>),
+    (mut puts, passed): (Vec<Put>, Option<Passed>),
     torn_through: Lsn,
 ) -> Result<Vec<(Written, usize)>, PartitionError> {
-    let mut puts = Vec::new();
-    puts.extend(rows_through.map(Rows::put_rows_through));
     let mut written = Vec::with_capacity(taken.len());
     for customer in taken {
         // What a crash tore belongs to a customer that entries up to there have changed again.

@@ -3,6 +3,7 @@
 //! ```text
 //!   m floor               control and consensus' blob as of the floor           marked with the floor
 //!   m through             how far rows may reflect
+//!   m taken               up to where those were born who may have rows
 //!   m passed              how far the last pass came: see `passed.rs`
 //!   a c <journey> <version>     counts                                          each with its own mark
 //!   s, r, t, o            customers: see `customer.rs`                          each with its own mark
@@ -154,15 +155,29 @@ impl Rows {
 
     /// The last entry that any row may reflect.
     pub(super) fn read_rows_through(&self) -> Result<Lsn, PartitionError> {
-        let row = self.tree.get(&rows_through_key());
-        let row = row.map_err(self.failed("reading how far rows reflect"))?;
-        let Some(row) = row else {
-            return Ok(Lsn::default());
+        Ok(self.read_lsn(&rows_through_key())?.unwrap_or_default())
+    }
+
+    /// The last entry in which a customer may have been born who has rows; `None` where no pass has
+    /// said so.
+    pub(super) fn read_taken_through(&self) -> Result<Option<Lsn>, PartitionError> {
+        self.read_lsn(&taken_through_key())
+    }
+
+    fn read_lsn(&self, key: &[u8]) -> Result<Option<Lsn>, PartitionError> {
+        let row = self.tree.get(key);
+        let Some(row) = row.map_err(self.failed("reading how far rows reflect"))? else {
+            return Ok(None);
         };
         let number = row.as_slice().try_into().map(u64::from_be_bytes);
-        number.map(Lsn::new).map_err(|_| {
+        number.map(|it| Some(Lsn::new(it))).map_err(|_| {
             self.unreadable("rows through")(format!("{} bytes are no index", row.len()))
         })
+    }
+
+    /// To be written before rows of customers born up to there.
+    pub(super) fn put_taken_through(lsn: Lsn) -> Put {
+        Put::set(taken_through_key(), lsn.get().to_be_bytes())
     }
 
     /// To be written before rows that may reflect entries up to there.
@@ -298,6 +313,10 @@ fn counts_key((journey, version): &CountsKey) -> Vec<u8> {
 
 fn floor_key() -> Vec<u8> {
     Table::Control.key().text("floor").finish()
+}
+
+fn taken_through_key() -> Vec<u8> {
+    Table::Control.key().text("taken").finish()
 }
 
 fn rows_through_key() -> Vec<u8> {

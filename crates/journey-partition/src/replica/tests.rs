@@ -17,7 +17,7 @@ use journey_storage::limits::{
 };
 use journey_storage::tables::{outbox_key, timer_key};
 use journey_storage::{
-    CrashPoint, Engine as _, IndexPlace, MemoryEngine, Put, SledEngine, SledOptions,
+    CrashPoint, Engine as _, IndexPlace, MemoryEngine, Put, Scan, SledEngine, SledOptions, Table,
 };
 use journey_types::{EffectKey, Lsn, Sequence, Timestamp, slot_of};
 use proptest::prelude::*;
@@ -458,6 +458,29 @@ fn floor_moves_only_when_a_pass_is_finished() {
         replica.stats().n_dirty > 0,
         "the last turn is in the next pass"
     );
+}
+
+#[test]
+fn restart_looks_for_rows_only_of_those_born_before_a_pass_began() {
+    let mut world = small_world();
+    let began_at = world.replica.lock().applied();
+    world.act(Act::Checkpoint { n_steps: 1 });
+    world.act(Act::Turns { seed: 3 });
+    let mut n_with_rows = 0;
+    for n_writes in 0..20 {
+        let engine = world.engine.survivor(CrashPoint::Writes(n_writes));
+        let replica = world::open(Arc::new(engine), STATE_VALUE_SIZE_BYTES_MAX);
+        let replica = replica.lock();
+        let heads = Table::Customer.key().finish();
+        if Scan::prefix(replica.rows.tree(), &heads).next().is_some() {
+            assert_eq!(replica.taken_through, began_at, "{n_writes} writes");
+            n_with_rows += 1;
+        }
+    }
+    assert!(n_with_rows > 0);
+    world.act(Act::CheckpointUnderLoad { seed: 4 });
+    let replica = world.replica.lock();
+    assert!(replica.taken_through < replica.applied());
 }
 
 #[test]
