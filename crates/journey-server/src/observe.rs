@@ -55,10 +55,14 @@ impl Observe {
                 && id.len() <= REQUEST_ID_SIZE_BYTES_MAX
                 && id.as_bytes().iter().all(is_plain)
         };
-        match given.filter(is_usable) {
+        let mut id = match given.filter(is_usable) {
             Some(id) => id.clone(),
             None => HeaderValue::from(self.n_requests.fetch_add(1, Ordering::Relaxed)),
-        }
+        };
+        // It is no secret. But so it stays out of HTTP/2's table of headers, which would hold little
+        // but ids that never come again, and be searched through for each answer.
+        id.set_sensitive(true);
+        id
     }
 }
 
