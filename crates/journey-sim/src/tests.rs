@@ -2,6 +2,7 @@
 //! can show.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use crate::{Fate, Faults, Flaw, SessionEnd, SimOptions, Summary, simulate};
 
@@ -11,14 +12,27 @@ fn run(options: &SimOptions) -> Summary {
     simulate(options).unwrap_or_else(|violation| panic!("{violation}"))
 }
 
+/// Half of them on each of two threads: no other test of this crate takes nearly as long.
+fn run_all_seeds() -> Vec<Summary> {
+    let half = |seeds: Range<u64>| {
+        let summaries = seeds.map(|seed| run(&SimOptions::of_seed(seed)));
+        summaries.collect::<Vec<_>>()
+    };
+    std::thread::scope(|scope| {
+        let later = scope.spawn(|| half(N_SEEDS / 2..N_SEEDS));
+        let mut summaries = half(0..N_SEEDS / 2);
+        summaries.extend(later.join().expect("a seed is broken, as told above"));
+        summaries
+    })
+}
+
 #[test]
 fn two_hundred_seeds_keep_every_promise_and_every_fault_happens() {
     let mut faults: BTreeMap<&str, u64> = BTreeMap::new();
     let (mut n_accepted, mut n_hand_overs, mut n_timers_fired) = (0, 0, 0);
     let (mut n_enrolled, mut n_work_done) = (0, 0);
     let mut held_back: BTreeMap<String, u64> = BTreeMap::new();
-    for seed in 0..N_SEEDS {
-        let summary = run(&SimOptions::of_seed(seed));
+    for summary in run_all_seeds() {
         for (fault, n) in summary.faults {
             *faults.entry(fault).or_insert(0) += n;
         }

@@ -30,16 +30,27 @@ fn script(seed: u64) -> Vec<u8> {
     bytes.collect()
 }
 
+/// Two tests, so that two cores share the trials.
 #[test]
-fn recovered_log_is_what_was_written_or_is_refused() {
+fn recovered_log_is_what_was_written_or_is_refused_with_even_seeds() {
+    try_every_other_seed(0);
+}
+
+#[test]
+fn recovered_log_is_what_was_written_or_is_refused_with_odd_seeds() {
+    try_every_other_seed(1);
+}
+
+fn try_every_other_seed(first: u64) {
     let is_slow = std::env::var_os("RUN_SLOW_TESTS").is_some();
     let started = now();
     let mut sum = TrialOutcome::default();
     let mut n_trials = 0;
-    while n_trials < TRIALS || is_slow && started.elapsed() < TIME_SLOW {
+    while n_trials < TRIALS / 2 || is_slow && started.elapsed() < TIME_SLOW {
+        let seed = first + 2 * n_trials;
         // Shown when it panics.
-        println!("trial {n_trials}");
-        let outcome = log_trial(&script(n_trials));
+        println!("seed {seed}");
+        let outcome = log_trial(&script(seed));
         sum.n_cuts += outcome.n_cuts;
         sum.n_refused += outcome.n_refused;
         sum.n_harmless += outcome.n_harmless;
