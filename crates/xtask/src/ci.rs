@@ -1,5 +1,6 @@
 //! The whole check, step by step, each announced with the command that repeats it.
 
+use std::ffi::OsString;
 use std::path::Path;
 use std::process::Command;
 
@@ -41,11 +42,21 @@ fn run_package(root: &Path, package: &str, arguments: &[String]) -> anyhow::Resu
 }
 
 pub(crate) fn step(root: &Path, line: &str) -> anyhow::Result<()> {
+    step_with(root, line, &[])
+}
+
+/// A step with these variables in its environment.
+pub(crate) fn step_with(
+    root: &Path,
+    line: &str,
+    environment: &[(&str, OsString)],
+) -> anyhow::Result<()> {
     eprintln!("==> {line}");
     let mut words = line.split_whitespace();
     let program = words.next().context("an empty command line")?;
     let status = Command::new(program)
         .args(words)
+        .envs(environment.iter().cloned())
         .current_dir(root)
         .status()
         .with_context(|| format!("starting `{line}`"))?;

@@ -1,4 +1,4 @@
-//! Every chore of the repository: `cargo xtask ci | tidy | sim | fuzz | package`.
+//! Every chore of the repository: `cargo xtask ci | tidy | sim | fuzz | guided | package`.
 //!
 //! Never part of the product.
 //!
@@ -7,12 +7,14 @@
 //!   tidy = floors, absences, file shapes
 //!   sim  = the deterministic simulator, with a seed or a number of seeds
 //!   fuzz = one target of the fuzzer, for so many seconds
+//!   guided = the node, optimised by what it has done under load
 //!   package = what a node is deployed by: Debian package, container image, manifests; the client libraries
 //! ```
 
 mod absences;
 mod ci;
 mod floors;
+mod guided;
 mod package;
 mod shapes;
 
@@ -47,14 +49,20 @@ enum Chore {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
+    /// Builds `journeyd` and `loadtest` twice, the second time optimised by a profile of the load
+    /// tests, into target/guided. Needs `rustup component add llvm-tools`.
+    Guided,
     /// Builds the release and makes what a node is deployed by in target/package: a Debian package,
     /// a container image and the manifests of Kubernetes; and the libraries for Python and TypeScript.
     Package {
         /// Take `journeyd` and `journeyctl` of this folder instead of building them.
         #[arg(long, value_name = "FOLDER")]
         binaries: Option<PathBuf>,
-        /// Check what lies there already, with the tools that are installed.
+        /// Take the `journeyd` of a profile-guided build, as `guided` makes it.
         #[arg(long, conflicts_with = "binaries")]
+        guided: bool,
+        /// Check what lies there already, with the tools that are installed.
+        #[arg(long, conflicts_with_all = ["binaries", "guided"])]
         check: bool,
     },
 }
@@ -66,7 +74,9 @@ fn main() -> ExitCode {
         Chore::Tidy => tidy(&root()),
         Chore::Sim { arguments } => ci::sim(&root(), &arguments),
         Chore::Fuzz { arguments } => ci::fuzz(&root(), &arguments),
+        Chore::Guided => guided::build(&root()).map(drop),
         Chore::Package { check: true, .. } => package::check(&root()),
+        Chore::Package { guided: true, .. } => package::make_guided(&root()),
         Chore::Package { binaries, .. } => package::make(&root(), binaries),
     };
     match result {

@@ -53,7 +53,7 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
 pub(crate) fn make(root: &Path, binaries: Option<PathBuf>) -> anyhow::Result<()> {
     let binaries = match binaries {
         Some(binaries) => binaries,
-        None => build(root)?,
+        None => build_of(root, "--package journeyd --package journey-cli")?,
     };
     let sources = Sources {
         root,
@@ -74,6 +74,16 @@ pub(crate) fn make(root: &Path, binaries: Option<PathBuf>) -> anyhow::Result<()>
     clients::make(root, &folder)
 }
 
+/// The same with the node of a guided build. No load test runs `journeyctl`, which would be made
+/// small and not quick by their profile.
+pub(crate) fn make_guided(root: &Path) -> anyhow::Result<()> {
+    let binaries = crate::guided::build(root)?;
+    let plain = build_of(root, "--package journey-cli")?;
+    let copied = std::fs::copy(plain.join("journeyctl"), binaries.join("journeyctl"));
+    copied.context("putting journeyctl beside the node")?;
+    make(root, Some(binaries))
+}
+
 fn folder(root: &Path) -> PathBuf {
     root.join("target/package")
 }
@@ -85,11 +95,9 @@ fn write(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
 }
 
 /// The release build; returns where it lies.
-fn build(root: &Path) -> anyhow::Result<PathBuf> {
-    crate::ci::step(
-        root,
-        "cargo build --profile release-lto --locked --package journeyd --package journey-cli --bins",
-    )?;
+fn build_of(root: &Path, packages: &str) -> anyhow::Result<PathBuf> {
+    let line = format!("cargo build --profile release-lto --locked {packages} --bins");
+    crate::ci::step(root, &line)?;
     let metadata = cargo_metadata::MetadataCommand::new()
         .current_dir(root)
         .no_deps()
