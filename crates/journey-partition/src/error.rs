@@ -150,8 +150,9 @@ pub enum PartitionError {
         /// How far virtual time had come.
         at: Timestamp,
     },
-    /// An earlier failure stopped this replica.
-    #[error("partition {partition} is stopped since an earlier failure: {reason}")]
+    /// An earlier failure stopped this replica. In the words of a node that ends by it, since either
+    /// may come first.
+    #[error("partition {partition} stopped: {reason}")]
     Stopped {
         /// Which partition.
         partition: PartitionId,
