@@ -40,9 +40,9 @@ pub(crate) const COMMIT_QUEUE_WRITES_MAX: usize = 1_024;
 /// Bytes written between two fsyncs: bounds how long the first of a batch waits for the last.
 pub(crate) const COMMIT_BATCH_BYTES_MAX: usize = 8 * 1_024 * 1_024;
 
-/// Rows of purged entries removed between two commits: well below a millisecond, so that a purge
-/// never stalls acks.
-pub(crate) const PURGE_SLICE_ROWS_MAX: usize = 256;
+/// Rows of purged entries removed between two commits: one short write, so that a purge never
+/// stalls acks.
+pub(crate) const PURGE_SLICE_ROWS_MAX: usize = 64;
 
 /// Proposals of one group that wait for their outcome. A partition keeps one or two batches in
 /// flight; this stops a caller that does not.

@@ -12,7 +12,7 @@ fn run(options: &SimOptions) -> Summary {
     simulate(options).unwrap_or_else(|violation| panic!("{violation}"))
 }
 
-/// Half of them on each of two threads: no other test of this crate takes nearly as long.
+/// Half of them on each of two threads, so that no core is idle when this test is the last.
 fn run_all_seeds() -> Vec<Summary> {
     let half = |seeds: Range<u64>| {
         let summaries = seeds.map(|seed| run(&SimOptions::of_seed(seed)));

@@ -36,7 +36,7 @@ pub const WAL_SEGMENT_SIZE_BYTES: u64 = 16 * 1024 * 1024;
 pub(crate) const WAL_FRAME_SIZE_BYTES_TARGET: usize = 1024 * 1024;
 
 /// Zeros written ahead of the log's end. An fsync takes half the time where the file has not grown
-/// since the last one; so many are written in a fraction of a millisecond.
+/// since the last one; few, since the commit that writes them waits for them.
 pub(crate) const WAL_ZEROED_AHEAD_BYTES: usize = 256 * 1024;
 
 /// The oldest segment is cleaned at once where one part in so many of it is in use at most: votes,

@@ -49,8 +49,8 @@ enum Chore {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Builds `journeyd` and `loadtest` twice, the second time optimised by a profile of the load
-    /// tests, into target/guided. Needs `rustup component add llvm-tools`.
+    /// Runs the load tests for a profile, and builds `journeyd` and `loadtest` optimised by it into
+    /// target/guided. Needs `rustup component add llvm-tools`.
     Guided,
     /// Builds the release and makes what a node is deployed by in target/package: a Debian package,
     /// a container image and the manifests of Kubernetes; and the libraries for Python and TypeScript.
