@@ -61,7 +61,7 @@ use self::counts::Counts;
 pub use self::erasures::{ErasedCustomer, Erasures};
 use self::place::Place;
 pub use self::remembered::Remembered;
-use self::rows::{Floor, Passed, Rows};
+use self::rows::{Floor, Passed, Reach, Rows};
 pub use self::scan::ScannedState;
 pub use self::shredding::Shredding;
 pub(crate) use self::snapshot::MarkedSnapshot;
@@ -121,8 +121,8 @@ pub struct Replica {
     floor: Floor,
     /// The last entry that any row may reflect.
     rows_through: Lsn,
-    /// Nobody who was born behind it has rows: a pass takes only those who had changed when it began.
-    taken_through: Lsn,
+    /// Who may have rows.
+    reach: Reach,
     /// As it was when this replica was opened: rows of customers changed up to here may be torn.
     torn_through: Lsn,
     /// As it was when this replica was opened: what of the journal its rows have for sure.
@@ -184,7 +184,7 @@ impl Replica {
             consensus: floor.consensus.clone(),
             floor,
             rows_through,
-            taken_through: rows.read_taken_through()?.unwrap_or(rows_through),
+            reach: (rows.read_reach()?).unwrap_or_else(|| Reach::of_rows_through(rows_through)),
             torn_through: rows_through,
             passed: rows.read_passed()?,
             pass: None,

@@ -204,7 +204,7 @@ impl Replica {
         if self.passed.is_some_and(|it| it.covers(lsn, place.slot)) {
             return Ok(());
         }
-        let may_have_rows = lsn <= self.taken_through || !begins_life(turn);
+        let may_have_rows = self.reach.covers(lsn, place.slot) || !begins_life(turn);
         let is_new = !may_have_rows && self.cache.find(&place).is_none();
         let idx = if is_new {
             debug_assert!(!matches!(self.rows.head_index(&place), Ok(Some(_))));

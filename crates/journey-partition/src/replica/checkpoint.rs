@@ -16,7 +16,7 @@ use std::sync::Arc;
 use journey_codec::Control;
 use journey_customer::JourneyCounts;
 use journey_storage::Put;
-use journey_types::Lsn;
+use journey_types::{Lsn, Slot};
 
 use super::archiving::sync_archive;
 use super::cache::{Sweep, Taken};
@@ -153,13 +153,13 @@ impl Replica {
             far,
             (CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX),
         );
-        if !taken.is_empty() {
+        if let Some(last_slot) = taken.last().map(|last| last.place.slot) {
             let through = pass.floor.lsn;
             let passed = pass.sweep.slot().map(|before| Passed { through, before });
             self.pass = Some(pass);
             return Ok(Work::Customers {
                 taken,
-                ahead: self.marks_ahead(through),
+                ahead: self.marks_ahead(through, last_slot),
                 rows_through: self.applied,
                 torn_through: self.torn_through,
                 passed,
@@ -170,15 +170,16 @@ impl Replica {
         Ok(Work::Floor(Box::new(pass)))
     }
 
-    /// What is not said yet of how far the rows of a pass that began there reach.
-    fn marks_ahead(&mut self, through: Lsn) -> Vec<Put> {
+    /// What is not said yet of how far the rows of a pass that began there reach, up to that slot.
+    fn marks_ahead(&mut self, through: Lsn, slot: Slot) -> Vec<Put> {
         let mut puts = Vec::new();
         if self.applied > self.rows_through {
             puts.push(Rows::put_rows_through(self.applied));
         }
-        if through > self.taken_through {
-            self.taken_through = through;
-            puts.push(Rows::put_taken_through(through));
+        let reach = self.reach.with(through, slot);
+        if reach != self.reach {
+            self.reach = reach;
+            puts.push(reach.put());
         }
         puts
     }

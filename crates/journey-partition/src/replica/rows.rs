@@ -3,7 +3,7 @@
 //! ```text
 //!   m floor               control and consensus' blob as of the floor           marked with the floor
 //!   m through             how far rows may reflect
-//!   m taken               up to where those were born who may have rows
+//!   m reach               who may have rows: see `reach.rs`
 //!   m passed              how far the last pass came: see `passed.rs`
 //!   a c <journey> <version>     counts                                          each with its own mark
 //!   s, r, t, o            customers: see `customer.rs`                          each with its own mark
@@ -15,6 +15,7 @@ mod customer;
 mod head;
 mod ids;
 mod passed;
+mod reach;
 mod timeline;
 mod whole;
 
@@ -34,6 +35,7 @@ pub(super) use self::head::{HeadIndex, Written, is_whole};
 #[cfg(test)]
 pub(super) use self::ids::segment_key;
 pub(super) use self::passed::Passed;
+pub(super) use self::reach::Reach;
 pub(super) use self::whole::{customer_of_whole, whole_of};
 use super::ReplicaOptions;
 use super::counts::{Counts, CountsKey};
@@ -155,29 +157,14 @@ impl Rows {
 
     /// The last entry that any row may reflect.
     pub(super) fn read_rows_through(&self) -> Result<Lsn, PartitionError> {
-        Ok(self.read_lsn(&rows_through_key())?.unwrap_or_default())
-    }
-
-    /// The last entry in which a customer may have been born who has rows; `None` where no pass has
-    /// said so.
-    pub(super) fn read_taken_through(&self) -> Result<Option<Lsn>, PartitionError> {
-        self.read_lsn(&taken_through_key())
-    }
-
-    fn read_lsn(&self, key: &[u8]) -> Result<Option<Lsn>, PartitionError> {
-        let row = self.tree.get(key);
+        let row = self.tree.get(&rows_through_key());
         let Some(row) = row.map_err(self.failed("reading how far rows reflect"))? else {
-            return Ok(None);
+            return Ok(Lsn::default());
         };
         let number = row.as_slice().try_into().map(u64::from_be_bytes);
-        number.map(|it| Some(Lsn::new(it))).map_err(|_| {
+        number.map(Lsn::new).map_err(|_| {
             self.unreadable("rows through")(format!("{} bytes are no index", row.len()))
         })
-    }
-
-    /// To be written before rows of customers born up to there.
-    pub(super) fn put_taken_through(lsn: Lsn) -> Put {
-        Put::set(taken_through_key(), lsn.get().to_be_bytes())
     }
 
     /// To be written before rows that may reflect entries up to there.
@@ -313,10 +300,6 @@ fn counts_key((journey, version): &CountsKey) -> Vec<u8> {
 
 fn floor_key() -> Vec<u8> {
     Table::Control.key().text("floor").finish()
-}
-
-fn taken_through_key() -> Vec<u8> {
-    Table::Control.key().text("taken").finish()
 }
 
 fn rows_through_key() -> Vec<u8> {

@@ -472,15 +472,18 @@ fn restart_looks_for_rows_only_of_those_born_before_a_pass_began() {
         let replica = world::open(Arc::new(engine), STATE_VALUE_SIZE_BYTES_MAX);
         let replica = replica.lock();
         let heads = Table::Customer.key().finish();
-        if Scan::prefix(replica.rows.tree(), &heads).next().is_some() {
-            assert_eq!(replica.taken_through, began_at, "{n_writes} writes");
+        for head in Scan::prefix(replica.rows.tree(), &heads) {
+            let slot = replica.rows.place_of(&head.unwrap().0).unwrap().slot;
+            assert!(replica.reach.covers(began_at, slot), "{n_writes} writes");
+            assert!(!replica.reach.covers(began_at.next(), slot));
             n_with_rows += 1;
         }
     }
     assert!(n_with_rows > 0);
     world.act(Act::CheckpointUnderLoad { seed: 4 });
     let replica = world.replica.lock();
-    assert!(replica.taken_through < replica.applied());
+    let first_slot = journey_types::Slot::of_hash(0);
+    assert!(!replica.reach.covers(replica.applied(), first_slot));
 }
 
 #[test]
