@@ -16,6 +16,7 @@
 mod cached_customer;
 mod dirty;
 mod indexes;
+mod shelves;
 mod table;
 
 use std::ops::Bound;

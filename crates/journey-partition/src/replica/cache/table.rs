@@ -1,32 +1,13 @@
 //! Where customers lie in memory: found by hash, and in the order of their last use.
 
-use std::num::NonZeroU32;
-
 use hashbrown::HashTable;
 
 use super::cached_customer::CachedCustomer;
+pub(in crate::replica) use super::shelves::CacheIdx;
+use super::shelves::Shelves;
 use crate::own_hash::spread;
 use crate::prefetch::fetch;
 use crate::replica::place::Place;
-
-/// A place in the table; stable while the customer is in it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::replica) struct CacheIdx(NonZeroU32);
-
-impl CacheIdx {
-    /// Before all others.
-    pub(super) const FIRST: Self = Self(NonZeroU32::MIN);
-
-    /// Counted from 1, so that a link that is not there takes no room of its own.
-    fn new(position: usize) -> Self {
-        let number = u32::try_from(position + 1).ok().and_then(NonZeroU32::new);
-        Self(number.expect("memory holds fewer than four thousand million customers"))
-    }
-
-    const fn position(self) -> usize {
-        self.0.get() as usize - 1
-    }
-}
 
 /// Which list of uses a customer stands in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,8 +39,7 @@ struct Ends {
 /// list at most.
 #[derive(Debug, Default)]
 pub(super) struct Table {
-    cache: Vec<Option<CachedCustomer>>,
-    free: Vec<CacheIdx>,
+    shelves: Shelves,
     /// Looked up only, never gone through.
     by_hash: HashTable<CacheIdx>,
     live: Ends,
@@ -99,29 +79,18 @@ impl Table {
     }
 
     pub(super) fn get(&self, idx: CacheIdx) -> &CachedCustomer {
-        let cached = self.cache[idx.position()].as_ref();
-        cached.expect("a place is used only while its customer is in it")
+        self.shelves.get(idx)
     }
 
     pub(super) fn get_mut(&mut self, idx: CacheIdx) -> &mut CachedCustomer {
-        let cached = self.cache[idx.position()].as_mut();
-        cached.expect("a place is used only while its customer is in it")
+        self.shelves.get_mut(idx)
     }
 
     /// Puts in a customer that is not in.
     pub(super) fn insert(&mut self, cached: CachedCustomer) -> CacheIdx {
         let hash = spread(cached.hash);
-        let idx = if let Some(idx) = self.free.pop() {
-            self.cache[idx.position()] = Some(cached);
-            idx
-        } else {
-            self.cache.push(Some(cached));
-            CacheIdx::new(self.cache.len() - 1)
-        };
-        let hash_of = |idx: &CacheIdx| {
-            let cached = self.cache[idx.position()].as_ref();
-            spread(cached.expect("whoever is found is in the table").hash)
-        };
+        let idx = self.shelves.insert(cached);
+        let hash_of = |idx: &CacheIdx| spread(self.shelves.get(*idx).hash);
         self.by_hash.insert_unique(hash, idx, hash_of);
         idx
     }
@@ -132,9 +101,7 @@ impl Table {
         let hash = spread(self.get(idx).hash);
         let found = self.by_hash.find_entry(hash, |found| *found == idx);
         found.expect("every customer is found").remove();
-        self.free.push(idx);
-        let removed = self.cache[idx.position()].take();
-        removed.expect("it was there above")
+        self.shelves.remove(idx)
     }
 
     /// Puts a customer at the new end of a list, wherever it was before.
@@ -200,7 +167,7 @@ impl Table {
     }
 
     pub(super) fn len(&self) -> usize {
-        self.cache.len() - self.free.len()
+        self.by_hash.len()
     }
 
     const fn ends_mut(&mut self, list: UseList) -> &mut Ends {

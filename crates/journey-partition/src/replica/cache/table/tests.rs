@@ -75,3 +75,19 @@ fn list_gives_the_one_unused_for_longest_and_sums_up_the_live_ones() {
     assert_eq!(table.oldest(UseList::PackedClean), Some(idxs[3]));
     assert_eq!((table.live_size_bytes(), table.len()), (0, 2));
 }
+
+#[test]
+fn customers_keep_their_places_while_thousands_come_and_others_go() {
+    let of = |n: u64| cached(&format!("c{n}"), n);
+    let mut table = Table::default();
+    let mut idxs: Vec<_> = (0..2_000).map(|n| (n, table.insert(of(n)))).collect();
+    for (n, idx) in idxs.iter_mut().step_by(3) {
+        assert_eq!(table.remove(*idx).hash, *n);
+        *n += 2_000;
+        assert_eq!(table.insert(of(*n)), *idx, "an empty place is used again");
+    }
+    assert_eq!(table.len(), 2_000);
+    for (n, idx) in idxs {
+        assert_eq!(table.find(&of(n).place()), Some(idx));
+    }
+}
