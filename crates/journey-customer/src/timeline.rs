@@ -67,6 +67,8 @@ pub enum TimelineForm {
 const _: () = assert!(TIMELINE_ENTRIES_MAX <= 255, "they are counted in a byte");
 /// Room behind the lines of a copy: every turn works on one, and adds up to three or four.
 const ROOM_SIZE_BYTES: usize = 128;
+/// What most lines take before their phrases.
+const LINE_HEAD_SIZE_BYTES: usize = 16;
 
 /// A line as it lies in memory.
 struct Line<'a> {
@@ -131,7 +133,7 @@ impl Timeline {
     #[must_use]
     pub fn from_memory(packed: &[u8], n_entries: u8, marks: TimelineMarks) -> Self {
         Self {
-            packed: packed.to_vec(),
+            packed: with_room(packed),
             n_entries,
             marks,
             unwritten: Vec::new(),
@@ -235,7 +237,9 @@ impl Timeline {
             self.marks.n_closed = self.marks.n_closed.saturating_sub(1);
         }
         let said = said.as_bytes();
-        self.packed.reserve(said.len() + 16);
+        if self.packed.capacity() - self.packed.len() < said.len() + LINE_HEAD_SIZE_BYTES {
+            self.packed.reserve(said.len() + ROOM_SIZE_BYTES);
+        }
         push_varint(&mut self.packed, zigzag(stamp.unix_ms()));
         push_varint(&mut self.packed, sequence.get());
         let flags = u64::from(instance.is_some()) | u64::from(is_of_member) << 1;
@@ -247,6 +251,13 @@ impl Timeline {
         self.packed.extend_from_slice(said);
         self.n_entries += 1;
     }
+}
+
+/// A copy of lines that a turn adds to without moving them.
+fn with_room(lines: &[u8]) -> Vec<u8> {
+    let mut copy = Vec::with_capacity(lines.len() + ROOM_SIZE_BYTES);
+    copy.extend_from_slice(lines);
+    copy
 }
 
 /// Each line as it is packed, and whether it stays when the stretch is left out.
@@ -289,10 +300,8 @@ fn take_line<'a>(rest: &mut &'a [u8]) -> Option<Line<'a>> {
 
 impl Clone for Timeline {
     fn clone(&self) -> Self {
-        let mut packed = Vec::with_capacity(self.packed.len() + ROOM_SIZE_BYTES);
-        packed.extend_from_slice(&self.packed);
         Self {
-            packed,
+            packed: with_room(&self.packed),
             n_entries: self.n_entries,
             marks: self.marks,
             unwritten: self.unwritten.clone(),

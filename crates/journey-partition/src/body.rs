@@ -70,8 +70,8 @@ impl Body {
     }
 
     pub(crate) fn pack(&mut self) {
-        if let Self::Live { state, .. } = self {
-            *self = Self::Packed(PackedCustomer::of(state));
+        if let Self::Live { state, wake_at } = self {
+            *self = Self::Packed(PackedCustomer::of(state, *wake_at));
         }
     }
 

@@ -94,14 +94,14 @@ impl Segments {
 }
 
 impl PackedCustomer {
-    /// Packs a state.
+    /// Packs a state, whose [`CustomerState::next_wake_at`] is known.
     #[must_use]
-    pub fn of(state: &CustomerState) -> Self {
+    pub fn of(state: &CustomerState, wake_at: Option<Timestamp>) -> Self {
         let (key, timeline) = (&state.key, &state.timeline);
         let mut out = Writer::with_room(Some(key), USUAL_SIZE_BYTES + timeline.size_bytes());
         write_bytes(key.workspace.as_str().as_bytes(), &mut out);
         write_bytes(key.customer.as_str().as_bytes(), &mut out);
-        Outline::of(state, state.next_wake_at()).write(&mut out);
+        Outline::of(state, wake_at).write(&mut out);
         out.bare_varint(state.birth.get());
         out.bare_varint(state.next_instance.get());
         out.bare_varint(state.dedupe.next_segment);
@@ -112,13 +112,13 @@ impl PackedCustomer {
         }
         write_timeline(timeline, state.stamp, &mut out);
         state.incidents.parked.write(PARKED, &mut out);
-        for part in part::parts_of(state) {
+        part::for_each_part(state, |part| {
             if part != PartId::Timeline {
                 let (kind, number) = part.kind_and_number();
                 number.write(PART_NUMBER, &mut out);
                 out.message(u32::from(kind), |out| part::write_part(state, part, out));
             }
-        }
+        });
         Self {
             bytes: out.into_bytes().into(),
             segments: Segments::unwritten(

@@ -72,14 +72,12 @@ macro_rules! parts {
             }
         }
 
-        /// The parts that a customer has, in the order of the list above.
-        pub(super) fn parts_of(state: &CustomerState) -> Vec<PartId> {
-            let mut parts = Vec::with_capacity(8);
+        /// Names the parts that a customer has, in the order of the list above.
+        pub(super) fn for_each_part(state: &CustomerState, mut take: impl FnMut(PartId)) {
             $(if OneRow::is_there(&state.$($one_path).+) {
-                parts.push(PartId::$one);
+                take(PartId::$one);
             })*
-            $(parts.extend(ManyRows::keys(&state.$($many_path).+).map(PartId::$many));)*
-            parts
+            $(ManyRows::keys(&state.$($many_path).+).map(PartId::$many).for_each(&mut take);)*
         }
 
         pub(super) fn write_part(state: &CustomerState, part: PartId, out: &mut Writer<'_>) {
@@ -175,6 +173,13 @@ impl PartId {
         let [kind, number @ ..] = bytes;
         Self::of(kind, u64::from_be_bytes(number))
     }
+}
+
+/// The parts that a customer has.
+pub(super) fn parts_of(state: &CustomerState) -> Vec<PartId> {
+    let mut parts = Vec::new();
+    for_each_part(state, |part| parts.push(part));
+    parts
 }
 
 /// The bytes of one of the customer's parts.

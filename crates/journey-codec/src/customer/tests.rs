@@ -71,7 +71,7 @@ proptest! {
 
     #[test]
     fn customers_are_unpacked_as_they_were_packed(state in arbitrary::state::customer()) {
-        let packed = PackedCustomer::of(&state);
+        let packed = PackedCustomer::of(&state, state.next_wake_at());
         prop_assert_eq!(&packed.key(), &state.key);
         prop_assert_eq!(packed.outline(), Outline::of(&state, state.next_wake_at()));
         prop_assert_eq!(packed.unpack(&state.key).unwrap(), state);
