@@ -6,6 +6,7 @@
 //! number of batches under way and holds back by itself. All other calls pass.
 
 mod peek;
+mod refusal;
 
 use std::future::Future;
 use std::pin::Pin;
@@ -14,19 +15,18 @@ use std::task::{Context, Poll};
 
 use futures::StreamExt as _;
 use http_body_util::{BodyExt as _, BodyStream, StreamBody};
-use tonic::Status;
 use tonic::body::Body;
-use tonic::codegen::http::{Request, Response};
+use tonic::codegen::http::{HeaderMap, Request, Response};
 use tower_layer::Layer;
 use tower_service::Service;
 
-use crate::error::ServerError;
 use crate::ingest_budget::{AdmissionPermit, Overload};
-use crate::limits::{PEEK_SIZE_BYTES_MAX, REQUEST_SIZE_BYTES_MAX, RETRY_AFTER_BUSY};
+use crate::limits::{PEEK_SIZE_BYTES_MAX, REQUEST_SIZE_BYTES_MAX};
 use crate::node::Node;
 use crate::status::readable_answer;
 
 use peek::{CallSummary, peek};
+use refusal::Refusals;
 
 /// The one call that is looked at.
 const INGEST_PATH: &str = "/journey.v1.IngestService/Ingest";
@@ -34,12 +34,20 @@ const INGEST_PATH: &str = "/journey.v1.IngestService/Ingest";
 /// The layer.
 #[derive(Debug, Clone)]
 pub(crate) struct IngestAdmission {
+    gate: Arc<Gate>,
+}
+
+#[derive(Debug)]
+struct Gate {
     node: Arc<Node>,
+    refusals: Refusals,
 }
 
 impl IngestAdmission {
-    pub(crate) const fn new(node: Arc<Node>) -> Self {
-        Self { node }
+    pub(crate) fn new(node: Arc<Node>) -> Self {
+        let refusals = Refusals::default();
+        let gate = Arc::new(Gate { node, refusals });
+        Self { gate }
     }
 }
 
@@ -47,15 +55,15 @@ impl<S> Layer<S> for IngestAdmission {
     type Service = AdmittedService<S>;
 
     fn layer(&self, inner: S) -> AdmittedService<S> {
-        let node = Arc::clone(&self.node);
-        AdmittedService { node, inner }
+        let gate = Arc::clone(&self.gate);
+        AdmittedService { gate, inner }
     }
 }
 
 /// A service that gets only what is admitted.
 #[derive(Debug, Clone)]
 pub(crate) struct AdmittedService<S> {
-    node: Arc<Node>,
+    gate: Arc<Gate>,
     inner: S,
 }
 
@@ -83,16 +91,16 @@ where
         // The service that was polled ready is the one to call.
         let waiting = self.inner.clone();
         let mut inner = std::mem::replace(&mut self.inner, waiting);
-        let node = Arc::clone(&self.node);
+        let gate = Arc::clone(&self.gate);
         Box::pin(async move {
             let (head, body) = request.into_parts();
-            match enter(&node, body).await {
+            match enter(&gate, body).await {
                 Ok((held, body)) => {
                     let answer = inner.call(Request::from_parts(head, body)).await;
                     drop(held);
                     answer.map(readable_answer)
                 }
-                Err(refused) => Ok(refused.into_http()),
+                Err(refused) => Ok(refusal::answer_with(refused)),
             }
         })
     }
@@ -101,7 +109,8 @@ where
 /// Lets a call in or refuses it: by its first bytes where there is no room at all, and once more
 /// when all of it is there, so that one that comes slowly holds nothing. What was read goes in
 /// again before the rest.
-async fn enter(node: &Node, mut body: Body) -> Result<(AdmissionPermit, Body), Status> {
+async fn enter(gate: &Gate, mut body: Body) -> Result<(AdmissionPermit, Body), HeaderMap> {
+    let budget = gate.node.budget();
     let mut frames = Vec::new();
     let mut begun = Vec::new();
     let mut n_read = 0;
@@ -111,7 +120,7 @@ async fn enter(node: &Node, mut body: Body) -> Result<(AdmissionPermit, Body), S
         let Some(frame) = body.frame().await else {
             break;
         };
-        let frame = frame?;
+        let frame = frame.map_err(refusal::headers_of)?;
         if let Some(bytes) = frame.data_ref() {
             n_read += bytes.len();
             if !is_judged {
@@ -125,35 +134,24 @@ async fn enter(node: &Node, mut body: Body) -> Result<(AdmissionPermit, Body), S
                 }
                 is_judged = peeked.is_enough || n_read >= PEEK_SIZE_BYTES_MAX;
                 if is_judged {
-                    let room = node.budget().room(&peeked.workspace);
-                    room.map_err(|full| refuse(node, &full, &peeked))?;
+                    let room = budget.room(&peeked.workspace);
+                    room.map_err(|full| refuse(gate, full, &peeked))?;
                 }
             }
         }
         frames.push(Ok(frame));
     }
-    let held = node
-        .budget()
+    let held = budget
         .admit(&peeked.workspace, peeked.n_events.max(1), n_read)
-        .map_err(|full| refuse(node, &full, &peeked))?;
+        .map_err(|full| refuse(gate, full, &peeked))?;
     let frames = futures::stream::iter(frames).chain(BodyStream::new(body));
     Ok((held, Body::new(StreamBody::new(frames))))
 }
 
-fn refuse(node: &Node, full: &Overload, peeked: &CallSummary) -> Status {
+fn refuse(gate: &Gate, full: Overload, peeked: &CallSummary) -> HeaderMap {
     let n_events = peeked.n_events.max(1) as u64;
-    node.metrics().shed(full.code(), n_events);
-    let subject = match full {
-        Overload::Node { .. } => "node".to_owned(),
-        Overload::Workspace { .. } => format!("workspace:{}", peeked.workspace),
-    };
-    let refused = ServerError::Overloaded {
-        cause: full.code(),
-        subject,
-        reason: full.to_string(),
-        retry_after: RETRY_AFTER_BUSY,
-    };
-    refused.into()
+    gate.node.metrics().shed(full.code(), n_events);
+    gate.refusals.of(full, &peeked.workspace)
 }
 
 #[cfg(test)]

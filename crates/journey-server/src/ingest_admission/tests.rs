@@ -114,3 +114,18 @@ fn a_call_larger_than_everything_gets_in_alone() {
     assert_eq!(full, expected);
     drop(large);
 }
+
+#[test]
+fn each_refusal_names_its_own_workspace_and_load_whatever_was_said_before() {
+    use tonic_types::StatusExt as _;
+
+    let refusals = super::Refusals::default();
+    for (workspace, n_events) in [("a", 7), ("a", 7), ("b", 7), ("b", 8), ("a", 7)] {
+        let headers = refusals.of(Overload::Workspace { n_events }, workspace);
+        let status = tonic::Status::from_header_map(&headers).unwrap();
+        assert_eq!(status.code(), tonic::Code::ResourceExhausted);
+        let violation = &status.get_details_quota_failure().unwrap().violations[0];
+        assert_eq!(violation.subject, format!("workspace:{workspace}"));
+        assert!(violation.description.starts_with(&format!("{n_events} ")));
+    }
+}
