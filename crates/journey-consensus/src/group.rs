@@ -134,6 +134,7 @@ trait GroupCore: Send + Sync {
     fn propose(&self, payload: Payload, done: OnProposeOutcome);
     fn confirm_leadership(&self, done: OnLeadershipProof);
     fn holds_lease(&self) -> bool;
+    fn commits_alone(&self) -> bool;
     fn leadership(&self) -> watch::Receiver<Leadership>;
     fn beat(&self);
     fn metrics(&self) -> GroupMetrics;
@@ -206,6 +207,12 @@ impl GroupHandle {
     #[must_use]
     pub fn holds_lease(&self) -> bool {
         self.core.holds_lease()
+    }
+
+    /// Whether what this replica appends now needs no other to be committed. Costs nothing.
+    #[must_use]
+    pub fn commits_alone(&self) -> bool {
+        self.core.commits_alone()
     }
 
     /// Shows this replica's followers that it leads, if it does.

@@ -94,6 +94,8 @@ pub(crate) struct World {
     pub(crate) deciding_panics: bool,
     /// Whether reports come out of order, and the one that is held back.
     reports_late: bool,
+    /// Whether the core is told so, and gathers small batches.
+    is_journal_local: bool,
     late_report: Option<(ProposalId, ProposeResult)>,
     /// Proofs of leadership that were asked for.
     confirmations: VecDeque<ConfirmationId>,
@@ -137,6 +139,7 @@ impl World {
             watch: Watch::new(options.n_customers),
             deciding_panics: options.faults.panics,
             reports_late: options.faults.late_reports,
+            is_journal_local: options.seed % 4 == 2,
             late_report: None,
             confirmations: VecDeque::new(),
             credit: WorkerCredit::new(),
@@ -158,6 +161,9 @@ impl World {
     /// Offers the catalog, gains leadership, subscribes the worker anew.
     pub(crate) fn lead(&mut self) {
         self.give(Input::CatalogOffered(Arc::clone(&self.catalog)));
+        if self.is_journal_local {
+            self.give(Input::JournalIsLocal(true));
+        }
         self.give(Input::LeadershipGained);
         self.give(Input::Unsubscribe(self.worker));
         self.worker = WorkerId(self.worker.0 + 1);

@@ -131,6 +131,13 @@ impl GroupCore for Running {
         voters.eq([metrics.id]) || acked.is_some_and(|acked| acked.elapsed() < lease)
     }
 
+    fn commits_alone(&self) -> bool {
+        let metrics = self.raft.server_metrics();
+        let metrics = metrics.borrow_watched();
+        let voters = metrics.membership_config.membership().voter_ids();
+        voters.eq([metrics.id])
+    }
+
     fn leadership(&self) -> watch::Receiver<Leadership> {
         self.leadership.clone()
     }
