@@ -1,6 +1,6 @@
 //! The whole check, step by step, each announced with the command that repeats it.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::Path;
 use std::process::Command;
 
@@ -54,7 +54,11 @@ pub(crate) fn step_with(
     eprintln!("==> {line}");
     let mut words = line.split_whitespace();
     let program = words.next().context("an empty command line")?;
-    let status = Command::new(program)
+    let mut command = Command::new(program);
+    for (name, _) in std::env::vars_os().filter(|(name, _)| describes_this_package(name)) {
+        command.env_remove(name);
+    }
+    let status = command
         .args(words)
         .envs(environment.iter().cloned())
         .current_dir(root)
@@ -65,4 +69,11 @@ pub(crate) fn step_with(
         "`{line}` failed ({status}); run it alone to see why"
     );
     Ok(())
+}
+
+/// Cargo sets these for the program that it runs. The build script of `ring` watches them: handed
+/// on, they would have most of the workspace built again after each `cargo test` by hand.
+fn describes_this_package(variable: &OsStr) -> bool {
+    let name = variable.to_string_lossy();
+    name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")
 }
