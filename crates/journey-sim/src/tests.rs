@@ -6,7 +6,8 @@ use std::ops::Range;
 
 use crate::{Fate, Faults, Flaw, SessionEnd, SimOptions, Summary, simulate};
 
-const N_SEEDS: u64 = 200;
+const N_SEEDS: u64 = 100;
+const N_SEEDS_SLOW: u64 = 200;
 
 fn run(options: &SimOptions) -> Summary {
     simulate(options).unwrap_or_else(|violation| panic!("{violation}"))
@@ -14,20 +15,22 @@ fn run(options: &SimOptions) -> Summary {
 
 /// Half of them on each of two threads, so that no core is idle when this test is the last.
 fn run_all_seeds() -> Vec<Summary> {
+    let is_slow = std::env::var_os("RUN_SLOW_TESTS").is_some();
+    let n_seeds = if is_slow { N_SEEDS_SLOW } else { N_SEEDS };
     let half = |seeds: Range<u64>| {
         let summaries = seeds.map(|seed| run(&SimOptions::of_seed(seed)));
         summaries.collect::<Vec<_>>()
     };
     std::thread::scope(|scope| {
-        let later = scope.spawn(|| half(N_SEEDS / 2..N_SEEDS));
-        let mut summaries = half(0..N_SEEDS / 2);
+        let later = scope.spawn(|| half(n_seeds / 2..n_seeds));
+        let mut summaries = half(0..n_seeds / 2);
         summaries.extend(later.join().expect("a seed is broken, as told above"));
         summaries
     })
 }
 
 #[test]
-fn two_hundred_seeds_keep_every_promise_and_every_fault_happens() {
+fn all_seeds_keep_every_promise_and_every_fault_happens() {
     let mut faults: BTreeMap<&str, u64> = BTreeMap::new();
     let (mut n_accepted, mut n_hand_overs, mut n_timers_fired) = (0, 0, 0);
     let (mut n_enrolled, mut n_work_done) = (0, 0);
