@@ -94,9 +94,9 @@ pub(crate) struct World {
     pub(crate) deciding_panics: bool,
     /// Whether reports come out of order, and the one that is held back.
     reports_late: bool,
-    /// Whether the core is told so, and gathers small batches.
-    is_journal_local: bool,
     late_report: Option<(ProposalId, ProposeResult)>,
+    /// Whether the core is told that its journal has no other replica, and gathers small batches.
+    is_journal_local: bool,
     /// Proofs of leadership that were asked for.
     confirmations: VecDeque<ConfirmationId>,
     credit: WorkerCredit,

@@ -15,7 +15,7 @@ pub const ENTRY_OVERHEAD_BYTES: usize = 256;
 /// Batches proposed and not yet reported: while one is on disk the next is decided; measured, four
 /// are no better (PERFORMANCE, levers). A decision that travels alone may make it one more.
 pub const PROPOSALS_IN_FLIGHT_MAX: usize = 2;
-/// A batch of fewer turns is small: its way through Raft, log and applier costs more than they do.
+/// A batch of fewer turns is small: few share the cost of its way through Raft, log and applier.
 pub const SMALL_BATCH_TURNS: usize = 16;
 /// Turns of one call of the core, so that turns without facts (duplicates, stale timers) cannot
 /// hold its thread.

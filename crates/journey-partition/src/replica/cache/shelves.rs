@@ -1,5 +1,5 @@
-//! Places for customers that never move. One vector of them all would be copied each time it is
-//! full, while nothing else is applied.
+//! The places of the table's customers, in chunks that never move. One vector of them all would be
+//! copied each time it is full, while nothing else is applied.
 
 use std::num::NonZeroU32;
 
