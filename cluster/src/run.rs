@@ -19,12 +19,12 @@ const WORKER_THREADS_MIN: usize = 2;
 
 /// Parses the arguments (the first is the program's name), runs the command, and says how it went:
 /// 0 fine, 1 failed, 2 wrong usage.
-pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
+pub fn run(arguments: Vec<OsString>) -> ExitCode {
     run_with(arguments, &TestHooks::default())
 }
 
 /// The same with what a test puts between the parts of the node.
-pub fn run_with(arguments: impl IntoIterator<Item = OsString>, test_hooks: &TestHooks) -> ExitCode {
+pub fn run_with(arguments: Vec<OsString>, test_hooks: &TestHooks) -> ExitCode {
     let arguments = match Arguments::try_parse_from(arguments) {
         Ok(arguments) => arguments,
         Err(error) => {

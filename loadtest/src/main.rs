@@ -6,5 +6,5 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    loadtest::run(&[], std::env::args_os())
+    loadtest::run(&[], std::env::args_os().collect())
 }

@@ -19,7 +19,7 @@ const FLOOR_SECONDS: u32 = 10;
 /// one.
 ///
 /// Exit codes: 0 the sums are proven, 1 they are not or the run failed, 2 wrong usage.
-pub fn run(program_prefix: &[OsString], arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
+pub fn run(program_prefix: &[OsString], arguments: Vec<OsString>) -> ExitCode {
     let arguments = match Arguments::try_parse_from(arguments) {
         Ok(arguments) => arguments,
         Err(error) => {
@@ -34,7 +34,7 @@ pub fn run(program_prefix: &[OsString], arguments: impl IntoIterator<Item = OsSt
     if let Command::Node { arguments } = arguments.command {
         let program = OsString::from("journeyd");
         let arguments = arguments.into_iter().map(OsString::from);
-        return cluster::run(std::iter::once(program).chain(arguments));
+        return cluster::run(std::iter::once(program).chain(arguments).collect());
     }
     match carry_out(program_prefix, arguments.command) {
         Ok(()) => ExitCode::SUCCESS,

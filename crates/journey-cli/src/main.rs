@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    journey_cli::run(std::env::args_os())
+    journey_cli::run(std::env::args_os().collect())
 }

@@ -17,7 +17,7 @@ use crate::{
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
 /// went.
-pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
+pub fn run(arguments: Vec<OsString>) -> ExitCode {
     let (arguments, given) = match Arguments::read(arguments) {
         Ok(read) => read,
         Err(error) => {

@@ -38,7 +38,7 @@ fn hanging(arguments: &[OsString]) -> cluster::TestHooks {
 fn main() -> ExitCode {
     let mut arguments = std::env::args_os().skip(1);
     let program = arguments.next().unwrap_or_default();
-    let arguments = std::iter::once(program.clone()).chain(arguments);
+    let arguments: Vec<OsString> = std::iter::once(program.clone()).chain(arguments).collect();
     match program.to_str() {
         Some("journeyd") if std::env::var_os(POISON).is_some() => {
             let test_hooks = cluster::TestHooks {
@@ -57,14 +57,13 @@ fn main() -> ExitCode {
             cluster::run_with(arguments, &test_hooks)
         }
         Some("journeyd-hanging") => {
-            let arguments: Vec<OsString> = arguments.collect();
             let test_hooks = hanging(&arguments);
             cluster::run_with(arguments, &test_hooks)
         }
         Some("journeyctl") => journey_cli::run(arguments),
         Some("loadtest") => loadtest::run(&[OsString::from("loadtest")], arguments),
-        Some("receiver") => tests::run_receiver(arguments),
-        Some("record-release") => tests::record_release(arguments),
+        Some("receiver") => tests::run_receiver(arguments.into_iter()),
+        Some("record-release") => tests::record_release(arguments.into_iter()),
         _ => {
             eprintln!(
                 "programs: the first argument is journeyd, journeyctl, loadtest, receiver or record-release"
