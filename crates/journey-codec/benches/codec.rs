@@ -1,7 +1,7 @@
 //! How long the durable format takes: the events of a batch and the state of a customer, written
 //! and read.
 //!
-//! `cargo bench -p journey-codec` measures; `cargo test` runs each once.
+//! `cargo bench -p journey-codec` runs these benchmarks.
 
 #![expect(
     clippy::unwrap_used,

@@ -1,7 +1,7 @@
 //! What the log store takes for what Raft appends: without a disk, which is its own cost, and with
 //! one fsync for all appends in flight, which is what an acknowledgement waits for.
 //!
-//! `cargo bench -p journey-consensus` measures; `cargo test` runs each once, to see that they work.
+//! `cargo bench -p journey-consensus` runs these benchmarks.
 
 #![expect(
     clippy::unwrap_used,

@@ -1,6 +1,6 @@
 //! How long deciding and applying take: by kind of step, and by how many instances listen.
 //!
-//! `cargo bench -p journey-customer` measures; `cargo test` runs each once.
+//! `cargo bench -p journey-customer` runs these benchmarks.
 
 #![expect(
     clippy::unwrap_used,

@@ -1,5 +1,4 @@
-//! How long a condition takes, by what it reads. `cargo bench -p journey-model` measures; `cargo
-//! test` runs each once.
+//! How long a condition takes, by what it reads. `cargo bench -p journey-model` runs these benchmarks.
 
 #![expect(
     clippy::unwrap_used,

@@ -1,7 +1,7 @@
 //! How long a partition takes for a batch: deciding and applying it, applying it alone as a
 //! follower does, and finding timers that are due among many rows.
 //!
-//! `cargo bench -p journey-partition` measures; `cargo test` runs each once.
+//! `cargo bench -p journey-partition` runs these benchmarks.
 
 #![expect(
     clippy::unwrap_used,

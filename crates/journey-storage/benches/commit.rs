@@ -1,7 +1,7 @@
 //! What the log's database takes: appending the rows of a Raft entry, and committing them, flushed
 //! and synced.
 //!
-//! `cargo bench -p journey-storage` measures; `cargo test` runs each once, to see that they work.
+//! `cargo bench -p journey-storage` runs these benchmarks.
 
 #![expect(
     clippy::unwrap_used,
