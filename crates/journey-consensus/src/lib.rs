@@ -33,6 +33,7 @@ mod record;
 
 mod log_appends;
 mod log_storage;
+#[cfg(any(test, feature = "log-trial"))]
 mod log_trial;
 
 mod adapter;
@@ -56,6 +57,7 @@ pub use identifiers::{GroupId, ReplicaId};
 pub use log_appends::LogAppends;
 pub use log_filter::LOG_FILTER;
 pub use log_storage::{LogMetrics, LogStorage};
+#[cfg(any(test, feature = "log-trial"))]
 pub use log_trial::{TrialOutcome, log_trial};
 pub use metadata::{
     AuditChain, AuditDigest, AuditEntry, AuditNote, ClusterIdentity, JoinKey, KnownNode,

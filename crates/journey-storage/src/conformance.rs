@@ -4,7 +4,7 @@
 //! surviving state can be recognised, for engines that are killed or lose their power.
 
 mod claims;
-pub mod crash;
+pub(crate) mod crash;
 #[cfg(test)]
 pub(crate) mod model;
 
@@ -14,10 +14,10 @@ use crate::engine::Engine;
 use crate::error::StorageError;
 
 /// The longest value that a database under test must take: that of the state database.
-pub const VALUE_SIZE_BYTES_MAX: usize = crate::limits::STATE_VALUE_SIZE_BYTES_MAX;
+pub(crate) const VALUE_SIZE_BYTES_MAX: usize = crate::limits::STATE_VALUE_SIZE_BYTES_MAX;
 
 /// One database under test, made with [`VALUE_SIZE_BYTES_MAX`].
-pub trait Fixture {
+pub(crate) trait Fixture {
     /// Opens the database, or opens again what the handles before have left. The caller has dropped
     /// them.
     ///
@@ -30,7 +30,7 @@ pub trait Fixture {
 ///
 /// # Panics
 /// With the name of the first claim that does not hold, or of which a call failed.
-pub fn holds_the_contract<F: Fixture>(fresh: impl Fn() -> F) {
+pub(crate) fn holds_the_contract<F: Fixture>(fresh: impl Fn() -> F) {
     for (name, claim) in claims::ALL {
         if let Err(error) = claim(&fresh()) {
             panic!("{name}: {error}");

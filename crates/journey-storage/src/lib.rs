@@ -25,8 +25,8 @@
 //!
 //! Start at [`Engine`] and [`Tree`]; [`DataFolder`] opens a node's two databases, [`MemoryEngine`]
 //! stands in for them in tests and simulation. [`tables`] and [`keys`] build keys, [`chunked`]
-//! stores what is longer than a row, [`Scan`] reads any number of rows. [`conformance`] holds any
-//! engine to all of this.
+//! stores what is longer than a row, [`Scan`] reads any number of rows. The tests in `conformance`
+//! check every engine against this contract.
 
 mod engine;
 mod error;
@@ -53,7 +53,8 @@ pub mod tables;
 pub mod chunked;
 mod scan;
 
-pub mod conformance;
+#[cfg(test)]
+mod conformance;
 #[cfg(test)]
 mod crash_tests;
 

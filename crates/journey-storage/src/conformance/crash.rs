@@ -28,7 +28,7 @@ type State = BTreeMap<(&'static str, Vec<u8>), Vec<u8>>;
 ///
 /// # Errors
 /// What the engine says.
-pub fn write_round(engine: &dyn Engine, round: u64) -> Result<(), StorageError> {
+pub(crate) fn write_round(engine: &dyn Engine, round: u64) -> Result<(), StorageError> {
     write_unflushed_round(engine, round)?;
     engine.flush_durable()
 }
@@ -37,7 +37,7 @@ pub fn write_round(engine: &dyn Engine, round: u64) -> Result<(), StorageError> 
 ///
 /// # Errors
 /// What the engine says.
-pub fn write_unflushed_round(engine: &dyn Engine, round: u64) -> Result<(), StorageError> {
+pub(crate) fn write_unflushed_round(engine: &dyn Engine, round: u64) -> Result<(), StorageError> {
     for write in 0..N_WRITES {
         let (tree, puts) = write_of(round, write);
         let tree = engine.tree(tree)?;
@@ -59,7 +59,7 @@ pub fn write_unflushed_round(engine: &dyn Engine, round: u64) -> Result<(), Stor
 /// # Panics
 /// When a round up to `acknowledged` is not whole, or the state is not that of a prefix of all
 /// writes.
-pub fn check_survivor(engine: &dyn Engine, acknowledged: u64) -> Result<u64, StorageError> {
+pub(crate) fn check_survivor(engine: &dyn Engine, acknowledged: u64) -> Result<u64, StorageError> {
     engine.verify()?;
     let mut found = State::new();
     for name in TREES {
