@@ -121,7 +121,7 @@ spec:
               mountPath: /etc/journeyd/auth
               readOnly: true
       volumes:
-        # Both secrets are made before the first start: docs/deploying.md says how.
+        # Create both secrets before the first start. See docs/operations/deploying.md.
         - name: tls
           secret:
             secretName: journeyd-tls
