@@ -1,6 +1,7 @@
-# Alerts of a journeyd cluster for Prometheus: `rule_files: [alerts.yaml]`, with `job_name: journeyd` where it is scraped.
-# Each names its section of docs/runbooks.md. `critical` wakes somebody, `warning` is for the day.
-# alerts_test.yaml fires every one of them once and holds them silent on a healthy cluster.
+# Prometheus alerting rules for a journeyd cluster. Load them with `rule_files: [alerts.yaml]`, and scrape the nodes
+# with `job_name: journeyd`. Each rule links to its runbook in docs/runbooks.md.
+# Page the on-call engineer for `critical` alerts. Handle `warning` alerts during working hours.
+# alerts_test.yaml checks that every rule fires, and that none fires on a healthy cluster.
 groups:
   - name: journeyd-serving
     rules:
@@ -9,41 +10,41 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer: its process is gone, or nobody reaches it"
+          summary: "{{ $labels.instance }} is down or unreachable"
           runbook_url: docs/runbooks.md#nodedown
       - alert: NodeNotReady
         expr: journey_ready == 0
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} runs and cannot serve"
+          summary: "{{ $labels.instance }} is running but not ready to serve"
           runbook_url: docs/runbooks.md#nodenotready
       - alert: LeaderlessPartition
         expr: raft_leaderless_partitions > 0
         for: 5s
         labels: { severity: critical }
         annotations:
-          summary: "partitions without a leader, as {{ $labels.instance }} sees it: {{ $value }}; their customers are not served"
+          summary: "Partitions without a leader, as seen by {{ $labels.instance }}: {{ $value }}. Their customers are unavailable"
           runbook_url: docs/runbooks.md#leaderlesspartition
       - alert: PartitionStalled
         expr: raft_stalled_partitions > 0
         for: 10s
         labels: { severity: critical }
         annotations:
-          summary: "something on {{ $labels.instance }} has work and does not move"
+          summary: "A component on {{ $labels.instance }} has pending work but makes no progress"
           runbook_url: docs/runbooks.md#partitionstalled
       - alert: ReplicaStopped
         expr: raft_stopped_replicas > 0
         labels: { severity: critical }
         annotations:
-          summary: "replicas on {{ $labels.instance }} that have stopped for good: {{ $value }}"
+          summary: "Replicas on {{ $labels.instance }} that stopped after a fatal error: {{ $value }}"
           runbook_url: docs/runbooks.md#replicastopped
       - alert: MetaNoQuorum
         expr: max by (job) (meta_has_leader) == 0
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "the metadata have no leader: nothing is published, no node joins, no replica moves"
+          summary: "The metadata group has no leader. Publishes, joins and replica moves are blocked"
           runbook_url: docs/runbooks.md#metanoquorum
       - alert: EventsRefused
         expr: |
@@ -52,20 +53,20 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the events are refused for load or disk"
+          summary: "{{ $value | humanizePercentage }} of events are rejected because of overload or low disk space"
           runbook_url: docs/runbooks.md#eventsrefused
       - alert: HotCustomer
         expr: sum by (job) (rate(journey_hot_customer_rejections_total[5m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "a single customer sends more than one customer may: what is too much is refused"
+          summary: "Events for one customer exceed the per-customer limit and are rejected"
           runbook_url: docs/runbooks.md#hotcustomer
       - alert: ConnectionsRefused
         expr: increase(journey_connections_closed_total{reason="refused"}[5m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} refuses connections at its port {{ $labels.port }}: all that may be open are in use"
+          summary: "{{ $labels.instance }} is refusing connections on port {{ $labels.port }} because its connection limit is reached"
           runbook_url: docs/runbooks.md#connectionsrefused
 
   - name: journeyd-journeys
@@ -77,27 +78,27 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "timers fire late, or do not fire"
+          summary: "Timers are firing late or not at all"
           runbook_url: docs/runbooks.md#timersoverdue
       - alert: TimersHeld
         expr: journey_timers_held == 1
         labels: { severity: critical }
         annotations:
-          summary: "no timer fires on {{ $labels.instance }}: its clock went ahead by more than a day"
+          summary: "Timers on {{ $labels.instance }} are held because its clock jumped ahead by more than a day"
           runbook_url: docs/runbooks.md#timersheld
       - alert: DeadLettersOld
         expr: max by (job) (dlq_oldest_age_seconds) > 900
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "a message, call or task failed for good and nobody has looked at it for {{ $value | humanizeDuration }}"
+          summary: "The oldest dead letter has been waiting for {{ $value | humanizeDuration }}"
           runbook_url: docs/runbooks.md#deadlettersold
       - alert: QueueStopped
         expr: sum by (job) (journey_stopped_queues) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "queues that stand still because the dead letters take all of their room: {{ $value }}"
+          summary: "Delivery queues that stopped because the dead-letter queue is full: {{ $value }}"
           runbook_url: docs/runbooks.md#queuestopped
       - alert: NobodyDelivers
         expr: |
@@ -106,26 +107,26 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: "nobody takes any message, call or task; waiting: {{ $value }}"
+          summary: "No worker is taking effects. Pending effects: {{ $value }}"
           runbook_url: docs/runbooks.md#nobodydelivers
       - alert: ConnectorHeldBack
         expr: journey_connector_breaker{state="closed"} == 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "the endpoint of connector {{ $labels.connector }} keeps failing: what is for it waits"
+          summary: "The circuit breaker of connector {{ $labels.connector }} is open because its endpoint keeps failing"
           runbook_url: docs/runbooks.md#connectorheldback
       - alert: InstancesParked
         expr: sum by (job) (increase(journey_parked_total[15m])) > 10
         labels: { severity: warning }
         annotations:
-          summary: "instances that stopped at a step that failed, within 15 minutes: {{ $value | humanize }}"
+          summary: "Instances parked at a failed step in the last 15 minutes: {{ $value | humanize }}"
           runbook_url: docs/runbooks.md#instancesparked
       - alert: CommandsQuarantined
         expr: sum by (job) (increase(journey_quarantined_total[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "deciding a command failed in the node itself: it was set aside, its customer goes on"
+          summary: "A command was quarantined after an internal error"
           runbook_url: docs/runbooks.md#commandsquarantined
 
   - name: journeyd-replication
@@ -135,34 +136,34 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "partitions with fewer replicas in order than wanted: {{ $value }}; less may be lost than planned"
+          summary: "Under-replicated partitions: {{ $value }}. Fault tolerance is reduced"
           runbook_url: docs/runbooks.md#underreplicated
       - alert: ReplicaDivergence
         expr: sum by (job) (raft_differing_replicas) > 0
         labels: { severity: critical }
         annotations:
-          summary: "replicas with another state than their leader: {{ $value }}; what customers get depends on who leads"
+          summary: "Replicas that have diverged from their leader: {{ $value }}. A failover could change what customers receive"
           runbook_url: docs/runbooks.md#replicadivergence
       - alert: SlowProposals
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(raft_proposal_duration_seconds_bucket[5m]))) > 0.25
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "on {{ $labels.instance }} one write in a hundred takes {{ $value | humanizeDuration }} and more"
+          summary: "The p99 write latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           runbook_url: docs/runbooks.md#slowproposals
       - alert: ApplyLagGrows
         expr: raft_apply_lag_entries > 1000 and deriv(raft_apply_lag_entries[5m]) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} applies more slowly than its log grows: {{ $value }} entries wait"
+          summary: "The apply lag on {{ $labels.instance }} is growing: {{ $value }} log entries"
           runbook_url: docs/runbooks.md#applylaggrows
       - alert: LeadersKeepChanging
         expr: max by (job) (increase(raft_leader_changes_total[1m])) > 10
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: "leaders of partitions keep changing: each change costs its customers a moment"
+          summary: "Partition leaders are changing frequently. Each change briefly delays requests"
           runbook_url: docs/runbooks.md#leaderskeepchanging
       - alert: RebalanceStalled
         expr: |
@@ -171,14 +172,14 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "partitions with a replica on the move: {{ $value }}; nothing has come further for 30 minutes"
+          summary: "Partitions with a replica move in progress: {{ $value }}. No move has advanced for 30 minutes"
           runbook_url: docs/runbooks.md#rebalancestalled
       - alert: VersionSkew
         expr: count by (job) (count by (job, version) (build_info{job="journeyd"})) > 1
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "the nodes have run different releases for an hour: an upgrade was not finished"
+          summary: "Nodes have been running different versions for an hour. An upgrade is incomplete"
           runbook_url: docs/runbooks.md#versionskew
 
   - name: journeyd-machine
@@ -188,40 +189,40 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "the disk of {{ $labels.instance }} is below its mark `low`"
+          summary: "Free disk space on {{ $labels.instance }} is below the `disk.low` threshold"
           runbook_url: docs/runbooks.md#disklow
       - alert: DiskFull
         expr: store_disk_state{state=~"high|critical"} == 1
         labels: { severity: critical }
         annotations:
-          summary: "the disk of {{ $labels.instance }} is nearly full: new events are refused"
+          summary: "The disk of {{ $labels.instance }} is almost full. New events are rejected"
           runbook_url: docs/runbooks.md#diskfull
       - alert: SlowFlushes
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(store_flush_duration_seconds_bucket[5m]))) > 0.05
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "the disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for one flush in a hundred"
+          summary: "The p99 fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           runbook_url: docs/runbooks.md#slowflushes
       - alert: WritesBehind
         expr: journey_unwritten_bytes / journey_resident_bytes_max > 0.85 or raft_snapshot_age_seconds > 900
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} writes customers to its disk more slowly than they change"
+          summary: "Checkpoints on {{ $labels.instance }} cannot keep up with changes to customers"
           runbook_url: docs/runbooks.md#writesbehind
       - alert: ClockSkew
         expr: abs(journey_clock_skew_seconds) > 0.5
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "the clock of {{ $labels.instance }} is wrong by {{ $value | humanizeDuration }}, by those of most nodes"
+          summary: "The clock of {{ $labels.instance }} differs from the majority of nodes by {{ $value | humanizeDuration }}"
           runbook_url: docs/runbooks.md#clockskew
       - alert: PeopleFail
         expr: max by (job, kind) (journey_changes{kind=~"failure|stall"}) > 0
         labels: { severity: warning }
         annotations:
-          summary: "more people than in the weeks before meet a {{ $labels.kind }}; `journeyctl discover changes` says where"
+          summary: "More customers than in previous weeks hit a {{ $labels.kind }}. Run `journeyctl discover changes` for details"
           runbook_url: docs/runbooks.md#peoplefail
       - alert: BackupOld
         expr: |
@@ -230,7 +231,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "no backup was taken for two days; the last one that succeeded is {{ $value | humanizeTimestamp }}"
+          summary: "No backup has succeeded for two days. The last successful backup started at {{ $value | humanizeTimestamp }}"
           runbook_url: docs/runbooks.md#backupold
       - alert: SourceStopped
         expr: |
@@ -239,31 +240,31 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "no node reads the source {{ $labels.source }}"
+          summary: "No node is reading source {{ $labels.source }}"
           runbook_url: docs/runbooks.md#sourcestopped
       - alert: SourceSetsAside
         expr: sum by (job, source) (increase(journey_source_set_aside_total[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "records of the source {{ $labels.source }} gave no events"
+          summary: "Records from source {{ $labels.source }} were rejected"
           runbook_url: docs/runbooks.md#sourcesetsaside
       - alert: CertificateEnds
         expr: journey_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "the certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "The TLS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook_url: docs/runbooks.md#certificateends
       - alert: RuntimeOverloaded
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(journey_runtime_delay_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has more to do than its processors can: work waits {{ $value | humanizeDuration }}"
+          summary: "{{ $labels.instance }} is short of CPU. The p99 scheduling delay is {{ $value | humanizeDuration }}"
           runbook_url: docs/runbooks.md#runtimeoverloaded
       - alert: LogLinesLost
         expr: increase(journey_log_lines_lost_total[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} could not write lines of its log: {{ $value | humanize }} within 15 minutes"
+          summary: "Log lines dropped on {{ $labels.instance }} in the last 15 minutes: {{ $value | humanize }}"
           runbook_url: docs/runbooks.md#loglineslost

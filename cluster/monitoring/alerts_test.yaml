@@ -1,4 +1,4 @@
-# `promtool test rules alerts_test.yaml`: a healthy cluster fires nothing, and each alert fires by the figures that it is for.
+# Run with `promtool test rules alerts_test.yaml`. No alert fires on a healthy cluster, and each fires on its own metrics.
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
@@ -105,7 +105,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: critical }
             exp_annotations:
-              summary: "n1 does not answer: its process is gone, or nobody reaches it"
+              summary: "n1 is down or unreachable"
               runbook_url: docs/runbooks.md#nodedown
   - name: NodeNotReady
     interval: 1m
@@ -117,7 +117,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: critical }
             exp_annotations:
-              summary: "n1 runs and cannot serve"
+              summary: "n1 is running but not ready to serve"
               runbook_url: docs/runbooks.md#nodenotready
   - name: LeaderlessPartition
     interval: 1m
@@ -129,7 +129,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: critical }
             exp_annotations:
-              summary: "partitions without a leader, as n1 sees it: 2; their customers are not served"
+              summary: "Partitions without a leader, as seen by n1: 2. Their customers are unavailable"
               runbook_url: docs/runbooks.md#leaderlesspartition
   - name: PartitionStalled
     interval: 1m
@@ -141,7 +141,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: critical }
             exp_annotations:
-              summary: "something on n1 has work and does not move"
+              summary: "A component on n1 has pending work but makes no progress"
               runbook_url: docs/runbooks.md#partitionstalled
   - name: ReplicaStopped
     interval: 1m
@@ -153,7 +153,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: critical }
             exp_annotations:
-              summary: "replicas on n1 that have stopped for good: 1"
+              summary: "Replicas on n1 that stopped after a fatal error: 1"
               runbook_url: docs/runbooks.md#replicastopped
   - name: MetaNoQuorum
     interval: 1m
@@ -165,7 +165,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: critical }
             exp_annotations:
-              summary: "the metadata have no leader: nothing is published, no node joins, no replica moves"
+              summary: "The metadata group has no leader. Publishes, joins and replica moves are blocked"
               runbook_url: docs/runbooks.md#metanoquorum
   - name: EventsRefused
     interval: 1m
@@ -178,7 +178,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: warning }
             exp_annotations:
-              summary: "1.961% of the events are refused for load or disk"
+              summary: "1.961% of events are rejected because of overload or low disk space"
               runbook_url: docs/runbooks.md#eventsrefused
   - name: HotCustomer
     interval: 1m
@@ -190,7 +190,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: warning }
             exp_annotations:
-              summary: "a single customer sends more than one customer may: what is too much is refused"
+              summary: "Events for one customer exceed the per-customer limit and are rejected"
               runbook_url: docs/runbooks.md#hotcustomer
   - name: ConnectionsRefused
     interval: 1m
@@ -202,7 +202,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, port: api, reason: refused, severity: warning }
             exp_annotations:
-              summary: "n1 refuses connections at its port api: all that may be open are in use"
+              summary: "n1 is refusing connections on port api because its connection limit is reached"
               runbook_url: docs/runbooks.md#connectionsrefused
   - name: TimersOverdue
     interval: 1m
@@ -214,7 +214,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: critical }
             exp_annotations:
-              summary: "timers fire late, or do not fire"
+              summary: "Timers are firing late or not at all"
               runbook_url: docs/runbooks.md#timersoverdue
   - name: TimersOverdue
     interval: 1m
@@ -228,7 +228,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: critical }
             exp_annotations:
-              summary: "timers fire late, or do not fire"
+              summary: "Timers are firing late or not at all"
               runbook_url: docs/runbooks.md#timersoverdue
   - name: TimersHeld
     interval: 1m
@@ -240,7 +240,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: critical }
             exp_annotations:
-              summary: "no timer fires on n1: its clock went ahead by more than a day"
+              summary: "Timers on n1 are held because its clock jumped ahead by more than a day"
               runbook_url: docs/runbooks.md#timersheld
   - name: DeadLettersOld
     interval: 1m
@@ -252,7 +252,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: warning }
             exp_annotations:
-              summary: "a message, call or task failed for good and nobody has looked at it for 20m 0s"
+              summary: "The oldest dead letter has been waiting for 20m 0s"
               runbook_url: docs/runbooks.md#deadlettersold
   - name: QueueStopped
     interval: 1m
@@ -264,7 +264,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: critical }
             exp_annotations:
-              summary: "queues that stand still because the dead letters take all of their room: 1"
+              summary: "Delivery queues that stopped because the dead-letter queue is full: 1"
               runbook_url: docs/runbooks.md#queuestopped
   - name: NobodyDelivers
     interval: 1m
@@ -277,7 +277,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: critical }
             exp_annotations:
-              summary: "nobody takes any message, call or task; waiting: 5"
+              summary: "No worker is taking effects. Pending effects: 5"
               runbook_url: docs/runbooks.md#nobodydelivers
   - name: ConnectorHeldBack
     interval: 1m
@@ -289,7 +289,7 @@ tests:
         exp_alerts:
           - exp_labels: { connector: crm, instance: n1, job: journeyd, severity: warning, state: closed }
             exp_annotations:
-              summary: "the endpoint of connector crm keeps failing: what is for it waits"
+              summary: "The circuit breaker of connector crm is open because its endpoint keeps failing"
               runbook_url: docs/runbooks.md#connectorheldback
   - name: InstancesParked
     interval: 1m
@@ -301,7 +301,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: warning }
             exp_annotations:
-              summary: "instances that stopped at a step that failed, within 15 minutes: 15"
+              summary: "Instances parked at a failed step in the last 15 minutes: 15"
               runbook_url: docs/runbooks.md#instancesparked
   - name: CommandsQuarantined
     interval: 1m
@@ -313,7 +313,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: warning }
             exp_annotations:
-              summary: "deciding a command failed in the node itself: it was set aside, its customer goes on"
+              summary: "A command was quarantined after an internal error"
               runbook_url: docs/runbooks.md#commandsquarantined
   - name: UnderReplicated
     interval: 1m
@@ -325,7 +325,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: warning }
             exp_annotations:
-              summary: "partitions with fewer replicas in order than wanted: 4; less may be lost than planned"
+              summary: "Under-replicated partitions: 4. Fault tolerance is reduced"
               runbook_url: docs/runbooks.md#underreplicated
   - name: ReplicaDivergence
     interval: 1m
@@ -338,7 +338,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: critical }
             exp_annotations:
-              summary: "replicas with another state than their leader: 1; what customers get depends on who leads"
+              summary: "Replicas that have diverged from their leader: 1. A failover could change what customers receive"
               runbook_url: docs/runbooks.md#replicadivergence
   - name: SlowProposals
     interval: 1m
@@ -352,7 +352,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: warning }
             exp_annotations:
-              summary: "on n1 one write in a hundred takes 475ms and more"
+              summary: "The p99 write latency on n1 is 475ms"
               runbook_url: docs/runbooks.md#slowproposals
   - name: ApplyLagGrows
     interval: 1m
@@ -364,7 +364,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: warning }
             exp_annotations:
-              summary: "n1 applies more slowly than its log grows: 7500 entries wait"
+              summary: "The apply lag on n1 is growing: 7500 log entries"
               runbook_url: docs/runbooks.md#applylaggrows
   - name: LeadersKeepChanging
     interval: 1m
@@ -376,7 +376,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: warning }
             exp_annotations:
-              summary: "leaders of partitions keep changing: each change costs its customers a moment"
+              summary: "Partition leaders are changing frequently. Each change briefly delays requests"
               runbook_url: docs/runbooks.md#leaderskeepchanging
   - name: RebalanceStalled
     interval: 1m
@@ -389,7 +389,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: warning }
             exp_annotations:
-              summary: "partitions with a replica on the move: 2; nothing has come further for 30 minutes"
+              summary: "Partitions with a replica move in progress: 2. No move has advanced for 30 minutes"
               runbook_url: docs/runbooks.md#rebalancestalled
   - name: VersionSkew
     interval: 1m
@@ -402,7 +402,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: warning }
             exp_annotations:
-              summary: "the nodes have run different releases for an hour: an upgrade was not finished"
+              summary: "Nodes have been running different versions for an hour. An upgrade is incomplete"
               runbook_url: docs/runbooks.md#versionskew
   - name: DiskLow
     interval: 1m
@@ -414,7 +414,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: warning, state: low }
             exp_annotations:
-              summary: "the disk of n1 is below its mark `low`"
+              summary: "Free disk space on n1 is below the `disk.low` threshold"
               runbook_url: docs/runbooks.md#disklow
   - name: DiskFull
     interval: 1m
@@ -426,7 +426,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: critical, state: high }
             exp_annotations:
-              summary: "the disk of n1 is nearly full: new events are refused"
+              summary: "The disk of n1 is almost full. New events are rejected"
               runbook_url: docs/runbooks.md#diskfull
   - name: SlowFlushes
     interval: 1m
@@ -440,7 +440,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: warning }
             exp_annotations:
-              summary: "the disk of n1 takes 95ms for one flush in a hundred"
+              summary: "The p99 fsync latency on n1 is 95ms"
               runbook_url: docs/runbooks.md#slowflushes
   - name: WritesBehind
     interval: 1m
@@ -453,7 +453,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: warning }
             exp_annotations:
-              summary: "n1 writes customers to its disk more slowly than they change"
+              summary: "Checkpoints on n1 cannot keep up with changes to customers"
               runbook_url: docs/runbooks.md#writesbehind
   - name: WritesBehind
     interval: 1m
@@ -465,7 +465,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: warning }
             exp_annotations:
-              summary: "n1 writes customers to its disk more slowly than they change"
+              summary: "Checkpoints on n1 cannot keep up with changes to customers"
               runbook_url: docs/runbooks.md#writesbehind
   - name: ClockSkew
     interval: 1m
@@ -477,7 +477,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: warning }
             exp_annotations:
-              summary: "the clock of n1 is wrong by 900ms, by those of most nodes"
+              summary: "The clock of n1 differs from the majority of nodes by 900ms"
               runbook_url: docs/runbooks.md#clockskew
   - name: PeopleFail
     interval: 1m
@@ -490,7 +490,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, kind: failure, severity: warning }
             exp_annotations:
-              summary: "more people than in the weeks before meet a failure; `journeyctl discover changes` says where"
+              summary: "More customers than in previous weeks hit a failure. Run `journeyctl discover changes` for details"
               runbook_url: docs/runbooks.md#peoplefail
   - name: BackupOld
     interval: 1m
@@ -503,7 +503,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: journeyd, severity: warning }
             exp_annotations:
-              summary: "no backup was taken for two days; the last one that succeeded is 1970-01-01 00:01:00 +0000 UTC"
+              summary: "No backup has succeeded for two days. The last successful backup started at 1970-01-01 00:01:00 +0000 UTC"
               runbook_url: docs/runbooks.md#backupold
   - name: SourceStopped
     interval: 1m
@@ -518,7 +518,7 @@ tests:
         exp_alerts:
           - exp_labels: { source: orders, job: journeyd, severity: critical }
             exp_annotations:
-              summary: "no node reads the source orders"
+              summary: "No node is reading source orders"
               runbook_url: docs/runbooks.md#sourcestopped
   - name: SourceSetsAside
     interval: 1m
@@ -530,7 +530,7 @@ tests:
         exp_alerts:
           - exp_labels: { source: orders, job: journeyd, severity: warning }
             exp_annotations:
-              summary: "records of the source orders gave no events"
+              summary: "Records from source orders were rejected"
               runbook_url: docs/runbooks.md#sourcesetsaside
   - name: CertificateEnds
     interval: 1m
@@ -542,7 +542,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: warning }
             exp_annotations:
-              summary: "the certificate of n1 ends in 10d 0h 0m 0s"
+              summary: "The TLS certificate of n1 expires in 10d 0h 0m 0s"
               runbook_url: docs/runbooks.md#certificateends
   - name: RuntimeOverloaded
     interval: 1m
@@ -556,7 +556,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: warning }
             exp_annotations:
-              summary: "n1 has more to do than its processors can: work waits 235ms"
+              summary: "n1 is short of CPU. The p99 scheduling delay is 235ms"
               runbook_url: docs/runbooks.md#runtimeoverloaded
   - name: LogLinesLost
     interval: 1m
@@ -568,5 +568,5 @@ tests:
         exp_alerts:
           - exp_labels: { instance: n1, job: journeyd, severity: warning }
             exp_annotations:
-              summary: "n1 could not write lines of its log: 40 within 15 minutes"
+              summary: "Log lines dropped on n1 in the last 15 minutes: 40"
               runbook_url: docs/runbooks.md#loglineslost
