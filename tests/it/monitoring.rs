@@ -254,7 +254,7 @@ fn commands(page: &str) -> BTreeSet<String> {
 
 #[test]
 fn the_commands_of_the_runbooks_exist() -> anyhow::Result<()> {
-    let pages = ["runbooks.md", "monitoring.md"];
+    let pages = ["runbooks.md", "operations/monitoring.md"];
     let mut all = BTreeSet::new();
     for page in pages {
         let text = std::fs::read_to_string(monitoring().join("../../docs").join(page))?;

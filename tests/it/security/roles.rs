@@ -264,11 +264,12 @@ fn rows() -> Vec<String> {
 
 #[test]
 fn the_manual_says_who_may_make_which_call() {
-    let page = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/security.md");
+    let page =
+        std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/operations/security.md");
     let page = std::fs::read_to_string(page).unwrap();
     let rows = rows().join("\n");
     assert!(
         page.contains(&rows),
-        "the table in docs/security.md is to be:\n{rows}"
+        "the table in docs/operations/security.md is to be:\n{rows}"
     );
 }
