@@ -1,5 +1,5 @@
-//! Generates the CLI, configuration, metrics and gRPC references in `docs/reference` from the source,
-//! and checks that the committed pages are current. `UPDATE_DOCS=1` rewrites them.
+//! Generates the CLI, configuration, metrics and gRPC references in `docs/reference` from the
+//! source, and checks that the committed pages are current. `UPDATE_DOCS=1` rewrites them.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -118,7 +118,7 @@ fn entries(help: &str) -> Vec<String> {
     entries
 }
 
-/// A help text without the options in `global_help`, and without the headings that this leaves empty.
+/// A help text without the options in `global_help`, and without headings that this leaves empty.
 fn without_global_options(help: &str, global_help: &str) -> String {
     // The same option is laid out differently from command to command.
     let squeezed = |text: &str| text.split_whitespace().collect::<String>();
