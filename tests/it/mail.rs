@@ -146,6 +146,46 @@ async fn a_refused_address_is_an_event_and_the_next_channel_follows() -> anyhow:
 }
 
 #[tokio::test]
+async fn a_rejected_sender_opens_the_breaker_and_loses_no_mail() -> anyhow::Result<()> {
+    let server = MailServer::start()?;
+    let reply = "554 5.7.1 <ann@mail.example>: Relay access denied";
+    server.answer("RCPT", Some(reply));
+    let config = "tls = \"none\"\nbreaker = { failures = 3, open-for = \"1s\" }";
+    let world = world(&server.address(), config).await?;
+    sign_up(&world, "ann", "Ann", "ann@mail.example").await?;
+    let is_open = || async {
+        let warnings = world.node.warnings().join("\n");
+        warnings.contains("breaker opened").then_some(warnings)
+    };
+    let warnings = wait_until("the breaker to open", is_open).await?;
+    let n_logged = warnings.matches("<address> Relay access denied").count();
+    assert_eq!(n_logged, 1, "{warnings}");
+    assert!(!warnings.contains("ann@"), "{warnings}");
+    server.answer("RCPT", Some("250 ok"));
+    assert_eq!(received(&server, 1).await?[0].recipient, "ann@mail.example");
+    let timeline = world.ctl.run(&["customer", "timeline", "ann"])?.stdout;
+    assert!(!timeline.contains("event message_bounced"), "{timeline}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn one_blocking_domain_does_not_open_the_breaker() -> anyhow::Result<()> {
+    let server = MailServer::start()?;
+    server.answer("RCPT TO:<ann", Some("554 5.7.1 Your IP is on a block list"));
+    let config = "tls = \"none\"\nbreaker = { failures = 2, open-for = \"1h\" }";
+    let world = world(&server.address(), config).await?;
+    sign_up(&world, "ann", "Ann", "ann@strict.example").await?;
+    let is_dead_lettered = || async {
+        let listed = world.ctl.run(&["deadletter", "list"]).ok()?;
+        listed.stdout.contains("ann").then_some(())
+    };
+    wait_until("all retries to fail", is_dead_lettered).await?;
+    sign_up(&world, "ben", "Ben", "ben@mail.example").await?;
+    assert_eq!(received(&server, 1).await?[0].recipient, "ben@mail.example");
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_address_with_a_line_break_never_reaches_the_server() -> anyhow::Result<()> {
     let server = MailServer::start()?;
     let world = world(&server.address(), "tls = \"none\"").await?;
@@ -257,6 +297,26 @@ async fn a_mail_that_comes_back_wakes_its_journey_once() -> anyhow::Result<()> {
     assert_eq!(nobody.status.code(), Some(75), "{nobody:?}");
     world.expect_no_warnings();
     Ok(())
+}
+
+#[tokio::test]
+async fn a_plain_text_bounce_is_matched_after_the_message_id_was_replaced() -> anyhow::Result<()> {
+    let server = MailServer::start()?;
+    let world = world(&server.address(), "tls = \"none\"").await?;
+    // This id is too long for the return path.
+    let customer = "auth0|65f1c2a9e4b07d3a9c8e1f42";
+    sign_up(&world, customer, "Ann", "ann@mail.example").await?;
+    let mail = received(&server, 1).await?.remove(0);
+    wait_shown(&world, customer, "event message_bounced").await?;
+    let replaced = "<1@provider.example>";
+    let copy = mail.content.replace(mail.header("Message-ID"), replaced);
+    let bounce = format!(
+        "From: MAILER-DAEMON@mail.example\nTo: bounces@shop.example\nSubject: failure notice\n\n\
+         <ann@mail.example>:\nNo such user.\n\n--- Below this line is a copy of the message.\n\n{copy}"
+    );
+    let handed_in = hand_in(world.node.address(), &bounce)?;
+    assert!(handed_in.status.success(), "{handed_in:?}");
+    wait_shown(&world, customer, "gone").await
 }
 
 #[test]

@@ -98,6 +98,22 @@ async fn messages_are_posted_signed_and_settled() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
+async fn any_2xx_completes_a_step_that_awaits_delivery() -> anyhow::Result<()> {
+    let (world, receiver) = world_with_receiver("200").await?;
+    publish(
+        &world.client,
+        &HELLO.replace("await: sent", "await: delivered"),
+    )
+    .await?;
+    for (n_completed, status) in [(1, "200"), (2, "202")] {
+        receiver.answer(status)?;
+        accept(&world.client, event(status, "1", "signed_up")).await?;
+        wait_completed(&world, n_completed).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_crash_between_delivery_and_settling_repeats_the_same_key() -> anyhow::Result<()> {
     let (mut world, receiver) = world_with_receiver("hold").await?;
     publish(&world.client, HELLO).await?;

@@ -12,6 +12,7 @@
 mod attempt;
 mod bounces;
 mod convert;
+mod sender_problem;
 mod status;
 mod worker;
 

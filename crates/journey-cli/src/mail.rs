@@ -9,8 +9,8 @@ use anyhow::Context as _;
 use journey_client::wire::event_result::Status;
 use journey_client::{event_to_wire, wire};
 use journey_delivery::limits::REPORT_SIZE_BYTES_MAX;
-use journey_delivery::{ReadReport, read_mail_report};
-use journey_types::{CustomerEvent, Timestamp, Value};
+use journey_delivery::{MailReferences, ReadReport, read_mail_report};
+use journey_types::{CustomerEvent, EffectId, Timestamp, Value};
 use serde_json::json;
 
 use crate::arguments::MailCommand;
@@ -19,6 +19,8 @@ use crate::output::{Output, remark};
 
 /// What mail servers take for "try this mail again later" (`EX_TEMPFAIL`).
 const TRY_AGAIN: u8 = 75;
+/// The reason for ignoring a report that identifies none of our messages.
+const NOT_OURS: &str = "it reports of a mail that is not ours";
 
 pub(crate) async fn run(
     command: MailCommand,
@@ -27,11 +29,9 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let MailCommand::Bounce { file } = command;
     let content = read(file.as_deref())?;
-    let (effect, report) = match read_mail_report(&content) {
-        ReadReport::Report { effect, report } => (effect, report),
-        ReadReport::OfAnotherMail => {
-            return ignored(output, "it reports of a mail that is not ours");
-        }
+    let (references, report) = match read_mail_report(&content) {
+        ReadReport::Report { references, report } => (references, report),
+        ReadReport::OfAnotherMail => return ignored(output, NOT_OURS),
         ReadReport::NothingToTell { said } => {
             return ignored(
                 output,
@@ -44,6 +44,9 @@ pub(crate) async fn run(
                 "it is neither a delivery status notification nor a feedback report",
             );
         }
+    };
+    let Some(effect) = resolve(references) else {
+        return ignored(output, NOT_OURS);
     };
     let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
     let event = report.event(&effect, now)?;
@@ -69,6 +72,11 @@ pub(crate) async fn run(
             })
         }
     }
+}
+
+/// The effect that a report refers to; `None` if the report has only a message token.
+fn resolve(references: MailReferences) -> Option<EffectId> {
+    references.effect
 }
 
 /// The beginning of the mail, where the report stands; the rest is read too, or the mail server
@@ -126,6 +134,7 @@ fn told(output: &Output, event: &CustomerEvent, result: &str) -> anyhow::Result<
             "customer_id": customer,
             "effect_id": text("effect_id"),
             "reason": text("reason"),
+            "cause": event.properties.get("cause").and_then(Value::as_text),
         }))?;
     } else {
         let known = if result == "duplicate" {
@@ -133,11 +142,11 @@ fn told(output: &Output, event: &CustomerEvent, result: &str) -> anyhow::Result<
         } else {
             ""
         };
-        output.text(&format!(
-            "{} of {customer}: {}{known}\n",
-            event.name,
-            text("reason")
-        ))?;
+        let reason = match text("reason") {
+            "" => String::new(),
+            reason => format!(": {reason}"),
+        };
+        output.text(&format!("{} of {customer}{reason}{known}\n", event.name))?;
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -16,6 +16,10 @@ use serde::{Serialize, Serializer};
 pub struct Delivery {
     /// Names the effect for ever; `Idempotency-Key` is made of it.
     pub effect_id: String,
+    /// An opaque token that identifies the message in bounces and receipts: 48 characters of
+    /// lower-case base32, without personal data.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub message_token: Option<String>,
     /// 1, as of the first attempt; the running number is [`Try::number`].
     pub attempt: u32,
     /// `message` or `call`.

@@ -46,3 +46,12 @@ pub const REPLY_SIZE_BYTES_MAX: usize = 64 * 1024;
 /// Bytes of a mail that are read for a report: it stands before the mail that it brings back, whose
 /// headers take some KiB.
 pub const REPORT_SIZE_BYTES_MAX: usize = 1024 * 1024;
+/// Words of a diagnostic that are classified. The cause appears in the first paragraphs, and the
+/// limit bounds the work for a long text.
+pub const DIAGNOSTIC_WORDS_MAX: usize = 1_000;
+/// Words that a gap in a phrase skips: enough for "mailbox (of this user is) full", and few enough
+/// to stay within one clause.
+pub const PHRASE_GAP_WORDS_MAX: usize = 3;
+/// Recipient domains that a connector remembers as blocking us. Large providers have about a
+/// hundred domains each; beyond this number the block is general and every attempt counts.
+pub const BLOCKING_DOMAINS_MAX: usize = 1_024;

@@ -2,20 +2,31 @@
 //!
 //! ```text
 //!   Delivery ──► MailWriter ──► Mail ──► the mail server ──► … ──► read_mail_report ──► MailReport
-//!                       effect id ─► Message-ID, return path ─────────► effect id ──► customer event
+//!        message token, effect id ─► headers, return path ─────────► MailReferences ──► customer event
+//!   SMTP reply or bounce report ──► Failure ──► BounceCause
 //! ```
 
 mod address;
+mod cause;
 mod marks;
 mod pattern;
+mod phrases;
+mod reader;
+mod references;
 mod report;
+mod sections;
 mod status;
 mod texts;
+mod words;
 mod writer;
 
-pub(crate) use address::{EmailAddress, NamedAddress};
+pub(crate) use address::NamedAddress;
+pub use cause::BounceCause;
+pub(crate) use cause::{Failure, FailureStage};
 pub(crate) use pattern::{ReturnPath, UnsubscribeLink};
-pub use report::{MailReport, ReadReport, read_mail_report};
+pub use reader::{ReadReport, read_mail_report};
+pub use references::MailReferences;
+pub use report::MailReport;
 pub(crate) use status::MailStatus;
 #[cfg(test)]
 pub(crate) use writer::tests::message;

@@ -8,6 +8,7 @@
 //!                                                    └────── used again ◄────────────────┘
 //! ```
 
+mod blocking_domains;
 mod judgement;
 mod options;
 mod reply;
@@ -22,6 +23,7 @@ use tokio::time::{Instant, timeout};
 
 pub use options::{Login, SmtpOptions, SmtpTls};
 
+use self::blocking_domains::BlockingDomains;
 use self::judgement::{attempt_after, attempt_without_end};
 use self::options::ServerAddress;
 use self::session::{Session, Stage};
@@ -32,7 +34,7 @@ use crate::error::EndpointError;
 use crate::limits::IDLE_CONNECTION_SPAN_MAX;
 use crate::mail::{Mail, MailWriter};
 use crate::smtp::reply::Reply;
-use crate::verdict::{Attempt, AttemptClass};
+use crate::verdict::{Attempt, AttemptClass, Verdict};
 
 /// A mail server that takes mails for everybody. Connections are kept and used again.
 pub struct Smtp {
@@ -45,6 +47,7 @@ pub struct Smtp {
     connections_max: usize,
     /// Open connections that nobody uses, with when they were last used.
     idle: Mutex<Vec<(Session, Instant)>>,
+    blocking_domains: Mutex<BlockingDomains>,
 }
 
 /// Why a mail was not handed over.
@@ -85,6 +88,7 @@ impl Smtp {
             timeout: options.timeout,
             connections_max: options.connections_max,
             idle: Mutex::new(Vec::new()),
+            blocking_domains: Mutex::default(),
         })
     }
 
@@ -103,11 +107,15 @@ impl Smtp {
         };
         let mut stage = Stage::Connecting;
         let ended = timeout(self.timeout, self.hand_over(&mail, &mut stage)).await;
-        match ended {
-            Ok(Ok(())) => Attempt::delivered(AttemptClass::Delivered, None),
-            Ok(Err(fault)) => attempt_after(fault, stage, &mail.recipient),
+        let attempt = match ended {
+            Ok(Ok(())) => Attempt::new(AttemptClass::Delivered, Verdict::Sent),
+            Ok(Err(fault)) => attempt_after(fault, stage, &mail.given_address),
             Err(_) => attempt_without_end(self.timeout, stage, self.tls),
-        }
+        };
+        let domains = self.blocking_domains.lock();
+        let mut domains = domains.unwrap_or_else(PoisonError::into_inner);
+        let health = domains.record(mail.recipient.domain(), attempt.class);
+        Attempt { health, ..attempt }
     }
 
     async fn hand_over(&self, mail: &Mail, stage: &mut Stage) -> Result<(), SmtpFault> {

@@ -17,10 +17,12 @@
 //!
 //! | answer | effect | endpoint |
 //! |---|---|---|
-//! | 2xx to the whole mail | delivered | fine |
-//! | 4xx to the recipient or to the mail | failed for now: the address is busy, or greylisted | fine |
-//! | 5xx to the recipient or to the mail | failed for good, and told as `message_bounced` | fine; failing where the status (5.7) speaks of our rights |
+//! | 2xx to the whole mail | sent | fine |
 //! | 4xx or 5xx before the recipient: greeting, login, sender | failed for now: it is not about this mail | failing |
+//! | later 4xx or 5xx about our account: login, sender, relay, quota | failed for now | failing |
+//! | later 4xx or 5xx about a block list, our reputation, SPF or DMARC | failed for now | failing, once per recipient domain |
+//! | other 4xx to the recipient or to the mail | failed for now: the address is busy, or greylisted | fine |
+//! | other 5xx to the recipient or to the mail | failed for good, and reported as `message_bounced` | fine |
 //! | no answer | failed for now; after the mail was sent nobody knows whether it arrived | failing |
 
 use http::StatusCode;
@@ -35,6 +37,8 @@ pub const NO_ANSWER: &str = "no answer";
 /// What becomes of the effect.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Verdict {
+    /// A relay accepted the message; delivery to the recipient is not confirmed.
+    Sent,
     /// The receiver has it; a call has its result.
     Delivered {
         /// The JSON object that answered a call; `None` for a message.
@@ -87,8 +91,10 @@ pub enum AttemptClass {
     Expired,
     /// 4xx of a mail server to one address.
     Deferred,
-    /// 5xx of a mail server that speaks of our rights, not of the address.
+    /// A mail server rejects our account: login, sender, relay permission or quota.
     Forbidden,
+    /// A mail server distrusts us: block list, reputation, SPF or DMARC.
+    Blocked,
     /// It cannot be written as a mail: the customer has no usable address, for one.
     Unaddressed,
 }
@@ -125,6 +131,7 @@ impl AttemptClass {
             Self::Expired => "expired",
             Self::Deferred => "deferred",
             Self::Forbidden => "forbidden",
+            Self::Blocked => "blocked",
             Self::Unaddressed => "unaddressed",
         }
     }
@@ -147,7 +154,8 @@ impl AttemptClass {
             | Self::NotFound
             | Self::Throttled
             | Self::ServerError
-            | Self::Forbidden => Health::Failing,
+            | Self::Forbidden
+            | Self::Blocked => Health::Failing,
             Self::Expired | Self::Unaddressed => Health::Unknown,
         }
     }
@@ -175,8 +183,10 @@ impl AttemptClass {
 pub struct Attempt {
     /// For the effect.
     pub verdict: Verdict,
-    /// For the figures and the breaker.
+    /// For the metrics.
     pub class: AttemptClass,
+    /// For the breaker: the health of the class, unless the endpoint knows better.
+    pub health: Health,
     /// That the far end refused the message for good, where its customer is to hear of it.
     pub bounce: Option<MailReport>,
 }
@@ -192,6 +202,7 @@ impl Attempt {
         Self {
             verdict,
             class,
+            health: class.health(),
             bounce,
         }
     }

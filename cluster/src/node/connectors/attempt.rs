@@ -4,13 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_customer::{Command, EffectStatus};
-use journey_delivery::{AttemptClass, Endpoint};
+use journey_delivery::{AttemptClass, Endpoint, Health};
 use journey_partition::HandOver;
 use journey_server::{Node, SettledOne};
 use journey_types::{CustomerKey, Timestamp};
 
 use super::bounces::tell;
 use super::convert::{delivery_of, effect_id_of, settle_command, try_of};
+use super::sender_problem::SenderProblem;
 
 /// The pause before an outcome is submitted again; doubles up to [`SETTLE_PAUSE_MAX`].
 pub(super) const SETTLE_PAUSE_FIRST: Duration = Duration::from_millis(20);
@@ -18,9 +19,11 @@ pub(super) const SETTLE_PAUSE_FIRST: Duration = Duration::from_millis(20);
 pub(super) const SETTLE_PAUSE_MAX: Duration = Duration::from_millis(500);
 
 /// How an attempt went.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug)]
 pub(super) struct FinishedAttempt {
     pub(super) class: AttemptClass,
+    pub(super) health: Health,
+    pub(super) sender_problem: Option<SenderProblem>,
     pub(super) is_settled: bool,
 }
 
@@ -37,6 +40,12 @@ pub(super) async fn carry_out(
         .deliver(&delivery, try_of(&hand_over.row), node.now())
         .await;
     let class = attempt.class;
+    let unsettled = FinishedAttempt {
+        class,
+        health: attempt.health,
+        sender_problem: SenderProblem::of(&endpoint, &attempt),
+        is_settled: false,
+    };
     tracing::debug!(
         class = class.name(),
         attempt = hand_over.row.attempt,
@@ -61,12 +70,14 @@ pub(super) async fn carry_out(
     if let Some(bounce) = attempt.bounce
         && !tell(&node, (&effect, &bounce), until).await
     {
-        let is_settled = false;
-        return FinishedAttempt { class, is_settled };
+        return unsettled;
     }
     let command = settle_command(&hand_over.row, attempt.verdict, node.now());
     let is_settled = settle(&node, &hand_over.customer, command, until).await;
-    FinishedAttempt { class, is_settled }
+    FinishedAttempt {
+        is_settled,
+        ..unsettled
+    }
 }
 
 /// Submits the outcome until it is answered for good, or the claim has run out: then the effect

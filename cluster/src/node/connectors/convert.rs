@@ -28,6 +28,7 @@ pub(super) fn delivery_of(effect_id: &EffectId, hand_over: &HandOver) -> Deliver
     let HandOver { customer, row, .. } = hand_over;
     let delivery = Delivery {
         effect_id: effect_id.to_string(),
+        message_token: None,
         attempt: 1,
         kind: row.kind(),
         channel: row.destination.channel().map(ToString::to_string),
@@ -68,7 +69,8 @@ pub(super) fn delivery_of(effect_id: &EffectId, hand_over: &HandOver) -> Deliver
 /// The command that tells the customer what became of the effect.
 pub(super) fn settle_command(row: &OutboxRow, verdict: Verdict, now: Timestamp) -> Command {
     let outcome = match verdict {
-        Verdict::Delivered { result: None } => Outcome::Sent,
+        Verdict::Sent => Outcome::Sent,
+        Verdict::Delivered { result: None } => Outcome::Delivered,
         Verdict::Delivered {
             result: Some(result),
         } => Outcome::Completed { result },

@@ -16,6 +16,7 @@ use tracing::Instrument as _;
 
 use super::attempt::{FinishedAttempt, carry_out};
 use super::convert::effect_id_of;
+use super::sender_problem::SenderProblemLog;
 use super::status::SharedStatus;
 use super::{DRAIN_MAX, destinations, span};
 use crate::clock::monotonic_now;
@@ -40,6 +41,7 @@ pub(super) struct ConnectorWorker {
     started: Instant,
     status: SharedStatus,
     was_open: bool,
+    sender_problems: SenderProblemLog,
     /// When something last arrived or ended.
     last_sign: Instant,
 }
@@ -86,6 +88,7 @@ impl ConnectorWorker {
             started: monotonic_now(),
             status,
             was_open: false,
+            sender_problems: SenderProblemLog::default(),
             last_sign: monotonic_now(),
         };
         Ok((worker, hand_overs))
@@ -155,7 +158,10 @@ impl ConnectorWorker {
                 return;
             }
         };
-        self.flow.ended(now, ended.class.health());
+        self.flow.ended(now, ended.health);
+        if let Some(problem) = &ended.sender_problem {
+            self.sender_problems.warn(&self.name, problem, now);
+        }
         self.status.update(|status| {
             *status.n_attempts.entry(ended.class).or_default() += 1;
             status.n_unsettled += u64::from(!ended.is_settled);

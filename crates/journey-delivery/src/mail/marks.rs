@@ -4,6 +4,9 @@
 //! The `Message-ID` holds the effect's id as it is; reports nearly always bring it back. The return
 //! path has room for 64 bytes only, and servers may change its case, so there the same id is
 //! packed: numbers into few bytes, a UUID into 16, all of it in base32.
+//!
+//! Some providers replace the `Message-ID`, so a header of our own carries the message token, or
+//! the effect id if the message has no token. A token also replaces the packed id.
 
 use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use journey_types::{
@@ -13,6 +16,12 @@ use journey_types::{
 use crate::idempotency_key::idempotency_key;
 use crate::limits::MESSAGE_ID_SIZE_BYTES_MAX;
 
+/// The header that carries the message token.
+pub(super) const MESSAGE_TOKEN_HEADER: &str = "X-Journeyd-Message-Token";
+/// The header that carries the effect id of a message without a token.
+pub(super) const EFFECT_ID_HEADER: &str = "X-Journeyd-Effect-Id";
+/// The length of a message token.
+const MESSAGE_TOKEN_CHARS: usize = 48;
 /// Begins a packed id; another form would have another number.
 const PACKED_FORM: u8 = 1;
 /// Where the hyphens of a UUID stand.
@@ -33,6 +42,13 @@ pub(super) fn effect_of_message_id(text: &str) -> Option<EffectId> {
     let id = text.trim().strip_prefix('<')?.strip_suffix('>')?;
     let (id, _) = id.rsplit_once('@')?;
     id.parse().ok()
+}
+
+/// The word in lower case, if it has the syntax of a message token in any letter case.
+pub(super) fn message_token(word: &str) -> Option<String> {
+    let is_base32 = |byte: u8| byte.is_ascii_alphabetic() || matches!(byte, b'2'..=b'7');
+    let is_token = word.len() == MESSAGE_TOKEN_CHARS && word.bytes().all(is_base32);
+    is_token.then(|| word.to_ascii_lowercase())
 }
 
 /// The effect's id as a return path carries it: lower-case letters and digits.

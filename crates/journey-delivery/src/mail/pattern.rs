@@ -57,17 +57,16 @@ impl ReturnPath {
         Self { pattern }
     }
 
-    /// The address for one effect.
+    /// The address for one message, with the first that fits: its token or its packed effect id.
     pub(super) fn of(&self, delivery: &Delivery) -> String {
         let effect = delivery.effect_id.parse().ok();
-        let id = effect.map_or_else(|| LEFT_OUT.to_owned(), |effect| packed(&effect));
-        let address = self.pattern.replace(EFFECT, &id);
-        match address.rsplit_once('@') {
-            Some((mailbox, _)) if mailbox.len() > MAILBOX_SIZE_BYTES_MAX => {
-                self.pattern.replace(EFFECT, LEFT_OUT)
-            }
-            Some(_) | None => address,
-        }
+        let packed = effect.map(|effect| packed(&effect));
+        let ids = delivery.message_token.iter().chain(&packed);
+        let mut addresses = ids.map(|id| self.pattern.replace(EFFECT, id));
+        let fits = |address: &String| address.rfind('@') <= Some(MAILBOX_SIZE_BYTES_MAX);
+        addresses
+            .find(fits)
+            .unwrap_or_else(|| self.pattern.replace(EFFECT, LEFT_OUT))
     }
 }
 

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+use crate::mail::cause::BounceCause;
+
 /// Its three numbers: how bad, about what, which detail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct MailStatus {
@@ -12,26 +14,64 @@ pub(crate) struct MailStatus {
 }
 
 impl MailStatus {
-    /// Whether it speaks of the address, and will for ever: no such mailbox, or no such domain. A
-    /// full mailbox, a mail that is too large or taken for spam are no fault of the address.
-    pub(crate) const fn is_address_dead(self) -> bool {
-        let is_about_address = match (self.subject, self.detail) {
-            // The sender's address, not the recipient's.
-            (1, 7 | 8) => false,
-            // Full, too large for it, a list that does not work.
-            (2, 2..=4) => false,
-            // No server can be found for the domain.
-            (4, 4) => true,
-            // Where a server says no more than that it refuses, it refuses the address.
-            (subject, _) => subject <= 2,
-        };
-        self.class == 5 && is_about_address
+    /// Exchange Online's status for a recipient that is not in its directory. The RFC assigns it to
+    /// "no answer from host", so the text has to confirm it.
+    pub(super) const NOT_IN_DIRECTORY: Self = Self {
+        class: 5,
+        subject: 4,
+        detail: 1,
+    };
+
+    /// The first failure status in a text, preferring one that states a cause.
+    pub(super) fn find(text: &str) -> Option<Self> {
+        let numbers = text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '.');
+        let statuses = numbers.filter_map(|number| number.trim_matches('.').parse::<Self>().ok());
+        statuses
+            .filter(|status| status.class != 2)
+            .min_by_key(|status| status.cause().is_none())
     }
 
-    /// Whether it speaks of what the sender may, not of the mail.
-    pub(crate) const fn is_about_rights(self) -> bool {
+    /// The cause according to the IANA registry of enhanced status codes; `None` for codes that
+    /// servers use for many causes, such as 5.0.0.
+    pub(super) const fn cause(self) -> Option<BounceCause> {
+        Some(match (self.class, self.subject, self.detail) {
+            (2, _, _) => return None,
+            // Bad mailbox, bad domain, bad syntax, moved, null MX; no route to the domain.
+            (5, 1, 1..=3 | 6 | 10) | (5, 4, 4) => BounceCause::DeadAddress,
+            // Bad sender address; Exchange Online's recipient limit; failed login.
+            (_, 1, 7 | 8 | 90) | (_, 7, 8 | 9 | 11 | 13 | 14) => BounceCause::SenderAccount,
+            (_, 2, 2) => BounceCause::MailboxFull,
+            // DKIM, SPF, reverse DNS, DMARC, sender's null MX, mail flood (RFC 7372, RFC 7505).
+            (_, 7, 20..=28) => BounceCause::SenderBlocked,
+            // Too large for the mailbox or the system; content; policy.
+            (5, 2, 3) | (5, 3, 4) | (5, 6 | 7, _) => BounceCause::Rejected,
+            // Mail system full; congestion, routing loop, delivery time expired.
+            (_, 3, 1) | (_, 4, 5..=7) => BounceCause::Temporary,
+            _ => return None,
+        })
+    }
+
+    /// Whether the server expects a later attempt to succeed.
+    pub(super) const fn is_transient(self) -> bool {
+        self.class == 4
+    }
+
+    /// Whether this is X.2.0, for which RFC 3463 says that the mailbox exists.
+    pub(super) const fn is_about_existing_mailbox(self) -> bool {
+        self.subject == 2 && self.detail == 0
+    }
+
+    /// Whether the status is about security or policy.
+    pub(super) const fn is_about_policy(self) -> bool {
         self.subject == 7
     }
+}
+
+/// The first SMTP failure code in a text, such as 550.
+pub(super) fn reply_code_in(text: &str) -> Option<u16> {
+    let words = text.split_whitespace();
+    let mut codes = words.filter_map(|word| word.split(['-', ':']).next()?.parse().ok());
+    codes.find(|code| matches!(code, 421 | 450..=455 | 500..=504 | 521 | 530..=535 | 550..=556))
 }
 
 impl FromStr for MailStatus {

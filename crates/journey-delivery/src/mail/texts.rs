@@ -1,10 +1,13 @@
 //! Texts of a content as a mail carries them.
 
 /// One line: line breaks and other control characters become a space, for a header ends where a
-/// line does.
+/// line does. In non-ASCII text, repeated spaces become one, because the header encoding would
+/// lose them between two encoded words.
 pub(crate) fn one_line(text: &str) -> String {
     let is_break = |letter: char| letter.is_control() || matches!(letter, '\u{2028}' | '\u{2029}');
-    let parts = text.split(is_break).map(|part| part.trim_matches(' '));
+    let is_encoded = !text.is_ascii();
+    let parts = text.split(|letter| is_break(letter) || (is_encoded && letter == ' '));
+    let parts = parts.map(|part| part.trim_matches(' '));
     let parts: Vec<&str> = parts.filter(|part| !part.is_empty()).collect();
     parts.join(" ")
 }

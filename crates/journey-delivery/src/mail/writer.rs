@@ -9,9 +9,9 @@ use lettre::message::{MultiPart, SinglePart};
 use lettre::{Address, Message};
 
 use crate::delivery::Delivery;
-use crate::limits::SUBJECT_SIZE_BYTES_MAX;
+use crate::limits::{MESSAGE_ID_SIZE_BYTES_MAX, SUBJECT_SIZE_BYTES_MAX};
 use crate::mail::address::{EmailAddress, NamedAddress};
-use crate::mail::marks::message_id;
+use crate::mail::marks::{EFFECT_ID_HEADER, MESSAGE_TOKEN_HEADER, message_id};
 use crate::mail::pattern::{ReturnPath, UnsubscribeLink};
 use crate::mail::texts::{is_markup, mail_lines, one_line, unescaped, with_preheader};
 
@@ -24,6 +24,8 @@ pub(crate) struct Mail {
     pub(crate) return_path: String,
     /// Whom it is for.
     pub(crate) recipient: EmailAddress,
+    /// The recipient exactly as the delivery gave it; a bounce names this spelling.
+    pub(crate) given_address: String,
     /// Headers and body; lines end with CR LF.
     pub(crate) content: Vec<u8>,
 }
@@ -53,7 +55,9 @@ impl MailWriter {
 
     /// The mail, or why there can be none.
     pub(crate) fn write(&self, delivery: &Delivery, now: Timestamp) -> Result<Mail, String> {
-        let recipient = recipient(delivery)?;
+        let given_address = given_address(delivery)?;
+        let recipient = NamedAddress::parse(given_address)
+            .map_err(|reason| format!("the customer's address {reason}"))?;
         let sender = self.sender_of(delivery)?;
         let return_path = self.return_path.of(delivery);
         let envelope = envelope(&return_path, &recipient.address)?;
@@ -80,6 +84,7 @@ impl MailWriter {
         Ok(Mail {
             return_path,
             recipient: recipient.address,
+            given_address: given_address.to_owned(),
             content: message.formatted(),
         })
     }
@@ -104,6 +109,11 @@ impl MailWriter {
         let name = HeaderName::new_from_ascii_str;
         let id = message_id(&delivery.effect_id, self.sender.address.domain());
         let mut headers = vec![(name("Message-ID"), id)];
+        if let Some(token) = &delivery.message_token {
+            headers.push((name(MESSAGE_TOKEN_HEADER), token.clone()));
+        } else if delivery.effect_id.len() <= MESSAGE_ID_SIZE_BYTES_MAX {
+            headers.push((name(EFFECT_ID_HEADER), delivery.effect_id.clone()));
+        }
         if let Some(link) = &self.unsubscribe
             && delivery.purpose != SERVICE
         {
@@ -119,11 +129,10 @@ impl MailWriter {
 }
 
 /// The address that travels with the effect: the one that a policy names, or else the trait.
-fn recipient(delivery: &Delivery) -> Result<NamedAddress, String> {
+fn given_address(delivery: &Delivery) -> Result<&str, String> {
     let by_trait = || delivery.traits.get("email").and_then(Value::as_text);
     let address = delivery.address.as_deref().or_else(by_trait);
-    let address = address.ok_or("the customer has no trait `email`")?;
-    NamedAddress::parse(address).map_err(|reason| format!("the customer's address {reason}"))
+    address.ok_or_else(|| "the customer has no trait `email`".to_owned())
 }
 
 fn envelope(return_path: &str, recipient: &EmailAddress) -> Result<Envelope, String> {

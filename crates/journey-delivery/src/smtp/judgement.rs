@@ -6,14 +6,14 @@ use super::SmtpFault;
 use super::options::SmtpTls;
 use super::reply::Reply;
 use super::session::Stage;
-use crate::mail::{EmailAddress, MailReport, MailStatus};
+use crate::mail::{BounceCause, FailureStage, MailReport};
 use crate::verdict::{Attempt, AttemptClass, NO_ANSWER};
 
 /// Said of a mail that the server had in whole when the connection ended.
 const MAY_HAVE_ARRIVED: &str = "after the mail was sent: it may have arrived";
 
 /// The attempt that ended with a fault.
-pub(super) fn attempt_after(fault: SmtpFault, stage: Stage, recipient: &EmailAddress) -> Attempt {
+pub(super) fn attempt_after(fault: SmtpFault, stage: Stage, recipient: &str) -> Attempt {
     match fault {
         SmtpFault::Connect(fault) => Attempt::without_connection(&fault),
         SmtpFault::Broken(reason) => {
@@ -65,7 +65,7 @@ fn refused_sender(reply: &Reply, stage: Stage) -> Attempt {
         | Stage::Content
         | Stage::Accepting => "the mail server serves nobody",
     };
-    let is_too_large = reply.code == 552;
+    let is_too_large = reply.cause(FailureStage::Sender) == BounceCause::Rejected;
     let reason = format!("{what}: {}", reply.said());
     if stage == Stage::Sender && is_too_large {
         return Attempt::failed_for_good(AttemptClass::Refused, reason);
@@ -78,27 +78,31 @@ fn refused_sender(reply: &Reply, stage: Stage) -> Attempt {
     Attempt::failed_for_now(class, reason)
 }
 
-/// It is about this address, or this mail.
-fn refused_mail(reply: &Reply, stage: Stage, recipient: &EmailAddress) -> Attempt {
+/// The server rejected the recipient or the mail. A problem of the sender is never a bounce: the
+/// mail is kept for a retry, even after a 5xx reply.
+fn refused_mail(reply: &Reply, stage: Stage, recipient: &str) -> Attempt {
     let reason = reply.said();
-    if reply.code < 500 {
-        return Attempt::failed_for_now(AttemptClass::Deferred, reason);
-    }
-    let status = reply.status();
-    let class = if status.is_some_and(MailStatus::is_about_rights) {
-        AttemptClass::Forbidden
+    let cause = reply.cause(if stage == Stage::Recipient {
+        FailureStage::Recipient
     } else {
-        AttemptClass::Refused
-    };
-    let bounce = MailReport::Bounced {
-        address: recipient.as_str().to_owned(),
-        // Without a status the command tells what was refused.
-        is_permanent: status.map_or(stage == Stage::Recipient, MailStatus::is_address_dead),
-        status: status.map(|status| status.to_string()),
-        reason: reason.clone(),
-    };
-    Attempt {
-        bounce: Some(bounce),
-        ..Attempt::failed_for_good(class, reason)
+        FailureStage::Content
+    });
+    match cause {
+        BounceCause::SenderAccount => Attempt::failed_for_now(AttemptClass::Forbidden, reason),
+        BounceCause::SenderBlocked => Attempt::failed_for_now(AttemptClass::Blocked, reason),
+        _ if reply.code < 500 => Attempt::failed_for_now(AttemptClass::Deferred, reason),
+        BounceCause::DeadAddress
+        | BounceCause::MailboxFull
+        | BounceCause::Rejected
+        | BounceCause::Temporary
+        | BounceCause::Unknown => Attempt {
+            bounce: Some(MailReport::Bounced {
+                address: recipient.to_owned(),
+                cause,
+                status: reply.status().map(|status| status.to_string()),
+                reason: reason.clone(),
+            }),
+            ..Attempt::failed_for_good(AttemptClass::Refused, reason)
+        },
     }
 }

@@ -4,7 +4,7 @@ use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _};
 
 use super::SmtpFault;
 use crate::limits::REPLY_SIZE_BYTES_MAX;
-use crate::mail::MailStatus;
+use crate::mail::{BounceCause, Failure, FailureStage, MailStatus};
 use crate::said::shortened;
 
 /// A whole reply.
@@ -53,6 +53,17 @@ impl Reply {
     pub(super) fn status(&self) -> Option<MailStatus> {
         let first = self.lines.first()?.split_whitespace().next()?;
         first.parse().ok()
+    }
+
+    /// Classifies a 4xx or 5xx reply.
+    pub(super) fn cause(&self, stage: FailureStage) -> BounceCause {
+        let failure = Failure {
+            stage,
+            code: Some(self.code),
+            status: self.status(),
+            text: &self.lines.join(" "),
+        };
+        failure.cause()
     }
 
     /// Its words after the code, in one line.

@@ -13,7 +13,7 @@ use super::judgement::attempt_without_end;
 use super::session::Stage;
 use super::{Login, Smtp, SmtpOptions, SmtpTls};
 use crate::Delivery;
-use crate::mail::{MailReport, message};
+use crate::mail::{BounceCause, MailReport, message};
 use crate::signature::Secret;
 use crate::verdict::{Attempt, AttemptClass, Health, Verdict};
 use journey_transport::crypto_provider;
@@ -49,7 +49,7 @@ async fn answering(beginning: &'static str, answer: &'static str) -> Server {
 fn reason(attempt: &Attempt) -> &str {
     match &attempt.verdict {
         Verdict::FailedForNow { reason, .. } | Verdict::FailedForGood { reason } => reason,
-        Verdict::Delivered { .. } => panic!("{attempt:?}"),
+        Verdict::Sent | Verdict::Delivered { .. } => panic!("{attempt:?}"),
     }
 }
 
@@ -60,7 +60,7 @@ async fn mails_are_handed_over_on_one_connection() {
     for _ in 0..3 {
         let attempt = smtp.deliver(&message(), Timestamp::EPOCH).await;
         assert_eq!(attempt.class, AttemptClass::Delivered, "{attempt:?}");
-        assert_eq!(attempt.verdict, Verdict::Delivered { result: None });
+        assert_eq!(attempt.verdict, Verdict::Sent);
     }
     let heard = server.heard();
     assert_eq!(heard[..2], ["greeting", "EHLO [127.0.0.1]"]);
@@ -101,7 +101,7 @@ async fn what_a_refusal_means_hangs_on_the_command() {
         );
         assert!(reason(&attempt).contains(answer), "{attempt:?}");
         let is_final = matches!(attempt.verdict, Verdict::FailedForGood { .. });
-        assert_eq!(is_final, [Refused, Forbidden].contains(&class), "{answer}");
+        assert_eq!(is_final, class == Refused, "{answer}");
         if command == "RCPT" {
             server.hears("QUIT").await;
         }
@@ -110,32 +110,86 @@ async fn what_a_refusal_means_hangs_on_the_command() {
 
 #[tokio::test]
 async fn a_refused_address_is_told_as_a_bounce() {
-    for (command, answer, is_permanent, status) in [
-        ("RCPT", "550 no such user", true, None),
-        ("RCPT", "550 5.1.1 no such user", true, Some("5.1.1")),
-        ("RCPT", "552 5.2.2 mailbox full", false, Some("5.2.2")),
-        (
-            "RCPT",
-            "554 5.7.1 relay access denied",
-            false,
-            Some("5.7.1"),
-        ),
-        (".", "550 5.1.1 no such user", true, Some("5.1.1")),
-        (".", "554 smells of spam", false, None),
+    use BounceCause::{DeadAddress, MailboxFull, Rejected, Unknown};
+    for (command, answer, cause, status) in [
+        ("RCPT", "550 no such user", DeadAddress, None),
+        ("RCPT", "550 5.1.1 no such user", DeadAddress, Some("5.1.1")),
+        ("RCPT", "552 5.2.2 mailbox full", MailboxFull, Some("5.2.2")),
+        ("RCPT", "552 mailbox full", MailboxFull, None),
+        ("RCPT", "550 no", Unknown, None),
+        (".", "550 5.1.1 no such user", DeadAddress, Some("5.1.1")),
+        (".", "554 smells of spam", Rejected, None),
     ] {
         let server = answering(command, answer).await;
         let attempt = deliver(options(&server)).await;
         let expected = MailReport::Bounced {
             address: "ann@mail.example".to_owned(),
-            is_permanent,
+            cause,
             status: status.map(str::to_owned),
             reason: answer.to_owned(),
         };
         assert_eq!(attempt.bounce, Some(expected));
+        assert_eq!(attempt.health, Health::Fine, "{answer}");
     }
     for (command, answer) in [("RCPT", "450 later"), ("MAIL", "550 no")] {
         let server = answering(command, answer).await;
         assert_eq!(deliver(options(&server)).await.bounce, None);
+    }
+}
+
+fn message_to(address: &str) -> Delivery {
+    Delivery {
+        address: Some(address.to_owned()),
+        ..message()
+    }
+}
+
+#[tokio::test]
+async fn a_bounce_names_the_address_as_the_delivery_gave_it() {
+    let server = answering("RCPT", "550 5.1.1 no such user").await;
+    let smtp = Smtp::new(options(&server)).unwrap();
+    let given = "Ann <Ann@bücher.example>";
+    let attempt = smtp.deliver(&message_to(given), Timestamp::EPOCH).await;
+    let Some(MailReport::Bounced { address, .. }) = attempt.bounce else {
+        panic!("{attempt:?}");
+    };
+    assert_eq!(address, given);
+}
+
+#[tokio::test]
+async fn a_problem_of_the_sender_keeps_the_mail_and_counts_for_the_breaker() {
+    use AttemptClass::{Blocked, Forbidden};
+    for (command, answer, class) in [
+        ("RCPT", "550 relay not permitted", Forbidden),
+        ("RCPT", "454 4.7.1 Relay access denied", Forbidden),
+        ("RCPT", "530 5.7.0 Authentication required", Forbidden),
+        (".", "550 5.4.5 Daily sending limit exceeded", Forbidden),
+        ("RCPT", "554 5.7.1 Your IP is blocked", Blocked),
+        (".", "550 5.7.26 DMARC check failed", Blocked),
+    ] {
+        let server = answering(command, answer).await;
+        let attempt = deliver(options(&server)).await;
+        let expected = Attempt::failed_for_now(class, answer.to_owned());
+        assert_eq!(attempt, expected);
+        assert_eq!((attempt.health, attempt.bounce), (Health::Failing, None));
+    }
+}
+
+#[tokio::test]
+async fn a_blocking_domain_counts_once_until_it_accepts_a_mail() {
+    let server = answering("RCPT TO:<blocked", "554 5.7.1 Your IP is blocked").await;
+    let smtp = Smtp::new(options(&server)).unwrap();
+    for (address, health) in [
+        ("blocked1@a.example", Health::Failing),
+        ("blocked2@A.example", Health::Unknown),
+        ("ann@b.example", Health::Fine),
+        ("blocked1@a.example", Health::Unknown),
+        ("blocked1@b.example", Health::Failing),
+        ("ann@a.example", Health::Fine),
+        ("blocked1@a.example", Health::Failing),
+    ] {
+        let attempt = smtp.deliver(&message_to(address), Timestamp::EPOCH).await;
+        assert_eq!(attempt.health, health, "{address}");
     }
 }
 

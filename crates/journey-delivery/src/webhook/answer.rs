@@ -82,6 +82,7 @@ pub(super) async fn judge(
         | AttemptClass::Expired
         | AttemptClass::Deferred
         | AttemptClass::Forbidden
+        | AttemptClass::Blocked
         | AttemptClass::Unaddressed => for_now(class, head.status.as_u16(), body.ok(), retry_after),
     }
 }

@@ -42,6 +42,7 @@ fn webhook(url: &str) -> Webhook {
 fn message() -> Delivery {
     Delivery {
         effect_id: "e1~00000000000000ab~1~default~ann~0~7~0".to_owned(),
+        message_token: None,
         attempt: 1,
         kind: "message",
         channel: Some("push".to_owned()),
@@ -98,6 +99,7 @@ async fn deliver(delivery: &Delivery, answer: Answer) -> Attempt {
 
 fn reason(attempt: &Attempt) -> &str {
     match &attempt.verdict {
+        Verdict::Sent => "sent",
         Verdict::Delivered { .. } => "delivered",
         Verdict::FailedForNow { reason, .. } | Verdict::FailedForGood { reason } => reason,
     }
@@ -172,6 +174,7 @@ async fn every_status_has_its_class() {
         let is_fine = attempt.class.health() == Health::Fine;
         let is_working = class == AttemptClass::InProgress;
         match attempt.verdict {
+            Verdict::Sent => panic!("{status} must not be reported as sent"),
             Verdict::Delivered { result } => {
                 assert!((200..300).contains(&status) && result.is_none())
             }

@@ -33,6 +33,16 @@ Content-Transfer-Encoding: quoted-printable
 Message-ID: <e1~00000000c0ffee01~1~default~ann~1~7~0@shop.example>
 --b--
 ";
+const PLAIN_BOUNCE: &str = "\
+From: MAILER-DAEMON@mail.example
+To: bounces+abcdefghijklmnopqrstuvwxyz234567abcdefghijklmnop@shop.example
+
+<ann@mail.example>: 550 5.1.1 no such user (in reply to RCPT TO command)
+
+--- Below this line is a copy of the message.
+
+X-Journeyd-Effect-Id: e1~00000000c0ffee01~1~default~ann~1~7~0
+";
 const DICTIONARY: &[&str] = &[
     "Content-Type: ",
     "multipart/mixed; boundary=",
@@ -43,7 +53,11 @@ const DICTIONARY: &[&str] = &[
     "Feedback-Type: abuse\n",
     "Original-Rcpt-To: ",
     "Action: delayed\n",
+    "Action: delivered\n",
     "Status: 4.4.7\n",
+    "Content-Type: text/html\n",
+    "X-Journeyd-Message-Token: ",
+    "X-HmXmrOriginalRecipient: ",
     "Message-ID: <",
     "~default~",
     "%F0%9F%99%82",
@@ -68,7 +82,7 @@ impl Target for MailReport {
     fn seeds(&self) -> Vec<Vec<u8>> {
         let complaint = BOUNCE.replace("delivery-status", "feedback-report");
         let complaint = complaint.replace("Reporting-MTA:", "Feedback-Type: abuse\nX:");
-        vec![BOUNCE.into(), complaint.into()]
+        vec![BOUNCE.into(), complaint.into(), PLAIN_BOUNCE.into()]
     }
 
     fn dictionary(&self) -> &'static [&'static str] {
@@ -77,7 +91,11 @@ impl Target for MailReport {
 
     fn run(&self, input: &[u8]) -> u64 {
         match read_mail_report(input) {
-            ReadReport::Report { effect, report } => {
+            ReadReport::Report { references, report } => {
+                let Some(effect) = references.effect else {
+                    let token = references.message_token.expect("a report has a reference");
+                    return outcome_of(&("token", token.len()));
+                };
                 // Whatever it says becomes an event that a node can take.
                 let at = Timestamp::from_unix_ms(1_772_359_200_000);
                 let event = report.event(&effect, at).expect("its ids fit");

@@ -1,21 +1,32 @@
 //! Which status says that an address is dead.
 
-use super::MailStatus;
+use super::{MailStatus, reply_code_in};
+use crate::mail::BounceCause;
 
 fn status(text: &str) -> MailStatus {
     text.parse().unwrap()
 }
 
 #[test]
-fn only_what_is_wrong_with_the_address_for_ever_is_its_death() {
-    for dead in ["5.1.1", "5.1.2", "5.1.10", "5.0.0", "5.2.1", "5.4.4"] {
-        assert!(status(dead).is_address_dead(), "{dead}");
+fn only_address_statuses_state_a_dead_address() {
+    let is_dead = |text| status(text).cause() == Some(BounceCause::DeadAddress);
+    for dead in ["5.1.1", "5.1.2", "5.1.10", "5.4.4"] {
+        assert!(is_dead(dead), "{dead}");
     }
     for alive in [
-        "4.1.1", "5.2.2", "5.2.3", "5.1.8", "5.3.4", "5.4.7", "5.6.0", "5.7.1", "2.0.0",
+        "4.1.1", "5.2.2", "5.2.3", "5.1.8", "5.3.4", "5.4.7", "5.6.0", "5.7.1", "2.0.0", "5.0.0",
+        "5.2.0", "5.2.1", "5.1.90",
     ] {
-        assert!(!status(alive).is_address_dead(), "{alive}");
+        assert!(!is_dead(alive), "{alive}");
     }
+}
+
+#[test]
+fn codes_are_found_in_text_but_not_in_ip_addresses() {
+    let text = "host [5.1.1.9] port 587 said: 550-5.0.0 full (#5.2.2).";
+    assert_eq!(MailStatus::find(text), Some(status("5.2.2")));
+    assert_eq!(reply_code_in(text), Some(550));
+    assert_eq!(MailStatus::find("host 5.1.1.9, version v5.1.1"), None);
 }
 
 #[test]

@@ -6,6 +6,7 @@ use super::{is_markup, mail_lines, one_line, unescaped, with_preheader};
 fn a_header_has_one_line() {
     for (text, expected) in [
         ("Your cart", "Your cart"),
+        ("Grüße  für dich", "Grüße für dich"),
         ("Your cart\n", "Your cart"),
         (
             "Your\r\nBcc: x@y.example\r\n\r\nbody",

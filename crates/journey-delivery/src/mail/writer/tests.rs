@@ -8,13 +8,14 @@ use proptest::prelude::*;
 
 use super::{Mail, MailWriter};
 use crate::delivery::Delivery;
-use crate::mail::{NamedAddress, UnsubscribeLink};
+use crate::mail::{NamedAddress, ReturnPath, UnsubscribeLink};
 
 /// A message to Ann with a subject and a text.
 pub(crate) fn message() -> Delivery {
     let text = |text: &str| text.to_owned();
     Delivery {
         effect_id: text("e1~00000000c0ffee01~1~default~ann~1~7~0"),
+        message_token: None,
         attempt: 1,
         kind: "message",
         channel: Some(text("email")),
@@ -77,11 +78,31 @@ fn a_mail_reads_as_it_was_written() {
         To: ann@mail.example\r\n\
         Subject: Welcome\r\n\
         Message-ID: <e1~00000000c0ffee01~1~default~ann~1~7~0@shop.example>\r\n\
+        X-Journeyd-Effect-Id: e1~00000000c0ffee01~1~default~ann~1~7~0\r\n\
         MIME-Version: 1.0\r\n\
         Content-Type: text/plain; charset=utf-8\r\n\
         Content-Transfer-Encoding: 7bit\r\n\r\n\
         Good to have you, Ann\r\n";
     assert_eq!(String::from_utf8(mail.content).unwrap(), expected);
+}
+
+#[test]
+fn a_token_replaces_the_effect_id_in_the_header_and_the_return_path() {
+    let token = "abcdefghijklmnopqrstuvwxyz234567abcdefghijklmnop";
+    let delivery = Delivery {
+        message_token: Some(token.to_owned()),
+        ..message()
+    };
+    let mail = write(&delivery);
+    let parsed = parse_mail(&mail.content).unwrap();
+    assert_eq!(header(&parsed, "X-Journeyd-Message-Token"), token);
+    assert_eq!(parsed.headers.get_first_value("X-Journeyd-Effect-Id"), None);
+    assert!(header(&parsed, "Message-ID").contains(&delivery.effect_id));
+    let path = ReturnPath::parse("bounces+{effect}@shop.example").unwrap();
+    assert_eq!(path.of(&delivery), format!("bounces+{token}@shop.example"));
+    // The token does not fit after this prefix, but the packed id of a short customer id does.
+    let path = ReturnPath::parse("newsletter-bounces+{effect}@shop.example").unwrap();
+    assert_eq!(path.of(&delivery), path.of(&message()));
 }
 
 #[test]
@@ -243,8 +264,8 @@ proptest! {
         let parsed = parse_mail(&mail.content).unwrap();
         let names: Vec<String> = parsed.headers.iter().map(|header| header.get_key()).collect();
         let expected = [
-            "Date", "From", "To", "Subject", "Message-ID", "MIME-Version", "Content-Type",
-            "Content-Transfer-Encoding",
+            "Date", "From", "To", "Subject", "Message-ID", "X-Journeyd-Effect-Id", "MIME-Version",
+            "Content-Type", "Content-Transfer-Encoding",
         ];
         prop_assert_eq!(names, expected);
         let words = |text: &str| {
