@@ -6,7 +6,7 @@ use std::process::Command;
 
 use anyhow::Context as _;
 
-/// The test command of the README; [`crate::shapes`] checks that the README says the same.
+/// The test command of the README; [`crate::manual`] checks that the README says the same.
 pub(crate) const TEST_COMMAND: &str = "cargo test --workspace --locked";
 
 /// Formatting, lints, tidy, tests.

@@ -1,21 +1,22 @@
-//! Every chore of the repository: `cargo xtask ci | tidy | sim | fuzz | guided | package`.
-//!
-//! Never part of the product.
+//! Development tasks, run as `cargo xtask <task>`. This crate is not part of the product.
 //!
 //! ```text
-//!   ci   = fmt, clippy, tidy, the README's test command
-//!   tidy = floors, absences, file shapes
-//!   sim  = the deterministic simulator, with a seed or a number of seeds
-//!   fuzz = one target of the fuzzer, for so many seconds
-//!   guided = the node, optimised by what it has done under load
-//!   package = what a node is deployed by: Debian package, container image, manifests; the client libraries
+//!   ci          formatting, clippy, tidy and the README's test command
+//!   tidy        crate layers, forbidden dependencies, file layout and the manual's index
+//!   sim         the deterministic simulator, with one seed or many
+//!   fuzz        one fuzz target, for a given time
+//!   guided      a profile-guided build of the node
+//!   package     the Debian package, container image, manifests and client libraries
+//!   screenshots the images of the manual
 //! ```
 
 mod absences;
 mod ci;
 mod floors;
 mod guided;
+mod manual;
 mod package;
+mod screenshots;
 mod shapes;
 
 use std::path::{Path, PathBuf};
@@ -34,7 +35,7 @@ struct Arguments {
 enum Chore {
     /// Formatting, lints, tidy, then the README's test command.
     Ci,
-    /// Checks floors, absences and file shapes.
+    /// Checks crate layers, forbidden dependencies, file layout and the manual's index.
     Tidy,
     /// Runs the deterministic simulator; arguments are passed on, such as `--seed 7` or `--seeds
     /// 200`.
@@ -65,6 +66,15 @@ enum Chore {
         #[arg(long, conflicts_with_all = ["binaries", "guided"])]
         check: bool,
     },
+    /// Runs the demo and writes screenshots of its console to docs/images.
+    Screenshots {
+        /// Use `journeyd` and `journeyctl` from this directory instead of building them.
+        #[arg(long, value_name = "DIRECTORY")]
+        binaries: Option<PathBuf>,
+        /// The Chromium executable. By default it is searched for on the PATH.
+        #[arg(long, value_name = "PROGRAM")]
+        browser: Option<PathBuf>,
+    },
 }
 
 fn main() -> ExitCode {
@@ -78,6 +88,7 @@ fn main() -> ExitCode {
         Chore::Package { check: true, .. } => package::check(&root()),
         Chore::Package { guided: true, .. } => package::make_guided(&root()),
         Chore::Package { binaries, .. } => package::make(&root(), binaries),
+        Chore::Screenshots { binaries, browser } => screenshots::take(&root(), binaries, browser),
     };
     match result {
         Ok(()) => ExitCode::SUCCESS,
@@ -102,6 +113,7 @@ fn tidy(root: &Path) -> anyhow::Result<()> {
     let mut findings = floors::check(root)?;
     findings.extend(absences::check(root)?);
     findings.extend(shapes::check(root)?);
+    findings.extend(manual::check(root)?);
     if findings.is_empty() {
         eprintln!("tidy: fine");
         return Ok(());

@@ -1,23 +1,17 @@
-//! Shapes of files: an opening sentence, a bounded length, self-named modules, and the README's
-//! commands.
+//! Layout rules: each source file has a header and a bounded length, modules are self-named, and
+//! the top of the repository has the expected entries.
 
 use std::path::{Path, PathBuf};
 
-use crate::ci::TEST_COMMAND;
-
 /// Lines of a source file (tests excepted): beyond it the file has more than one subject.
 const LINES_MAX: usize = 600;
-/// Bytes of the README: it gets a new user running on its first screen, and each subject has its
-/// page in `docs/`.
-const README_SIZE_BYTES_MAX: usize = 8 * 1024;
-/// The README's run command.
-const RUN_COMMAND: &str = "cargo run --bin journeyd -- demo";
 /// Folders that may lie at the top.
 const TOP_FOLDERS: &[&str] = &["cluster", "crates", "docs", "loadtest", "proto", "tests"];
 /// Files that must lie at the top.
 const TOP_FILES: &[&str] = &[
     "ARCHITECTURE.md",
     "CHANGELOG.md",
+    "CONTRIBUTING.md",
     "Cargo.lock",
     "Cargo.toml",
     "LICENSE",
@@ -62,35 +56,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
             findings.push(format!("folder {name}/ is missing at the top"));
         }
     }
-    check_readme(root, &mut findings)?;
     Ok(findings)
-}
-
-/// A short README that names its commands and leads to every page.
-fn check_readme(root: &Path, findings: &mut Vec<String>) -> anyhow::Result<()> {
-    let readme = std::fs::read_to_string(root.join("README.md")).unwrap_or_default();
-    if readme.len() > README_SIZE_BYTES_MAX {
-        let size_bytes = readme.len();
-        findings.push(format!(
-            "README.md: {size_bytes} bytes, at most {README_SIZE_BYTES_MAX}; the rest has its page in docs/"
-        ));
-    }
-    for command in [RUN_COMMAND, TEST_COMMAND] {
-        if !readme.contains(command) {
-            findings.push(format!("README.md does not name the command `{command}`"));
-        }
-    }
-    let docs = root.join("docs");
-    if !docs.is_dir() {
-        return Ok(());
-    }
-    for page in std::fs::read_dir(docs)? {
-        let page = page?.file_name().to_string_lossy().into_owned();
-        if !readme.contains(&format!("(docs/{page})")) {
-            findings.push(format!("README.md does not lead to docs/{page}"));
-        }
-    }
-    Ok(())
 }
 
 /// Whether a path belongs to tests.
@@ -102,13 +68,18 @@ pub(crate) fn is_test(path: &str) -> bool {
 pub(crate) fn rust_files(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for top in ["crates", "cluster", "loadtest", "tests"] {
-        collect(&root.join(top), &mut files)?;
+        collect(&root.join(top), "rs", &mut files)?;
     }
     files.sort();
     Ok(files)
 }
 
-fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> anyhow::Result<()> {
+/// Adds the files with an extension from a directory and its subdirectories.
+pub(crate) fn collect(
+    folder: &Path,
+    extension: &str,
+    files: &mut Vec<PathBuf>,
+) -> anyhow::Result<()> {
     if !folder.is_dir() {
         return Ok(());
     }
@@ -116,9 +87,9 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> anyhow::Result<()> {
         let path = entry?.path();
         if path.is_dir() {
             if path.file_name().is_none_or(|name| name != "target") {
-                collect(&path, files)?;
+                collect(&path, extension, files)?;
             }
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
+        } else if path.extension().is_some_and(|found| found == extension) {
             files.push(path);
         }
     }

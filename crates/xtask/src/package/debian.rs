@@ -37,12 +37,12 @@ const FILES: [(&str, &str, bool); 7] = [
         false,
     ),
     (
-        "docs/deploying.md",
+        "docs/operations/deploying.md",
         "usr/share/doc/journeyd/deploying.md",
         false,
     ),
     (
-        "docs/operations.md",
+        "docs/operations/nodes.md",
         "usr/share/doc/journeyd/operations.md",
         false,
     ),
