@@ -23,25 +23,25 @@ async fn a_format_is_finalized_once_every_node_reads_it() -> anyhow::Result<()> 
     let mut cluster = ClusterProcess::start(&programs(), 2, PARTITIONS).await?;
     let ctl = Ctl::new(&programs(), cluster.nodes()[0].address());
     let begins = ctl.run(&["upgrade", "status"])?;
-    assert!(begins.stdout.contains("format 3 is in force"), "{begins:?}");
+    assert!(begins.stdout.contains("format 4 is in force"), "{begins:?}");
     assert!(begins.stdout.contains("nothing to finalize"), "{begins:?}");
 
-    upgrade(&mut cluster, 0, "4")?;
+    upgrade(&mut cluster, 0, "5")?;
     cluster.wait_whole().await?;
     let refused = ctl.run(&["upgrade", "finalize"])?;
     assert_eq!(refused.code, 1, "{refused:?}");
-    assert!(refused.stderr.contains("reads up to 3"), "{refused:?}");
+    assert!(refused.stderr.contains("reads up to 4"), "{refused:?}");
 
-    upgrade(&mut cluster, 1, "4")?;
+    upgrade(&mut cluster, 1, "5")?;
     cluster.wait_whole().await?;
     let finalized = ctl.json(&["upgrade", "finalize"])?;
-    assert_eq!(finalized["format"], 4, "{finalized}");
+    assert_eq!(finalized["format"], 5, "{finalized}");
     let behind = finalized.get("partitionsBehind");
     assert!(behind.is_none_or(|behind| *behind == 0), "{finalized}");
     let client = crate::cluster_world::client_of(&cluster, 0).await?;
     accept_in_time(&client, event("ann", "1", "signed_up")).await?;
 
-    let refused = upgrade(&mut cluster, 1, "3").unwrap_err().to_string();
-    assert!(refused.contains("the cluster stores format 4"), "{refused}");
+    let refused = upgrade(&mut cluster, 1, "4").unwrap_err().to_string();
+    assert!(refused.contains("the cluster stores format 5"), "{refused}");
     Ok(())
 }

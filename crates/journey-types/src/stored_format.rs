@@ -36,8 +36,13 @@ impl StoredFormat {
 
     /// From here on instances have branches, and customers teach decisions, predictions and habits.
     pub const DECISIONS: Self = Self(3);
+
+    /// Adds the messaging safeguards, including the document keys `default_purpose` and
+    /// `public_title` and frequency caps per calendar period.
+    pub const MESSAGING: Self = Self(4);
+
     /// The newest that this release reads.
-    pub const NEWEST: Self = Self(3);
+    pub const NEWEST: Self = Self(4);
 
     /// The format of that number.
     #[must_use]
