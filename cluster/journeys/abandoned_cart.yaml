@@ -13,6 +13,7 @@ goals:
   - { id: bought, event: purchase, match_key: true, within: 5m, exit: true }
 exit:
   - { event: cart_emptied, match_key: true, reason: emptied }
+policy: { purpose: marketing }
 steps:
   wait: { delay: 15s, next: remind }
   remind:

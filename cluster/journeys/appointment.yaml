@@ -9,6 +9,7 @@ entry:
 key: event.properties.appointment
 reentry: { on_conflict: restart }
 exit: [{ event: appointment_cancelled, match_key: true, reason: cancelled }]
+policy: { purpose: service }
 steps:
   confirm: { message: { content: appointment_confirmed, channels: [sms, email] }, next: wait }
   wait: { delay: { until: timestamp(entry.properties.at), offset: -1d }, next: remind }

@@ -7,6 +7,7 @@ entry: [{ event: invoice_due }]
 key: event.properties.invoice
 goals: [{ id: paid, event: invoice_paid, match_key: true, exit: true }]
 exit: [{ event: invoice_cancelled, match_key: true, reason: cancelled }]
+policy: { purpose: service }
 steps:
   remind: { message: { content: invoice_reminder, channels: [email] }, next: wait }
   wait: { delay: { for: 7d, window: { days: [mon-fri], hours: "09:00-17:00" } }, next: insist }

@@ -5,7 +5,7 @@ title: A change of our terms
 owner: legal
 entry: [{ api: enroll }]
 reentry: { again: never }
-policy: { quiet_hours: { from: "20:00", to: "09:00" } }
+policy: { purpose: service, quiet_hours: { from: "20:00", to: "09:00" } }
 steps:
   tell: { message: { content: new_terms, channels: [email] }, next: end }
 tests:

@@ -5,7 +5,7 @@ title: Help with meter readings
 owner: care
 entry: [{ event: reading_failed, where: 'history.count("reading_failed", "1h") >= 2' }]
 key: event.properties.meter
-policy: { priority: 80 }
+policy: { purpose: service, priority: 80 }
 goals: [{ id: reading_submitted, event: reading_submitted, match_key: true, within: 14d, value: 3.5, exit: true }]
 exit: [{ event: meter_removed, match_key: true, reason: removed }]
 steps:

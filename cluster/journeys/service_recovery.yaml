@@ -5,7 +5,7 @@ title: Put it right
 owner: care
 entry: [{ event: complaint_opened }, { event: order_failed }]
 reentry: { min_gap: 1d }
-policy: { priority: 90 }
+policy: { purpose: service, priority: 90 }
 goals: [{ id: satisfied, event: complaint_closed, within: 14d, value: 20 }]
 steps:
   apologise: { message: { content: apology, channels: [push, email] }, next: wait }

@@ -6,6 +6,7 @@ owner: care
 entry: [{ event: delivered }]
 key: event.properties.order
 reentry: { min_gap: 30d }
+policy: { purpose: marketing }
 steps:
   rest: { delay: 2d, next: ask }
   ask: { message: { content: how_was_it, channels: [email] }, next: wait }
@@ -23,12 +24,14 @@ steps:
 tests:
   - name: a bad score brings a person
     given:
-      - { at: 0s, event: delivered, properties: { order: o1 } }
+      - { at: 0s, event: consent, properties: { purpose: marketing, granted: true } }
+      - { at: 1s, event: delivered, properties: { order: o1 } }
       - { at: 3d, event: survey_answered, properties: { order: o1, score: 3 } }
     expect: { state: active, step: call, sent: [how_was_it] }
   - name: a good one a thank-you
     given:
-      - { at: 0s, event: delivered, properties: { order: o1 } }
+      - { at: 0s, event: consent, properties: { purpose: marketing, granted: true } }
+      - { at: 1s, event: delivered, properties: { order: o1 } }
       - { at: 3d, event: survey_answered, properties: { order: o1, score: "10" } }
     expect: { state: completed, sent: [how_was_it, tell_others] }
 ---

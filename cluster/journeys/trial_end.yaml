@@ -6,6 +6,7 @@ owner: growth
 entry: [{ event: trial_started }]
 reentry: { again: never }
 goals: [{ id: subscribed, event: subscribed, within: 30d, value: 49, exit: true }]
+policy: { purpose: service }
 steps:
   halfway: { delay: 7d, next: is_used }
   is_used:

@@ -9,6 +9,7 @@ entry:
 reentry: { again: never }
 goals:
   - { id: profile_completed, event: profile_completed, within: 10m }
+policy: { purpose: service }
 steps:
   hello:
     message: { content: welcome_hello, channels: [email, push] }

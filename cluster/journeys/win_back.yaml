@@ -9,6 +9,7 @@ entry:
 reentry: { concurrent: 1, on_conflict: restart }
 goals:
   - { id: came_back, event: purchase, within: 10m }
+policy: { purpose: marketing }
 steps:
   quiet: { delay: 40s, next: tell }
   tell: { emit: { event: lapsed, properties: { purchases: 'history.count("purchase")' } }, next: choose }

@@ -5,9 +5,14 @@ events:
   shop_ordered: { order_id: int, sku: text, quantity: int }
 traits: { name: text }
 ---
+policy: web_shop
+# These shops use opt-out. Set `denied` if customers must opt in to marketing.
+purposes: { marketing: { default: granted } }
+---
 journey: shop_order
 entry: [ { event: shop_ordered } ]
 key: event.properties.order_id
+policy: { purpose: service }
 steps:
   reserve:
     call: { worker: warehouse, input: { sku: entry.properties.sku, quantity: entry.properties.quantity } }
@@ -18,6 +23,7 @@ steps:
 ---
 journey: shop_cart
 entry: [ { event: shop_cart_added } ]
+policy: { purpose: marketing }
 steps:
   rest:
     wait_until:

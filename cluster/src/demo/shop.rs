@@ -23,6 +23,16 @@ const FIRST_NAMES: [&str; 8] = [
     "Ann", "Ben", "Chloe", "Dan", "Ella", "Finn", "Grace", "Hugo",
 ];
 
+/// Spread around the globe, so that some shoppers are outside quiet hours at any time.
+const ZONES: [&str; 4] = [
+    "America/Los_Angeles",
+    "America/Sao_Paulo",
+    "Europe/Berlin",
+    "Asia/Tokyo",
+];
+/// The share of new customers who opt in to marketing. The others show skipped messages.
+const OPT_IN_SHARE: f64 = 0.8;
+
 /// Sends events until the node refuses the stream.
 pub(crate) async fn run(client: &Client, rate: u32, traffic: &Traffic) -> Result<(), ClientError> {
     let ticks_per_second = rate.clamp(1, TICKS_PER_SECOND);
@@ -58,6 +68,8 @@ struct Shop {
     n_customers: u64,
     /// Whoever has said who they are and signs up next.
     signing_up: Option<String>,
+    /// The customer who has signed up and answers the consent question next.
+    consenting: Option<String>,
     shoppers: VecDeque<Shopper>,
     rng: SmallRng,
 }
@@ -83,6 +95,7 @@ impl Shop {
             n_events: 0,
             n_customers: 0,
             signing_up: None,
+            consenting: None,
             shoppers: VecDeque::new(),
             rng: SmallRng::seed_from_u64(seed),
         }
@@ -92,7 +105,15 @@ impl Shop {
         self.n_events += 1;
         let is_new = self.shoppers.len() < 50 || self.rng.random_bool(0.03);
         let (customer_id, name, properties) = if let Some(id) = self.signing_up.take() {
+            self.consenting = Some(id.clone());
             (id, "signed_up", BTreeMap::new())
+        } else if let Some(id) = self.consenting.take() {
+            let is_granted = self.rng.random_bool(OPT_IN_SHARE);
+            let answer = BTreeMap::from([
+                ("purpose".to_owned(), Value::text("marketing")),
+                ("granted".to_owned(), Value::Bool(is_granted)),
+            ]);
+            (id, "consent", answer)
         } else if is_new {
             self.introduce()
         } else {
@@ -126,7 +147,12 @@ impl Shop {
         self.shoppers.push_back(shopper);
         self.signing_up = Some(id.clone());
         let email = format!("{id}@mail.example");
-        let traits = [("first_name", first_name), ("email", &email)];
+        let zone = ZONES[self.rng.random_range(0..ZONES.len())];
+        let traits = [
+            ("first_name", first_name),
+            ("email", &email),
+            ("zone", zone),
+        ];
         let traits = traits.map(|(name, value)| (name.to_owned(), Value::text(value)));
         (id, IDENTIFY, BTreeMap::from(traits))
     }

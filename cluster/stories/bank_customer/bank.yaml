@@ -6,6 +6,7 @@ journey: password_reset
 title: Reset a password
 entry: [ { event: password_reset_asked } ]
 goals: [ { id: reset, event: password_reset_done, exit: true } ]
+policy: { purpose: service }
 steps:
   link: { message: { content: reset_link, channels: [email] }, next: watch }
   watch:

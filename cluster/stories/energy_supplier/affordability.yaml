@@ -4,6 +4,7 @@ owner: care
 entry: [ { api: enroll } ]
 reentry: { again: never }
 goals: [ { id: plan_agreed, event: payment_plan_agreed, exit: true } ]
+policy: { purpose: service }
 steps:
   offer: { message: { content: bill_help, channels: [push] }, next: listen }
   listen: { delay: 30d }

@@ -25,6 +25,7 @@ title: Get a reading
 owner: billing
 entry: [ { event: reading_due } ]
 goals: [ { id: read, event: reading_sent, exit: true } ]
+policy: { purpose: service }
 steps:
   wait: { delay: 7d, next: help }
   help: { message: { content: reading_help, channels: [push] }, next: helped }

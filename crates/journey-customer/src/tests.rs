@@ -11,6 +11,7 @@ mod identities;
 mod script;
 mod together;
 
+mod calendar_caps;
 mod cap_uses;
 mod consent;
 mod dead_letters;

@@ -77,6 +77,7 @@ impl Drafting<'_> {
         if helps {
             lines.extend([
                 format!("  help: {{ message: {{ content: {id}_help, channels: [email] }} }}"),
+                "policy: { purpose: service }  # use `marketing` if the message promotes a purchase".to_owned(),
                 "---".to_owned(),
                 format!("content: {id}_help"),
                 r#"variants: [ { channel: email, subject: "Can we help?", body: "You were almost there. Reply, and we will help you finish." } ]"#.to_owned(),

@@ -4,6 +4,7 @@
 //! instant after the gap, one that it has twice the first of the two. Zones come from the database
 //! compiled in, so that two nodes of one build never disagree.
 
+mod period;
 mod windows_zones;
 mod zone;
 
@@ -13,6 +14,7 @@ use jiff::civil;
 use jiff::tz::{AmbiguousOffset, TimeZone};
 use journey_types::Timestamp;
 
+pub use self::period::CalendarPeriod;
 pub use self::zone::{
     DEFAULT_ZONE, ZONE_TRAITS, is_zone, resolve_zone, unknown_zone_of_traits, zone_of_traits,
 };

@@ -2,7 +2,7 @@
 //! as JSON of RFC 8785.
 //!
 //! Its SHA-256 is the document's hash. Titles, owners and tests are left out: they change nothing
-//! that happens.
+//! that happens. A `public_title` is included, because customers see it.
 
 mod json;
 
@@ -26,6 +26,11 @@ pub(crate) fn hash_of(canonical_json: &str) -> String {
 pub(crate) fn map<const N: usize>(fields: [(&str, Value); N]) -> Value {
     let owned = |(name, value): (&str, Value)| (name.to_owned(), value);
     Value::Map(fields.into_iter().map(owned).collect())
+}
+
+/// A field that is omitted when unset, so that documents without it keep their hash.
+pub(crate) fn optional_text(name: &str, text: Option<&str>) -> Option<(String, Value)> {
+    Some((name.to_owned(), Value::text(text?)))
 }
 
 /// `{ event, where?, match_key }`.

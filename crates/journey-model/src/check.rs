@@ -1,18 +1,22 @@
 //! Checks authored files against each other and what is published, before anything is published.
 
+mod cap_edges;
 mod conditions;
 mod context;
 mod event_loops;
+mod outlook;
 mod policies;
 mod published;
+mod purposes;
 mod together;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::str::FromStr;
 
-use journey_types::{AggregateId, ConnectorId, ContentId, JourneyId, WorkspaceId};
+use journey_types::{AggregateId, ConnectorId, ContentId, JourneyId, StoredFormat, WorkspaceId};
 
+use self::outlook::Outlook;
 use crate::catalog::{Catalog, ConditionOwner, PublishedDocument, aggregates_of};
 use crate::context::CONTEXT_ID;
 use crate::diagnostic::{Diagnostic, Severity};
@@ -63,6 +67,8 @@ pub struct CheckedDocument {
     pub source: String,
     /// Of a journey: how its steps follow one another.
     pub graph: Option<JourneyGraph>,
+    /// A key that earlier releases cannot read, with the stored format that a publish requires.
+    pub required_format: Option<(&'static str, StoredFormat)>,
 }
 
 impl CheckedDocument {
@@ -171,6 +177,10 @@ pub fn check_within(
     conditions::refuse_too_many(&mut files, published);
     together::check(&mut files, published);
     event_loops::warn(&mut files, published);
+    let after_publish = Outlook::of(&files, published);
+    let mut warnings = purposes::warnings(&after_publish, published);
+    warnings.extend(cap_edges::warnings(&after_publish));
+    outlook::report(&mut files, warnings);
     report(files, published)
 }
 
@@ -439,7 +449,8 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
                     new_aggregates.insert(need.id, need.label.clone());
                 }
             }
-            let (canonical_json, hash) = document.canonical(part.workspace.as_ref());
+            let (canonical_json, hash) =
+                purposes::canonical(&document, part.workspace.as_ref(), published);
             report.documents.push(CheckedDocument {
                 kind: part.kind,
                 id: document.id().to_owned(),
@@ -449,6 +460,7 @@ fn report(files: Vec<File<'_>>, published: &Catalog) -> CheckReport {
                 source_name: file.source.name.clone(),
                 source: file.source.text[part.range].to_owned(),
                 graph: graph_of(&document),
+                required_format: document.required_format(),
             });
         }
         report.diagnostics.extend(file.problems.into_diagnostics());

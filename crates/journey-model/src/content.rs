@@ -3,9 +3,9 @@
 //!
 //! Templates are MiniJinja: a name that is not there fails the message unless `default(…)` says
 //! what to write instead; null and empty texts are written as nothing. They see `customer`,
-//! `entry`, `input`, `instance`, `vars`, `local` and `now`. Values are escaped for HTML in the
-//! `body` of an `email` and in any field called `html`; everywhere else they are written as they
-//! are.
+//! `entry`, `input`, `instance`, `vars`, `local` and `now`. Values are escaped in any field
+//! called `html` and in an email `body` that is written as HTML; everywhere else they are written as
+//! they are.
 //!
 //! ```text
 //!   fields ──► compile: syntax, names, filters, limits ──► Content
@@ -15,6 +15,7 @@
 mod bare_reads;
 mod check;
 mod check_tag;
+mod escaping;
 mod filters;
 mod foreign;
 mod formats;
@@ -36,6 +37,7 @@ use minijinja::Environment;
 
 use self::bare_reads::{Purpose, bare_reads};
 use self::check::Finding;
+use self::escaping::{BODY, has_html_body, is_html, protect_text_body, unescape};
 use self::filters::{HTML_SUFFIX, environment};
 use self::limits::{
     FIELD_SIZE_BYTES_MAX, FIELDS_PER_VARIANT_MAX, MESSAGE_SIZE_BYTES_MAX, UNDERLINE_SIZE_BYTES_MAX,
@@ -46,6 +48,7 @@ use crate::scope::Scope;
 
 pub(crate) use self::bare_reads::BareRead;
 pub use self::check::{ContentProblem, ContentSite};
+pub use self::escaping::DIGEST_BODY_HTML;
 pub(crate) use self::locale::canonical_locale;
 pub use self::locale::{LocaleChoice, LocaleFit};
 pub(crate) use self::needs::{Needs, lacks};
@@ -105,13 +108,16 @@ impl Content {
             variants.map(move |(position, variant)| ((channel, position), variant))
         });
         for (at, variant) in listed {
-            let mut reads = Reads::default();
+            let mut reads = Reads {
+                has_html_body: has_html_body(at.0, variant),
+                ..Reads::default()
+            };
             if variant.fields.len() > FIELDS_PER_VARIANT_MAX {
                 problems.push(too_many_fields(at, variant));
                 continue;
             }
             for (field, source) in &variant.fields {
-                let name = template_name(at, field);
+                let name = template_name(at, field, is_html(field, reads.has_html_body));
                 let findings = check::check(&name, source, site, &mut reads);
                 let is_sound = findings.is_empty();
                 let place = |finding| placed(at, field, source, finding);
@@ -213,6 +219,39 @@ impl Content {
         position: usize,
         scope: &Scope<'_>,
     ) -> Result<Rendered, EvaluationError> {
+        let (mut rendered, has_html_body) = self.render_fields(channel, position, scope)?;
+        if !has_html_body {
+            protect_text_body(channel, &mut rendered);
+        }
+        Ok(rendered)
+    }
+
+    /// Renders a message as an item of a digest. Its `body` is not escaped. A body that is written
+    /// as HTML is also returned as [`DIGEST_BODY_HTML`], for the HTML fields of the digest.
+    ///
+    /// # Errors
+    /// As [`Content::render`].
+    pub fn render_digest_item(
+        &self,
+        channel: &Channel,
+        scope: &Scope<'_>,
+    ) -> Result<Rendered, EvaluationError> {
+        let position = self.position_for(channel, scope).unwrap_or(0);
+        let (mut rendered, has_html_body) = self.render_fields(channel, position, scope)?;
+        if has_html_body && let Some(html) = rendered.remove(BODY) {
+            rendered.insert(BODY.to_owned(), unescape(&html));
+            rendered.insert(DIGEST_BODY_HTML.to_owned(), html);
+        }
+        Ok(rendered)
+    }
+
+    /// Returns the fields of a variant, and whether its `body` is HTML.
+    fn render_fields(
+        &self,
+        channel: &Channel,
+        position: usize,
+        scope: &Scope<'_>,
+    ) -> Result<(Rendered, bool), EvaluationError> {
         let variants = self.variants.get(channel);
         let variant = variants.and_then(|variants| variants.get(position));
         let reads = self.templates.reads.get(&(channel.clone(), position));
@@ -221,25 +260,34 @@ impl Content {
                 reason: format!("content `{}` has no variant for `{channel}`", self.id),
             });
         };
-        let context = context(reads, scope)?;
+        let text_context = context(reads, scope, false)?;
+        // Only the items of a digest differ between text and HTML.
+        let html_context = reads.messages.then(|| context(reads, scope, true));
+        let html_context = html_context.transpose()?;
         let mut bytes_left = MESSAGE_SIZE_BYTES_MAX;
         let mut rendered = Rendered::new();
         for (field, source) in &variant.fields {
-            let text =
-                match is_plain(source) && source.len() <= bytes_left.min(FIELD_SIZE_BYTES_MAX) {
-                    true => source.clone(),
-                    false => self.render_field((channel, position), field, &context, bytes_left)?,
-                };
+            let is_html = is_html(field, reads.has_html_body);
+            let context = html_context.as_ref().filter(|_| is_html);
+            let context = context.unwrap_or(&text_context);
+            let text = match is_plain(source)
+                && source.len() <= bytes_left.min(FIELD_SIZE_BYTES_MAX)
+            {
+                true => source.clone(),
+                false => {
+                    self.render_field((channel, position), (field, is_html), context, bytes_left)?
+                }
+            };
             bytes_left -= text.len();
             rendered.insert(field.clone(), text);
         }
-        Ok(rendered)
+        Ok((rendered, reads.has_html_body))
     }
 
     fn render_field(
         &self,
         at: (&Channel, usize),
-        field: &str,
+        (field, is_html): (&str, bool),
         context: &minijinja::value::Value,
         bytes_left: usize,
     ) -> Result<String, EvaluationError> {
@@ -251,7 +299,7 @@ impl Content {
         let template = self
             .templates
             .environment
-            .get_template(&template_name(at, field));
+            .get_template(&template_name(at, field, is_html));
         let outcome = template.and_then(|template| {
             template
                 .render_captured_to(context.clone(), &mut text)
@@ -291,8 +339,7 @@ fn is_plain(source: &str) -> bool {
 }
 
 /// The name decides about escaping.
-fn template_name((channel, position): (&Channel, usize), field: &str) -> String {
-    let is_html = field == "html" || (field == "body" && channel.as_str() == "email");
+fn template_name((channel, position): (&Channel, usize), field: &str, is_html: bool) -> String {
     let suffix = if is_html { HTML_SUFFIX } else { "" };
     format!("{channel}/{position}/{field}{suffix}")
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use journey_types::{Value, WorkspaceId};
+use journey_types::{StoredFormat, Value, WorkspaceId};
 
 use crate::canonical::{canonical_json, hash_of};
 use crate::content::Content;
@@ -217,8 +217,38 @@ impl Document {
         }
     }
 
+    /// A key of the document that earlier releases cannot read, with the stored format it requires.
+    pub(crate) fn required_format(&self) -> Option<(&'static str, StoredFormat)> {
+        let key = match self {
+            Self::Journey(plan) => {
+                let mut titles = plan.steps.iter().map(|step| &step.public_title);
+                let has_title = plan.public_title.is_some() || titles.any(Option::is_some);
+                has_title.then_some("public_title")
+            }
+            Self::Segment(segment) => segment.public_title.as_ref().map(|_| "public_title"),
+            Self::Policy(policy) if policy.rules.default_purpose.is_some() => {
+                Some("default_purpose")
+            }
+            Self::Policy(policy) => {
+                let mut caps = policy.rules.caps.values();
+                caps.find_map(|cap| Some(cap.period?.word()))
+            }
+            Self::Content(_)
+            | Self::Schema(_)
+            | Self::Map(_)
+            | Self::Context(_)
+            | Self::Identity(_) => None,
+        };
+        Some((key?, StoredFormat::MESSAGING))
+    }
+
     /// Its canonical JSON and the hash of that, where it is for the customers of that workspace.
-    pub(crate) fn canonical(&self, workspace: Option<&WorkspaceId>) -> (String, String) {
+    /// `flag` is an additional field that tells otherwise equal documents apart.
+    pub(crate) fn canonical(
+        &self,
+        workspace: Option<&WorkspaceId>,
+        flag: Option<(&str, bool)>,
+    ) -> (String, String) {
         let mut value: Value = match self {
             Self::Journey(plan) => journey::canonical(plan),
             Self::Content(content) => content_document::canonical(content),
@@ -232,6 +262,9 @@ impl Document {
         if let (Value::Map(fields), Some(workspace)) = (&mut value, workspace) {
             let workspace = Value::text(workspace.as_str());
             fields.insert(owners::FIELD.to_owned(), workspace);
+        }
+        if let (Value::Map(fields), Some((name, is_set))) = (&mut value, flag) {
+            fields.insert(name.to_owned(), Value::Bool(is_set));
         }
         let json = canonical_json(&value);
         let hash = hash_of(&json);

@@ -38,6 +38,7 @@ struct Parts<'n> {
     span: Range<usize>,
     id: Option<&'n Node>,
     title: Option<&'n Node>,
+    public_title: Option<&'n Node>,
     owner: Option<&'n Node>,
     zone: Option<&'n Node>,
     entry: Option<&'n Node>,
@@ -58,8 +59,8 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
     let n_errors = reader.problems.n_errors();
     let parts = take_parts(reader, root)?;
     let id: Option<JourneyId> = parts.id.and_then(|node| reader.id(node));
-    let title = parts.title.and_then(|node| reader.line(node));
-    let owner = parts.owner.and_then(|node| reader.line(node));
+    let [title, public_title, owner] = [parts.title, parts.public_title, parts.owner]
+        .map(|node| node.and_then(|node| reader.line(node)));
     let zone = parts.zone.and_then(|node| reader.zone(node));
     let is_keyed = parts.key.is_some();
     reader.variables = parts.steps.map(variables_of).unwrap_or_default();
@@ -106,6 +107,7 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
         version: journey_types::DefinitionVersion::default(),
         hash: String::new(),
         title,
+        public_title,
         owner,
         zone,
         entry,
@@ -114,6 +116,7 @@ pub(crate) fn read_journey(reader: &mut Reader<'_, '_>, root: &Node) -> Option<P
         goals,
         exits,
         policy: policy?,
+        names_purpose: parts.policy.is_some_and(policy::names_purpose),
         start: start?,
         steps,
         migration,
@@ -131,6 +134,7 @@ fn take_parts<'n>(reader: &mut Reader<'_, '_>, root: &'n Node) -> Option<Parts<'
         span: id.map_or_else(|| fields.span(), |entry| entry.key.span.clone()),
         id: id.map(|entry| &entry.value),
         title: fields.take("title"),
+        public_title: fields.take("public_title"),
         owner: fields.take("owner"),
         zone: fields.take("zone"),
         entry: fields.take("entry"),

@@ -70,7 +70,7 @@ mod scope;
 pub mod limits;
 
 pub use calendar::{
-    DEFAULT_ZONE, DailyTime, WeekdaySet, Window, ZONE_TRAITS, ZoneChoice, is_zone,
+    CalendarPeriod, DEFAULT_ZONE, DailyTime, WeekdaySet, Window, ZONE_TRAITS, ZoneChoice, is_zone,
     local_hour_and_weekday, resolve_zone, unknown_zone_of_traits, until_local, zone_of_traits,
 };
 pub use canary::{Canary, CanarySettings, CanarySize};
@@ -84,7 +84,8 @@ pub use catalog::{
 };
 pub use check::{CheckReport, CheckedDocument, Surroundings, check, check_within};
 pub use content::{
-    Content, ContentProblem, ContentSite, LocaleChoice, LocaleFit, Rendered, Variant,
+    Content, ContentProblem, ContentSite, DIGEST_BODY_HTML, LocaleChoice, LocaleFit, Rendered,
+    Variant,
 };
 pub use context::{Context, ContextDocument, ContextFact, ContextValue, Sayings};
 pub use control::{Instruction, JourneyControl};

@@ -47,6 +47,8 @@ pub struct Plan {
     pub hash: String,
     /// A line for people.
     pub title: Option<String>,
+    /// The title on the customer's privacy page. Without one, the page omits the journey.
+    pub public_title: Option<String>,
     /// Who answers for it.
     pub owner: Option<String>,
     /// IANA zone for customers without a valid `traits.zone`.
@@ -63,6 +65,8 @@ pub struct Plan {
     pub exits: Vec<ExitRule>,
     /// What it asks for itself beside what holds for all.
     pub policy: JourneyPolicy,
+    /// Whether the document sets `policy.purpose`. If not, the default purpose applies.
+    pub names_purpose: bool,
     /// Index of the first step.
     pub start: StepIdx,
     /// The steps in listed order, 1 to 1,000.
@@ -157,7 +161,7 @@ impl Plan {
 /// The `policy` of a journey.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JourneyPolicy {
-    /// Consent purpose of its messages; `service` where none is written.
+    /// Consent purpose of its messages; the default purpose where none is written.
     pub purpose: String,
     /// 0 to 100: whose messages come first.
     pub priority: u8,
@@ -317,6 +321,8 @@ pub struct Step {
     pub id: StepId,
     /// A line for people.
     pub title: Option<String>,
+    /// The title on the customer's privacy page. Without one, the page omits the step.
+    pub public_title: Option<String>,
     /// What it does.
     pub kind: StepKind,
     /// Where it leads when done.

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 use journey_types::{CapId, Channel, ContentId, JourneyId, PolicyId, Rate, TimeSpan};
 
-use crate::calendar::{DailyTime, ZoneChoice};
+use crate::calendar::{CalendarPeriod, DailyTime, ZoneChoice};
 use crate::care::CareRules;
 use crate::expression::Expression;
 use crate::learning::LearningRules;
@@ -23,7 +23,7 @@ pub(crate) use canonical::{canonical, of_hours};
 pub(crate) use hours::read_quiet_hours;
 pub(crate) use read::{named, read_key, read_patterns, read_policy, read_purpose};
 
-/// Consent purpose of journeys that name none.
+/// Consent purpose of journeys that name none, unless a policy sets `default_purpose`.
 pub const SERVICE_PURPOSE: &str = "service";
 
 /// One `policy` document.
@@ -40,6 +40,8 @@ pub struct PolicyDocument {
 pub struct Policies {
     /// What messages are for.
     pub purposes: BTreeMap<String, PurposeRule>,
+    /// The purpose of journeys that send messages and name no purpose.
+    pub default_purpose: Option<String>,
     /// How customers are reached.
     pub channels: BTreeMap<Channel, ChannelRule>,
     /// How much they get.
@@ -92,8 +94,10 @@ pub struct Cap {
     pub max: u32,
     /// The unhappier a customer is, the nearer that comes to this.
     pub shrinks_to: Option<u32>,
-    /// In any span of this length.
+    /// The length of the rolling window, or the nominal length of `period`.
     pub per: TimeSpan,
+    /// The calendar period at whose end the count resets; `None` for a rolling window.
+    pub period: Option<CalendarPeriod>,
     /// Which messages it covers.
     pub coverage: Coverage,
     /// What it counts by.
@@ -229,6 +233,7 @@ impl Policies {
     /// Adds those of another document; where both name the same, the later one counts.
     pub(crate) fn add(&mut self, other: Self) {
         self.purposes.extend(other.purposes);
+        self.default_purpose = other.default_purpose.or(self.default_purpose.take());
         self.channels.extend(other.channels);
         self.caps.extend(other.caps);
         self.quiet_hours.extend(other.quiet_hours);

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use journey_types::{SegmentId, Value};
 
+use crate::canonical::optional_text;
 use crate::expression::{Expression, Position};
 use crate::fields::Fields;
 use crate::owners;
@@ -18,6 +19,8 @@ pub struct Segment {
     pub id: SegmentId,
     /// Which publish of it this is: 1, 2, 3 …
     pub version: u32,
+    /// The title on the customer's privacy page. Without one, the page omits the segment.
+    pub public_title: Option<String>,
     /// Who meets this is in it.
     pub condition: Expression,
 }
@@ -27,21 +30,29 @@ pub(crate) fn read_segment(reader: &mut Reader<'_, '_>, root: &Node) -> Option<S
     let mut fields = Fields::of(root, "a segment", reader.problems)?;
     let id = fields.require("segment", reader.problems);
     let condition = fields.require("when", reader.problems);
+    let public_title = fields.take("public_title");
     owners::check(reader, &mut fields);
     fields.finish(reader.problems);
     let id = id.and_then(|node| reader.id(node));
+    let public_title = public_title.and_then(|node| reader.line(node));
     let site = ExpressionSite::at(Position::Segment);
     let condition = condition.and_then(|node| reader.condition(node, site));
     Some(Segment {
         id: id?,
         version: 0,
+        public_title,
         condition: condition?,
     })
 }
 
 pub(crate) fn canonical(segment: &Segment) -> Value {
-    Value::Map(BTreeMap::from([
+    let mut fields = BTreeMap::from([
         ("segment".to_owned(), Value::text(segment.id.as_str())),
         ("when".to_owned(), Value::text(segment.condition.source())),
-    ]))
+    ]);
+    fields.extend(optional_text(
+        "public_title",
+        segment.public_title.as_deref(),
+    ));
+    Value::Map(fields)
 }

@@ -24,6 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_types::Value;
 
+use crate::canonical::optional_text;
 use crate::expression::{Position, one_of};
 use crate::fields::Fields;
 use crate::plan::{Step, StepKind, StepTimeout, Target};
@@ -81,7 +82,8 @@ pub(crate) fn read_step(
     let id = context.names.checked_id(name);
     let mut fields = Fields::of(&entry.value, format!("step `{name}`"), reader.problems)?;
     let n_errors = reader.problems.n_errors();
-    let title = fields.take("title").and_then(|node| reader.line(node));
+    let [title, public_title] =
+        ["title", "public_title"].map(|name| fields.take(name).and_then(|node| reader.line(node)));
     let target = |reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>, field| {
         let node = fields.take(field)?;
         context.names.target(reader, node)
@@ -126,6 +128,7 @@ pub(crate) fn read_step(
     Some(Step {
         id: id?,
         title,
+        public_title,
         kind,
         next: next.unwrap_or(Target::End),
         on_error,
@@ -336,6 +339,7 @@ pub(crate) fn canonical(step: &Step, names: &StepNames) -> Value {
         (kind.name().to_owned(), kind.canonical(names)),
         ("next".to_owned(), names.canonical(step.next)),
     ]);
+    fields.extend(optional_text("public_title", step.public_title.as_deref()));
     if let StepKind::Message(message) = &step.kind {
         let refused = message.refused.unwrap_or(step.next);
         fields.insert("refused".to_owned(), names.canonical(refused));

@@ -2,6 +2,7 @@ journey: affordability
 entry: [{ api: enroll }]
 # A second entry would be let in, and counted.
 reentry: { concurrent: 2 }
+policy: { purpose: service }
 steps:
   offer: { message: { content: help_with_bills, channels: [email] }, next: rest }
   rest: { delay: 30d }

@@ -1,6 +1,7 @@
 # What the cases send events to.
 journey: echo
 entry: [ { event: echo } ]
+policy: { purpose: service }
 steps:
   ask: { call: { worker: echo, input: { given: entry.properties, at: entry.occurred_at } }, on_error: failed, next: keep }
   keep: { update: { traits.answer: vars.ask }, next: end }
@@ -8,17 +9,20 @@ steps:
 ---
 journey: note
 entry: [ { event: note } ]
+policy: { purpose: service }
 steps:
   tell: { message: { content: note, channels: [push, sms] } }
 ---
 journey: parcel
 entry: [ { event: parcel } ]
+policy: { purpose: service }
 steps:
   tell: { message: { content: note, channels: [push], await: delivered }, timeout: { after: 1d, next: end }, next: keep }
   keep: { update: { traits.arrived: "true" } }
 ---
 journey: flash
 entry: [ { event: flash } ]
+policy: { purpose: service }
 steps:
   tell: { message: { content: note, channels: [push], await: sent }, timeout: { after: 2s, next: late }, next: end }
   late: { update: { traits.late: "true" } }

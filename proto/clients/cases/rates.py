@@ -20,6 +20,7 @@ from nodes import CLIENTS, Node
 JOURNEY = """
 journey: news
 entry: [ { event: identify } ]
+policy: { purpose: service }
 steps: { tell: { message: { content: news, channels: [email] } } }
 ---
 content: news

@@ -7,8 +7,10 @@
 mod uses;
 
 use journey_model::limits::DEFER_SPAN_DEFAULT;
-use journey_model::{Cap, CapScope, Catalog, HoldAction, InboundPoint, JourneyPolicy};
-use journey_types::{CapId, Channel, JourneyId, TimeSpan, Timestamp};
+use journey_model::{
+    Cap, CapScope, Catalog, HoldAction, InboundPoint, JourneyPolicy, zone_of_traits,
+};
+use journey_types::{CapId, Channel, JourneyId, Timestamp};
 
 use super::{Hold, Intent, Reason, Verdict};
 use crate::care::first_instant;
@@ -26,6 +28,16 @@ struct Look<'c> {
     catalog: &'c Catalog,
     state: &'c CustomerState,
     at: Timestamp,
+    /// The time zone of calendar caps if the customer has none.
+    default_zone: &'c str,
+}
+
+impl Look<'_> {
+    /// When a cap stops counting a message that was sent at `sent_at`.
+    fn expiry(self, cap: &Cap, sent_at: Timestamp) -> Timestamp {
+        let zone = || zone_of_traits(&self.state.profile.traits).unwrap_or(self.default_zone);
+        cap.expiry(sent_at, zone)
+    }
 }
 
 /// Leaves the channels on which no cap is used up; where none is left, the one that frees first says
@@ -34,10 +46,12 @@ pub(super) fn leave_room(turn: &Turn<'_>, intent: &Intent<'_>, channels: &[Chann
     if turn.context.catalog.policies.caps.is_empty() {
         return Verdict::Allow;
     }
+    let journey_zone = intent.plan.zone.as_deref();
     let look = Look {
         catalog: turn.context.catalog,
         state: turn.state(),
         at: turn.stamp,
+        default_zone: journey_zone.unwrap_or(turn.context.workspace_zone),
     };
     let counted = counted(look);
     let mut free = Vec::new();
@@ -186,13 +200,12 @@ fn scope_of<'m>(cap: &Cap, message: Ask<'m>) -> &'m str {
 
 /// Whether the cap counts the message now.
 fn counts(look: Look<'_>, (id, cap): (&CapId, &Cap), counted: &Counted<'_>) -> bool {
-    let since = look.at.plus(TimeSpan::from_ms(-cap.per.ms()));
     let names_cap = |journey: &JourneyId| {
         let plan = look.catalog.newest_plan(journey);
         plan.is_some_and(|plan| plan.policy.caps.contains(id))
     };
-    counted.at > since
-        && is_of_kind(cap, counted.message)
+    is_of_kind(cap, counted.message)
+        && look.expiry(cap, counted.at) > look.at
         && (!cap.opt_in || names_cap(counted.message.journey))
 }
 
@@ -201,7 +214,7 @@ fn frees_at(look: Look<'_>, cap: &Cap, mut times: Vec<Timestamp>) -> Option<Time
     times.sort_unstable();
     let frees_for = |max: u32| {
         let last_to_go = times.len().checked_sub(max as usize)?;
-        Some(times[last_to_go].plus(cap.per))
+        Some(look.expiry(cap, times[last_to_go]))
     };
     let latest = frees_for(max_of(look, cap))?;
     if cap.shrinks_to.is_none() {
@@ -231,7 +244,7 @@ pub(crate) fn counted_until(turn: &Turn<'_>, row: &OutboxRow) -> Option<Timestam
     };
     let caps = catalog.policies.caps.iter();
     let caps = caps.filter(|(id, cap)| covers(id, cap, ask, &plan.policy));
-    caps.map(|(_, cap)| turn.stamp.plus(cap.per)).max()
+    caps.map(|(_, cap)| cap.latest_expiry(turn.stamp)).max()
 }
 
 /// Until when a decision counts, if caps cover it and leave room.
@@ -243,6 +256,7 @@ pub(super) fn count_inbound(
         catalog: turn.context.catalog,
         state: turn.state(),
         at: turn.stamp,
+        default_zone: turn.context.workspace_zone,
     };
     let ask = Ask {
         journey: &inbound.point.placement,
@@ -256,5 +270,5 @@ pub(super) fn count_inbound(
         .caps
         .iter()
         .filter(|(id, cap)| covers(id, cap, ask, &inbound.policy));
-    Ok(caps.map(|(_, cap)| turn.stamp.plus(cap.per)).max())
+    Ok(caps.map(|(_, cap)| cap.latest_expiry(turn.stamp)).max())
 }

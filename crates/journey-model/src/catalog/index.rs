@@ -2,6 +2,7 @@
 //! workspace by itself, since some documents are not for everybody.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use journey_types::{AggregateId, Channel, EventName, SchemaId, WorkspaceId};
 
@@ -51,10 +52,34 @@ impl Catalog {
                 catalog.identity.add(rules);
             }
         }
+        catalog.apply_default_purpose(workspace);
         catalog.prepare_digests();
         catalog.index_conditions(workspace);
         catalog.policies.care.complete();
         catalog
+    }
+
+    /// Applies `default_purpose` to every journey version that sends messages and names no purpose.
+    ///
+    /// If the newest version names a purpose, the older versions take that one instead. An author
+    /// can thus exempt running instances from the default without migrating them.
+    fn apply_default_purpose(&mut self, workspace: Option<&WorkspaceId>) {
+        let Some(default) = &self.policies.default_purpose else {
+            return;
+        };
+        for (journey, versions) in Arc::make_mut(&mut self.journeys) {
+            let id = journey.as_str();
+            if !self.owners.serves(DocumentKind::Journey, id, workspace) {
+                continue;
+            }
+            let named = newest_of(versions).filter(|newest| newest.names_purpose);
+            let purpose = named.map_or(default, |it| &it.policy.purpose).clone();
+            for plan in versions.versions.values_mut() {
+                if plan.lacks_purpose() && plan.policy.purpose != purpose {
+                    Arc::make_mut(plan).policy.purpose.clone_from(&purpose);
+                }
+            }
+        }
     }
 
     /// The message that each cap sends for those that it has gathered, on the channels that its

@@ -122,6 +122,7 @@ pub(super) fn warn_of_idle_caps(files: &mut [File<'_>]) {
                     let is_alike = other.coverage == cap.coverage
                         && other.scope == cap.scope
                         && other.opt_in == cap.opt_in
+                        && other.period.is_none()
                         && cap.shrinks_to.is_none();
                     *other_id != id && is_alike && other.max <= cap.max && other.per > cap.per
                 });
@@ -161,7 +162,9 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
     let caps = rules.caps.keys().map(|it| ("cap", it.to_string()));
     let groups = rules.exclusive.keys();
     let groups = groups.map(|it| ("exclusive group", it.clone()));
+    let default = rules.default_purpose.iter();
     purposes
+        .chain(default.map(|_| ("setting", "default_purpose".to_owned())))
         .chain(channels)
         .chain(caps)
         .chain(groups)

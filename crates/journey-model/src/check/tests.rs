@@ -6,6 +6,7 @@ use crate::catalog::{Catalog, PublishedDocument};
 use crate::document::DocumentKind;
 use crate::source::Source;
 
+mod defaults;
 mod good;
 
 fn check_text(text: &str) -> CheckReport {
@@ -102,7 +103,7 @@ fn every_bad_file_has_an_error_and_publishes_nothing_of_it() {
 
 #[test]
 fn two_files_are_checked_together() {
-    let journey = "journey: a\nentry: [{ event: e }]\nsteps: { s: { message: { content: c, channels: [email] } } }\n";
+    let journey = "journey: a\npolicy: { purpose: service }\nentry: [{ event: e }]\nsteps: { s: { message: { content: c, channels: [email] } } }\n";
     let content = "content: c\nvariants: [{ channel: email, body: hello }]\n";
     let alone = check(&[Source::new("j.yaml", journey)], &Catalog::default());
     assert!(!alone.is_publishable());

@@ -1,5 +1,6 @@
 //! Content at publish and at rendering.
 
+mod escaping;
 mod foreign;
 mod written;
 

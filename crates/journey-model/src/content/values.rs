@@ -6,6 +6,7 @@ use journey_types::{CustomerEvent, Value};
 use minijinja::value::Value as TemplateValue;
 
 use super::bare_reads::BareRead;
+use super::escaping::{BODY, DIGEST_BODY_HTML, escape};
 use super::needs::Needs;
 use super::written::{LOCALE, ZONE};
 use crate::expression::{EvaluationError, zoned};
@@ -17,6 +18,8 @@ pub(super) struct Reads {
     pub(super) needs: Needs,
     /// By field of the variant.
     pub(super) bare: Vec<(String, BareRead)>,
+    /// Whether the `body` is written as HTML.
+    pub(super) has_html_body: bool,
     /// Whether texts are joined by `~`.
     pub(super) joins: bool,
     pub(super) entry: bool,
@@ -37,7 +40,11 @@ pub(super) struct Reads {
 
 /// The variables of a rendering. What is legally absent (a device, a lifecycle stage) is left out,
 /// so that a template that prints it without `default(…)` fails.
-pub(super) fn context(reads: &Reads, scope: &Scope<'_>) -> Result<TemplateValue, EvaluationError> {
+pub(super) fn context(
+    reads: &Reads,
+    scope: &Scope<'_>,
+    is_html: bool,
+) -> Result<TemplateValue, EvaluationError> {
     let mut roots = BTreeMap::from([
         ("now", TemplateValue::from(scope.now.to_string())),
         (ZONE, TemplateValue::from(scope.customer.zone)),
@@ -72,7 +79,7 @@ pub(super) fn context(reads: &Reads, scope: &Scope<'_>) -> Result<TemplateValue,
     }
     if reads.messages {
         let messages = scope.derived.messages().iter();
-        let messages = messages.map(|message| converted(message, reads));
+        let messages = messages.map(|message| digest_item(message, reads, is_html));
         roots.insert("messages", messages.collect());
     }
     if reads.local {
@@ -87,6 +94,26 @@ pub(super) fn context(reads: &Reads, scope: &Scope<'_>) -> Result<TemplateValue,
         roots.insert("local", TemplateValue::from_pairs(fields));
     }
     Ok(TemplateValue::from_pairs(roots))
+}
+
+/// An item of a digest. In an HTML field its `body` is escaped here and marked as safe, so that it
+/// is escaped exactly once, with or without the filter `safe`.
+fn digest_item(message: &Value, reads: &Reads, is_html: bool) -> TemplateValue {
+    let Value::Map(fields) = message else {
+        return converted(message, reads);
+    };
+    let text_of = |name: &str| fields.get(name).and_then(Value::as_text);
+    let visible = fields.iter().filter(|(name, _)| *name != DIGEST_BODY_HTML);
+    TemplateValue::from_pairs(visible.map(|(name, value)| {
+        let value = match value.as_text() {
+            Some(text) if is_html && name == BODY => {
+                let html = text_of(DIGEST_BODY_HTML).map_or_else(|| escape(text), str::to_owned);
+                TemplateValue::from_safe_string(html)
+            }
+            _ => converted(value, reads),
+        };
+        (name.clone(), value)
+    }))
 }
 
 fn customer(reads: &Reads, scope: &Scope<'_>) -> TemplateValue {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use journey_types::Value;
 
 use super::{entry, exit, goal, migration, policy, reentry};
+use crate::canonical::optional_text;
 use crate::plan::{Plan, Target};
 use crate::step::{self, StepNames};
 
@@ -30,6 +31,7 @@ pub(crate) fn canonical(plan: &Plan) -> Value {
         ),
         ("steps".to_owned(), Value::Map(steps)),
     ]);
+    fields.extend(optional_text("public_title", plan.public_title.as_deref()));
     if let Some(zone) = &plan.zone {
         fields.insert("zone".to_owned(), Value::text(zone.as_str()));
     }

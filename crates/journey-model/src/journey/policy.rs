@@ -10,7 +10,7 @@ use crate::care::Restraint;
 use crate::expression::nearest;
 use crate::fields::Fields;
 use crate::limits::PRIORITY_MAX;
-use crate::plan::JourneyPolicy;
+use crate::plan::{JourneyPolicy, Plan, StepKind};
 use crate::policy::{SERVICE_PURPOSE, of_hours, read_purpose, read_quiet_hours};
 use crate::reading::Reader;
 use crate::yaml::Node;
@@ -30,6 +30,21 @@ impl JourneyPolicy {
             holdout: 0,
             when_struggling_elsewhere: Restraint::Continue,
         }
+    }
+}
+
+impl Plan {
+    /// Whether any step sends a message.
+    #[must_use]
+    pub fn sends_messages(&self) -> bool {
+        let mut steps = self.steps.iter();
+        steps.any(|step| matches!(step.kind, StepKind::Message(_)))
+    }
+
+    /// Whether the journey sends messages without naming their purpose.
+    #[must_use]
+    pub fn lacks_purpose(&self) -> bool {
+        !self.names_purpose && self.sends_messages()
     }
 }
 
@@ -64,6 +79,11 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<JourneyPo
         quiet_hours: quiet_hours.map_or(Some(None), |hours| hours.map(Some))?,
         holdout: holdout.map_or(Some(0), |node| holdout::read(reader, node))?,
     })
+}
+
+/// Whether the `policy` of a journey sets `purpose`.
+pub(super) fn names_purpose(node: &Node) -> bool {
+    node.entries().iter().any(|it| it.key.text == "purpose")
 }
 
 /// A purpose of which no policy says anything is denied until a customer grants it.

@@ -8,6 +8,8 @@ journey: shop/order
 workspace: shop
 # What people call it.
 title: Orders
+# The title on the customer's privacy page. Without it, the page omits the journey.
+public_title: Your order
 # The team that looks after it.
 owner: shop
 # The zone of customers who have none of their own, such as Europe/London.
@@ -76,7 +78,7 @@ exit:
   - when: customer.lifecycle == "closed"
 # What the journey asks for itself, beside the policies that hold for all.
 policy:
-  # What customers must have agreed to; `service` unless set.
+  # The consent purpose of its messages. Defaults to the `default_purpose` of a policy, else `service`.
   purpose: marketing
   # Which journey speaks first, from 0 to 100; 50 unless set.
   priority: 70
@@ -117,6 +119,8 @@ steps:
   receipt:
     # A line for people.
     title: Say thanks
+    # The title on the customer's privacy page. Without it, the page omits the step.
+    public_title: Order confirmation
     # Skips the step where this condition does not hold.
     only_if: customer.traits.?vip.orValue(false)
     # Sends a message.
@@ -524,6 +528,8 @@ purposes:
     default: denied
     # The channels on which customers choose one by one.
     channels: [email, push]
+# The purpose of journeys that name none, including published ones. Defaults to `service`.
+default_purpose: marketing
 # How customers are reached.
 channels:
   # A channel.
@@ -540,7 +546,7 @@ caps:
   gentle:
     # How many messages there may be.
     max: 3
-    # In any span of this length, such as 7d.
+    # A rolling window such as 7d, or calendar_day, calendar_week or calendar_month in the customer's time zone.
     per: 7d
     # The purposes that count; all unless set.
     purposes: [marketing]
@@ -743,6 +749,8 @@ caps: { shop_weekly: { max: 2, per: 7d } }
 segment: vip
 # The workspace whose customers it is for; everybody unless set.
 workspace: shop
+# The title on the customer's privacy page. Without it, the page omits the segment.
+public_title: Gold member
 # Who meets this condition is in it, also by time alone.
 when: history.sum("order_placed", "total", "365d") > 1000
 ---

@@ -8,7 +8,7 @@ use super::{
     Cap, ChannelRule, ExclusiveGroup, HoldAction, JourneyPattern, PolicyDocument, PurposeRule,
     QuietHours,
 };
-use crate::canonical::{map, zone_choice};
+use crate::canonical::{map, optional_text, zone_choice};
 
 /// The policy with its defaults.
 pub(crate) fn canonical(policy: &PolicyDocument) -> Value {
@@ -25,6 +25,10 @@ pub(crate) fn canonical(policy: &PolicyDocument) -> Value {
         fields.insert("care".to_owned(), crate::care::canonical(&rules.care));
     }
     if let Value::Map(fields) = &mut value {
+        fields.extend(optional_text(
+            "default_purpose",
+            rules.default_purpose.as_deref(),
+        ));
         fields.extend(
             rules
                 .learning
@@ -83,9 +87,13 @@ fn of_channel(rule: &ChannelRule) -> Value {
 fn of_cap(cap: &Cap) -> Value {
     let coverage = &cap.coverage;
     let journeys = coverage.journeys.as_ref();
+    let per = match cap.period {
+        Some(period) => period.word().to_owned(),
+        None => cap.per.to_string(),
+    };
     let mut value = map([
         ("max", Value::Int(i64::from(cap.max))),
-        ("per", Value::text(cap.per.to_string())),
+        ("per", Value::text(per)),
         (
             "purposes",
             coverage.purposes.as_deref().map_or(Value::Null, texts),

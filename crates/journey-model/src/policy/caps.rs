@@ -1,15 +1,18 @@
 //! `caps: { news: { max: 3, per: 7d, purposes: [marketing], scope: customer, then: defer } }`.
 
-use journey_types::CapId;
+use journey_types::{CapId, TimeSpan, Timestamp};
 
 use super::hours::read_cap_action;
 use super::read::{read_patterns, read_purposes};
 use super::{Cap, CapScope, Coverage, HoldAction};
+use crate::calendar::CalendarPeriod;
+use crate::expression::one_of;
 use crate::fields::Fields;
 use crate::limits::{CAP_MAX, CAP_SPAN_MAX};
+use crate::notes::Form;
 use crate::reading::Reader;
 use crate::step::read_content;
-use crate::yaml::{Entry, Node};
+use crate::yaml::{Entry, Node, NodeValue};
 
 /// What a cap may count by.
 const SCOPES: [(&str, CapScope); 4] = [
@@ -18,6 +21,9 @@ const SCOPES: [(&str, CapScope); 4] = [
     ("journey", CapScope::Journey),
     ("channel", CapScope::Channel),
 ];
+
+/// The most that a daylight saving change adds to a calendar period in any time zone.
+const CLOCK_CHANGE_MAX: TimeSpan = TimeSpan::from_hours(2);
 
 pub(super) fn read(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(CapId, Cap)> {
     let name = &entry.key.text;
@@ -34,7 +40,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(CapId,
     fields.finish(reader.problems);
     let max = max.and_then(|node| reader.whole_number(node, 1, CAP_MAX));
     let shrinks_to = shrinks_to.map(|node| read_least(reader, node, max));
-    let per = per.and_then(|node| read_span(reader, node));
+    let per = per.and_then(|node| read_window(reader, node));
     let id = match name.parse() {
         Ok(id) => Some(id),
         Err(error) => {
@@ -62,7 +68,8 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(CapId,
     let cap = Cap {
         max: u32::try_from(max?).ok()?,
         shrinks_to: shrinks_to.map_or(Some(None), |least| least.map(Some))?,
-        per: per?,
+        per: per?.0,
+        period: per?.1,
         coverage: coverage?,
         scope: scope.unwrap_or(Some(CapScope::Customer))?,
         action: action?,
@@ -83,14 +90,31 @@ fn read_least(reader: &mut Reader<'_, '_>, node: &Node, max: Option<i64>) -> Opt
     u32::try_from(least).ok()
 }
 
-fn read_span(reader: &mut Reader<'_, '_>, node: &Node) -> Option<journey_types::TimeSpan> {
+/// Reads `per`: a duration, or a calendar period with its nominal length.
+fn read_window(
+    reader: &mut Reader<'_, '_>,
+    node: &Node,
+) -> Option<(TimeSpan, Option<CalendarPeriod>)> {
+    if let NodeValue::Text(text) = &node.value
+        && text.starts_with("calendar")
+    {
+        reader.problems.note_as(node, || [Form::Text]);
+        let period = CalendarPeriod::ALL.into_iter().find(|it| it.word() == text);
+        if period.is_none() {
+            let message = format!("`{text}` is not a calendar period");
+            let periods = one_of(CalendarPeriod::ALL.map(CalendarPeriod::word));
+            let advice = format!("write {periods}");
+            reader.problems.error(node.span.clone(), message, advice);
+        }
+        return period.map(|period| (period.nominal_length(), Some(period)));
+    }
     let span = reader.positive_duration(node)?;
     if span > CAP_SPAN_MAX {
         let message = format!("a cap looks back {CAP_SPAN_MAX} at most");
         reader.problems.error_only(node.span.clone(), message);
         return None;
     }
-    Some(span)
+    Some((span, None))
 }
 
 fn read_coverage(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> Option<Coverage> {
@@ -112,6 +136,20 @@ fn read_coverage(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> Option
 }
 
 impl Cap {
+    /// When a message sent at `sent_at` stops counting. Only a calendar cap calls `zone`.
+    #[must_use]
+    pub fn expiry<'z>(&self, sent_at: Timestamp, zone: impl FnOnce() -> &'z str) -> Timestamp {
+        let reset = self.period.and_then(|it| it.next_start(sent_at, zone()));
+        reset.unwrap_or_else(|| sent_at.plus(self.per))
+    }
+
+    /// The latest [`Cap::expiry`] in any time zone: the customer's zone can change after a send.
+    #[must_use]
+    pub fn latest_expiry(&self, sent_at: Timestamp) -> Timestamp {
+        let slack = self.period.map_or(TimeSpan::ZERO, |_| CLOCK_CHANGE_MAX);
+        sent_at.plus(self.per).plus(slack)
+    }
+
     /// How many messages it allows to somebody of that valence: `max` from 0 up, `shrinks_to` at −1.
     #[must_use]
     #[expect(

@@ -32,6 +32,7 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
 
     let id = fields.require("policy", reader.problems);
     let purposes = fields.take("purposes");
+    let default_purpose = fields.take("default_purpose");
     let channels = fields.take("channels");
     let caps = fields.take("caps");
     let quiet_hours = fields.take("quiet_hours");
@@ -43,6 +44,7 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
     let id = id.and_then(|node| reader.id(node));
     let mut rules = Policies {
         purposes: named(reader, purposes, "purposes", read_purpose_rule),
+        default_purpose: default_purpose.and_then(|node| read_purpose(reader, node)),
         channels: named(reader, channels, "channels", read_channel),
         caps: named(reader, caps, "caps", caps::read),
         quiet_hours: quiet_hours

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_model::{CapScope, Catalog};
+use journey_model::{CapScope, Catalog, DEFAULT_ZONE};
 use journey_types::{CapId, TimeSpan, Timestamp};
 
 use super::{Look, counted, counts, frees_at, max_of, scope_of};
@@ -19,7 +19,7 @@ pub struct CapUse {
     pub n_used: usize,
     /// How many may.
     pub max: u32,
-    /// For how long each counts.
+    /// For how long each counts; the nominal length for a calendar period.
     pub per: TimeSpan,
     /// When there is room for the next, if there is none now; not known where that hangs on a
     /// message that waits to be handed over.
@@ -30,7 +30,16 @@ pub struct CapUse {
 /// or channel is told of those that it has counted; one that counts all together also before.
 #[must_use]
 pub fn cap_uses(state: &CustomerState, catalog: &Catalog, at: Timestamp) -> Vec<CapUse> {
-    let look = Look { catalog, state, at };
+    // No journey is asking here, so the journey of the latest message supplies the default zone.
+    let latest = state.contact.counted.values().max_by_key(|it| it.at);
+    let plan = latest.and_then(|it| catalog.newest_plan(&it.journey));
+    let journey_zone = plan.and_then(|plan| plan.zone.as_deref());
+    let look = Look {
+        catalog,
+        state,
+        at,
+        default_zone: journey_zone.unwrap_or(DEFAULT_ZONE),
+    };
     let counted = counted(look);
     let mut uses = Vec::new();
     for (id, cap) in &catalog.policies.caps {
@@ -54,7 +63,8 @@ pub fn cap_uses(state: &CustomerState, catalog: &Catalog, at: Timestamp) -> Vec<
             max: max_of(look, cap),
             per: cap.per,
             // What waits counts as if it went out now, whenever that is.
-            free_at: frees_at(look, cap, times).filter(|free_at| *free_at < at.plus(cap.per)),
+            free_at: frees_at(look, cap, times)
+                .filter(|free_at| cap.period.is_some() || *free_at < at.plus(cap.per)),
         });
         uses.extend(uses_of_cap);
     }

@@ -131,6 +131,7 @@ fn the_sample_journeys_of_the_demo_are_fine() {
         include_str!("../../../../../cluster/journeys/welcome.yaml"),
         include_str!("../../../../../cluster/journeys/win_back.yaml"),
     ] {
-        assert_eq!(check_text(text).render(), "");
+        let house = include_str!("../../../../../cluster/journeys/house.yaml");
+        assert_eq!(check_text(&format!("{text}---\n{house}")).render(), "");
     }
 }

@@ -11,6 +11,7 @@ goals:
   - { id: reading_submitted, event: reading_submitted, match_key: true, within: 14d, value: 3.5 }
 exit:
   - { event: moved_house, match_key: false, reason: moved }
+policy: { purpose: service }
 start: teach
 steps:
   teach:
