@@ -50,6 +50,8 @@ pub struct Catalog {
     /// Journeys whose newest version can enter on an event, in id order. This and what else is
     /// found by something is for the customers of [`Catalog::within`] a workspace.
     pub entries: BTreeMap<EventName, Vec<JourneyId>>,
+    /// Events that an exit, a goal or a wait of some journey version listens to.
+    pub listened_events: BTreeSet<EventName>,
     /// Journeys whose newest version can enter when another one ended, by that one, in id order.
     pub entries_after: BTreeMap<JourneyId, Vec<JourneyId>>,
     /// Journeys whose newest version lets customers in by the clock, of every workspace.

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use journey_types::{
     ALIAS, ANONYMOUS_ID, CustomerEvent, CustomerId, IDENTIFY, IdentifierKind, IdentityId,
-    JOINING_EVENTS, PREVIOUS_ID, SourceName, Value,
+    JOINING_EVENTS, PLACEHOLDER_ID, PREVIOUS_ID, SourceName, Value,
 };
 
 pub use self::matching::{Agreement, Candidate, Matcher};
@@ -62,11 +62,22 @@ impl IdentityRules {
         self.verified.extend(others.verified.iter().cloned());
     }
 
+    /// The normalized spelling of an `email:` or `phone:` identifier. `None` if the identifier is
+    /// already normalized, is a placeholder, or no rule creates identifiers of its kind.
+    #[must_use]
+    pub fn normalized(&self, id: &CustomerId) -> Option<CustomerId> {
+        let mut forms = self.identifiers.iter().map(|(_, form)| form);
+        let form = forms.find(|form| form.kind() == Some(id.kind()))?;
+        let text = form.normalise(id.without_prefix())?;
+        let normalized = CustomerId::new(format!("{}{text}", id.kind().prefix())).ok()?;
+        (normalized != *id && !normalized.is_placeholder()).then_some(normalized)
+    }
+
     /// The other identifiers that an event says to be its customer, whoever sent it.
     #[must_use]
     pub fn named_by(&self, event: &CustomerEvent) -> BTreeSet<CustomerId> {
         let name = event.name.as_str();
-        if !JOINING_EVENTS.contains(&name) {
+        if !JOINING_EVENTS.contains(&name) || event.properties.contains_key(PLACEHOLDER_ID) {
             return BTreeSet::new();
         }
         let text = |property: &str| Normaliser::text_of(event.properties.get(property)?);
@@ -79,6 +90,7 @@ impl IdentityRules {
         if let Some(previous) =
             previous.filter(|it| name == ALIAS && *it != event.customer.customer)
         {
+            named.extend(self.normalized(&previous));
             // SDKs name an anonymous id as it is, and only `Merge` joins two customer ids.
             named.extend(match previous.kind() == IdentifierKind::Customer {
                 true => CustomerId::anonymous(previous.as_str()).ok(),
@@ -100,7 +112,9 @@ impl IdentityRules {
     #[must_use]
     pub fn leaves_unmerged(&self, event: &CustomerEvent) -> bool {
         event.other_identifier().is_some()
-            && (!self.verified.contains(&event.source) || self.named_by(event).is_empty())
+            && (!self.verified.contains(&event.source)
+                || event.customer.customer.is_placeholder()
+                || self.named_by(event).iter().all(CustomerId::is_placeholder))
     }
 
     /// The identifier that an `identify` or `alias` names and does not join: a candidate. A previous id
@@ -108,6 +122,9 @@ impl IdentityRules {
     #[must_use]
     pub fn left_apart_by(&self, event: &CustomerEvent) -> Option<String> {
         let other = event.other_identifier()?;
+        if CustomerId::new(other.as_ref()).is_ok_and(|it| it.is_placeholder()) {
+            return None;
+        }
         let is_anonymous =
             event.properties.get(ANONYMOUS_ID).and_then(Value::as_text) == Some(&other);
         let is_joined = self.verified.contains(&event.source)

@@ -23,6 +23,55 @@ pub const JOINING_EVENTS: [&str; 3] = [IDENTIFY, ALIAS, LOGIN];
 pub const ANONYMOUS_ID: &str = "anonymous_id";
 /// The property of [`ALIAS`] that names an earlier identifier of the same customer.
 pub const PREVIOUS_ID: &str = "previous_id";
+/// The property of [`IDENTIFY`] and [`ALIAS`] that holds the placeholder a producer sent as the user
+/// id. Such an event merges no identifiers, and the property does not become a trait.
+pub const PLACEHOLDER_ID: &str = "placeholder_id";
+/// The properties of [`JOINING_EVENTS`] that hold identifiers. Schemas do not declare them.
+pub const ID_PROPERTIES: [&str; 3] = [ANONYMOUS_ID, PREVIOUS_ID, PLACEHOLDER_ID];
+
+/// Texts that programs send in place of a missing id, in lower case.
+const PLACEHOLDERS: [&str; 31] = [
+    "undefined",
+    "null",
+    "(null)",
+    "<null>",
+    "nil",
+    "<nil>",
+    "none",
+    "nan",
+    "n/a",
+    "unknown",
+    "true",
+    "false",
+    "-1",
+    "{}",
+    "[]",
+    "[object object]",
+    "anonymous",
+    "guest",
+    "not_authenticated",
+    "unauthenticated",
+    "id",
+    "userid",
+    "user_id",
+    "customer_id",
+    "anonymousid",
+    "anonymous_id",
+    "distinctid",
+    "distinct_id",
+    "email",
+    "noemail",
+    "no-email",
+];
+
+/// Whether the text stands for a missing id, such as `undefined` or the zero UUID. Letter case,
+/// quotes and padding are ignored.
+#[must_use]
+pub fn is_placeholder(text: &str) -> bool {
+    let text = text.trim_matches(|it: char| it.is_whitespace() || matches!(it, '"' | '\'' | '`'));
+    text.chars().all(|it| matches!(it, '0' | '-' | '{' | '}'))
+        || PLACEHOLDERS.iter().any(|it| it.eq_ignore_ascii_case(text))
+}
 
 /// What the id of a customer known only by an anonymous id begins with.
 const ANONYMOUS_PREFIX: &str = "anonymous:";
@@ -71,6 +120,36 @@ impl CustomerId {
         kinds
             .find(|kind| self.as_str().starts_with(kind.prefix()))
             .unwrap_or(Customer)
+    }
+
+    /// The identifier without the prefix of its kind.
+    #[must_use]
+    pub fn without_prefix(&self) -> &str {
+        &self.as_str()[self.kind().prefix().len()..]
+    }
+
+    /// Whether unrelated people are likely to share this identifier, because it stands for a missing
+    /// one. Only an operator can merge it.
+    #[must_use]
+    pub fn is_placeholder(&self) -> bool {
+        let text = self.without_prefix();
+        is_placeholder(text)
+            || match self.kind() {
+                // Both halves are checked: `none@none.com` is a filler, `guest@hotel.com` a mailbox.
+                IdentifierKind::Email => text.split_once('@').is_some_and(|(local, domain)| {
+                    let name = domain.split('.').next().unwrap_or(domain);
+                    is_placeholder(local) && (is_placeholder(name) || name == "example")
+                }),
+                // One repeated digit, as typed into a required form field.
+                IdentifierKind::Phone => {
+                    let mut digits = text.chars().filter(char::is_ascii_digit);
+                    let first = digits.next();
+                    first.is_some() && digits.all(|it| Some(it) == first)
+                }
+                IdentifierKind::Anonymous | IdentifierKind::Device | IdentifierKind::Customer => {
+                    false
+                }
+            }
     }
 
     /// Whether the other one stays when both are merged. A total order, so that no merges form a cycle.

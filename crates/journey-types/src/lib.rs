@@ -41,7 +41,8 @@ pub use effect_id::{ClusterLives, EffectId, EffectKey, EffectOrigin};
 pub use error::InvalidId;
 pub use histogram::{COUNT_BOUNDS, DURATION_BOUNDS_US, Histogram, HistogramCounts};
 pub use identifiers::{
-    ALIAS, ANONYMOUS_ID, IDENTIFY, IdentifierKind, JOINING_EVENTS, LOGIN, PREVIOUS_ID,
+    ALIAS, ANONYMOUS_ID, ID_PROPERTIES, IDENTIFY, IdentifierKind, JOINING_EVENTS, LOGIN,
+    PLACEHOLDER_ID, PREVIOUS_ID, is_placeholder,
 };
 pub use ids::{
     CapId, Channel, ConnectorId, ContentId, CustomerId, CustomerKey, EnrollmentId, EventId,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use journey_types::{ANONYMOUS_ID, IDENTIFY, JOINING_EVENTS, PREVIOUS_ID};
+use journey_types::{ID_PROPERTIES, IDENTIFY, JOINING_EVENTS};
 
 use super::inventory::Inventory;
 
@@ -12,9 +12,7 @@ pub(super) fn document(inventory: &Inventory) -> String {
     let mut events: BTreeMap<&str, Fields<'_>> = BTreeMap::new();
     for (event, _, sent) in inventory.iter() {
         let fields = events.entry(event).or_default();
-        let is_id = |field: &str| {
-            JOINING_EVENTS.contains(&event) && [ANONYMOUS_ID, PREVIOUS_ID].contains(&field)
-        };
+        let is_id = |field: &str| JOINING_EVENTS.contains(&event) && ID_PROPERTIES.contains(&field);
         for (field, types) in sent.fields.iter().filter(|(field, _)| !is_id(field)) {
             fields.entry(field).or_default().extend(types.keys());
         }

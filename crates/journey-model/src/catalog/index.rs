@@ -53,6 +53,13 @@ impl Catalog {
             }
         }
         catalog.apply_default_purpose(workspace);
+        let journeys = self.journeys.iter();
+        let journeys = journeys.filter(|(id, _)| serves(DocumentKind::Journey, id.as_str()));
+        let plans = journeys.flat_map(|(_, it)| it.versions.values());
+        catalog.listened_events = plans
+            .flat_map(|it| it.listeners.events())
+            .cloned()
+            .collect();
         catalog.prepare_digests();
         catalog.index_conditions(workspace);
         catalog.policies.care.complete();

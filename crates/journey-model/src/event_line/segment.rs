@@ -8,8 +8,8 @@
 use std::collections::BTreeMap;
 
 use journey_types::{
-    ALIAS, ANONYMOUS_ID, CustomerEvent, CustomerId, CustomerKey, EventName, IDENTIFY, PREVIOUS_ID,
-    Value,
+    ALIAS, ANONYMOUS_ID, CustomerEvent, CustomerId, CustomerKey, EventName, IDENTIFY,
+    PLACEHOLDER_ID, PREVIOUS_ID, Value, is_placeholder,
 };
 
 use super::LineDefaults;
@@ -58,8 +58,12 @@ pub(super) fn read(
 ) -> Result<CustomerEvent, LineProblem> {
     let call = call(&mut fields)?;
     refuse_misspelt(&fields, call)?;
-    let user_id = fields.id_text("userId")?.filter(|id| !id.is_empty());
+    let mut user_id = fields.id_text("userId")?.filter(|id| !id.is_empty());
     let anonymous_id = fields.id_text("anonymousId")?.filter(|id| !id.is_empty());
+    // A page that does not know its user yet sends a placeholder: the call is the visitor's.
+    let placeholder = user_id.take_if(|id| {
+        is_placeholder(id) && anonymous_id.as_ref().is_some_and(|it| !is_placeholder(it))
+    });
     let customer = match (&user_id, &anonymous_id) {
         (Some(user_id), _) => parse_id("userId", user_id)?,
         (None, Some(anonymous_id)) => {
@@ -81,6 +85,9 @@ pub(super) fn read(
         properties
             .entry(ANONYMOUS_ID.to_owned())
             .or_insert(Value::Text(anonymous_id));
+    }
+    if let Some(placeholder) = placeholder.filter(|_| [IDENTIFY, ALIAS].contains(&call)) {
+        properties.insert(PLACEHOLDER_ID.to_owned(), Value::Text(placeholder));
     }
     let context = context.rest();
     // The properties of `identify` are traits, and the context of one call is none.

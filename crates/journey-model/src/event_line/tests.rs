@@ -377,3 +377,23 @@ fn nesting_without_end_is_refused() {
     let problem = read_event_line(&line).expect_err("too deep");
     assert_eq!(problem.reason, "not_json");
 }
+
+#[test]
+fn a_segment_call_with_a_placeholder_user_id_belongs_to_the_visitor() {
+    let read = |kind: &str, user: &str, visitor: &str| {
+        let line = format!(
+            r#"{{"type":"{kind}","userId":"{user}","anonymousId":"{visitor}","messageId":"1","timestamp":"2027-01-01T10:00:00Z"}}"#
+        );
+        let event = read_event_line(&line).unwrap();
+        let placeholder = event.properties.get("placeholder_id").cloned();
+        (event.customer.customer.to_string(), placeholder)
+    };
+    let visitor = "anonymous:v".to_owned();
+    assert_eq!(
+        read("identify", "Undefined", "v"),
+        (visitor.clone(), Some(Value::text("Undefined")))
+    );
+    assert_eq!(read("page", "0", "v"), (visitor, None));
+    assert_eq!(read("identify", "ann", "null"), ("ann".to_owned(), None));
+    assert_eq!(read("identify", "0", "null"), ("0".to_owned(), None));
+}

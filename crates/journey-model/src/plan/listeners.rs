@@ -63,6 +63,11 @@ impl Listeners {
         self.by_event.entry(event.clone()).or_default()
     }
 
+    /// The names of all events that an exit, a goal or a wait listens to.
+    pub fn events(&self) -> impl Iterator<Item = &EventName> {
+        self.by_event.keys()
+    }
+
     /// What listens to events of that name, if anything does.
     #[must_use]
     pub fn of_event(&self, event: &EventName) -> Option<&EventListeners> {

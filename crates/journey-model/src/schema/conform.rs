@@ -1,7 +1,7 @@
 //! Holds an event to what is declared of it.
 
 use journey_types::{
-    ANONYMOUS_ID, CustomerEvent, Decimal, EventName, JOINING_EVENTS, PREVIOUS_ID, Timestamp, Value,
+    CustomerEvent, Decimal, EventName, ID_PROPERTIES, JOINING_EVENTS, Timestamp, Value,
 };
 
 use super::{EventSchema, PropertyType, Schemas};
@@ -62,7 +62,7 @@ impl Schemas {
         };
         let names_customer = JOINING_EVENTS.contains(&event.name.as_str());
         for (property, value) in &mut event.properties {
-            if names_customer && [ANONYMOUS_ID, PREVIOUS_ID].contains(&property.as_str()) {
+            if names_customer && ID_PROPERTIES.contains(&property.as_str()) {
                 continue;
             }
             let Some(expected) = schema.properties().get(property) else {

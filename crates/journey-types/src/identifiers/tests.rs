@@ -41,3 +41,31 @@ fn an_anonymous_customer_has_a_name_of_its_own() {
     assert!(CustomerId::anonymous("").is_err());
     assert!(CustomerId::anonymous(&"x".repeat(247)).is_err());
 }
+
+#[test]
+fn placeholders_are_recognized_in_any_spelling_and_kind() {
+    let is_placeholder = |id: &str| CustomerId::new(id).unwrap().is_placeholder();
+    for id in [
+        "undefined",
+        "\"NULL\"",
+        "anonymous: None ",
+        "[object Object]",
+        "0",
+        "device:00000000-0000-0000-0000-000000000000",
+        "email:none@none.com",
+        "phone:+0000000",
+        "phone:9999999999",
+    ] {
+        assert!(is_placeholder(id), "{id}");
+    }
+    for id in [
+        "10",
+        "1111",
+        "nullable",
+        "anonymous:guest-7",
+        "email:guest@hotel.com",
+        "phone:+491710000000",
+    ] {
+        assert!(!is_placeholder(id), "{id}");
+    }
+}
