@@ -13,6 +13,7 @@ mod experiments;
 mod facts;
 mod identity;
 mod learning;
+mod merges;
 mod obstacles;
 mod pauses;
 mod producers;
@@ -254,6 +255,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(care::facts())
         .chain(learning::facts())
         .chain(identity::facts())
+        .chain(merges::facts())
         .chain(contact::facts().into_iter().map(|(_, body)| body))
         .collect();
     let departures = facts.iter().filter_map(|fact| match fact {

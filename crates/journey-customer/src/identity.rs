@@ -13,10 +13,12 @@
 //!       ◄─────────── Return ─────────  its share, and its journeys as they stand now
 //! ```
 
+mod assignments;
 mod disown;
 mod fact;
 mod holdings;
 mod parcel;
+mod recent;
 mod remains;
 mod rename;
 mod renumber;
@@ -31,10 +33,13 @@ use journey_types::{
     JourneyId, Sequence, Timestamp,
 };
 
+pub use self::assignments::Assignment;
 pub use self::disown::Stretch;
 pub use self::fact::{IdentityChange, IdentityFact};
 pub use self::holdings::Holdings;
 pub use self::parcel::{Join, Parcel, ParcelBody, Transfer};
+pub use self::recent::RecentEvent;
+pub(crate) use self::recent::evicted;
 pub use self::remains::Remains;
 pub use self::share::Share;
 pub(crate) use self::share::attribute;
@@ -113,6 +118,12 @@ pub struct Merges {
     pub split_from: BTreeSet<CustomerId>,
     /// Whom members had been one with before they came here, and when: their messages may quote them.
     pub split_off: BTreeMap<CustomerId, Stretch>,
+    /// Events that count for the journeys of an identifier that is merged later, oldest first.
+    pub recent: Vec<RecentEvent>,
+    /// The stamps of splits. Two customers with a common stamp have seen each other's events up to it.
+    pub splits: BTreeSet<Timestamp>,
+    /// The origin of each experiment, holdout and canary assignment.
+    pub assignments: Vec<Assignment>,
 }
 
 /// An identifier of a person.
@@ -251,6 +262,9 @@ impl Empty for Identity {
             awaited: BTreeMap::new(),
             split_from: BTreeSet::new(),
             split_off: BTreeMap::new(),
+            recent: Vec::new(),
+            splits: BTreeSet::new(),
+            assignments: Vec::new(),
         },
         speaker: None,
         outgoing: VecDeque::new(),
@@ -286,7 +300,11 @@ impl Measure for Merges {
             .map(|it| RECORD_SIZE_BYTES + it.events.size_bytes());
         let split_from = self.split_from.iter().chain(self.split_off.keys());
         let split_from = split_from.map(|id| id.as_str().len());
-        members.chain(awaited).chain(split_from).sum::<usize>() + self.own.size_bytes()
+        members.chain(awaited).chain(split_from).sum::<usize>()
+            + self.own.size_bytes()
+            + self.recent.size_bytes()
+            + self.splits.len() * size_of::<Timestamp>()
+            + self.assignments.size_bytes()
     }
 }
 

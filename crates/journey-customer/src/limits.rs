@@ -132,6 +132,27 @@ pub const MERGE_AWAITED_FOR: TimeSpan = TimeSpan::from_hours(1);
 /// Bytes of those events: hundreds of usual ones, an eighth of what a customer may take.
 pub const MISSED_EVENTS_SIZE_BYTES_MAX: usize = 128 * 1024;
 
+/// Recent events that a customer keeps for a later merge. A visit has only a few events that an exit,
+/// a goal or a wait listens to, and the list is rewritten with each of them.
+pub const RECENT_EVENTS_MAX: usize = 32;
+
+/// Total size of the recent events: room for the largest event and some usual ones.
+pub const RECENT_EVENTS_SIZE_BYTES_MAX: usize = PROPERTIES_SIZE_BYTES_MAX + 8 * 1024;
+
+/// How long a recent event counts after a merge: the usual attribution window.
+pub const RECENT_EVENTS_KEPT_FOR: TimeSpan = TimeSpan::from_days(30);
+
+/// Two partitions may stamp events this close together in either order: each node's clock can be
+/// 500 ms off, and one batch reaches its partitions at different times.
+pub const ARRIVAL_ORDER_TOLERANCE: TimeSpan = TimeSpan::from_secs(2);
+
+/// Splits that a customer remembers, the newest. Splits are rare manual corrections.
+pub const SPLITS_REMEMBERED_MAX: usize = 16;
+
+/// Superseded experiment assignments that are kept for a split, the newest: several merges of a
+/// person who is in several experiments.
+pub const SUPERSEDED_ASSIGNMENTS_MAX: usize = 32;
+
 /// Parcels on their way from one customer before it refuses what it would forward: some full mailboxes.
 pub const PARCELS_MAX: usize = 256;
 

@@ -67,7 +67,7 @@ pub use control::is_behind;
 pub(crate) use evaluation::{ConditionPlace, EvaluationSubject};
 pub use operations::preview_operation;
 pub use queue::EMITTED_SOURCE;
-pub(crate) use queue::{Incoming, RaisedQueue, Raising};
+pub(crate) use queue::{Incoming, RaisedQueue, Raising, SOURCE as RAISED_SOURCE};
 use scratch::Scratch;
 
 /// A turn under way.

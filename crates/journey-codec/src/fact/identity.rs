@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Join, Link, Member,
-    Merges, MovedEffect, Parcel, ParcelBody, Remains, Share, Stretch, Transfer,
+    Assignment, AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Join,
+    Link, Member, Merges, MovedEffect, Parcel, ParcelBody, RecentEvent, Remains, Share, Stretch,
+    Transfer,
 };
 
 use crate::error::CodecError;
@@ -110,6 +111,15 @@ kinds! { IdentityFact as "Fact" {
         123 => HandedOn as "HandedOn" {
             1 => down_to,
         },
+        124 => RecentEventsChanged as "RecentEventsChanged" {
+            1 => added,
+            2 => evicted,
+        },
+        125 => AssignmentRecorded as "AssignmentRecorded" {
+            1 => journey,
+            2 => experiment,
+            3 => instance,
+        },
     }
 }}
 
@@ -178,6 +188,23 @@ message! { Merges as "Merges" {
     4 => awaited,
     5 => split_from,
     6 => split_off,
+    7 => recent,
+    8 => splits,
+    9 => assignments,
+}}
+
+message! { RecentEvent as "RecentEvent" {
+    1 => event,
+    2 => received_at,
+    3 => member,
+}}
+
+message! { Assignment as "Assignment" {
+    1 => journey,
+    2 => experiment,
+    3 => drawn_at,
+    4 => member,
+    5 => superseded,
 }}
 
 message! { Member as "Member" {

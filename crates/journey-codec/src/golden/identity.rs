@@ -65,6 +65,7 @@ fn merges() -> Merges {
         awaited: [(id("c"), awaited)].into(),
         split_from: [id("d")].into(),
         split_off: [(id("g"), stretch())].into(),
+        ..Merges::default()
     }
 }
 

@@ -40,6 +40,13 @@ pub(super) fn decide(
         turn.forward(&person, ParcelBody::Enroll { member, enrollment })?;
         return Ok(Reply::Enrolled { instance: None });
     }
+    let is_forwarded = turn.join_normalized(|to| ParcelBody::Enroll {
+        member: to.clone(),
+        enrollment: Arc::clone(enrollment),
+    })?;
+    if is_forwarded {
+        return Ok(Reply::Enrolled { instance: None });
+    }
     ingest::refuse_hot(turn)?;
     let reply = turn.enroll(plan, enrollment, fingerprint);
     Ok(reply)

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_types::limits::DEDUPE_IDS_MAX;
-use journey_types::{CustomerEvent, Fingerprint};
+use journey_types::{CustomerEvent, CustomerId, Fingerprint};
 
 use crate::command::{IngestMode, Rejection, Reply};
 use crate::identity::{IdentityFact, ParcelBody};
@@ -54,6 +54,19 @@ pub(super) fn take(
         turn.record(IdentityFact::IdsRemembered {
             ids: vec![fingerprint],
         });
+        return Ok(Reply::Accepted);
+    }
+    let readdressed = |to: &CustomerId| {
+        let event = Arc::new(CustomerEvent {
+            customer: event.customer.beside(to),
+            ..CustomerEvent::clone(event)
+        });
+        ParcelBody::Event { event, mode, depth }
+    };
+    // An event that names another identifier was forwarded here, and is not sent back.
+    if sent.customer == event.customer && turn.join_normalized(readdressed)? {
+        // Only the receiver remembers the event id: ids that are remembered here move with the
+        // merge, which can overtake the event.
         return Ok(Reply::Accepted);
     }
     turn.date_traits();

@@ -4,12 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_types::{
-    AggregateId, CatalogRevision, CustomerEvent, CustomerId, Fingerprint, InstanceNumber, Sequence,
-    StepId, Timestamp,
+    AggregateId, CatalogRevision, CustomerEvent, CustomerId, Fingerprint, InstanceNumber,
+    JourneyId, Sequence, StepId, Timestamp,
 };
 
 use super::disown::{Named, forget_names};
-use super::{Erasure, Holdings, Identity, Link, Merges, MovedEffect, Parcel, Remains, Stretch};
+use super::{
+    Erasure, Holdings, Identity, Link, Merges, MovedEffect, Parcel, RecentEvent, Remains, Stretch,
+    assignments,
+};
 use crate::frozen::{MOVED_EFFECTS_MAX, SENDERS_MAX};
 use crate::{Count, CustomerState, InstanceRef, Instances, Timeline, Traces};
 
@@ -84,6 +87,22 @@ pub enum IdentityFact {
         /// The event.
         event: Arc<CustomerEvent>,
     },
+    /// The list of recent events changed.
+    RecentEventsChanged {
+        /// The event that is appended.
+        added: Option<Arc<CustomerEvent>>,
+        /// The positions of the events that are removed afterwards.
+        evicted: Vec<u32>,
+    },
+    /// The arm that was just drawn is recorded with its time, for a later merge.
+    AssignmentRecorded {
+        /// The journey.
+        journey: JourneyId,
+        /// The key of the participation in that journey.
+        experiment: String,
+        /// The instance that drew the arm.
+        instance: InstanceNumber,
+    },
     /// The customer was erased, or let in again.
     ErasureSet(Erasure),
     /// From here on no file may keep anything that the customer's earlier facts told.
@@ -137,6 +156,7 @@ impl IdentityFact {
             Self::HoldingsSet { holdings, .. } => Traces::new().carrying(holdings),
             Self::IdsRemembered { ids } => Traces::new().carrying(ids),
             Self::EventMissed { event } => Traces::new().carrying(event),
+            Self::RecentEventsChanged { added, .. } => Traces::new().carrying(added),
             Self::Changed { detail, .. } => Traces::new().told().carrying(detail),
             &Self::InstanceTransferred {
                 ref instance,
@@ -164,6 +184,7 @@ impl IdentityFact {
             | Self::LinkSet { .. }
             | Self::Attributed { .. }
             | Self::Awaited { .. }
+            | Self::AssignmentRecorded { .. }
             | Self::ErasureSet(_)
             | Self::Disowned { .. }
             | Self::Buried(_)
@@ -215,6 +236,14 @@ impl IdentityFact {
                     .values_mut()
                     .for_each(|it| it.events.push(Arc::clone(event)));
             }
+            Self::RecentEventsChanged { added, evicted } => {
+                change_recent(identity, added.as_ref(), evicted, stamp);
+            }
+            Self::AssignmentRecorded {
+                journey,
+                experiment,
+                instance,
+            } => assignments::record(state, journey, experiment, *instance),
             Self::ErasureSet(erasure) => identity.erasure = *erasure,
             Self::Forgotten => forget(state),
             Self::Buried(remains) => reduce_to(state, remains, true),
@@ -236,6 +265,25 @@ fn receive(identity: &mut Identity, sender: u64, newest: (Sequence, Timestamp)) 
             .min();
         received.retain(|sender, (_, at)| Some((*at, *sender)) != oldest);
     }
+}
+
+fn change_recent(
+    identity: &mut Identity,
+    added: Option<&Arc<CustomerEvent>>,
+    evicted: &[u32],
+    stamp: Timestamp,
+) {
+    let merges = &mut identity.merges;
+    let member = identity
+        .speaker
+        .as_ref()
+        .and_then(|it| merges.holder_of(it));
+    merges.recent.extend(added.map(|event| RecentEvent {
+        event: Arc::clone(event),
+        received_at: stamp,
+        member,
+    }));
+    merges.evict_recent(evicted);
 }
 
 fn forget(state: &mut CustomerState) {

@@ -127,7 +127,17 @@ impl Holdings {
     }
 
     /// Adds holdings that were renumbered for these: those of a new member, or more of the person's own.
-    pub(crate) fn absorb(&mut self, mut other: Self, member: Option<(CustomerId, Member)>) {
+    pub(crate) fn absorb(
+        &mut self,
+        mut other: Self,
+        member: Option<(CustomerId, Member)>,
+        now: Timestamp,
+    ) {
+        other
+            .merges
+            .reassign(None, member.as_ref().map(|(id, _)| id));
+        self.merges.unite_recent(&mut other.merges, now);
+        self.unite_assignments(&mut other);
         let (mut own, brought) = (self.own_share(), other.own_share());
         let mut members = std::mem::take(&mut other.merges.members);
         match member {
@@ -204,6 +214,15 @@ impl Holdings {
                 .memories
                 .insert(journey.clone(), memory.unwrap_or_default());
         }
+        let is_leaving = |id: &CustomerId| leaving.contains(id);
+        let recent = self
+            .merges
+            .recent
+            .extract_if(.., |it| it.member.as_ref().is_some_and(is_leaving));
+        gone.merges.recent = recent.collect();
+        gone.merges.splits.clone_from(&self.merges.splits);
+        self.split_assignments(&mut gone, &leaving);
+        gone.merges.reassign(Some(member), None);
         (self.profile, self.history) = (left.profile, left.history);
         (self.contact.consents, self.contact.suppressed) =
             (left.contact.consents, left.contact.suppressed);
@@ -336,6 +355,15 @@ impl Merges {
         of_members.chain(&mut self.own).map(Arc::make_mut)
     }
 
+    /// Transfers recent events and assignments between members; `None` is the person.
+    fn reassign(&mut self, from: Option<&CustomerId>, to: Option<&CustomerId>) {
+        let events = self.recent.iter_mut().map(|it| &mut it.member);
+        let members = events.chain(self.assignments.iter_mut().map(|it| &mut it.member));
+        members
+            .filter(|it| it.as_ref() == from)
+            .for_each(|it| *it = to.cloned());
+    }
+
     fn set_own(&mut self, own: Share) {
         let is_needed = self.members.values().any(|it| it.share.is_some());
         self.own = is_needed.then(|| Arc::new(own));
@@ -365,9 +393,11 @@ impl Merges {
             if let Some((heir, share)) = self.share_of(Some(&id)).zip(share) {
                 heir.unite(Arc::unwrap_or_clone(share));
             }
+            self.reassign(Some(&id), self.holder_of(&id).as_ref());
         }
         if self.members.values().all(|it| it.share.is_none()) {
             self.own = None;
+            self.assignments.retain(|it| it.superseded.is_none());
         }
     }
 }

@@ -39,6 +39,9 @@ impl Holdings {
                 in_entry(&mut Arc::make_mut(scope).entry, named);
             }
         }
+        for recent in &mut self.merges.recent {
+            in_event(&mut recent.event, named);
+        }
         for awaited in self.merges.awaited.values_mut() {
             for event in &mut awaited.events {
                 in_event(event, named);

@@ -26,6 +26,10 @@ impl Holdings {
             })
         });
         self.renumber_effects(&owner.key.customer, emitters);
+        // A recent event names its current customer, so that no id of another person stays behind.
+        for recent in &mut self.merges.recent {
+            Arc::make_mut(&mut recent.event).customer = owner.key.clone();
+        }
         // They hold none of the new owner's earlier events.
         let since = Some(owner.last_sequence.next());
         let histories = self
@@ -75,6 +79,10 @@ impl Holdings {
             .map(Arc::make_mut)
         {
             message.instance.number = new(message.instance.number);
+        }
+        let assignments = self.merges.assignments.iter_mut();
+        for part in assignments.filter_map(|it| it.superseded.as_mut()) {
+            part.instance = new(part.instance);
         }
         for share in self.merges.shares() {
             share.instances = share.instances.iter().map(|it| new(*it)).collect();

@@ -43,6 +43,8 @@ pub(super) fn identity(fact: &IdentityFact, out: &mut Phrases) {
         IdentityFact::Attributed { .. } => "another identifier speaks",
         IdentityFact::Awaited { .. } => "merge awaited",
         IdentityFact::EventMissed { .. } => "event kept for journeys on their way",
+        IdentityFact::RecentEventsChanged { .. } => "recent events changed",
+        IdentityFact::AssignmentRecorded { .. } => "assignment recorded",
         IdentityFact::ErasureSet(_) => "erasure set",
         IdentityFact::Forgotten => "forgotten",
         IdentityFact::Buried(_) => "kept under a pseudonym",

@@ -9,7 +9,7 @@ use crate::turn::{Position, Turn};
 /// Draws the arm and goes there at once.
 pub(super) fn run<'a>(turn: &mut Turn<'a>, position: &Position<'a>, experiment: &'a Experiment) {
     let Position { plan, step, .. } = position;
-    let (arm_idx, arm) = plan.draw_arm(step, experiment, &turn.state().key);
+    let (arm_idx, arm) = turn.arm_of(plan, step, experiment);
     let drawn = ArmRef {
         experiment: step.id.to_string(),
         phase: experiment.phase,

@@ -1,7 +1,11 @@
 //! Merges, splits and erasures: small models in every order, and what people would expect of them.
 
+mod assignments;
+mod catch_up;
 mod erasures;
 mod people;
+mod reentry;
+mod spellings;
 
 use std::collections::BTreeSet;
 

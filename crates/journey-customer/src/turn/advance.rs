@@ -92,7 +92,7 @@ impl Turn<'_> {
                 self.changes = Changes::default();
             }
             IngestMode::Live => {
-                self.keep_for_awaited(&incoming.event);
+                self.keep_for_merge(&incoming.event);
                 self.listen(&incoming.event);
                 self.enter_by(&incoming.event);
             }

@@ -32,12 +32,16 @@ impl<'a> Turn<'a> {
 
     /// `None` for who comes when all places are taken: both sides are of the same time.
     fn canary_arm(&self, journey: &JourneyId, canary: &Canary) -> Option<&'static str> {
-        let memory = self.state.journeys.memories.get(journey);
-        let part = memory.and_then(|it| it.participations.get(Canary::EXPERIMENT));
+        let part = self
+            .state
+            .journeys
+            .participation(journey, Canary::EXPERIMENT);
         if part.is_some_and(|part| canary.has_phase(part.phase) && part.arm == Canary::NEW) {
             return Some(Canary::NEW);
         }
-        let arm = if canary.draws(&self.state.key) {
+        // The control side may have been drawn under another identifier of the person.
+        let is_control = part.is_some_and(|part| part.phase == canary.phase());
+        let arm = if !is_control && canary.draws(&self.state.key) {
             Canary::NEW
         } else {
             Canary::CONTROL

@@ -1,5 +1,7 @@
 //! Parcels as a turn sends them. Joins, moves and erasures lie in the folder beside.
 
+mod catch_up;
+mod duplicates;
 mod earlier;
 mod erasure;
 mod join;
@@ -18,6 +20,17 @@ impl Turn<'_> {
     /// Whether every node reads the facts of identities.
     pub(crate) fn knows_identities(&self) -> bool {
         self.context.stored_format >= StoredFormat::IDENTITIES
+    }
+
+    /// Whether every node reads recent events and assignments.
+    fn knows_merge_records(&self) -> bool {
+        self.context.stored_format >= StoredFormat::MESSAGING
+    }
+
+    /// Whether recent events and assignments are recorded. They take room, so an identity document
+    /// turns them on.
+    pub(super) fn prepares_for_merges(&self) -> bool {
+        !self.context.catalog.identity.is_empty() && self.knows_merge_records()
     }
 
     /// What stands for a sender, and the newest parcel that came from it.

@@ -4,18 +4,21 @@
 //! true. An event that moved an instance has done its part: a later wait with `since: entry` does
 //! not count it.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use journey_model::{
     EventMatch, ExitTrigger, Expression, Goal, MatchKey, Plan, StepKind, WaitBranch, WaitTrigger,
 };
-use journey_types::{CustomerEvent, InstanceNumber};
+use journey_types::{CustomerEvent, InstanceNumber, Timestamp};
 
 use super::{ConditionPlace, EvaluationSubject, Position, Turn};
 use crate::entry::WatchedGoal;
 use crate::fact::InstanceRef;
+use crate::identity::RecentEvent;
 use crate::instance::{Departure, Ending, Instance, InstanceFact};
 use crate::key;
+use crate::limits::GOALS_COUNT_FOR;
 use crate::obstacle::Obstacle;
 use crate::step::{message, wait_until};
 
@@ -29,7 +32,7 @@ impl<'a> Turn<'a> {
         let watched = self.state.journeys.watched_goals.iter();
         let watched = watched.filter(|watched| self.goal_of(watched, event).is_some());
         for watched in watched.cloned().collect::<Vec<WatchedGoal>>() {
-            self.match_for_ended(&watched, event);
+            self.match_for_ended(&watched, event, self.stamp);
         }
     }
 
@@ -38,15 +41,87 @@ impl<'a> Turn<'a> {
         let Some(position) = self.position(number) else {
             return;
         };
-        let exit = self.matching_exit(&position, event);
-        let goal = self.reach_goals(&position, event);
-        if let Some(reason) = exit {
-            self.end(&position.instance, Ending::Exited(reason));
-        } else if let Some(goal) = goal {
-            self.end(&position.instance, Ending::Goal(goal));
-        } else if !position.instance.held_out {
+        if !self.match_endings(&position, event, self.stamp) && !position.instance.held_out {
             self.move_by(&position, event);
         }
+    }
+
+    /// Matches an event from the other side of a merge. If the instance reached its step only after
+    /// the event, the event counts only for waits with `since: entry`.
+    pub(super) fn match_recent(
+        &mut self,
+        number: InstanceNumber,
+        recent: &RecentEvent,
+        was_at_step: bool,
+    ) {
+        let (Some(position), event) = (self.position(number), &recent.event) else {
+            return;
+        };
+        if self.match_endings(&position, event, recent.received_at) || position.instance.held_out {
+            return;
+        }
+        if was_at_step {
+            self.move_by(&position, event);
+        } else {
+            self.remember_early_match(&position, event);
+            self.take_early_match(number);
+        }
+    }
+
+    /// Matches an event from the other side of a merge against the goals of ended instances.
+    pub(super) fn match_recent_for_ended(
+        &mut self,
+        numbers: &Range<InstanceNumber>,
+        recent: &RecentEvent,
+    ) {
+        let watched = self.state.journeys.watched_goals.iter().filter(|watched| {
+            numbers.contains(&watched.instance)
+                && self
+                    .goal_of(watched, &recent.event)
+                    .is_some_and(|(_, goal)| {
+                        let opened_at = watched.until.minus(goal.within.unwrap_or(GOALS_COUNT_FOR));
+                        recent.follows_entry(opened_at, watched.entry.event())
+                    })
+        });
+        for watched in watched.cloned().collect::<Vec<WatchedGoal>>() {
+            self.match_for_ended(&watched, &recent.event, recent.received_at);
+        }
+    }
+
+    /// Ends the current wait of an instance if one of its branches has an early match.
+    fn take_early_match(&mut self, number: InstanceNumber) {
+        let Some(position) = self.position(number) else {
+            return;
+        };
+        let Position { instance, step, .. } = &position;
+        let Some(early) = instance.early_matches.iter().find(|it| it.step == step.id) else {
+            return;
+        };
+        let waited_on = self.branches_waited_on(&position);
+        if let Some(branch) = waited_on.get(usize::from(early.branch_idx)) {
+            wait_until::keep_event(self, &position, early.event.clone());
+            self.go(&position, Departure::Branch(early.branch_idx), branch.next);
+        } else if instance.parked.is_none() && self.is_paused(instance) {
+            // The step runs again when the pause ends, and finds the match then.
+            self.make_ready(number);
+        }
+    }
+
+    /// Matches exits and goals against an event that was received at that stamp. Returns whether the
+    /// instance ended.
+    fn match_endings(
+        &mut self,
+        position: &Position<'a>,
+        event: &CustomerEvent,
+        at: Timestamp,
+    ) -> bool {
+        let exit = self.matching_exit(position, event);
+        let goal = self.reach_goals(position, event, at);
+        let Some(ending) = exit.map(Ending::Exited).or(goal.map(Ending::Goal)) else {
+            return false;
+        };
+        self.end(&position.instance, ending);
+        true
     }
 
     fn move_by(&mut self, position: &Position<'a>, event: &Arc<CustomerEvent>) {
@@ -95,7 +170,12 @@ impl<'a> Turn<'a> {
     }
 
     /// Records every open goal that the event reaches; gives the first that ends the instance.
-    fn reach_goals(&mut self, position: &Position<'a>, event: &CustomerEvent) -> Option<String> {
+    fn reach_goals(
+        &mut self,
+        position: &Position<'a>,
+        event: &CustomerEvent,
+        at: Timestamp,
+    ) -> Option<String> {
         let Position { instance, plan, .. } = position;
         let listeners = plan.listeners.of_event(&event.name)?;
         let mut ending = None;
@@ -104,7 +184,7 @@ impl<'a> Turn<'a> {
             let is_open = instance
                 .open_goals
                 .get(&goal.id)
-                .is_some_and(|until| until.is_none_or(|until| self.stamp <= until));
+                .is_some_and(|until| until.is_none_or(|until| at <= until));
             let reached_by = (&goal.reached_by, ConditionPlace::Goal(&goal.id));
             if is_open && self.matches(reached_by, instance, plan, event) {
                 self.reach(instance.to_ref(), goal);
@@ -129,7 +209,7 @@ impl<'a> Turn<'a> {
         (goal.reached_by.event == event.name).then_some((plan, goal))
     }
 
-    fn match_for_ended(&mut self, watched: &WatchedGoal, event: &CustomerEvent) {
+    fn match_for_ended(&mut self, watched: &WatchedGoal, event: &CustomerEvent, at: Timestamp) {
         let Some((plan, goal)) = self.goal_of(watched, event) else {
             return;
         };
@@ -139,7 +219,7 @@ impl<'a> Turn<'a> {
             ..EvaluationSubject::outside(plan)
         };
         let subject = (watched.key.as_deref(), subject);
-        let counts_still = self.stamp <= watched.until;
+        let counts_still = at <= watched.until;
         let reached_by = (&goal.reached_by, ConditionPlace::Goal(&goal.id));
         if counts_still && self.matches_as(reached_by, subject, plan, event) {
             let instance = InstanceRef {

@@ -1,7 +1,9 @@
 //! What an event and an `update` do to profile and history.
 
 use journey_model::{AggregateSpec, Expression};
-use journey_types::{ANONYMOUS_ID, CustomerEvent, IDENTIFY, StoredFormat, Timestamp, Value};
+use journey_types::{
+    ANONYMOUS_ID, CustomerEvent, IDENTIFY, PLACEHOLDER_ID, StoredFormat, Timestamp, Value,
+};
 
 use super::{EvaluationSubject, Turn};
 use crate::history;
@@ -75,7 +77,7 @@ impl Turn<'_> {
             let traits = event
                 .properties
                 .iter()
-                .filter(|(name, _)| *name != ANONYMOUS_ID);
+                .filter(|(name, _)| *name != ANONYMOUS_ID && *name != PLACEHOLDER_ID);
             self.write_traits(traits, event.occurred_at.min(self.stamp));
             self.note_source(event);
         }

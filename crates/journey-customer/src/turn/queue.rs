@@ -60,7 +60,7 @@ pub(crate) struct Raising<'r> {
 const SMALL_EVENT_SIZE_BYTES_MAX: usize = 1024;
 
 /// The source of events that are raised in a turn.
-pub(super) const SOURCE: &str = "journey";
+pub(crate) const SOURCE: &str = "journey";
 
 /// The source of an event that a journey of another customer has emitted.
 pub const EMITTED_SOURCE: &str = "journeyd.emit";

@@ -19,7 +19,7 @@ fn text_of(state: &CustomerState) -> String {
     format!("{state:?} {segments:?}")
 }
 
-fn expect_nowhere(people: &People, planted: &str) {
+pub(super) fn expect_nowhere(people: &People, planted: &str) {
     for (id, state) in people
         .states
         .iter()

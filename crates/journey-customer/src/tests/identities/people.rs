@@ -22,6 +22,7 @@ pub(super) struct People {
     /// As if each customer had a partition of its own.
     counts: BTreeMap<String, JourneyCounts>,
     pub(super) now: Timestamp,
+    pub(super) stored_format: StoredFormat,
     n_events: usize,
 }
 
@@ -43,6 +44,7 @@ impl People {
             states: BTreeMap::new(),
             counts: BTreeMap::new(),
             now: world.now,
+            stored_format: StoredFormat::NEWEST,
             n_events: 0,
         };
         people.script(script);
@@ -125,7 +127,7 @@ impl People {
             canary_places: &CanaryPlaces::default(),
             dwell_norms: &crate::DwellNorms::default(),
             learned: &crate::Learned::default(),
-            stored_format: StoredFormat::NEWEST,
+            stored_format: self.stored_format,
         };
         let state = self
             .states
@@ -144,10 +146,22 @@ impl People {
             state.instances.len() as u64,
             counts.steps.values().map(|it| it.now()).sum(),
         );
+        let n_treated = state.instances.values().filter(|it| !it.held_out).count() as u64;
         let n_roots = state.instances.values().filter(|it| it.parent.is_none());
+        let n_held_out = counts.held_out_now();
         assert_eq!(
-            (counts.active(), n_at_steps, counts.people()),
-            (n_roots.count() as u64, n_inside, n_inside.min(1)),
+            (
+                counts.active() + n_held_out,
+                n_held_out,
+                n_at_steps,
+                counts.people()
+            ),
+            (
+                n_roots.count() as u64,
+                n_inside - n_treated,
+                n_treated,
+                n_inside.min(1)
+            ),
             "{id}"
         );
         Ok(decision.reply)
@@ -213,6 +227,14 @@ impl People {
             }
         }
         endings
+    }
+
+    /// The steps of a customer's running instances, each after its key.
+    pub(super) fn steps(&self, id: &str) -> Vec<String> {
+        let instances = self.states[id].instances.values();
+        instances
+            .map(|it| format!("{}{}", it.key.as_deref().unwrap_or_default(), it.step))
+            .collect()
     }
 
     pub(super) fn counts(&self) -> JourneyCounts {

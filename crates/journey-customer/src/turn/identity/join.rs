@@ -4,7 +4,10 @@
 use std::sync::Arc;
 
 use journey_types::limits::CUSTOMER_STATE_SIZE_BYTES_MAX;
-use journey_types::{CustomerEvent, CustomerId, IdentifierKind, LOGIN, Sequence, Timestamp};
+use journey_types::{
+    CustomerEvent, CustomerId, IdentifierKind, JOINING_EVENTS, LOGIN, PLACEHOLDER_ID, Sequence,
+    Timestamp, Value,
+};
 
 use crate::limits::{MEMBERS_MAX, MERGE_AWAITED_FOR, MISSED_EVENTS_SIZE_BYTES_MAX};
 use crate::measure::Measure;
@@ -12,8 +15,45 @@ use crate::turn::Turn;
 use crate::{Holdings, IdentityChange, IdentityFact, Join, Link, ParcelBody, Rejection, Transfer};
 
 const ERASED: &str = "the other identifier was erased";
+const PLACEHOLDER: &str = "one of the identifiers is a placeholder for a missing id";
 
 impl Turn<'_> {
+    /// Joins an e-mail address or a phone number in another spelling to its normalized identifier.
+    /// Returns whether the request was forwarded there. A customer with traits or instances handles
+    /// the request itself, because the normalized identifier may have neither.
+    ///
+    /// # Errors
+    /// While too much is on its way.
+    pub(crate) fn join_normalized(
+        &mut self,
+        request: impl FnOnce(&CustomerId) -> ParcelBody,
+    ) -> Result<bool, Rejection> {
+        let normalized = self
+            .context
+            .catalog
+            .identity
+            .normalized(&self.state.key.customer);
+        let Some(normalized) =
+            normalized.filter(|it| self.knows_identities() && !self.is_known_as(it))
+        else {
+            return Ok(false);
+        };
+        self.must_have_room()?;
+        let is_forwarded = self.state.profile.traits.is_empty() && self.state.instances.is_empty();
+        if is_forwarded {
+            self.send(&normalized, request(&normalized));
+        }
+        let join = Join {
+            named: normalized.clone(),
+            with: self.state.key.customer.clone(),
+            login_at: None,
+            is_asked: false,
+            size_bytes: self.state.bounded_size_bytes() as u64,
+        };
+        self.send(&normalized, ParcelBody::Join(join));
+        Ok(is_forwarded)
+    }
+
     /// Joins what an event of a verified source names, to the identifier that it was sent for.
     ///
     /// # Errors
@@ -24,7 +64,19 @@ impl Turn<'_> {
             return Ok(());
         }
         let own = &event.customer.customer;
+        if JOINING_EVENTS.contains(&event.name.as_str())
+            && let Some(id) = event
+                .properties
+                .get(PLACEHOLDER_ID)
+                .and_then(Value::as_text)
+        {
+            self.note_placeholder(id);
+        }
         for other in rules.named_by(event) {
+            if let Some(id) = [own, &other].into_iter().find(|it| it.is_placeholder()) {
+                self.note_placeholder(id.as_str());
+                continue;
+            }
             if !rules.verified.contains(&event.source) {
                 // Those of `identify` and `alias` are noted with or without an identity document.
                 if event.name.as_str() == LOGIN {
@@ -48,6 +100,11 @@ impl Turn<'_> {
             }
         }
         Ok(())
+    }
+
+    fn note_placeholder(&mut self, id: &str) {
+        let reason = format!("`{id}` is a placeholder for a missing id; check the producer");
+        self.tell_change(IdentityChange::NotMerged, &reason);
     }
 
     fn ask_to_join(
@@ -121,6 +178,9 @@ impl Turn<'_> {
         let size_bytes = 2 * (self.state.bounded_size_bytes() as u64 + join.size_bytes);
         if are_customers && !join.is_asked {
             self.decline(join, "the other identifier belongs to another customer id");
+        } else if !join.is_asked && (own.is_placeholder() || join.with.is_placeholder()) {
+            // The join has followed a link to a placeholder.
+            self.decline(join, PLACEHOLDER);
         } else if join.with.is_weaker_than(own) {
             self.ask_to_join(&join.with, own, (None, join.is_asked));
         } else if size_bytes > CUSTOMER_STATE_SIZE_BYTES_MAX as u64 {
@@ -228,18 +288,12 @@ impl Turn<'_> {
     }
 
     /// Keeps an event for journeys that are on their way: an order right after a login ends the cart's.
-    pub(in crate::turn) fn keep_for_awaited(&mut self, event: &Arc<CustomerEvent>) {
+    pub(super) fn keep_for_awaited(&mut self, event: &Arc<CustomerEvent>) {
         let awaited = &self.state.identity.merges.awaited;
         if awaited.is_empty() {
             return;
         }
-        let mut plans = self
-            .context
-            .catalog
-            .journeys
-            .values()
-            .flat_map(|it| it.versions.values());
-        let is_heard = plans.any(|plan| plan.listeners.of_event(&event.name).is_some());
+        let is_heard = self.context.catalog.listened_events.contains(&event.name);
         let size_bytes: usize = awaited
             .values()
             .map(|it| it.events.size_bytes() + event.size_bytes())

@@ -1,17 +1,16 @@
 //! Holdings leave one customer and come to another: by a merge, a split or an import.
 
 use std::cell::OnceCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_types::limits::INSTANCES_PER_CUSTOMER_MAX;
-use journey_types::{CustomerEvent, CustomerId, InstanceNumber, Sequence, Timestamp};
+use journey_types::{CustomerEvent, CustomerId, EffectKey, InstanceNumber, Sequence, Timestamp};
 
 use crate::limits::SPLIT_WITHIN;
 use crate::turn::Turn;
 use crate::turn::changes::Changes;
 use crate::{
-    Closing, Ending, Holdings, IdentityChange, IdentityFact, IncidentFact, Instance, Link, Member,
+    Closing, Holdings, IdentityChange, IdentityFact, IncidentFact, Instance, Link, Member,
     ParcelBody, Rejection, SetAside, Share, Transfer,
 };
 
@@ -126,7 +125,14 @@ impl Turn<'_> {
             .map(|(_, it)| it.events)
             .max_by_key(Vec::len)
             .unwrap_or_default();
-        holdings.absorb(brought, member);
+        let unseen_by_own = brought.merges.unseen_by(&holdings.merges, self.stamp);
+        let unseen_by_brought = holdings.merges.unseen_by(&brought.merges, self.stamp);
+        let repeated = self.repeated_entries(&holdings, &brought);
+        if self.knows_merge_records() {
+            holdings.backfill_assignments();
+            brought.backfill_assignments();
+        }
+        holdings.absorb(brought, member, self.stamp);
         self.set_holdings(holdings, next_instance);
         let come = self
             .state
@@ -139,6 +145,29 @@ impl Turn<'_> {
         if self.state.identity.erasure.is_tombstone {
             return self.erase();
         }
+        self.adopt_records(transfer, dead_letters);
+        repeated.into_iter().for_each(|it| self.end_as_merged(it));
+        self.end_superseded();
+        // An own instance that exits now frees its place for an arrival.
+        self.catch_up(&(InstanceNumber::new(0)..first), &unseen_by_own);
+        self.end_excess(&come);
+        self.follow_operations_for(first..next_instance, transfer.operation);
+        self.match_missed(&come, &missed);
+        self.catch_up(&(first..next_instance), &unseen_by_brought);
+        self.review_person();
+    }
+
+    /// Shows the arrivals the events that came while they were on their way.
+    fn match_missed(&mut self, come: &[Arc<Instance>], missed: &[Arc<CustomerEvent>]) {
+        for event in missed {
+            come.iter()
+                .for_each(|it| self.match_event(it.number, event));
+            self.advance_if_moving();
+        }
+    }
+
+    /// Takes over the dead letters, event ids and standing conditions of a transfer.
+    fn adopt_records(&mut self, transfer: &Transfer, dead_letters: BTreeMap<EffectKey, String>) {
         for (effect, reason) in dead_letters {
             let size_bytes = self.state.outbox[&effect].dead_size_bytes(&reason);
             self.record(IncidentFact::DeadLettered {
@@ -158,43 +187,6 @@ impl Turn<'_> {
             .copied()
             .collect::<Vec<_>>();
         self.note_conditions(|_, id| unmet.contains(&id));
-        for instance in &come {
-            if instance.parent.is_none()
-                && self.is_one_too_many(instance)
-                && let Some(now) = self.state.instances.get(&instance.number).cloned()
-            {
-                self.end(&now, Ending::Exited(Ending::MERGED.to_owned()));
-            }
-        }
-        self.follow_operations_for(first..next_instance, transfer.operation);
-        self.catch_up(&come, &missed);
-        self.review_person();
-    }
-
-    /// Those that were here before stay.
-    fn is_one_too_many(&self, instance: &Instance) -> bool {
-        let plan = self.context.catalog.newest_plan(&instance.journey);
-        let before = self
-            .state
-            .instances
-            .values()
-            .filter(|it| it.number < instance.number);
-        let n_alike = before
-            .clone()
-            .filter(|it| {
-                it.journey == instance.journey && it.key == instance.key && it.parent.is_none()
-            })
-            .count();
-        before.count() >= INSTANCES_PER_CUSTOMER_MAX
-            || plan.is_some_and(|it| n_alike >= it.reentry.concurrent as usize)
-    }
-
-    fn catch_up(&mut self, come: &[Arc<Instance>], missed: &[Arc<CustomerEvent>]) {
-        for event in missed {
-            come.iter()
-                .for_each(|it| self.match_event(it.number, event));
-            self.advance_if_moving();
-        }
     }
 
     /// The person is another one: all that was ruled or found out is looked at again.
@@ -250,6 +242,7 @@ impl Turn<'_> {
         }
         self.tell_change(IdentityChange::Split, member.as_str());
         let mut left = Holdings::of(&self.state);
+        left.merges.note_split(self.stamp);
         let gone = left.split_off(member);
         let transfer = self.part_with(gone, left);
         self.send(member, ParcelBody::Return(transfer));
