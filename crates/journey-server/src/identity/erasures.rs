@@ -18,8 +18,27 @@ use crate::limits::{BACKUP_ERASURE_INTERVAL, PAGE_SIZE_MAX};
 use crate::node::Node;
 use crate::router::{Hop, Leader, hop_request};
 
-/// Returns when every identifier of the person is forgotten in its journal.
+/// Erases the person behind an identifier. An e-mail address or a phone number is erased both as typed
+/// and in its normalized spelling.
 pub(super) async fn erase(node: &Node, key: &CustomerKey) -> Result<wire::Person, Status> {
+    let normalized = node
+        .catalog()
+        .within(&key.workspace)
+        .identity
+        .normalized(&key.customer);
+    let typed = erase_person(node, key).await;
+    let Some(normalized) = normalized else {
+        return typed;
+    };
+    match (typed, erase_person(node, &key.beside(&normalized)).await) {
+        (Err(status), other) if status.code() == tonic::Code::NotFound => other,
+        (typed, Err(status)) if status.code() == tonic::Code::NotFound => typed,
+        (typed, other) => other.and(typed),
+    }
+}
+
+/// Returns when every identifier of the person is forgotten in its journal.
+async fn erase_person(node: &Node, key: &CustomerKey) -> Result<wire::Person, Status> {
     // Not behind parcels that cannot arrive: a person who is too large for more can still be erased.
     let mut person = node.identifier(key).await?.state;
     while let Some(stronger) = person.merged_into() {

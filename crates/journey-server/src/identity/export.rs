@@ -260,6 +260,7 @@ fn of_state(state: &CustomerState, catalog: &Catalog) -> Vec<(&'static str, Valu
         ])
     });
     vec![
+        ("recent_events", recent_events(state)),
         ("customer_id", text(&state.key.customer)),
         (
             "identifiers",
@@ -274,6 +275,18 @@ fn of_state(state: &CustomerState, catalog: &Catalog) -> Vec<(&'static str, Valu
         ("history", Value::List(history.collect())),
         ("journeys", Value::List(journeys.collect())),
     ]
+}
+
+/// The events that the customer keeps for a later merge. They are stored even without an archive.
+fn recent_events(state: &CustomerState) -> Value {
+    let recent = state.identity.merges.recent.iter();
+    let events = recent.map(|it| {
+        of_event(wire::CustomerEvent {
+            properties_json: journey_types::json_of_map(&it.event.properties),
+            ..journey_wire::event_to_wire(&it.event)
+        })
+    });
+    Value::List(events.collect())
 }
 
 /// Large numbers stand as text: most readers of JSON would round them.
