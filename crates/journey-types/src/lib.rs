@@ -9,6 +9,7 @@
 //!
 //! Start at [`CustomerKey`], [`CustomerEvent`] and [`Value`]; [`slot_of`] places a customer.
 
+mod address_id;
 mod customer_event;
 mod decimal;
 mod destination;
@@ -20,6 +21,8 @@ mod identifiers;
 mod ids;
 mod json;
 pub mod limits;
+mod message_status;
+mod message_token;
 mod nfc;
 mod numbers;
 mod panic_words;
@@ -33,6 +36,7 @@ mod time;
 mod value;
 mod with_sources;
 
+pub use address_id::{ADDRESS_ID_SIZE_BYTES, AddressId};
 pub use customer_event::{CustomerEvent, DEFAULT_SOURCE, EventRefused};
 pub use decimal::Decimal;
 pub use destination::Destination;
@@ -50,6 +54,8 @@ pub use ids::{
     SourceName, StepId, WorkspaceId,
 };
 pub use json::{JsonFault, read_json};
+pub use message_status::MessageStatus;
+pub use message_token::MessageToken;
 pub use nfc::{names_in_nfc, nfc};
 pub use numbers::{
     AggregateId, BackupMark, BatchNumber, BirthIndex, CatalogRevision, ConditionId, ContentVersion,

@@ -1,0 +1,54 @@
+//! A token is short, authenticated, and never changes its form.
+
+use super::MessageToken;
+use crate::{AddressId, ClusterKey, CustomerKey, EffectKey, Incarnation, WorkspaceId};
+
+const KEY: ClusterKey = ClusterKey::new([1; 16]);
+
+fn customer(id: &str) -> CustomerKey {
+    CustomerKey {
+        workspace: WorkspaceId::default_workspace(),
+        customer: id.parse().unwrap(),
+    }
+}
+
+fn token(id: &str) -> MessageToken {
+    let customer = customer(id);
+    let address = AddressId::of(&KEY, &customer.workspace, "ann@shop.example");
+    MessageToken::new(
+        &KEY,
+        &customer,
+        address,
+        Incarnation::new(1),
+        EffectKey::own(7),
+    )
+}
+
+#[test]
+fn tokens_in_sent_messages_stay_readable() {
+    assert_eq!(token("ann").encode(&KEY).unwrap(), "GOLDEN");
+}
+
+#[test]
+fn a_token_has_one_length_and_is_read_in_any_case() {
+    let id = "x".repeat(256);
+    let text = token(&id).encode(&KEY).unwrap();
+    assert_eq!(text.len(), 48);
+    let read = MessageToken::decode(&KEY, &text.to_uppercase()).unwrap();
+    assert_eq!(read, token(&id));
+    assert!(read.is_of(&KEY, &customer(&id)));
+    assert!(!read.is_of(&KEY, &customer("bob")));
+}
+
+#[test]
+fn a_changed_or_foreign_token_is_rejected() {
+    let text = token("ann").encode(&KEY).unwrap();
+    assert_eq!(MessageToken::decode(&ClusterKey::new([2; 16]), &text), None);
+    for idx in 0..text.len() {
+        let mut changed = text.clone();
+        let other = if &text[idx..=idx] == "a" { "b" } else { "a" };
+        changed.replace_range(idx..=idx, other);
+        assert_eq!(MessageToken::decode(&KEY, &changed), None, "{changed}");
+        assert_eq!(MessageToken::decode(&KEY, &text[..idx]), None);
+    }
+}
