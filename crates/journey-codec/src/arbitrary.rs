@@ -308,6 +308,9 @@ fn message_granted(key: CustomerKey) -> BoxedStrategy<FactBody> {
                     fallback,
                     depth,
                     launch: (depth % 2 == 1).then_some(u32::from(depth)),
+                    address_id: None,
+                    scope: None,
+                    digest: None,
                 })))
             },
         )

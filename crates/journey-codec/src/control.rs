@@ -9,6 +9,7 @@ use journey_types::{
 };
 
 use crate::error::CodecError;
+use crate::journal::CatalogAdopted;
 use crate::stored;
 use crate::wire::message::{Message, message};
 
@@ -49,9 +50,20 @@ pub struct Control {
     pub n_erased: u64,
     /// How far those have come that number their events.
     pub producers: Producers,
+    /// Whether customers from before stored format 4 have yet to register their addresses.
+    pub needs_backfill: bool,
 }
 
 impl Control {
+    /// Takes over the stored format of an adoption. The step to format 4 starts the backfill.
+    pub fn adopt_format(&mut self, adopted: &CatalogAdopted) {
+        let reaches_messaging = self.stored_format < StoredFormat::MESSAGING
+            && adopted.stored_format >= StoredFormat::MESSAGING;
+        self.needs_backfill |= reaches_messaging && self.n_customers > 0;
+        self.needs_backfill &= !adopted.has_backfilled;
+        self.stored_format = adopted.stored_format;
+    }
+
     /// Takes note of how far the schedules of journeys have come.
     pub fn note_waves(&mut self, waves: &BTreeMap<JourneyId, Timestamp>) {
         for (journey, at) in waves {
@@ -98,6 +110,7 @@ message! {
         17 => n_erasures,
         18 => producers,
         19 => n_erased,
+        20 => needs_backfill,
     }
 }
 

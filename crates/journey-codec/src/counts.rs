@@ -1,7 +1,7 @@
 //! Counts of one version of a journey as a row.
 
 use bytes::Bytes;
-use journey_customer::{Durations, JourneyCounts, ObstacleCount, Obstacles, StepCounts};
+use journey_customer::{Durations, JourneyCounts, ObstacleCount, Obstacles, StatusKey, StepCounts};
 
 use crate::error::CodecError;
 use crate::stored;
@@ -51,6 +51,15 @@ message! {
         26 => operations,
         27 => care,
         28 => learned,
+        29 => statuses,
+    }
+}
+
+message! {
+    StatusKey as "StatusKey" {
+        1 => content,
+        2 => channel,
+        3 => status,
     }
 }
 

@@ -218,6 +218,7 @@ pub(crate) fn write_state(state: &CustomerState, out: &mut Writer<'_>) {
         journeys: _,
         outbox: _,
         contact: _,
+        addresses: _,
         standing: _,
         steering: _,
         identity: _,

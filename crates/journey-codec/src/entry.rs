@@ -162,6 +162,7 @@ message! {
         6 => stored_format,
         7 => retired,
         8 => waves,
+        9 => has_backfilled,
     }
 }
 

@@ -1,6 +1,7 @@
 //! Facts: the numbers of their kinds and fields. A number once released keeps its meaning for ever,
 //! and the families share one row of numbers.
 
+mod address;
 mod care;
 mod contact;
 mod experiments;
@@ -13,11 +14,12 @@ mod steering;
 mod words;
 
 use journey_customer::{
-    ArmedTimer, BranchFact, CareFact, ContactFact, Departure, EffectFact, EndedJourney, Ending,
-    Enrollment, EntryFact, EntrySource, ExperimentFact, FactBody, FallbackScope, Feed, HistoryFact,
-    IdentityFact, IncidentFact, InstanceEntered, InstanceFact, InstanceRef, LearningFact,
-    MessageGranted, Outcome, ProfileFact, QuarantinedCommand, RaisedEvent, SetAside, StandingFact,
-    SteeringFact, TimerKind, TurnFact, Usage, WaitState, WorkEmitted,
+    AddressFact, ArmedTimer, BranchFact, CareFact, ContactFact, Departure, EffectFact,
+    EndedJourney, Ending, Enrollment, EntryFact, EntrySource, ExperimentFact, FactBody,
+    FallbackScope, Feed, HistoryFact, IdentityFact, IncidentFact, InstanceEntered, InstanceFact,
+    InstanceRef, LearningFact, MessageGranted, Outcome, ProfileFact, QuarantinedCommand,
+    RaisedEvent, Recipient, SetAside, StandingFact, SteeringFact, TimerKind, TurnFact, Usage,
+    WaitState, WorkEmitted,
 };
 use journey_types::{BirthIndex, Destination};
 
@@ -73,6 +75,7 @@ families! {
     Standing(StandingFact),
     Steering(SteeringFact),
     Identity(IdentityFact),
+    Address(AddressFact),
     Care(CareFact),
     Branch(BranchFact),
     Learning(LearningFact),
@@ -263,6 +266,11 @@ kinds! {
                 3 => due_at,
                 4 => escalated_to,
             },
+            135 => Readdressed as "MessageReaddressed" {
+                1 => effect,
+                2 => recipient,
+                3 => has_changed,
+            },
         }
     }
 }
@@ -419,6 +427,17 @@ message! {
         17 => traits,
         18 => address,
         19 => launch,
+        20 => address_id,
+        21 => scope,
+        22 => digest,
+    }
+}
+
+message! {
+    Recipient as "Recipient" {
+        1 => address,
+        2 => address_id,
+        3 => traits,
     }
 }
 

@@ -14,6 +14,7 @@ mod facts;
 mod identity;
 mod learning;
 mod merges;
+mod messaging;
 mod obstacles;
 mod pauses;
 mod producers;
@@ -160,6 +161,7 @@ fn entries() -> Vec<(&'static str, JournalEntry)> {
         stored_format: StoredFormat::BASE,
         retired: Vec::new(),
         waves: BTreeMap::new(),
+        has_backfilled: false,
     }));
     let irregular = batch_of(Record::Turn(Turn {
         customer: key(),
@@ -254,6 +256,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         .chain(steering::facts())
         .chain(care::facts())
         .chain(learning::facts())
+        .chain(messaging::facts())
         .chain(identity::facts())
         .chain(merges::facts())
         .chain(contact::facts().into_iter().map(|(_, body)| body))

@@ -77,6 +77,8 @@ pub struct CatalogAdopted {
     /// Up to which instant everybody was asked by the schedule of these journeys, where that is
     /// news; the earliest of all where they have none any more.
     pub waves: BTreeMap<JourneyId, Timestamp>,
+    /// Whether the backfill for stored format 4 has just visited every customer.
+    pub has_backfilled: bool,
 }
 
 /// The facts of one turn of one customer.

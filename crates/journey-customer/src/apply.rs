@@ -43,6 +43,7 @@ pub fn apply(state: &mut CustomerState, fact: &Fact) {
         FactBody::Instance(fact) => fact.apply(state),
         FactBody::Effect(fact) => fact.apply(state),
         FactBody::Contact(fact) => fact.apply(state),
+        FactBody::Address(fact) => fact.apply(state),
         FactBody::Experiment(fact) => fact.apply(state),
         FactBody::Incident(fact) => fact.apply(state),
         FactBody::Standing(fact) => fact.apply(state),

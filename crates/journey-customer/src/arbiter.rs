@@ -6,7 +6,7 @@
 //!
 //! ```text
 //!   open intents of a turn, by priority ──► rules in order, each narrows the channels, defers or refuses ──► ruling
-//!   an effect about to be handed over   ──► consent, suppression, quiet hours once more ──► hand-over ruling
+//!   a message about to be dispatched    ──► the gate ──► clearance
 //! ```
 //!
 //! Start at [`rule`]. A new rule is a line in [`RULES`], at its place in the order, and gives one
@@ -16,9 +16,10 @@ mod caps;
 mod channel;
 mod consent;
 mod exclusive;
-mod hand_over;
+mod gate;
 mod moment;
 mod quiet_hours;
+mod recipient;
 mod recovery;
 mod worth;
 
@@ -29,11 +30,11 @@ use journey_types::{CapId, Channel, EffectKey, Timestamp};
 
 pub(crate) use self::caps::counted_until;
 pub use self::caps::{CapUse, cap_uses};
-pub(crate) use self::channel::address_on;
-pub(crate) use self::hand_over::{HandOverRuling, rule_on_hand_over, rule_on_wishes};
+pub(crate) use self::gate::{Clearance, Dispatch, gate, permission};
+pub(crate) use self::recipient::{address_on, address_traits, addresses_of, normalized_address_on};
 pub use self::worth::GoalWorths;
 use crate::contact::GatheredMessage;
-use crate::effect::FallbackScope;
+use crate::effect::{FallbackScope, Request};
 use crate::fact::InstanceRef;
 use crate::limits::{DIGEST_MESSAGES_MAX, DIGESTS_SIZE_BYTES_MAX};
 use crate::measure::Measure;
@@ -89,6 +90,22 @@ pub(crate) enum IntentOrigin {
 }
 
 impl Intent<'_> {
+    /// The step's request behind the intent.
+    pub(crate) fn request(&self) -> Request<'_> {
+        Request {
+            instance: self.instance.number,
+            journey: &self.instance.journey,
+            version: self.instance.version,
+            step: &self.step.id,
+            scope: Some(&self.scope),
+        }
+    }
+
+    /// The items, if the intent is for a digest of several.
+    pub(crate) fn digest(&self) -> Option<&Gathered> {
+        self.gathered.as_ref().filter(|it| it.messages.len() > 1)
+    }
+
     /// Whether the instance stands at the step until this is ruled on.
     pub(crate) const fn holds_its_instance(&self) -> bool {
         matches!(self.origin, IntentOrigin::Step { .. })
@@ -104,8 +121,10 @@ pub(crate) enum Ruling {
         channel: Channel,
         /// For these reasons, for people.
         why: String,
-        /// Channels left to try should this one fail for good.
-        remaining_channels: Vec<Channel>,
+        /// How many channels are left to try if this one fails.
+        n_fallbacks: usize,
+        /// The cap that the gate will wait for, and until when. Only a fallback is granted so.
+        held: Option<(Timestamp, Reason)>,
     },
     /// It is ruled on anew then.
     Defer {
@@ -150,6 +169,10 @@ pub(crate) enum Reason {
     AskedEnough,
     /// She responds more at another hour.
     BetterHour,
+    /// An item of a rendered digest may not leave any more.
+    DigestChanged,
+    /// The journey or the instance is paused, or the customer has paused messages.
+    Paused,
     /// It waited for this as long as it may.
     DeferredTooLong(Box<Self>),
 }
@@ -166,6 +189,8 @@ impl Reason {
             Self::QuietHours => "quiet_hours".to_owned(),
             Self::NothingToAsk => "nothing_to_ask".to_owned(),
             Self::AskedEnough => "asked_enough".to_owned(),
+            Self::DigestChanged => "digest_changed".to_owned(),
+            Self::Paused => "paused".to_owned(),
             Self::BetterHour => "better_hour".to_owned(),
             Self::Struggle(words) => format!("struggle: {words}"),
             Self::Exclusive(group) => format!("exclusive: {group}"),
@@ -216,30 +241,47 @@ const RULES: [Rule; 8] = [
 /// Rules on an intent with the customer as of the grants so far.
 pub(crate) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
     let mut channels = intent.message.channels.clone();
+    let mut held = None;
     for rule in RULES {
         match rule(turn, intent, &channels) {
             Verdict::Allow => {}
             Verdict::Narrow(narrowed) => channels = narrowed,
+            Verdict::Hold(hold) if waits_in_outbox(intent, &hold) => {
+                held = Some((hold.until, hold.reason));
+            }
             Verdict::Hold(hold) => return defer_or_refuse(turn, intent, hold),
             Verdict::Refuse(reason) => return Ruling::Refuse(reason),
         }
     }
-    let mut channels = channels.into_iter();
-    match channels.next() {
-        Some(channel) => Ruling::Grant {
-            why: format!(
-                "purpose {}; {}",
-                intent.plan.policy.purpose,
-                channel::why(turn, intent, &channel)
-            ),
-            channel,
-            remaining_channels: channels.collect(),
-        },
-        None => Ruling::Refuse(Reason::Unreachable),
+    let n_left = channels.len();
+    let Some(channel) = channels.into_iter().next() else {
+        return Ruling::Refuse(Reason::Unreachable);
+    };
+    // A channel whose cap is full now can still be a fallback.
+    let n_channels = match turn.context.catalog.policies.caps.is_empty() {
+        true => n_left,
+        false => permitted_channels(turn, intent).map_or(n_left, |it| it.len()),
+    };
+    Ruling::Grant {
+        why: format!(
+            "purpose {}; {}",
+            intent.plan.policy.purpose,
+            channel::why(turn, intent, &channel)
+        ),
+        channel,
+        n_fallbacks: n_channels - 1,
+        held,
     }
 }
 
-/// An instance waits at its step as long as the rule lets it; a fallback has none that could wait.
+/// A fallback has no instance that could wait for a cap, so it is granted and waits at the gate.
+fn waits_in_outbox(intent: &Intent<'_>, hold: &Hold) -> bool {
+    matches!(intent.origin, IntentOrigin::Fallback { .. })
+        && matches!(hold.reason, Reason::CapReached(_) | Reason::TooManyCounted)
+        && hold.action != HoldAction::Skip
+}
+
+/// An instance waits at its step as long as the rule lets it.
 fn defer_or_refuse(turn: &Turn<'_>, intent: &Intent<'_>, hold: Hold) -> Ruling {
     let Hold {
         until,
@@ -290,18 +332,38 @@ fn has_room_for(turn: &Turn<'_>, intent: &Intent<'_>, cap: &CapId) -> bool {
         && size_bytes + intent.scope.size_bytes() <= DIGESTS_SIZE_BYTES_MAX
 }
 
-/// Why the customer does not want a message any more, if so; when it may go out is another
-/// question.
-pub(crate) fn objection_to(turn: &Turn<'_>, intent: &Intent<'_>) -> Option<Reason> {
+/// The channels that have consent and a usable address, best first, whatever the time.
+pub(crate) fn permitted_channels(
+    turn: &Turn<'_>,
+    intent: &Intent<'_>,
+) -> Result<Vec<Channel>, Reason> {
     let mut channels = intent.message.channels.clone();
     for rule in [consent::covers_purpose, channel::is_available] {
         match rule(turn, intent, &channels) {
             Verdict::Allow | Verdict::Hold(_) => {}
             Verdict::Narrow(narrowed) => channels = narrowed,
-            Verdict::Refuse(reason) => return Some(reason),
+            Verdict::Refuse(reason) => return Err(reason),
         }
     }
-    None
+    Ok(channels)
+}
+
+/// The digest's channel on which most of the items have consent; of equal ones, the best.
+pub(crate) fn digest_channel(
+    turn: &Turn<'_>,
+    digest: &Intent<'_>,
+    items: &[Intent<'_>],
+) -> Option<Channel> {
+    let Verdict::Narrow(channels) = channel::is_available(turn, digest, &digest.message.channels)
+    else {
+        return None;
+    };
+    channels.into_iter().rev().max_by_key(|channel| {
+        let purposes = items.iter().map(|it| &it.plan.policy.purpose);
+        purposes
+            .filter(|it| consent::is_granted(turn, it, channel))
+            .count()
+    })
 }
 
 /// Rules on what a page or an app is about to show; gives until when it counts for caps. Nothing waits, and there
@@ -312,7 +374,9 @@ pub(crate) fn rule_on_inbound(
     is_repeat: bool,
 ) -> Result<Option<Timestamp>, Reason> {
     let (purpose, struggles) = (&inbound.policy.purpose, &turn.state().care.struggles);
-    if turn.state().contact.has_paused() || !consent::is_granted(turn, purpose, &inbound.channel) {
+    if turn.state().contact.has_paused_purpose(purpose)
+        || !consent::is_granted(turn, purpose, &inbound.channel)
+    {
         return Err(Reason::NoConsent);
     }
     if purpose != SERVICE_PURPOSE && !struggles.episodes.is_empty() {

@@ -295,6 +295,9 @@ pub enum Reply {
         /// From when on.
         until: Timestamp,
     },
+    /// An address record processed a request. The relay delivers this answer to the sender, in
+    /// place of a receipt.
+    Answered(Arc<Parcel>),
     /// The outcome was recorded.
     Recorded,
     /// The effect had its outcome before, or its row is gone: nothing changed.

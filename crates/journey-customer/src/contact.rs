@@ -1,52 +1,44 @@
-//! What a customer lets be said to them: answers about consent, addresses that are no use any more,
-//! and the messages that caps count.
+//! What may be sent to a customer and what was: consent, caps, digests and message statuses.
 
+mod consent;
 mod digest;
+pub(crate) mod spelling;
+mod statement;
+mod tracking;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::SERVICE_PURPOSE;
-use journey_types::{CapId, Channel, EffectKey, InstanceNumber, JourneyId, Timestamp};
+use journey_types::{
+    CapId, Channel, EffectKey, InstanceNumber, JourneyId, MessageStatus, StepId, Timestamp,
+};
 
+use crate::address::Address;
 use crate::counts::Count;
-use crate::frozen::CONSENT_ANSWERS_MAX;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 use crate::state::CustomerState;
 use crate::traces::{Change, Traces};
 
-pub use digest::{Digest, GatheredMessage};
+pub use self::consent::{ALL_JOURNEYS, ConsentAnswer, ConsentScope};
+pub use self::digest::{Digest, DigestItems, GatheredMessage};
+pub use self::statement::{ConsentStatement, ConsentWarning};
+pub use self::tracking::TrackedMessage;
 
 /// What is known of it.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Contact {
     /// The newest answer to each question of consent.
     pub consents: BTreeMap<ConsentScope, ConsentAnswer>,
-    /// Channels whose address is no use any more.
+    /// Suppressions of channels on which the customer has no address. Before stored format 4, also
+    /// those of addresses.
     pub suppressed: BTreeMap<Channel, Suppression>,
     /// Messages that were handed over and that some cap counts still, by effect.
     pub counted: BTreeMap<EffectKey, CountedMessage>,
     /// Messages that caps have gathered.
     pub digests: BTreeMap<CapId, Digest>,
-}
-
-/// What an answer about consent is about.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ConsentScope {
-    /// For which purpose; `None`: for all but `service`.
-    pub purpose: Option<String>,
-    /// On which channel; `None`: on all.
-    pub channel: Option<Channel>,
-}
-
-/// An answer about consent.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ConsentAnswer {
-    /// Yes or no.
-    pub is_granted: bool,
-    /// When it was given, by the word of whoever sent it.
-    pub answered_at: Timestamp,
+    /// The status of every open message and of the most recent finished ones.
+    pub messages: BTreeMap<EffectKey, Arc<TrackedMessage>>,
 }
 
 /// Why a channel is not used.
@@ -81,82 +73,17 @@ impl Empty for Contact {
         suppressed: BTreeMap::new(),
         counted: BTreeMap::new(),
         digests: BTreeMap::new(),
+        messages: BTreeMap::new(),
     };
 }
 
-/// The purpose that a customer refuses to pause all her journeys, and grants to let them go on.
-pub const ALL_JOURNEYS: &str = "all_journeys";
-
 impl Contact {
-    /// Whether the customer has paused everything.
-    #[must_use]
-    pub fn has_paused(&self) -> bool {
-        let is_of_all = |scope: &ConsentScope| {
-            scope.purpose.as_deref() == Some(ALL_JOURNEYS) && scope.channel.is_none()
-        };
-        self.consents
-            .iter()
-            .any(|(scope, answer)| !answer.is_granted && is_of_all(scope))
-    }
-
-    /// Whether messages of a purpose may go out on a channel. `is_granted` says what holds where
-    /// nobody has answered.
-    ///
-    /// An answer for a channel decides there, until the purpose as a whole is refused later. To
-    /// agree as a whole does not take back what was refused for one channel.
-    #[must_use]
-    pub fn allows(&self, purpose: &str, channel: &Channel, is_granted: bool) -> bool {
-        if self.consents.is_empty() {
-            return is_granted;
-        }
-        let as_a_whole = self.answer(purpose, None);
-        let on_channel = self.answer(purpose, Some(channel));
-        match (on_channel, as_a_whole) {
-            (Some(there), Some(whole)) => {
-                there.is_granted && (whole.is_granted || whole.answered_at < there.answered_at)
-            }
-            (Some(answer), None) | (None, Some(answer)) => answer.is_granted,
-            (None, None) => is_granted,
-        }
-    }
-
-    /// The newest answer of this very reach; of two at one instant the refusal counts.
-    #[must_use]
-    pub fn answer(&self, purpose: &str, channel: Option<&Channel>) -> Option<ConsentAnswer> {
-        let of = |purpose: Option<&str>| {
-            let scope = ConsentScope {
-                purpose: purpose.map(str::to_owned),
-                channel: channel.cloned(),
-            };
-            self.consents.get(&scope).copied()
-        };
-        let for_all = (purpose != SERVICE_PURPOSE).then(|| of(None)).flatten();
-        let answers = [of(Some(purpose)), for_all].into_iter().flatten();
-        answers.max_by_key(|answer| (answer.answered_at, !answer.is_granted))
-    }
-
-    /// Whether nothing goes out on the channel to that address.
-    #[must_use]
-    pub fn suppresses(&self, channel: &Channel, address: Option<&str>) -> Option<&Suppression> {
-        let suppression = self.suppressed.get(channel)?;
-        let is_other = match (suppression.address.as_deref(), address) {
-            (Some(suppressed), Some(address)) => suppressed != address,
-            (None, _) | (_, None) => false,
-        };
-        (!is_other).then_some(suppression)
-    }
-
-    /// Remembers an answer. Of too many the oldest consent goes first: who has refused is not asked
-    /// to refuse again.
-    pub(crate) fn remember(&mut self, scope: &ConsentScope, answer: ConsentAnswer) {
-        self.consents.insert(scope.clone(), answer);
-        if self.consents.len() > CONSENT_ANSWERS_MAX {
-            let answers = self.consents.iter();
-            let oldest = answers.min_by_key(|(_, it)| (!it.is_granted, it.answered_at));
-            if let Some(scope) = oldest.map(|(scope, _)| scope.clone()) {
-                self.consents.remove(&scope);
-            }
-        }
+    /// Whether a suppression that is stored with the customer blocks the address on the channel.
+    pub(crate) fn suppresses(&self, channel: &Channel, address: Option<&Address>) -> bool {
+        self.suppressed.get(channel).is_some_and(|known| {
+            let both = known.address.as_deref().zip(address);
+            both.is_none_or(|(suppressed, address)| address.is_spelled(suppressed))
+        })
     }
 }
 
@@ -181,6 +108,11 @@ impl Measure for Contact {
             + suppressed.sum::<usize>()
             + counted.sum::<usize>()
             + digests.sum::<usize>()
+            + self
+                .messages
+                .values()
+                .map(Measure::size_bytes)
+                .sum::<usize>()
     }
 }
 
@@ -190,7 +122,9 @@ const SMALL_RECORD_SIZE_BYTES: usize = 24;
 impl MeasureInMemory for Contact {
     fn memory_size_bytes(&self) -> usize {
         let n_records = self.consents.len() + self.suppressed.len() + self.counted.len();
-        self.size_bytes() + n_records * 2 * size_of::<CountedMessage>()
+        self.size_bytes()
+            + n_records * 2 * size_of::<CountedMessage>()
+            + self.messages.len() * size_of::<TrackedMessage>()
     }
 }
 
@@ -200,6 +134,14 @@ pub enum ContactFact {
     /// The customer agreed or refused.
     ConsentAnswered {
         /// To what.
+        scope: ConsentScope,
+        /// The answer.
+        answer: ConsentAnswer,
+    },
+    /// An identifier of a merged customer gave an answer that another identifier has superseded.
+    /// The answer counts again after a split.
+    AnswerKeptForSplit {
+        /// The scope of the answer.
         scope: ConsentScope,
         /// The answer.
         answer: ConsentAnswer,
@@ -252,6 +194,29 @@ pub enum ContactFact {
         /// Which.
         instance: InstanceNumber,
     },
+    /// Items were taken out of every digest, including digests that are already rendered.
+    ItemsWithdrawn {
+        /// The instance that asked for the items.
+        instance: InstanceNumber,
+        /// The steps that asked.
+        steps: Vec<StepId>,
+        /// The cause, for the timeline.
+        reason: String,
+    },
+    /// A message got a new status.
+    StatusChanged {
+        /// The message.
+        effect: EffectKey,
+        /// The status until now; `None` for a new message.
+        from: Option<MessageStatus>,
+        /// The message with its new status.
+        message: Arc<TrackedMessage>,
+    },
+    /// The timeline entry for an opt-out that was applied in its widest sense.
+    OptOutWidened {
+        /// The part of the event that was not understood.
+        warning: String,
+    },
 }
 
 impl ContactFact {
@@ -275,8 +240,16 @@ impl ContactFact {
             Self::MessageGathered {
                 reason, message, ..
             } => Self::traces_of_gathered(message, reason).carrying(message),
-            Self::DigestDue { .. } => Traces::new(),
-            Self::GatheredWithdrawn { instance } => Traces::new().told_of(*instance),
+            Self::DigestDue { .. } | Self::AnswerKeptForSplit { .. } => Traces::new(),
+            Self::GatheredWithdrawn { instance } | Self::ItemsWithdrawn { instance, .. } => {
+                Traces::new().told_of(*instance)
+            }
+            Self::StatusChanged { from, message, .. } => {
+                let count = Count::StatusChanged(*from, message);
+                let traces = Traces::new().counting(&message.journey, message.version, count);
+                traces.carrying(message)
+            }
+            Self::OptOutWidened { warning } => Traces::new().told().carrying(warning),
         }
     }
 
@@ -327,8 +300,15 @@ impl ContactFact {
                 contact.digests.remove(cap);
             }
             Self::GatheredWithdrawn { instance } => {
-                digest::withdraw(&mut contact.digests, *instance);
+                digest::withdraw(&mut contact.digests, |it| it.instance.number == *instance);
             }
+            Self::ItemsWithdrawn {
+                instance, steps, ..
+            } => digest::withdraw_everywhere(state, *instance, steps),
+            Self::StatusChanged {
+                effect, message, ..
+            } => tracking::track(state, *effect, message),
+            Self::OptOutWidened { .. } | Self::AnswerKeptForSplit { .. } => {}
         }
     }
 }

@@ -7,6 +7,7 @@ mod count;
 mod durations;
 mod lines;
 mod obstacles;
+mod statuses;
 
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
@@ -17,6 +18,7 @@ pub use self::count::{Count, TransferCount};
 pub use self::durations::Durations;
 pub use self::lines::{OTHER_OBSTACLES, ObstacleLine, obstacle_order};
 pub use self::obstacles::{ObstacleCount, Obstacles};
+pub use self::statuses::{StatusCounts, StatusKey};
 use crate::entry::EntrySource;
 use crate::experiment::{ArmRef, ArmResults};
 use crate::frozen::OPERATIONS_COUNTED_MAX;
@@ -48,6 +50,8 @@ pub struct JourneyCounts {
     pub messages: BTreeMap<ContentId, u64>,
     /// Of these, those that were withdrawn before they went out.
     pub withdrawn: BTreeMap<ContentId, u64>,
+    /// Messages by their status now, from stored format 4 on.
+    pub statuses: StatusCounts,
     /// Messages refused, by reason.
     pub refused: BTreeMap<String, u64>,
     /// Entries refused, by reason.
@@ -177,6 +181,7 @@ impl JourneyCounts {
             n_beside_ended,
             events_not_kept,
             withdrawn,
+            statuses,
             entered_by,
             obstacles,
             arms,
@@ -217,6 +222,9 @@ impl JourneyCounts {
             let sum = self.steps.entry(step.clone()).or_default();
             sum.entered += counts.entered;
             sum.left += counts.left;
+        }
+        for (key, n) in statuses {
+            statuses::add(&mut self.statuses, key.clone(), *n);
         }
         self.add_obstacles(obstacles);
         self.add_results(arms);
@@ -280,6 +288,7 @@ impl JourneyCounts {
             Count::MessageGranted(content) => add_one(&mut self.messages, content),
             Count::MessageWithdrawn(content) => add_one(&mut self.withdrawn, content),
             Count::MessageRefused(reason) => add_one(&mut self.refused, reason),
+            Count::StatusChanged(from, it) => statuses::count(&mut self.statuses, from, it),
             Count::TaskOverdue => self.tasks_overdue += 1,
             Count::Touched {
                 operation,

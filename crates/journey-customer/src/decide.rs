@@ -1,6 +1,7 @@
 //! The first law: what a command does to a customer is decided here, purely. One file per command
 //! in `decide/`.
 
+mod address_record;
 mod claim;
 mod dead_letters;
 mod discard;
@@ -183,6 +184,10 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
         turn.follow_operations();
         turn.follow_controls();
         turn.follow_suspensions();
+        turn.resume_digests();
+        if turn.has_intents() {
+            turn.advance();
+        }
     }
     let reply = carry_out(&mut turn, command)?;
     turn.advance_if_moving();
@@ -193,6 +198,13 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
 fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection> {
     match command {
         Command::FollowControls if !turn.state().is_person() => Ok(Reply::Continued),
+        Command::Ingest { .. } | Command::Enroll(_) | Command::Decide(_)
+            if turn.state().key.is_address_record() =>
+        {
+            let workspace = &turn.state().key.workspace;
+            let reason = format!("workspace {workspace} is reserved; use another name");
+            Err(Rejection::EventRefused { reason })
+        }
         Command::Receive(parcel) => receive::decide(turn, parcel),
         Command::Ingest { event, mode } => ingest::decide(turn, event, *mode),
         Command::Enroll(enrollment) => enroll::decide(turn, enrollment),
@@ -224,6 +236,8 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
         Command::Decide(question) => Ok(Reply::Decided(Box::new(turn.answer(question)?))),
         Command::RetryParked(parked) => Ok(retry::decide(turn, parked)),
         Command::FollowControls => {
+            turn.sync_addresses();
+            turn.backfill_statuses();
             turn.enter_waves();
             Ok(Reply::Continued)
         }

@@ -3,22 +3,27 @@
 
 mod apply;
 mod attempt;
+mod request;
 mod row;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_types::{
-    Channel, ContentId, ContentVersion, DefinitionVersion, Destination, EffectKey, JourneyId,
-    StepId, Timestamp, Value,
+    AddressId, Channel, ContentId, ContentVersion, DefinitionVersion, Destination, EffectKey,
+    JourneyId, StepId, Timestamp, Value,
 };
 
 pub use self::attempt::Attempt;
 pub(crate) use self::attempt::NO_ANSWER;
+pub(crate) use self::request::Request;
+pub(crate) use self::row::ADDRESS_TRAITS;
 pub use self::row::{
-    EffectBody, EffectStatus, FallbackScope, MessageBody, Outbox, OutboxRow, WorkBody, WorkKind,
+    EffectBody, EffectStatus, FallbackScope, MessageBody, Outbox, OutboxRow, Recipient, WorkBody,
+    WorkKind,
 };
 use crate::command::Outcome;
+use crate::contact::DigestItems;
 use crate::counts::Count;
 use crate::fact::InstanceRef;
 use crate::instance::PositionRef;
@@ -106,6 +111,15 @@ pub enum EffectFact {
         /// What became of it.
         outcome: Outcome,
     },
+    /// The gate resolved a message's address anew.
+    Readdressed {
+        /// The message.
+        effect: EffectKey,
+        /// The customer's address now.
+        recipient: Recipient,
+        /// False if the address is the same, and only its id was missing.
+        has_changed: bool,
+    },
 }
 
 /// Names a message with its journey, so that counts can be kept from the facts alone.
@@ -158,6 +172,12 @@ pub struct MessageGranted {
     pub depth: u8,
     /// The operation that launched its instance, which may have ended long ago.
     pub launch: Option<u32>,
+    /// The id of the customer's address on the channel, if the customer has one.
+    pub address_id: Option<AddressId>,
+    /// The instance's scope, for exits and goals, if `fallback` does not hold it.
+    pub scope: Option<Arc<FallbackScope>>,
+    /// The items, if the message is a digest.
+    pub digest: Option<DigestItems>,
 }
 
 impl Measure for MessageGranted {
@@ -168,6 +188,8 @@ impl Measure for MessageGranted {
             + self.address.size_bytes()
             + self.why.len()
             + self.fallback.size_bytes()
+            + self.scope.size_bytes()
+            + self.digest.size_bytes()
     }
 }
 
@@ -248,6 +270,14 @@ impl EffectFact {
                 }
             }
             Self::Settled { outcome, .. } => Traces::new().told().carrying(outcome),
+            Self::Readdressed {
+                recipient,
+                has_changed,
+                ..
+            } => {
+                let traces = Traces::new().carrying(&recipient.traits);
+                if *has_changed { traces.told() } else { traces }
+            }
         }
     }
 }

@@ -23,7 +23,7 @@ use crate::profile::ProfileFact;
 use crate::standing::StandingFact;
 use crate::steering::SteeringFact;
 use crate::traces::Traces;
-use crate::{BranchFact, LearningFact};
+use crate::{AddressFact, BranchFact, LearningFact};
 
 /// One fact.
 #[derive(Debug, Clone, PartialEq)]
@@ -56,6 +56,8 @@ pub enum FactBody {
     Effect(EffectFact),
     /// What may be said to the customer changed.
     Contact(ContactFact),
+    /// An address book or an address record changed.
+    Address(AddressFact),
     /// Something fell to the customer by chance, or came of it.
     Experiment(ExperimentFact),
     /// Something went wrong and was set aside.
@@ -88,6 +90,7 @@ impl FactBody {
             Self::Instance(fact) => fact.traces(),
             Self::Effect(fact) => fact.traces(),
             Self::Contact(fact) => fact.traces(),
+            Self::Address(fact) => fact.traces(),
             Self::Experiment(fact) => fact.traces(),
             Self::Incident(fact) => fact.traces(),
             Self::Standing(fact) => fact.traces(),
@@ -113,7 +116,7 @@ macro_rules! families {
 families! {
     Profile(ProfileFact), History(HistoryFact), Entry(EntryFact), Instance(InstanceFact), Effect(EffectFact),
     Contact(ContactFact), Experiment(ExperimentFact), Incident(IncidentFact), Standing(StandingFact),
-    Steering(SteeringFact),
+    Steering(SteeringFact), Address(AddressFact),
     Identity(IdentityFact), Care(CareFact),
     Branch(BranchFact), Learning(LearningFact), Turn(TurnFact)
 }

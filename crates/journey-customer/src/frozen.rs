@@ -52,6 +52,14 @@ pub const TAUGHT_TRIALS_MAX: usize = 64;
 /// Sums of one placement or journey, over workspaces and shapes; those longest unused go first.
 pub const MODELS_MAX: usize = 1_024;
 
+/// Finished messages whose status a customer keeps, so that a late receipt can change it. Most
+/// receipts come before the next message does.
+pub const FINISHED_MESSAGES_MAX: usize = 10;
+
+/// How long after a message was sent its bounce starts a fallback. Dead addresses bounce within
+/// minutes, and a much later substitute would surprise the customer.
+pub const LATE_FALLBACK_WITHIN: TimeSpan = TimeSpan::from_hours(1);
+
 const _: () = assert!(
     DEDUPE_CHUNK_IDS_MAX.is_multiple_of(DEDUPE_OPEN_IDS_MAX),
     "a chunk is made of full segments"

@@ -187,10 +187,12 @@ impl CustomerState {
             .map(|link| &link.to)
     }
 
-    /// Whether it is neither merged nor erased.
+    /// Whether this is a customer, not a merged or erased identifier or an address record.
     #[must_use]
     pub fn is_person(&self) -> bool {
-        self.merged_into().is_none() && !self.identity.erasure.is_tombstone
+        self.merged_into().is_none()
+            && !self.identity.erasure.is_tombstone
+            && !self.key.is_address_record()
     }
 
     /// The other identifiers that lead to this person.

@@ -9,7 +9,7 @@
 //!
 //! Start at [`decide()`] and [`apply()`]; a turn runs in `turn/`, each kind of step in `step/`, the
 //! rules between journeys in `arbiter/`. Each topic (`profile`, `history`, `entry`, `instance`,
-//! `effect`, `contact`, `experiment`, `incident`, `standing`, `identity`, `care`, `learning`, `paused_turn`) has its facts, its
+//! `effect`, `contact`, `address`, `experiment`, `incident`, `standing`, `identity`, `care`, `learning`, `paused_turn`) has its facts, its
 //! part of the state and what its facts do to it in one place.
 
 mod command;
@@ -27,6 +27,8 @@ mod instance;
 mod effect;
 
 mod contact;
+
+mod address;
 
 mod experiment;
 
@@ -73,6 +75,10 @@ mod part;
 mod phrases;
 mod varint;
 
+pub use address::{
+    Address, AddressBook, AddressChange, AddressFact, AddressLookup, AddressRecord, AddressRequest,
+    AddressStatus, AddressSuppression, Addresses, Holder, Restrictions, SuppressionReason,
+};
 pub use apply::apply;
 pub use arbiter::{CapUse, GoalWorths, cap_uses};
 pub use care::{
@@ -81,19 +87,19 @@ pub use care::{
 };
 pub use command::{Command, IngestMode, Outcome, ParkedInstances, Rejection, Reply};
 pub use contact::{
-    ALL_JOURNEYS, ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest,
-    GatheredMessage, Suppression,
+    ALL_JOURNEYS, ConsentAnswer, ConsentScope, ConsentStatement, ConsentWarning, Contact,
+    ContactFact, CountedMessage, Digest, DigestItems, GatheredMessage, Suppression, TrackedMessage,
 };
 pub use counts::{
     Count, Durations, JourneyCounts, OTHER_OBSTACLES, ObstacleCount, ObstacleLine, Obstacles,
-    StepCounts, TransferCount, obstacle_order,
+    StatusCounts, StatusKey, StepCounts, TransferCount, obstacle_order,
 };
 pub use decide::{DecideContext, Decision, Wave, decide, look_up_id};
 pub use dedupe::{Dedupe, DedupeChunk, IdPlace, IdSegment, Lookup, RowsOfIds};
 pub use delivery::{DeliverySettings, RetryBudget};
 pub use effect::{
     Attempt, EffectBody, EffectFact, EffectStatus, FallbackScope, MessageBody, MessageGranted,
-    MessageRef, Outbox, OutboxRow, WorkBody, WorkEmitted, WorkKind,
+    MessageRef, Outbox, OutboxRow, Recipient, WorkBody, WorkEmitted, WorkKind,
 };
 pub use entry::{
     EndedJourney, Enrollment, EntryFact, EntrySource, JourneyMemory, Journeys, WatchedGoal,
@@ -133,7 +139,7 @@ pub use timeline::{
     happening_kinds,
 };
 pub use traces::Traces;
-pub use turn::{EMITTED_SOURCE, is_behind, preview_operation};
+pub use turn::{EMITTED_SOURCE, is_behind, needs_backfill, preview_operation};
 
 #[cfg(test)]
 mod tests;

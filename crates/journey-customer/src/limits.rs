@@ -214,6 +214,27 @@ pub const THOMPSON_DRAWS: usize = 32;
 /// Habits of one customer: all hours and days, and dozens of channels and topics.
 pub const HABITS_MAX: usize = 96;
 
+/// Purposes or channels in one consent event. Forms and consent platforms have a handful; a longer
+/// list in an opt-out is taken to mean all.
+pub const CONSENT_NAMES_MAX: usize = 32;
+
+/// Bytes of an unknown value that a warning quotes: enough to recognize it.
+pub const CONSENT_QUOTE_SIZE_BYTES_MAX: usize = 64;
+
+/// Customers that an address record lists. Families and test accounts share an address with a few
+/// others; more share only placeholders. A change notifies all holders within two seconds.
+pub const ADDRESS_HOLDERS_MAX: usize = 500;
+
+/// Opt-out scopes of one address: a few purposes on a few channels.
+pub const ADDRESS_OPT_OUTS_MAX: usize = 64;
+
+/// Former addresses of a customer whose message tokens still resolve. Push tokens change most
+/// often, a few times a year.
+pub const FORMER_ADDRESSES_MAX: usize = 128;
+
+/// Bytes of the reason that a message's status keeps; the timeline has the longer text.
+pub const STATUS_REASON_SIZE_BYTES_MAX: usize = 160;
+
 const _: () = assert!(
     KEPT_EVENTS_SIZE_BYTES_MAX * 4 <= CUSTOMER_STATE_SIZE_BYTES_MAX,
     "a customer has room for more than what pauses keep"

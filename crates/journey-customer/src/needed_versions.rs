@@ -28,7 +28,8 @@ impl CustomerState {
             outbox,
             incidents,
             paused_turn,
-            contact,
+            contact: _,
+            addresses: _,
             identity,
             steering,
             key: _,
@@ -54,7 +55,7 @@ impl CustomerState {
         let raised = paused_turn.iter().flat_map(|turn| &turn.events);
         let raised = raised.filter_map(|event| event.raised_by.as_ref());
         let raised = raised.map(|by| (&by.journey, by.version));
-        let gathered = contact.digests.values().flat_map(|digest| &digest.messages);
+        let gathered = self.digest_items();
         let gathered = gathered.map(|it| (&it.instance.journey, it.instance.version));
         let saved = steering
             .savepoints

@@ -173,6 +173,11 @@ phrases! {
     Joined "branch" = "branch #{branch} ended",
     Chosen "decision" = "{arm} was chosen for {placement} with a chance of {propensity}: {reason}",
     PausedByStruggle "deferred" = "#{instance} pauses until a struggle ends: {struggle}",
+    OptOutWidened "consent" = "opt-out widened: {reason}",
+    Readdressed "delivery" = "effect {effect} goes to the customer's new address",
+    ItemsWithdrawn "withdrawn" = "#{instance} digest item withdrawn, since {reason}",
+    ItemPaused "deferred" = "#{instance} digest item of {step} waits until a pause ends",
+    StatusChanged "" = "effect {effect} is {status}",
 }
 
 impl Phrase {

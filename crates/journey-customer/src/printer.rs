@@ -59,6 +59,7 @@ pub(crate) fn tell(body: &FactBody, out: &mut Phrases) {
         FactBody::Instance(fact) => instance(fact, out),
         FactBody::Effect(fact) => effect(fact, out),
         FactBody::Contact(fact) => contact(fact, out),
+        FactBody::Address(fact) => contact::address(fact, out),
         FactBody::Experiment(fact) => experiment(fact, out),
         FactBody::Standing(fact) => standing(fact, out),
         FactBody::Steering(fact) => steering(fact, out),

@@ -6,8 +6,9 @@ use std::sync::Arc;
 
 use journey_types::{BirthIndex, CustomerKey, InstanceNumber, JourneyId, Sequence, Timestamp};
 
+use crate::address::Addresses;
 use crate::care::Care;
-use crate::contact::Contact;
+use crate::contact::{Contact, Digest};
 use crate::dedupe::Dedupe;
 use crate::effect::{Outbox, OutboxRow};
 use crate::entry::Journeys;
@@ -58,6 +59,8 @@ pub struct CustomerState {
     pub outbox: Part<Outbox>,
     /// What may be said to them.
     pub contact: Part<Contact>,
+    /// The customer's addresses, or the content of an address record.
+    pub addresses: Part<Addresses>,
     /// What was set aside.
     pub incidents: Part<Incidents>,
     /// What journeys ask of every customer.
@@ -93,6 +96,7 @@ impl CustomerState {
             journeys: Part::default(),
             outbox: Part::default(),
             contact: Part::default(),
+            addresses: Part::default(),
             incidents: Part::default(),
             standing: Part::default(),
             steering: Part::default(),
@@ -105,7 +109,7 @@ impl CustomerState {
     }
 
     /// What its size is made of, but for event ids, which lie in rows of their own.
-    fn parts(&self) -> [&dyn PartSize; 12] {
+    fn parts(&self) -> [&dyn PartSize; 13] {
         // Every field by name, so that a new part cannot be forgotten here.
         let Self {
             profile,
@@ -114,6 +118,7 @@ impl CustomerState {
             journeys,
             outbox,
             contact,
+            addresses,
             incidents,
             standing,
             steering,
@@ -131,7 +136,7 @@ impl CustomerState {
         } = self;
         [
             profile, history, instances, journeys, outbox, contact, incidents, standing, steering,
-            identity, care, learning,
+            identity, care, learning, addresses,
         ]
     }
 
@@ -170,7 +175,7 @@ impl CustomerState {
         let timers = instances.filter_map(|i| i.next_due_at());
         let digests = self.contact.digests.values().map(|digest| digest.due_at);
         timers
-            .chain(digests)
+            .chain(digests.filter(|due_at| *due_at != Digest::PAUSED))
             .chain(self.learning.open.iter().map(|it| it.closes_at))
             .chain(self.care.struggles.look_at)
             .chain(self.standing.next_look_at())
@@ -198,7 +203,8 @@ impl CustomerState {
     /// Effects in order of emission with the instant from which each may be claimed: of every
     /// channel only the oldest is offered, so that a customer gets messages of a channel in order;
     /// calls and tasks all are. Of a parked customer none is, nor any that is paused: what
-    /// comes behind it goes first, and so it does where a message is held until a later hour.
+    /// comes behind it goes first, and so it does where a message is held until a later hour. A
+    /// message that waits for the lookup of its address holds up its channel.
     pub fn offerable_effects(
         &self,
         is_paused: impl Fn(&JourneyId) -> bool,
@@ -206,11 +212,19 @@ impl CustomerState {
         let mut channels = BTreeSet::new();
         let is_parked = self.incidents.parked.is_some();
         let rows = self.outbox.values().map(Arc::as_ref);
-        rows.filter(move |row| !is_parked && !is_paused(&row.journey))
-            .filter(|row| !self.steering.pauses.contains_key(&row.position.instance))
+        let is_held_back = move |row: &OutboxRow| {
+            is_paused(&row.journey)
+                || self.steering.pauses.contains_key(&row.position.instance)
+                || (row.message().is_some() && self.contact.has_paused_purpose(&row.purpose))
+        };
+        rows.filter(move |row| !is_parked && (row.is_digest() || !is_held_back(row)))
             .filter(move |row| {
                 let channel = row.destination.channel();
                 channel.is_none_or(|channel| channels.insert((channel, row.is_held())))
+            })
+            .filter(|row| {
+                let address = row.message().and_then(|it| it.address_id);
+                address.is_none_or(|id| !self.awaits_lookup(id))
             })
             .map(|row| (row.claimable_from(), row))
     }

@@ -8,6 +8,7 @@
 mod care;
 mod decisions;
 mod identities;
+mod records;
 mod script;
 mod together;
 
@@ -25,12 +26,14 @@ mod entries;
 mod exits_and_goals;
 mod experiments;
 mod fleet;
+mod gate;
 mod happenings;
 mod laws;
 mod limits;
 mod loops;
 mod needed_versions;
 mod operations;
+mod opt_outs;
 mod pauses;
 mod policies;
 mod policy_laws;

@@ -12,6 +12,7 @@
 //!
 //! Start at [`advance`], which holds the order.
 
+mod addresses;
 mod advance;
 mod branches;
 mod budget;
@@ -19,6 +20,7 @@ mod canary;
 mod care;
 mod changes;
 mod conditions;
+mod consent;
 mod contact;
 mod control;
 mod deferral;
@@ -29,15 +31,18 @@ mod evaluation;
 mod experiments;
 mod identity;
 mod intents;
+mod late_exits;
 mod learning;
 mod listen;
 mod operations;
 mod pause;
 mod profile;
 mod queue;
+mod reports;
 mod scratch;
 mod standing;
 mod suspension;
+mod tracking;
 mod waiting;
 
 use std::cell::{OnceCell, RefCell};
@@ -46,7 +51,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use journey_model::{Operation, Plan, Step, StepIdx, StepKind, Target, ZONE_TRAITS};
-use journey_types::{InstanceNumber, Sequence, StepId, Timestamp, Value};
+use journey_types::{InstanceNumber, Sequence, StepId, StoredFormat, Timestamp, Value};
 
 use crate::arbiter::Intent;
 use crate::command::Reply;
@@ -63,7 +68,7 @@ use crate::traces::Change;
 
 use budget::Budget;
 use changes::Changes;
-pub use control::is_behind;
+pub use control::{is_behind, needs_backfill};
 pub(crate) use evaluation::{ConditionPlace, EvaluationSubject};
 pub use operations::preview_operation;
 pub use queue::EMITTED_SOURCE;
@@ -119,6 +124,8 @@ pub(crate) struct Turn<'a> {
     gathered: Vec<Value>,
     /// The segments that the customer is in, once somebody asked.
     segments: OnceCell<Vec<Value>>,
+    /// Whether the profile has changed since the address book was last compared with it.
+    addresses_may_differ: bool,
 }
 
 /// An instance at its step, while something is done about it.
@@ -197,6 +204,7 @@ impl<'a> Turn<'a> {
             consent: OnceCell::new(),
             gathered: Vec::new(),
             segments: OnceCell::new(),
+            addresses_may_differ: false,
         }
     }
 
@@ -214,6 +222,9 @@ impl<'a> Turn<'a> {
             self.record_results();
             self.record_followed();
             self.drop_expired_savepoints();
+            if self.addresses_may_differ {
+                self.sync_addresses();
+            }
             self.close_identity();
         }
         self.pause_if_unfinished();
@@ -233,6 +244,11 @@ impl<'a> Turn<'a> {
         self.state.has_recorded()
     }
 
+    /// Whether the cluster stores address records, message statuses and the items of digests.
+    pub(crate) fn stores_messaging(&self) -> bool {
+        self.context.stored_format >= StoredFormat::MESSAGING
+    }
+
     /// Records a fact and applies it at once. The first fact of a customer is that it was born.
     pub(crate) fn record(&mut self, body: impl Into<FactBody>) -> Sequence {
         let body = body.into();
@@ -244,6 +260,11 @@ impl<'a> Turn<'a> {
         }
         let traces = body.traces();
         self.budget.spend_bytes(traces.size_bytes());
+        self.addresses_may_differ |= matches!(traces.change(), Some(Change::Trait(_)))
+            || matches!(
+                body,
+                FactBody::Identity(IdentityFact::HoldingsSet { .. } | IdentityFact::LinkSet { .. })
+            );
         if let Some(change) = traces.change() {
             self.changes.note(change);
             if matches!(change, Change::Trait(name) if ZONE_TRAITS.contains(&name)) {

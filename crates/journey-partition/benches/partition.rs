@@ -154,6 +154,7 @@ fn adopted() -> Record {
         digest: [0; 32],
         retired: Vec::new(),
         waves: BTreeMap::new(),
+        has_backfilled: false,
     })
 }
 

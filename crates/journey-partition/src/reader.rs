@@ -38,6 +38,8 @@ pub struct CommittedControl {
     pub n_parked: u64,
     /// Up to which of the catalog's sweeps its customers have been visited.
     pub n_sweeps: u64,
+    /// Whether customers from before stored format 4 have yet to register their addresses.
+    pub needs_backfill: bool,
     /// What facts may say.
     pub stored_format: StoredFormat,
 }
@@ -196,6 +198,7 @@ impl CommittedReader for SharedReplica {
             quarantined: control.quarantined,
             n_parked: control.n_parked,
             n_sweeps: control.n_sweeps,
+            needs_backfill: control.needs_backfill,
             stored_format: control.stored_format,
         }
     }

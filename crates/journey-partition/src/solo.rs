@@ -14,7 +14,7 @@ use bytes::Bytes;
 use journey_codec::{JournalEntry, Record};
 use journey_customer::{
     Command, CustomerState, DeliverySettings, EffectBody, Fact, IngestMode, Learned, Outcome,
-    Parcel, ParcelBody,
+    Parcel, ParcelBody, Reply,
 };
 use journey_model::{Catalog, SENTIMENT};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
@@ -279,29 +279,39 @@ impl SoloPartition {
         let mut numbers = Vec::new();
         for parcel in parcels.into_values().flatten() {
             let number = parcel.number;
-            numbers.extend(self.hand_in(sender, parcel)?.then_some(number));
+            match self.hand_in(parcel.receiver(sender), parcel)? {
+                Some(Reply::Answered(answer)) => {
+                    self.hand_in(sender.clone(), Arc::unwrap_or_clone(answer))?;
+                }
+                Some(_) => numbers.push(number),
+                None => {}
+            }
         }
-        self.hand_in(
-            sender,
-            Parcel::request(&sender.customer, ParcelBody::Delivered { numbers }),
-        )
-        .map(drop)
+        if !numbers.is_empty() {
+            let receipt = Parcel::request(&sender.customer, ParcelBody::Delivered { numbers });
+            self.hand_in(sender.clone(), receipt)?;
+        }
+        Ok(())
     }
 
-    fn hand_in(&mut self, sender: &CustomerKey, parcel: Parcel) -> Result<bool, PartitionError> {
-        let (ticket, commands) = (
-            self.next_ticket(),
-            vec![(sender.beside(&parcel.to), parcel.into())],
-        );
+    /// Returns the receiver's reply, unless the parcel was rejected.
+    fn hand_in(
+        &mut self,
+        receiver: CustomerKey,
+        parcel: Parcel,
+    ) -> Result<Option<Reply>, PartitionError> {
+        let (ticket, commands) = (self.next_ticket(), vec![(receiver, parcel.into())]);
         self.run(Input::Submit {
             ticket,
             commands,
             order: None,
         })?;
-        Ok(matches!(
-            self.answers.remove(&ticket).as_deref(),
-            Some([Answer::Done { .. }])
-        ))
+        Ok(
+            match self.answers.remove(&ticket).and_then(|mut it| it.pop()) {
+                Some(Answer::Done { reply, .. }) => Some(reply),
+                Some(Answer::Rejected(_) | Answer::Refused(_)) | None => None,
+            },
+        )
     }
 
     fn run(&mut self, input: Input) -> Result<(), PartitionError> {

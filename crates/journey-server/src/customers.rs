@@ -385,7 +385,7 @@ fn customer_to_wire(
         open_effects: u32::try_from(state.outbox.len()).unwrap_or(u32::MAX),
         partition: partition.get(),
         consents: contact::consents_to_wire(&state.contact),
-        suppressed: contact::suppressed_to_wire(&state.contact),
+        suppressed: contact::suppressed_to_wire(state),
         segments: segment_ids(state, catalog),
         caps: Vec::new(),
         inside: Vec::new(),

@@ -194,6 +194,7 @@ fn result_of(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wi
                 | Reply::Retried { .. }
                 | Reply::Decided(_)
                 | Reply::Discarded
+                | Reply::Answered(_)
                 | Reply::Quarantined { .. }
                 | Reply::Parked
                 | Reply::Released { .. } => (EnrollStatus::Duplicate, 0, ""),

@@ -14,8 +14,11 @@ use proptest::prelude::*;
 use super::{effect, id, instance_number, instance_ref, text, timestamp};
 
 fn scope() -> impl Strategy<Value = ConsentScope> {
-    (of(text()), of(id::<Channel>()))
-        .prop_map(|(purpose, channel)| ConsentScope { purpose, channel })
+    (of(text()), of(id::<Channel>())).prop_map(|(purpose, channel)| ConsentScope {
+        purpose,
+        channel,
+        is_implicit: false,
+    })
 }
 
 fn answer() -> impl Strategy<Value = ConsentAnswer> {
@@ -84,6 +87,7 @@ pub(crate) fn contact() -> BoxedStrategy<Contact> {
             suppressed,
             counted,
             digests,
+            messages: Default::default(),
         })
         .boxed()
 }

@@ -69,8 +69,7 @@ fn record() -> BoxedStrategy<Record> {
                     n_sweeps,
                     stored_format: StoredFormat::BASE,
                     retired,
-                    waves,
-                })
+                    waves, has_backfilled: false })
             }
         ),
     ]

@@ -213,6 +213,9 @@ fn effect_body(key: CustomerKey) -> BoxedStrategy<EffectBody> {
                 failed_channels,
                 fallback,
                 depth,
+                address_id: None,
+                scope: None,
+                digest: None,
             })
         });
     let work = (work_kind(), values(), of(timestamp())).prop_map(|(kind, input, due_at)| {
@@ -469,6 +472,7 @@ pub(crate) fn control() -> BoxedStrategy<Control> {
                     met,
                     waves,
                     backup_mark: BackupMark::new(sums.5),
+                    needs_backfill: false,
                 }
             },
         )

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
-    Care, Contact, CustomerState, DedupeChunk, Deletion, History, Identity, Instance, Instances,
-    Interest, Journeys, Learning, Outbox, Part, PausedTurn, Profile, Standing, Steering,
+    Addresses, Care, Contact, CustomerState, DedupeChunk, Deletion, History, Identity, Instance,
+    Instances, Interest, Journeys, Learning, Outbox, Part, PausedTurn, Profile, Standing, Steering,
 };
 use journey_types::{EffectKey, InstanceNumber, Sequence};
 
@@ -135,6 +135,7 @@ parts! {
         16 => Identity "identity" = identity,
         17 => Care "care" = care,
         18 => Learning "learning" = learning,
+        19 => Addresses "addresses" = addresses,
     }
     many {
         7 => Instance(InstanceNumber) "instance" = instances,
@@ -314,7 +315,7 @@ macro_rules! messages {
     )*};
 }
 messages!(
-    Profile, Journeys, Contact, Standing, Steering, Identity, Care, Learning
+    Profile, Journeys, Contact, Standing, Steering, Identity, Care, Learning, Addresses
 );
 
 /// Parts that are maps, which are the one field of their message.

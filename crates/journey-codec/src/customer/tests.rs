@@ -44,6 +44,7 @@ fn through_generated(part: Option<PartId>, bytes: &[u8]) -> Bytes {
         Some(PartId::Contact) => again::<durable::Contact>(bytes),
         Some(PartId::Standing) => again::<durable::Standing>(bytes),
         Some(PartId::Identity) => again::<durable::Identity>(bytes),
+        Some(PartId::Addresses) => again::<durable::Addresses>(bytes),
         Some(PartId::Care) => again::<durable::Care>(bytes),
         Some(PartId::Learning) => again::<durable::Learning>(bytes),
         Some(PartId::Steering) => again::<durable::Steering>(bytes),

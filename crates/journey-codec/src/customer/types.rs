@@ -150,6 +150,9 @@ message! {
         9 => depth,
         10 => traits,
         11 => address,
+        12 => address_id,
+        13 => scope,
+        14 => digest,
     }
 }
 

@@ -238,6 +238,7 @@ fn revisions_and_digests_are_kept() {
         digest: [9; 32],
         retired: Vec::new(),
         waves: BTreeMap::new(),
+        has_backfilled: false,
     });
     let size_bytes = record_size_bytes(&adopted);
     assert_eq!(size_bytes, 2 + 2 + 2 + 2 + 2 + 32);

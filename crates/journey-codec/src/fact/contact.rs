@@ -1,11 +1,14 @@
 //! What may be said to a customer: answers about consent, addresses, what caps count.
 
 use journey_customer::{
-    ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest, GatheredMessage,
-    Suppression,
+    ConsentAnswer, ConsentScope, Contact, ContactFact, CountedMessage, Digest, DigestItems,
+    GatheredMessage, Suppression, TrackedMessage,
 };
+use journey_types::MessageStatus;
 
-use crate::wire::message::{kinds, message, shared};
+use crate::wire::field::Plain;
+use crate::wire::message::{kinds, message, self_contained, shared};
+use crate::wire::{Fault, Wire, Writer};
 
 kinds! {
     ContactFact as "Fact" {
@@ -41,7 +44,75 @@ kinds! {
             55 => GatheredWithdrawn as "GatheredWithdrawn" {
                 1 => instance,
             },
+            136 => ItemsWithdrawn as "DigestItemsWithdrawn" {
+                1 => instance,
+                2 => steps,
+                3 => reason,
+            },
+            137 => StatusChanged as "MessageStatusChanged" {
+                1 => effect,
+                2 => from,
+                3 => message,
+            },
+            139 => AnswerKeptForSplit as "ConsentAnswered" {
+                1 => scope,
+                2 => answer,
+            },
+            138 => OptOutWidened as "OptOutWidened" {
+                1 => warning,
+            },
         }
+    }
+}
+
+/// A status is stored as its position in this list, counted from 1.
+const STATUSES: [MessageStatus; 8] = [
+    MessageStatus::Queued,
+    MessageStatus::Dispatched,
+    MessageStatus::Sent,
+    MessageStatus::Delivered,
+    MessageStatus::Bounced,
+    MessageStatus::Failed,
+    MessageStatus::Suppressed,
+    MessageStatus::Withdrawn,
+];
+
+impl Plain for MessageStatus {
+    fn put(&self, number: u32, out: &mut Writer<'_>) {
+        let before = STATUSES.iter().take_while(|it| *it != self).count();
+        out.varint(number, before as u64 + 1);
+    }
+
+    fn take(wire: Wire<'_>) -> Result<Self, Fault> {
+        let stored = usize::from(u8::take(wire)?);
+        let status = stored.checked_sub(1).and_then(|idx| STATUSES.get(idx));
+        status
+            .copied()
+            .ok_or_else(|| Fault::new(format!("unknown message status {stored}")))
+    }
+}
+
+self_contained!(TrackedMessage);
+message! {
+    TrackedMessage as "TrackedMessage" {
+        1 => status,
+        2 => since,
+        3 => reason,
+        4 => instance,
+        5 => journey,
+        6 => version,
+        7 => content,
+        8 => channel,
+        9 => address,
+        10 => fallback,
+    }
+}
+
+message! {
+    DigestItems as "DigestItems" {
+        1 => cap,
+        2 => messages,
+        3 => is_stale,
     }
 }
 
@@ -66,6 +137,7 @@ message! {
     ConsentScope as "ConsentScope" {
         1 => purpose,
         2 => channel,
+        3 => is_implicit,
     }
 }
 
@@ -82,6 +154,7 @@ message! {
         2 => suppressed,
         3 => counted,
         4 => digests,
+        5 => messages,
     }
 }
 

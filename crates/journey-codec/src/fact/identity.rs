@@ -1,7 +1,5 @@
 //! Merges, splits and erasures, and the parcels by which they travel.
 
-use std::sync::Arc;
-
 use bytes::Bytes;
 use journey_customer::{
     Assignment, AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Join,
@@ -11,9 +9,7 @@ use journey_customer::{
 
 use crate::error::CodecError;
 use crate::stored;
-use crate::wire::field::Plain;
-use crate::wire::message::{Message, kinds, message, shared};
-use crate::wire::{Fault, Wire, Writer};
+use crate::wire::message::{Message, kinds, message, self_contained, shared};
 
 /// A parcel as it goes to another node.
 #[must_use]
@@ -27,24 +23,6 @@ pub fn encode_parcel(parcel: &Parcel) -> Bytes {
 /// Where the bytes are no parcel of a known format.
 pub fn decode_parcel(bytes: &[u8]) -> Result<Parcel, CodecError> {
     Parcel::read_fields(stored::fields(bytes, Parcel::NAME, None)?)
-}
-
-/// Written in a turn as they are in a row: with their events in them.
-macro_rules! self_contained {
-    ($($type:ty),*) => {$(
-        impl Plain for Arc<$type> {
-            fn put(&self, number: u32, out: &mut Writer<'_>) {
-                let of_turn = out.shared_events.take();
-                <$type>::put(self, number, out);
-                out.shared_events = of_turn;
-            }
-
-            fn take(mut wire: Wire<'_>) -> Result<Self, Fault> {
-                wire.context.shared_events = None;
-                <$type>::take(wire).map(Self::new)
-            }
-        }
-    )*};
 }
 
 self_contained!(Parcel, Holdings);
@@ -276,6 +254,8 @@ kinds! { ParcelBody as "ParcelBody" {
         1 => Join,
         9 => Leave,
         10 => Return,
+        18 => ToAddress,
+        19 => FromAddress,
     }
     structs {
         2 => Declined as "JoinDeclined" {

@@ -168,6 +168,7 @@ fn adoption() -> JournalEntry {
         stored_format: StoredFormat::BASE,
         retired: vec![(id("cart"), DefinitionVersion::new(2))],
         waves: BTreeMap::new(),
+        has_backfilled: false,
     }))
 }
 
@@ -185,6 +186,7 @@ fn schedule_reached() -> JournalEntry {
         stored_format: StoredFormat::BASE,
         retired: Vec::new(),
         waves: waves(),
+        has_backfilled: false,
     }))
 }
 

@@ -20,6 +20,7 @@ fn scope() -> ConsentScope {
     ConsentScope {
         purpose: Some("marketing".to_owned()),
         channel: Some(id("email")),
+        is_implicit: false,
     }
 }
 
@@ -157,6 +158,7 @@ fn contact() -> Contact {
         suppressed: BTreeMap::from([(id("sms"), suppression)]),
         counted: BTreeMap::from([(EffectKey::own(6), counted)]),
         digests: BTreeMap::from([(id("news"), digest)]),
+        messages: BTreeMap::new(),
     }
 }
 

@@ -129,6 +129,9 @@ pub(super) fn granted() -> FactBody {
         fallback: Some(fallback()),
         depth: 0,
         launch: None,
+        address_id: None,
+        scope: None,
+        digest: None,
     })))
 }
 

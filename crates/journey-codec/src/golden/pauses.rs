@@ -77,6 +77,7 @@ fn entries() -> Vec<(&'static str, JournalEntry)> {
         stored_format: StoredFormat::BASE,
         retired: Vec::new(),
         waves: BTreeMap::new(),
+        has_backfilled: false,
     }));
     let facts = facts().into_iter();
     let turns = facts.map(|(name, fact)| (name, turn_of(vec![fact])));

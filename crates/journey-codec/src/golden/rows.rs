@@ -77,6 +77,9 @@ fn message() -> EffectBody {
         failed_channels: vec![id("push")],
         fallback: Some(fallback()),
         depth: 0,
+        address_id: None,
+        scope: None,
+        digest: None,
     })
 }
 
@@ -259,6 +262,7 @@ pub(super) fn control() -> Control {
         met: BTreeMap::new(),
         waves: BTreeMap::new(),
         backup_mark: BackupMark::default(),
+        needs_backfill: false,
     }
 }
 

@@ -94,6 +94,25 @@ macro_rules! shared {
 }
 pub(crate) use shared;
 
+/// Written in a turn as they are in a row: with their events in them.
+macro_rules! self_contained {
+    ($($type:ty),*) => {$(
+        impl crate::wire::field::Plain for std::sync::Arc<$type> {
+            fn put(&self, number: u32, out: &mut crate::wire::Writer<'_>) {
+                let of_turn = out.shared_events.take();
+                <$type as crate::wire::field::Plain>::put(self, number, out);
+                out.shared_events = of_turn;
+            }
+
+            fn take(mut wire: crate::wire::Wire<'_>) -> Result<Self, crate::wire::Fault> {
+                wire.context.shared_events = None;
+                <$type as crate::wire::field::Plain>::take(wire).map(Self::new)
+            }
+        }
+    )*};
+}
+pub(crate) use self_contained;
+
 /// Makes an enum a oneof. Kinds without parts are empty messages, kinds with one unnamed part are
 /// that part, kinds with named parts are messages of their own. Every kind must be named.
 macro_rules! kinds {

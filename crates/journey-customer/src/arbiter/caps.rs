@@ -4,6 +4,7 @@
 //! first time or once more, and from each hand-over for as long as the cap looks back. One that does
 //! not go out is given back.
 
+mod dispatch;
 mod uses;
 
 use journey_model::limits::DEFER_SPAN_DEFAULT;
@@ -20,6 +21,7 @@ use crate::limits::COUNTED_MESSAGES_MAX;
 use crate::state::CustomerState;
 use crate::turn::Turn;
 
+pub(super) use self::dispatch::hold_at_dispatch;
 pub use self::uses::{CapUse, cap_uses};
 
 /// A customer at an instant, as caps look at it.

@@ -2,8 +2,9 @@
 
 use journey_types::{Channel, Value};
 
+use super::recipient::{address_on, needs_address, normalized_address_on};
 use super::{Intent, Reason, Verdict};
-use crate::turn::{EvaluationSubject, Turn};
+use crate::turn::Turn;
 
 /// The preferred channel first if it is listed, then listed order; without those the content has no
 /// variant for, those that failed for good for this intent, and those on which the customer has no
@@ -52,29 +53,14 @@ pub(super) fn why(turn: &Turn<'_>, intent: &Intent<'_>, chosen: &Channel) -> Str
     why
 }
 
-/// Whether the customer can be reached there: has an address if a policy says which, and one that is
-/// of use.
+/// Whether the customer has the address that a policy requires, and the address is not suppressed.
 pub(super) fn is_usable(turn: &Turn<'_>, channel: &Channel) -> bool {
-    let address = address_on(turn, channel);
-    let is_named = turn.context.catalog.policies.channels.get(channel);
-    let is_named = is_named.is_some_and(|rule| rule.address.is_some());
     let contact = &turn.state().contact;
-    (address.is_some() || !is_named) && contact.suppresses(channel, address.as_deref()).is_none()
-}
-
-/// The customer's address on a channel, where a policy says which it is.
-pub(crate) fn address_on(turn: &Turn<'_>, channel: &Channel) -> Option<String> {
-    let rule = turn.context.catalog.policies.channels.get(channel)?;
-    let address = rule.address.as_ref()?;
-    match turn.evaluate(address, EvaluationSubject::default()).ok()? {
-        Value::Text(text) => Some(text.trim().to_owned()).filter(|text| !text.is_empty()),
-        // A phone number may have come as a number.
-        Value::Int(number) => Some(number.to_string()),
-        Value::Null
-        | Value::Bool(_)
-        | Value::Double(_)
-        | Value::Time(_)
-        | Value::List(_)
-        | Value::Map(_) => None,
-    }
+    let is_suppressed = !contact.suppressed.is_empty()
+        && contact.suppresses(channel, normalized_address_on(turn, channel).as_ref());
+    (!needs_address(turn, channel) || address_on(turn, channel).is_some())
+        && !is_suppressed
+        && turn
+            .lookup_on(channel)
+            .is_none_or(|it| !it.restrictions.suppresses(channel))
 }

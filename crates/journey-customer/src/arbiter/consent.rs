@@ -7,14 +7,18 @@ use super::{Intent, Reason, Verdict};
 use crate::turn::Turn;
 
 /// Every purpose but `service` is denied until a customer grants it, unless a policy says otherwise.
+/// A digest needs the consent for each of its items.
 pub(super) fn covers_purpose(
     turn: &Turn<'_>,
     intent: &Intent<'_>,
     channels: &[Channel],
 ) -> Verdict {
-    let purpose = &intent.plan.policy.purpose;
+    let items = intent.gathered.iter().flat_map(|it| &it.messages);
+    let purposes = items.map(|it| turn.purpose_of(&it.request()));
+    let purposes = purposes.chain([intent.plan.policy.purpose.as_str()]);
     let granted = channels.iter();
-    let granted = granted.filter(|channel| is_granted(turn, purpose, channel));
+    let granted =
+        granted.filter(|channel| purposes.clone().all(|it| is_granted(turn, it, channel)));
     let granted: Vec<Channel> = granted.cloned().collect();
     if granted.is_empty() {
         return Verdict::Refuse(Reason::NoConsent);
@@ -22,8 +26,16 @@ pub(super) fn covers_purpose(
     Verdict::Narrow(granted)
 }
 
-/// Whether the customer lets messages of this purpose come on this channel.
+/// Whether the customer's answers allow the purpose on the channel, and nobody with the same address
+/// has opted out since.
 pub(super) fn is_granted(turn: &Turn<'_>, purpose: &str, channel: &Channel) -> bool {
     let by_default = turn.context.catalog.policies.grants_by_default(purpose);
-    turn.state().contact.allows(purpose, channel, by_default)
+    let contact = &turn.state().contact;
+    let opted_out_at = || {
+        turn.lookup_on(channel)?
+            .restrictions
+            .opted_out_at(purpose, channel)
+    };
+    contact.allows(purpose, channel, by_default)
+        && opted_out_at().is_none_or(|at| contact.has_agreed_after(purpose, channel, at))
 }

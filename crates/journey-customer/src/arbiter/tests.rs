@@ -147,9 +147,9 @@ fn granted(ruling: Ruling) -> (String, usize) {
     match ruling {
         Ruling::Grant {
             channel,
-            remaining_channels,
+            n_fallbacks,
             ..
-        } => (channel.to_string(), remaining_channels.len()),
+        } => (channel.to_string(), n_fallbacks),
         Ruling::Refuse(reason) | Ruling::Defer { reason, .. } | Ruling::Gather { reason, .. } => {
             (reason.code(), 0)
         }

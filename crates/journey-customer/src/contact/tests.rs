@@ -18,6 +18,7 @@ fn contact(answers: &[(&str, &str, bool)]) -> Contact {
         let scope = ConsentScope {
             purpose: some(purpose),
             channel: some(on).map(|name| channel(&name)),
+            is_implicit: false,
         };
         let answer = ConsentAnswer {
             is_granted: *is_granted,
@@ -89,8 +90,14 @@ fn a_new_address_is_used_again() {
         cause: "bounced".to_owned(),
     };
     contact.suppressed.insert(channel("email"), suppression);
-    let suppresses = |address| contact.suppresses(&channel("email"), address).is_some();
+    let suppresses = |address: Option<&str>| {
+        contact.suppresses(
+            &channel("email"),
+            address.and_then(crate::Address::new).as_ref(),
+        )
+    };
     assert!(suppresses(Some("old@shop.example")));
+    assert!(suppresses(Some("Old@Shop.example")));
     assert!(suppresses(None));
     assert!(!suppresses(Some("new@shop.example")));
 }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{ContentId, CustomerEvent, StepId, Timestamp};
+use journey_types::{ContentId, CustomerEvent, MessageStatus, StepId, Timestamp};
 
+use crate::contact::TrackedMessage;
 use crate::entry::EntrySource;
 use crate::experiment::{ArmRef, ArmResults};
 use crate::instance::{Departure, Ending};
@@ -92,6 +93,8 @@ pub enum Count<'f> {
     MessageWithdrawn(&'f ContentId),
     /// A message was refused, for this reason.
     MessageRefused(&'f str),
+    /// A message left this status, if it had one, for the status that it has now.
+    StatusChanged(Option<MessageStatus>, &'f TrackedMessage),
     /// A message has to wait.
     MessageDeferred {
         /// At which step.

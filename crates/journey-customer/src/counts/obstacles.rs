@@ -191,6 +191,7 @@ pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, Obstacle)> {
         | Count::Forked(_)
         | Count::Joined(..)
         | Count::Trial(..)
+        | Count::StatusChanged(..)
         | Count::TaskOverdue => None,
     }
 }

@@ -1,13 +1,15 @@
-//! `Claim`: an effect is to be handed to a worker (DESIGN section 6).
+//! `Claim`: an effect is to be handed to a worker.
 
-use journey_types::{EffectKey, Timestamp};
+use std::sync::Arc;
+
+use journey_types::{EffectKey, MessageStatus, Timestamp};
 
 use super::dead_letters;
-use crate::arbiter::{HandOverRuling, Reason, rule_on_hand_over};
 use crate::command::{Rejection, Reply};
-use crate::effect::{EffectBody, EffectFact, EffectStatus, NO_ANSWER, OutboxRow};
+use crate::effect::{EffectBody, EffectFact, EffectStatus, NO_ANSWER, OutboxRow, Recipient};
 use crate::limits::WORKER_NAME_SIZE_BYTES_MAX;
-use crate::step::{message, work};
+use crate::step::message::{self, Passage};
+use crate::step::work;
 use crate::turn::Turn;
 
 /// Grants the claim when the effect is free, and the oldest of its channel if it goes to one; an
@@ -59,16 +61,37 @@ pub(super) fn decide(
         return Ok(Reply::Withdrawn { reason });
     }
     if row.send_by.is_some_and(|send_by| send_by < turn.stamp) {
-        return Ok(withdraw(turn, &row, "expired"));
+        return Ok(expire(turn, &row));
     }
-    if let Some(reply) = rule_again(turn, &row) {
-        return Ok(reply);
+    let passage = match row.message().zip(row.destination.channel()) {
+        Some((body, channel)) => message::pass_gate(turn, &row, body, channel),
+        None => Passage::Cleared(None),
+    };
+    match passage {
+        Passage::Cleared(recipient) => Ok(grant(turn, effect, recipient.as_ref(), until, worker)),
+        Passage::Waiting(until) => Ok(Reply::Held { until }),
+        Passage::Stopped(reason) => {
+            turn.advance();
+            let reason = reason.code();
+            Ok(Reply::Withdrawn { reason })
+        }
     }
+}
+
+/// Records the claim of an effect that has passed the gate.
+fn grant(
+    turn: &mut Turn<'_>,
+    effect: EffectKey,
+    recipient: Option<&Recipient>,
+    until: Timestamp,
+    worker: &str,
+) -> Reply {
+    let row = Arc::clone(&turn.state().outbox[&effect]);
     let is_unanswered = matches!(row.status, EffectStatus::Claimed { .. });
     if is_unanswered && dead_letters::dead_letter_if_exhausted(turn, &row, NO_ANSWER) {
         turn.advance();
         let reason = format!("its retry budget is used up: {NO_ANSWER}");
-        return Ok(Reply::Withdrawn { reason });
+        return Reply::Withdrawn { reason };
     }
     let attempt = row.attempt + 1;
     let end = worker.floor_char_boundary(WORKER_NAME_SIZE_BYTES_MAX);
@@ -79,40 +102,16 @@ pub(super) fn decide(
         worker: worker[..end].to_owned(),
     });
     turn.count_for_caps(&row);
-    let row = turn.state().outbox.get(&effect).expect("claimed just now");
-    let row = Box::new(OutboxRow::clone(row));
-    Ok(Reply::Claimed { row })
+    turn.track(&row, MessageStatus::Dispatched, "");
+    let mut row = Box::new(OutboxRow::clone(&turn.state().outbox[&effect]));
+    // Stored formats before 4 cannot record the new address, but the worker gets it all the same.
+    recipient.into_iter().for_each(|it| row.readdress(it));
+    Reply::Claimed { row }
 }
 
-/// Asks once more whether a message may go out now; the answer where it may not.
-fn rule_again(turn: &mut Turn<'_>, row: &OutboxRow) -> Option<Reply> {
-    let reason = match rule_on_hand_over(turn, row) {
-        HandOverRuling::Go => return None,
-        HandOverRuling::Hold(until, reason) => {
-            let reason = reason.code();
-            turn.record(EffectFact::Held {
-                effect: row.effect,
-                until,
-                reason,
-            });
-            return Some(Reply::Held { until });
-        }
-        HandOverRuling::Withdraw(reason) => {
-            message::refuse_granted(turn, row, &reason);
-            reason
-        }
-        HandOverRuling::TryOther => {
-            message::redirect(turn, row);
-            Reason::Unreachable
-        }
-    };
-    turn.advance();
-    let reason = reason.code();
-    Some(Reply::Withdrawn { reason })
-}
-
-fn withdraw(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) -> Reply {
-    message::withdraw(turn, row, reason.to_owned(), false);
+fn expire(turn: &mut Turn<'_>, row: &OutboxRow) -> Reply {
+    let reason = "expired";
+    message::expire(turn, row, reason);
     match &row.body {
         _ if row.is_replay() => {}
         EffectBody::Message(body) => message::lose(turn, (row, body), reason),

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use journey_types::{BirthIndex, EffectKey};
+use journey_types::{BirthIndex, EffectKey, MessageStatus};
 
+use crate::arbiter::Reason;
 use crate::command::{Outcome, Rejection, Reply};
 use crate::effect::{EffectBody, OutboxRow};
 use crate::incident::{Closing, DeadLetter, IncidentFact, SetAside};
@@ -25,6 +26,7 @@ pub(super) fn dead_letter_if_exhausted(turn: &mut Turn<'_>, row: &OutboxRow, rea
         reason: reason.to_owned(),
         size_bytes: row.dead_size_bytes(reason),
     });
+    turn.track(row, MessageStatus::Failed, reason);
     give_up(turn, row, reason);
     true
 }
@@ -34,8 +36,13 @@ pub(super) fn dead_letter_if_exhausted(turn: &mut Turn<'_>, row: &OutboxRow, rea
 pub(super) fn give_up(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) {
     match &row.body {
         _ if row.is_replay() => {}
-        // It failed where it was, and is not to go elsewhere.
-        EffectBody::Message(body) if row.withdrawn.is_some() => {
+        // A withdrawn message tries no other channel, unless only its address was suppressed.
+        EffectBody::Message(body)
+            if row
+                .withdrawn
+                .as_ref()
+                .is_some_and(|it| *it != Reason::Unreachable.code()) =>
+        {
             message::lose(turn, (row, body), reason);
         }
         EffectBody::Message(body) => message::fall_back(turn, (row, body), reason),
@@ -57,7 +64,10 @@ pub(super) fn settle_late(
     };
     let letter = turn.state().incidents.dead_letters.get(&effect);
     let was_tried = |letter: &&Arc<DeadLetter>| (1..=letter.row.attempt).contains(&attempt);
-    let Some(letter) = letter.filter(|letter| is_done && was_tried(letter)) else {
+    let Some(letter) = letter
+        .filter(|letter| is_done && was_tried(letter))
+        .cloned()
+    else {
         return false;
     };
     turn.record(IncidentFact::Closed {
@@ -65,6 +75,20 @@ pub(super) fn settle_late(
         how: Closing::Settled,
         size_bytes: letter.size_bytes,
     });
+    let status = match *outcome == Outcome::Delivered {
+        true => MessageStatus::Delivered,
+        false => MessageStatus::Sent,
+    };
+    // The next channel was tried when the message was dead-lettered.
+    let withdrawn = Some(letter.reason.clone());
+    turn.track(
+        &OutboxRow {
+            withdrawn,
+            ..letter.row.clone()
+        },
+        status,
+        "",
+    );
     true
 }
 
@@ -97,6 +121,7 @@ pub(super) fn replay_dead_letter(
         how: Closing::Replayed,
         size_bytes: letter.size_bytes,
     });
+    turn.track(&letter.row, MessageStatus::Queued, "");
     Ok(Reply::Replayed { note })
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use journey_types::{CustomerEvent, Sequence};
 
-use super::{enroll, ingest, settle};
+use super::{address_record, enroll, ingest, settle};
 use crate::turn::Turn;
 use crate::{IdentityFact, Parcel, ParcelBody, Rejection, Reply};
 
@@ -14,7 +14,20 @@ pub(super) fn decide(turn: &mut Turn<'_>, parcel: &Parcel) -> Result<Reply, Reje
         turn.note_delivered(numbers);
         return Ok(Reply::Recorded);
     }
-    if !turn.knows_identities() || turn.context.catalog.revision < parcel.revision {
+    if let ParcelBody::FromAddress(status) = &parcel.body {
+        turn.take_address_status(status);
+        return Ok(Reply::Recorded);
+    }
+    let to_address = match (&parcel.body, turn.state().key.is_address_record()) {
+        (ParcelBody::ToAddress(request), true) => Some(request),
+        (_, false) => None,
+        (_, true) => {
+            let reason = "its workspace is reserved".to_owned();
+            return Err(Rejection::IdentityRefused { reason });
+        }
+    };
+    let is_known = turn.knows_identities() && (to_address.is_none() || turn.stores_messaging());
+    if !is_known || turn.context.catalog.revision < parcel.revision {
         return Err(Rejection::not_now(
             "its partition has yet to adopt what was published",
         ));
@@ -22,7 +35,8 @@ pub(super) fn decide(turn: &mut Turn<'_>, parcel: &Parcel) -> Result<Reply, Reje
     if parcel.number > Sequence::default() {
         let (sender, last) = turn.last_received(parcel.from.as_str());
         if parcel.number <= last {
-            return Ok(Reply::Duplicate);
+            let answer = to_address.map(|it| address_record::reply(turn, &parcel.from, it));
+            return Ok(answer.unwrap_or(Reply::Duplicate));
         }
         if last < parcel.after {
             return Err(Rejection::not_now("an earlier parcel comes first"));
@@ -31,6 +45,10 @@ pub(super) fn decide(turn: &mut Turn<'_>, parcel: &Parcel) -> Result<Reply, Reje
             sender,
             number: parcel.number,
         });
+    }
+    if let Some(request) = to_address {
+        address_record::decide(turn, &parcel.from, request)?;
+        return Ok(address_record::reply(turn, &parcel.from, request));
     }
     turn.come_to_rest()?;
     match turn
@@ -102,7 +120,8 @@ fn open(turn: &mut Turn<'_>, body: &ParcelBody) -> Result<(), Rejection> {
         ParcelBody::Disown { identifiers } => return turn.disown(identifiers),
         ParcelBody::Readmit => return turn.readmit(),
         ParcelBody::Import { origin, share } => return turn.import(origin, share),
-        ParcelBody::Delivered { numbers } => turn.note_delivered(numbers),
+        // These need no open journeys, and were handled before.
+        ParcelBody::Delivered { .. } | ParcelBody::ToAddress(_) | ParcelBody::FromAddress(_) => {}
     }
     Ok(())
 }

@@ -4,7 +4,7 @@
 //! counts when it says that the message went out or the work is done; a failure of an earlier
 //! attempt says nothing about the current one and is passed over.
 
-use journey_types::{BirthIndex, CustomerId, EffectKey, Sequence};
+use journey_types::{BirthIndex, CustomerId, EffectKey, MessageStatus, Sequence};
 
 use super::dead_letters;
 use crate::command::{Outcome, Rejection, Reply};
@@ -71,6 +71,9 @@ pub(super) fn of_emitter(
         }
     };
     if !is_news {
+        if row.is_none() && *outcome == Outcome::Delivered {
+            turn.track_receipt(effect, MessageStatus::Delivered, "");
+        }
         return Ok(Reply::Settled);
     }
     let outcome = shortened(outcome);
@@ -79,6 +82,7 @@ pub(super) fn of_emitter(
         attempt,
         outcome: outcome.clone(),
     });
+    track(turn, effect, row.as_deref(), &outcome);
     match (&outcome, row) {
         (Outcome::Sent, _) => message::receive(turn, effect, false),
         (Outcome::Delivered, _) => message::receive(turn, effect, true),
@@ -103,6 +107,24 @@ pub(super) fn of_emitter(
         }
     }
     Ok(Reply::Recorded)
+}
+
+/// Records the status that an outcome gives a message. Without a row, the outcome is a late receipt.
+fn track(turn: &mut Turn<'_>, effect: EffectKey, row: Option<&OutboxRow>, outcome: &Outcome) {
+    let (status, reason) = match outcome {
+        Outcome::Sent => (MessageStatus::Sent, ""),
+        Outcome::Delivered => (MessageStatus::Delivered, ""),
+        Outcome::FailedForGood { reason } => (MessageStatus::Failed, reason.as_str()),
+        Outcome::FailedForNow { reason, .. } => (MessageStatus::Queued, reason.as_str()),
+        Outcome::Returned { .. } => (MessageStatus::Queued, ""),
+        Outcome::Completed { .. } => return,
+    };
+    match row {
+        Some(row) => turn.track(row, status, reason),
+        None => {
+            turn.track_receipt(effect, status, reason);
+        }
+    }
 }
 
 /// A worker that takes a message for work, or work for a message, is told so: nothing else would

@@ -53,6 +53,9 @@ impl EffectFact {
             Self::Settled {
                 effect, outcome, ..
             } => settle(state, *effect, outcome),
+            Self::Readdressed {
+                effect, recipient, ..
+            } => of(state, *effect).readdress(recipient),
         }
     }
 }
@@ -83,6 +86,9 @@ fn grant(state: &mut CustomerState, granted: &MessageGranted) {
             failed_channels: granted.failed_channels.clone(),
             fallback: granted.fallback.clone(),
             depth: granted.depth,
+            address_id: granted.address_id,
+            scope: granted.scope.clone(),
+            digest: granted.digest.clone(),
         }),
         attempt: 0,
         status: EffectStatus::Open,

@@ -4,15 +4,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_types::{
-    BirthIndex, Channel, ContentId, ContentVersion, CustomerId, CustomerKey, DefinitionVersion,
-    Destination, EffectId, EffectKey, EffectOrigin, JourneyId, StepId, Timestamp, Value,
+    AddressId, BirthIndex, Channel, ClusterKey, ContentId, ContentVersion, CustomerId, CustomerKey,
+    DefinitionVersion, Destination, EffectId, EffectKey, EffectOrigin, JourneyId, MessageToken,
+    StepId, Timestamp, Value,
 };
 
 use super::{Attempt, MessageRef};
+use crate::contact::DigestItems;
 use crate::entry::EntrySource;
 use crate::instance::PositionRef;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::MeasureInMemory;
+
+/// The traits that travel with every message.
+pub(crate) const ADDRESS_TRAITS: [&str; 2] = ["email", "phone"];
 
 /// Effects without a terminal outcome, by the fact that emitted them.
 pub type Outbox = BTreeMap<EffectKey, Arc<OutboxRow>>;
@@ -105,6 +110,30 @@ impl OutboxRow {
         })
     }
 
+    /// Replaces the address of a message.
+    pub(crate) fn readdress(&mut self, recipient: &Recipient) {
+        if let EffectBody::Message(body) = &mut self.body {
+            body.address.clone_from(&recipient.address);
+            body.address_id = recipient.address_id;
+            body.traits
+                .retain(|name, _| !ADDRESS_TRAITS.contains(&name.as_str()));
+            body.traits.extend(recipient.traits.clone());
+        }
+    }
+
+    /// The token by which bounces and receipts find the message. A message without an address has
+    /// none.
+    #[must_use]
+    pub fn token(
+        &self,
+        key: &ClusterKey,
+        origin: EffectOrigin,
+        holder: &CustomerKey,
+    ) -> Option<String> {
+        let address = self.message()?.address_id?;
+        MessageToken::new(key, holder, address, origin.incarnation, self.effect).encode(key)
+    }
+
     /// The call or task, if it is one.
     #[must_use]
     pub const fn work(&self) -> Option<&WorkBody> {
@@ -169,6 +198,23 @@ pub struct MessageBody {
     pub fallback: Option<Arc<FallbackScope>>,
     /// How many raised events led to it.
     pub depth: u8,
+    /// The id of the customer's address on the channel, if the customer has one.
+    pub address_id: Option<AddressId>,
+    /// The instance's scope, for exits and goals, if `fallback` does not hold it.
+    pub scope: Option<Arc<FallbackScope>>,
+    /// The items, if the message is a digest.
+    pub digest: Option<DigestItems>,
+}
+
+/// Where a customer is reached on one channel.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Recipient {
+    /// The address that a policy names for the channel.
+    pub address: Option<String>,
+    /// The id of the address, whether a policy or a trait names it.
+    pub address_id: Option<AddressId>,
+    /// The traits `email` and `phone`.
+    pub traits: BTreeMap<String, Value>,
 }
 
 /// A call or a task as it is handed over.
@@ -264,6 +310,8 @@ impl Measure for OutboxRow {
                     + message.address.size_bytes()
                     + message.why.len()
                     + message.fallback.size_bytes()
+                    + message.scope.size_bytes()
+                    + message.digest.size_bytes()
             }
             EffectBody::Work(work) => work.input.size_bytes(),
         };

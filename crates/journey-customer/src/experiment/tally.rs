@@ -163,6 +163,7 @@ fn outcome_of<'f>(
         | FactBody::Instance(_)
         | FactBody::Effect(_)
         | FactBody::Contact(_)
+        | FactBody::Address(_)
         | FactBody::Experiment(_)
         | FactBody::Incident(_)
         | FactBody::Standing(_)

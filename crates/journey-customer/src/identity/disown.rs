@@ -97,6 +97,13 @@ impl CustomerState {
     /// their erasure then. Each comes by its pseudonym, with the fact by which it left later.
     pub fn disown_in_copy(&mut self, key: &ClusterKey, erased: &BTreeMap<CustomerId, Sequence>) {
         let pseudonyms: Vec<_> = erased.keys().cloned().collect();
+        if self.key.is_address_record() {
+            let holders = self.addresses.erase(key, &pseudonyms);
+            return self
+                .identity
+                .outgoing
+                .retain(|it| !holders.contains(&it.to));
+        }
         let named = self.named_among(key, &pseudonyms);
         let mut leaving = named.clone();
         leaving.retain(|_, pseudonym| erased[pseudonym] > self.last_sequence);
@@ -163,6 +170,11 @@ impl Holdings {
                     .for_each(|it| Ending::ERASED.clone_into(it));
             }
         }
+        // A reason may quote an address, and a fallback holds the event of an entry.
+        for message in self.contact.messages.values_mut().map(Arc::make_mut) {
+            message.reason.clear();
+            message.fallback = None;
+        }
         self.rename_takers(named);
         let merges = &mut self.merges;
         merges.split_from.retain(|id| !named.contains_key(id));
@@ -222,6 +234,7 @@ impl OutboxRow {
                 message.traits.clear();
                 message.why.clear();
                 (message.address, message.fallback) = (None, None);
+                (message.address_id, message.scope, message.digest) = (None, None, None);
             }
             EffectBody::Work(work) => work.input.clear(),
         }
@@ -264,6 +277,8 @@ impl Parcel {
             | ParcelBody::Disown { .. }
             | ParcelBody::Readmit
             | ParcelBody::Import { .. }
+            | ParcelBody::ToAddress(_)
+            | ParcelBody::FromAddress(_)
             | ParcelBody::Delivered { .. } => Vec::new(),
         };
         about.into_iter().chain([&self.to])

@@ -66,6 +66,7 @@ impl Holdings {
             next_instance: _,
             incidents: _,
             standing: _,
+            addresses: _,
             paused_turn: _,
             timeline: _,
         } = state;
@@ -104,6 +105,7 @@ impl Holdings {
             .map(|it| (&it.journey, it.version));
         let effects = self.outbox.values().map(|it| (&it.journey, it.version));
         let gathered = self.contact.digests.values().flat_map(|it| &it.messages);
+        let gathered = gathered.chain(self.outbox.values().flat_map(|it| it.digest_items()));
         let gathered = gathered.map(|it| (&it.instance.journey, it.instance.version));
         instances.chain(goals).chain(effects).chain(gathered)
     }
@@ -254,6 +256,10 @@ impl Holdings {
             .outbox
             .extract_if(.., |_, row| goes(&row.position.instance))
             .collect();
+        let messages = &mut self.contact.messages;
+        to.contact.messages = messages
+            .extract_if(.., |_, it| goes(&it.instance))
+            .collect();
         to.journeys.watched_goals = self
             .journeys
             .watched_goals
@@ -340,7 +346,15 @@ impl Merges {
         }
     }
 
-    /// That share.
+    /// The share that takes what happens under an identifier, if a split is still possible.
+    pub(crate) fn share(&self, identifier: Option<&CustomerId>) -> Option<&Share> {
+        match identifier.and_then(|it| self.holder_of(it)) {
+            Some(holder) => self.members.get(&holder)?.share.as_deref(),
+            None => self.own.as_deref(),
+        }
+    }
+
+    /// The same share, to be changed.
     pub(super) fn share_of(&mut self, identifier: Option<&CustomerId>) -> Option<&mut Share> {
         let share = match identifier.and_then(|it| self.holder_of(it)) {
             Some(holder) => self.members.get_mut(&holder)?.share.as_mut(),

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use journey_types::{
-    CatalogRevision, ConditionId, CustomerEvent, CustomerId, Fingerprint, Sequence, Timestamp,
+    CatalogRevision, ConditionId, CustomerEvent, CustomerId, CustomerKey, Fingerprint, Sequence,
+    Timestamp,
 };
 
 use super::{Holdings, Share};
+use crate::address::{AddressRequest, AddressStatus};
 use crate::command::{Command, IngestMode, Outcome};
 use crate::entry::Enrollment;
 use crate::history::Feed;
@@ -128,6 +130,10 @@ pub enum ParcelBody {
         /// Which.
         numbers: Vec<Sequence>,
     },
+    /// A request to an address record.
+    ToAddress(Box<AddressRequest>),
+    /// The state of an address record.
+    FromAddress(Box<AddressStatus>),
 }
 
 /// The body of [`ParcelBody::Join`].
@@ -161,6 +167,19 @@ pub struct Transfer {
 }
 
 impl Parcel {
+    /// The key of the receiver. Only address records are in another workspace than their peers.
+    #[must_use]
+    pub fn receiver(&self, sender: &CustomerKey) -> CustomerKey {
+        if let ParcelBody::ToAddress(request) = &self.body {
+            return request.id.record_key();
+        }
+        let mut receiver = sender.beside(&self.to);
+        if let ParcelBody::FromAddress(status) = &self.body {
+            receiver.workspace = status.workspace.clone();
+        }
+        receiver
+    }
+
     /// What the API or a courier asks of a customer. Each such request may be repeated.
     #[must_use]
     pub fn request(to: &CustomerId, body: ParcelBody) -> Self {
@@ -243,6 +262,8 @@ impl ParcelBody {
             Self::Readmit => "readmit",
             Self::Import { .. } => "import",
             Self::Delivered { .. } => "delivered",
+            Self::ToAddress(_) => "address request",
+            Self::FromAddress(_) => "address status",
         }
     }
 }
@@ -255,6 +276,8 @@ impl Measure for Parcel {
                 transfer: Some(it), ..
             }
             | Body::Return(it) => it.holdings.size_bytes() + it.ids.size_bytes(),
+            Body::ToAddress(request) => request.size_bytes(),
+            Body::FromAddress(status) => status.size_bytes(),
             Body::Event { event, .. } => event.size_bytes(),
             Body::Enroll { enrollment, .. } => enrollment.size_bytes(),
             Body::Settle { outcome, .. } => outcome.size_bytes(),

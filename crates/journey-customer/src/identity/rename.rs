@@ -27,10 +27,15 @@ impl Holdings {
             }
         }
         for row in self.outbox.values_mut() {
-            if let EffectBody::Message(message) = &mut Arc::make_mut(row).body
-                && let Some(scope) = &mut message.fallback
-            {
-                in_entry(&mut Arc::make_mut(scope).entry, named);
+            if let EffectBody::Message(message) = &mut Arc::make_mut(row).body {
+                let items = message.digest.iter_mut().flat_map(|it| &mut it.messages);
+                let of_items = items.map(|it| &mut Arc::make_mut(it).scope);
+                for scope in of_items
+                    .chain(&mut message.fallback)
+                    .chain(&mut message.scope)
+                {
+                    in_entry(&mut Arc::make_mut(scope).entry, named);
+                }
             }
         }
         for digest in self.contact.digests.values_mut() {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use journey_types::{CustomerId, EffectKey, InstanceNumber, JourneyId};
 
 use super::Holdings;
-use crate::CustomerState;
+use crate::{CustomerState, EffectBody};
 
 impl Holdings {
     /// Makes them fit a customer, whose emitters may become more; gives its next free instance number.
@@ -53,6 +53,15 @@ impl Holdings {
         }
         for row in self.outbox.values_mut().map(Arc::make_mut) {
             row.position.instance = new(row.position.instance);
+            if let EffectBody::Message(body) = &mut row.body {
+                let items = body.digest.iter_mut().flat_map(|it| &mut it.messages);
+                for item in items.map(Arc::make_mut) {
+                    item.instance.number = new(item.instance.number);
+                }
+            }
+        }
+        for message in self.contact.messages.values_mut().map(Arc::make_mut) {
+            message.instance = new(message.instance);
         }
         for goal in &mut self.journeys.watched_goals {
             goal.instance = new(goal.instance);
@@ -111,6 +120,7 @@ impl Holdings {
         rekey(&mut self.outbox, &mut new);
         rekey(&mut self.dead_letters, &mut new);
         rekey(&mut self.contact.counted, &mut new);
+        rekey(&mut self.contact.messages, &mut new);
     }
 }
 

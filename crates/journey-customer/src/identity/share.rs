@@ -7,8 +7,8 @@ use journey_types::{CustomerId, InstanceNumber, JourneyId};
 use super::{Holdings, Member};
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::{
-    Contact, ContactFact, CustomerState, FactBody, History, HistoryFact, InstanceFact, Profile,
-    ProfileFact,
+    AddressFact, Contact, ContactFact, CustomerState, FactBody, History, HistoryFact, InstanceFact,
+    Outbox, Profile, ProfileFact,
 };
 
 /// One identifier's part of a person.
@@ -31,6 +31,16 @@ impl Share {
     pub(super) fn of(holdings: &Holdings) -> Self {
         let running = holdings.instances.iter().map(|it| it.number);
         let sending = holdings.outbox.values().map(|row| row.position.instance);
+        let digests = holdings
+            .contact
+            .digests
+            .values()
+            .flat_map(|it| &it.messages);
+        let items = digests.chain(holdings.outbox.values().flat_map(|it| it.digest_items()));
+        let tracked = holdings.contact.messages.values().map(|it| it.instance);
+        let sending = sending
+            .chain(items.map(|it| it.instance.number))
+            .chain(tracked);
         let watched = holdings.journeys.watched_goals.iter().map(|it| it.instance);
         Self {
             profile: holdings.profile.clone(),
@@ -65,7 +75,9 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
             .merges
             .shares()
             .for_each(|it| it.history.retain(|id, _| !aggregates.contains(id)));
-    } else if let FactBody::Contact(ContactFact::SuppressionLifted { channel }) = fact {
+    } else if let FactBody::Contact(ContactFact::SuppressionLifted { channel })
+    | FactBody::Address(AddressFact::SuppressionMigrated { channel }) = fact
+    {
         identity
             .merges
             .shares()
@@ -86,7 +98,11 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
                 .or_default()
                 .feed(occurred_at, feed, state.stamp);
         }
-    } else if let FactBody::Contact(ContactFact::ConsentAnswered { scope, answer }) = fact {
+    } else if let FactBody::Contact(
+        ContactFact::ConsentAnswered { scope, answer }
+        | ContactFact::AnswerKeptForSplit { scope, answer },
+    ) = fact
+    {
         share.contact.remember(scope, *answer);
     } else if let FactBody::Contact(ContactFact::AddressSuppressed { channel, .. }) = fact {
         copy(
@@ -100,6 +116,7 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
                 .outbox
                 .values()
                 .any(|row| row.position.instance == number)
+                || has_tracked_messages(&state.contact, &state.outbox, number)
         };
         share
             .instances
@@ -107,6 +124,16 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
         share.instances.insert(entered.instance);
         share.journeys.insert(entered.journey.clone());
     }
+}
+
+/// Whether a split must still move a status or a digest item of the instance. Before stored format 4
+/// no status is tracked, and this is never so.
+fn has_tracked_messages(contact: &Contact, outbox: &Outbox, number: InstanceNumber) -> bool {
+    let waiting = contact.digests.values().flat_map(|it| &it.messages);
+    let mut items = waiting.chain(outbox.values().flat_map(|it| it.digest_items()));
+    !contact.messages.is_empty()
+        && (contact.messages.values().any(|it| it.instance == number)
+            || items.any(|it| it.instance.number == number))
 }
 
 fn copy_change(fact: &ProfileFact, from: &Profile, to: &mut Profile) {

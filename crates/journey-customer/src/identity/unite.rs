@@ -107,6 +107,7 @@ fn unite_contacts(own: &mut Contact, other: Contact) {
     });
     keep_greater(&mut own.suppressed, other.suppressed, |it| it.since);
     keep_greater(&mut own.counted, other.counted, |it| it.at);
+    own.messages.extend(other.messages);
     unite_maps(&mut own.digests, other.digests, |own, other| {
         own.due_at = own.due_at.max(other.due_at);
         own.messages.extend(other.messages);

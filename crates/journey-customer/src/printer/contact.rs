@@ -1,7 +1,10 @@
 //! What is said of consent and of what caps count.
 
+use journey_types::Channel;
+
 use super::effect_number;
-use crate::contact::{ConsentScope, ContactFact};
+use crate::address::AddressFact;
+use crate::contact::{ConsentScope, ContactFact, Digest};
 use crate::phrases::{Phrase, PhraseValue, Phrases};
 
 /// What an answer without a purpose is about.
@@ -9,34 +12,25 @@ const ALL_BUT_SERVICE: &str = "everything but service";
 
 pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
     match fact {
-        ContactFact::ConsentAnswered { scope, answer } => {
-            let ConsentScope { purpose, channel } = scope;
-            let phrase = if answer.is_granted {
-                Phrase::ConsentGiven
-            } else {
-                Phrase::ConsentRefused
-            };
-            out.say(
-                phrase,
-                &[purpose.as_deref().unwrap_or(ALL_BUT_SERVICE).into()],
-            );
-            if let Some(channel) = channel {
-                out.say(Phrase::OnChannel, &[channel.as_str().into()]);
-            }
+        ContactFact::ConsentAnswered { scope, answer }
+        | ContactFact::AnswerKeptForSplit { scope, answer } => {
+            consent(scope, answer.is_granted, out);
         }
         ContactFact::AddressSuppressed {
             channel,
             address,
             cause,
         } => {
-            let of = [channel.as_str().into(), cause.as_str().into()];
-            out.say(Phrase::Suppressed, &of);
-            if let Some(address) = address {
-                out.say(Phrase::ToAddress, &[address.as_str().into()]);
-            }
+            suppressed(channel.as_str(), cause, address.as_deref(), out);
         }
         ContactFact::SuppressionLifted { channel } => {
             out.say(Phrase::SuppressionLifted, &[channel.as_str().into()]);
+        }
+        ContactFact::MessageGathered {
+            due_at, message, ..
+        } if *due_at == Digest::PAUSED => {
+            let number = PhraseValue::Number(message.instance.number.get());
+            out.say(Phrase::ItemPaused, &[number, message.step.as_str().into()]);
         }
         ContactFact::MessageGathered {
             cap,
@@ -54,9 +48,71 @@ pub(super) fn contact(fact: &ContactFact, out: &mut Phrases) {
             let number = PhraseValue::Number(instance.get());
             out.say(Phrase::GatheredWithdrawn, &[number]);
         }
+        ContactFact::ItemsWithdrawn {
+            instance, reason, ..
+        } => {
+            let number = PhraseValue::Number(instance.get());
+            out.say(Phrase::ItemsWithdrawn, &[number, reason.as_str().into()]);
+        }
+        ContactFact::StatusChanged {
+            effect, message, ..
+        } => out.say(
+            Phrase::StatusChanged,
+            &[effect_number(*effect), message.status.as_str().into()],
+        ),
+        ContactFact::OptOutWidened { warning } => {
+            out.say(Phrase::OptOutWidened, &[warning.as_str().into()]);
+        }
         ContactFact::MessageCounted { effect, until, .. } => out.say(
             Phrase::MessageCounted,
             &[effect_number(*effect), PhraseValue::At(*until)],
         ),
     }
+}
+
+fn consent(scope: &ConsentScope, is_granted: bool, out: &mut Phrases) {
+    let ConsentScope {
+        purpose, channel, ..
+    } = scope;
+    let phrase = if is_granted {
+        Phrase::ConsentGiven
+    } else {
+        Phrase::ConsentRefused
+    };
+    out.say(
+        phrase,
+        &[purpose.as_deref().unwrap_or(ALL_BUT_SERVICE).into()],
+    );
+    if let Some(channel) = channel {
+        out.say(Phrase::OnChannel, &[channel.as_str().into()]);
+    }
+}
+
+fn suppressed(channel: &str, reason: &str, address: Option<&str>, out: &mut Phrases) {
+    out.say(Phrase::Suppressed, &[channel.into(), reason.into()]);
+    if let Some(address) = address {
+        out.say(Phrase::ToAddress, &[address.into()]);
+    }
+}
+
+pub(super) fn address(fact: &AddressFact, out: &mut Phrases) {
+    let words = match fact {
+        AddressFact::SuppressionChanged {
+            channel,
+            address,
+            reason,
+        } => {
+            let channel = channel.as_ref().map_or("any channel", Channel::as_str);
+            return match reason {
+                Some(reason) => suppressed(channel, reason.as_str(), address.as_deref(), out),
+                None => out.say(Phrase::SuppressionLifted, &[channel.into()]),
+            };
+        }
+        // No timeline keeps the others.
+        AddressFact::BookSet(_) => "address book updated",
+        AddressFact::RecordSet(_) => "address record updated",
+        AddressFact::HolderSet { .. } => "address holder updated",
+        AddressFact::SuppressionMigrated { .. } => "suppression moved to its address record",
+    };
+    out.say(Phrase::Text, &[words.into()]);
 }

@@ -22,6 +22,9 @@ pub(super) fn effect(fact: &EffectFact, out: &mut Phrases) {
         ),
         EffectFact::MessageDeferred { .. } | EffectFact::Held { .. } => waits(fact, out),
         EffectFact::WorkEmitted(emitted) => work_emitted(emitted, out),
+        EffectFact::Readdressed { effect, .. } => {
+            out.say(Phrase::Readdressed, &[effect_number(*effect)]);
+        }
         EffectFact::TaskOverdue { .. } => overdue(fact, out),
         EffectFact::Claimed {
             effect,

@@ -4,6 +4,7 @@
 //! A receipt comes as an outcome (`Sent`, `Delivered`), also after the row is gone, or as the
 //! customer event `message_delivered` with the effect's id in `properties.effect_id`.
 
+mod dispatch;
 mod fallback;
 mod withdrawal;
 
@@ -17,9 +18,11 @@ use crate::effect::FallbackScope;
 use crate::instance::Departure;
 use crate::turn::{Position, Turn};
 
-pub(crate) use fallback::{fall_back, lose};
+pub(crate) use dispatch::{Passage, pass_gate, recipient, withdraw_unwanted};
+pub(crate) use fallback::{bounce, fall_back, lose};
 pub(crate) use withdrawal::{
-    complete_withdrawal, redirect, refuse_granted, withdraw, withdraw_all, withdraw_those,
+    complete_withdrawal, expire, redirect, refuse_granted, withdraw, withdraw_all, withdraw_items,
+    withdraw_of, withdraw_those,
 };
 
 /// The event by which a channel tells later that a message arrived.
@@ -120,18 +123,20 @@ pub(crate) fn match_receipt<'a>(
     if event.name.as_str() != MESSAGE_DELIVERED || message.awaits == MessageAwait::Granted {
         return false;
     }
-    let effect_id = event.properties.get("effect_id").and_then(Value::as_text);
-    let effect_id: Option<EffectId> = effect_id.and_then(|text| text.parse().ok());
-    let is_awaited = effect_id.is_some_and(|id| {
-        let state = turn.state();
-        let key = state.effect_key(&id.customer.customer, id.sequence);
-        let key = key.filter(|key| key.origin > 0 || id.birth == state.birth);
-        id.customer.workspace == state.key.workspace
-            && key.is_some()
-            && key == position.instance.wait.awaited_effect
-    });
+    let awaited = position.instance.wait.awaited_effect;
+    let is_awaited = awaited.is_some() && effect_named_by(turn, event) == awaited;
     if is_awaited {
         turn.go(position, Departure::Done, position.step.next);
     }
     is_awaited
+}
+
+/// The customer's effect that the property `effect_id` names.
+pub(crate) fn effect_named_by(turn: &Turn<'_>, event: &CustomerEvent) -> Option<EffectKey> {
+    let text = event.properties.get("effect_id").and_then(Value::as_text)?;
+    let id: EffectId = text.parse().ok()?;
+    let state = turn.state();
+    let key = state.effect_key(&id.customer.customer, id.sequence)?;
+    let is_of_this_life = key.origin > 0 || id.birth == state.birth;
+    (id.customer.workspace == state.key.workspace && is_of_this_life).then_some(key)
 }

@@ -211,14 +211,12 @@ fn events_that_only_share_the_name_change_nothing() {
     let others = "event consent
         event consent purpose=marketing
         event consent granted=true
-        event consent purpose=7 granted=true
-        event unsubscribed channel=7";
+        event consent purpose=7 granted=true";
     assert_snapshot!(run(HOUSE, others), @r#"
     01-05 09:00 event consent
     01-05 09:00 event consent purpose="marketing"
     01-05 09:00 event consent granted=true
     01-05 09:00 event consent granted=true purpose=7
-    01-05 09:00 event unsubscribed channel=7
     "#);
 }
 

@@ -265,8 +265,17 @@ fn late_events_bring_nobody_back() {
 
 #[test]
 fn a_customers_own_pause_holds_her_timers() {
+    let marketing = SHOP
+        .replace(
+            "policy: house",
+            "policy: house\npurposes: { marketing: { default: granted } }",
+        )
+        .replace(
+            "journey: cart",
+            "journey: cart\npolicy: { purpose: marketing }",
+        );
     let mut people = People::after(
-        SHOP,
+        &marketing,
         "a cart k=1; a after 30m; a consent purpose=all_journeys granted=false; a cart k=2; a after 9d",
     );
     people.script("a consent purpose=all_journeys granted=true; a after 29m");

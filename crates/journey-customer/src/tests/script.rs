@@ -9,6 +9,8 @@
 //! `retry JOURNEY [STEP]`, and the lines of `script/operations.rs`.
 //! A time of day moves the clock there; timers that fall due on the way
 //! fire 1 ms after their instant. After every command the laws are held against what was decided.
+//! Address lookups are answered at once. The journal leaves them and status changes out, and numbers
+//! effects by their line.
 //! Versions that the customer does not need are retired before every command.
 
 mod operations;
@@ -25,6 +27,7 @@ use journey_types::{
     Timestamp, Value, WorkspaceId,
 };
 
+use super::records::{Records, is_bookkeeping};
 use crate::delivery::DeliverySettings;
 use crate::fact::{Fact, FactBody};
 use crate::instance::InstanceFact;
@@ -84,6 +87,8 @@ pub(super) struct World {
     may_be_behind: bool,
     /// Up to which sweep the customer was visited.
     n_sweeps: u64,
+    records: Records,
+    pub(super) stored_format: StoredFormat,
 }
 
 impl World {
@@ -127,6 +132,8 @@ impl World {
             set_aside_has_room: true,
             may_be_behind: false,
             n_sweeps: 0,
+            records: Records::default(),
+            stored_format: StoredFormat::NEWEST,
         }
     }
 
@@ -502,8 +509,21 @@ impl World {
         while self.state.paused_turn.is_some() {
             self.decide(&Command::ContinueTurn).unwrap();
         }
+        self.answer_lookups();
         // Whoever was asked already notices nothing when they are asked again.
         self.may_be_behind = self.trouble == Trouble::RestartBeforeEveryCommand;
+    }
+
+    fn answer_lookups(&mut self) {
+        while self.state.incidents.parked.is_none() {
+            let mut records = std::mem::take(&mut self.records);
+            let answers = self.in_context(|context| records.answer(&self.state, context));
+            self.records = records;
+            let Some(answer) = answers.into_iter().next() else {
+                return;
+            };
+            self.decide(&answer.into()).unwrap();
+        }
     }
 
     /// Decides a command and takes its facts in, holding the laws against them.
@@ -512,7 +532,10 @@ impl World {
         let mut replayed = self.state.clone();
         for fact in &decision.events {
             apply(&mut replayed, fact);
-            self.lines.push(self.print(fact));
+            self.facts.push(fact.clone());
+            if !is_bookkeeping(&fact.body) {
+                self.lines.push(self.print(fact));
+            }
         }
         assert_eq!(
             replayed, decision.state,
@@ -522,7 +545,6 @@ impl World {
         if let Reply::Claimed { row } = &decision.reply {
             self.last_claim = Some((row.effect, row.attempt));
         }
-        self.facts.extend(decision.events);
         self.state = decision.state;
         self.assert_people_are_counted();
         self.assert_positions_are_counted();
@@ -553,6 +575,10 @@ impl World {
     }
 
     fn decision(&self, command: &Command) -> Result<Decision, Rejection> {
+        self.in_context(|context| decide(&self.state, command, context))
+    }
+
+    fn in_context<R>(&self, act: impl FnOnce(&DecideContext<'_>) -> R) -> R {
         let context = DecideContext {
             stamp: self.now.max(self.state.stamp),
             catalog: self.catalog.within(&self.state.key.workspace),
@@ -569,9 +595,9 @@ impl World {
             canary_places: &crate::CanaryPlaces::default(),
             dwell_norms: &crate::DwellNorms::default(),
             learned: &self.learned,
-            stored_format: StoredFormat::NEWEST,
+            stored_format: self.stored_format,
         };
-        decide(&self.state, command, &context)
+        act(&context)
     }
 
     fn note_reply(&mut self, reply: &Reply) {
@@ -582,6 +608,7 @@ impl World {
             | Reply::Decided(_)
             | Reply::Claimed { .. }
             | Reply::Recorded
+            | Reply::Answered(_)
             | Reply::Withdrawn { .. } => {}
             Reply::Held { until } => self.note(&format!("held until {until}")),
             Reply::Duplicate => self.note("duplicate"),
@@ -605,11 +632,22 @@ impl World {
     }
 
     fn print(&self, fact: &Fact) -> String {
-        format!(
-            "{} {}",
-            self.clock(fact.stamp),
-            printer::describe(&fact.body)
-        )
+        let text = printer::describe(&fact.body);
+        let mut words: Vec<String> = text.split(' ').map(str::to_owned).collect();
+        for idx in 1..words.len() {
+            let number = words[idx].trim_end_matches([',', ':']).to_owned();
+            if let ("effect" | "task" | "letter" | "command", Ok(n)) =
+                (&*words[idx - 1], number.parse())
+            {
+                let visible = self
+                    .facts
+                    .iter()
+                    .take(n)
+                    .filter(|it| !is_bookkeeping(&it.body));
+                words[idx] = words[idx].replacen(&number, &visible.count().to_string(), 1);
+            }
+        }
+        format!("{} {}", self.clock(fact.stamp), words.join(" "))
     }
 
     /// `01-05 09:00`, with seconds and milliseconds only where they say something.

@@ -20,6 +20,7 @@ impl Turn<'_> {
             self.admit_queued();
             self.follow_suspensions();
             self.speak_again();
+            self.resume_digests();
             self.run_ready();
             self.review_conditions();
             self.arbitrate();

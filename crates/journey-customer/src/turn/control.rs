@@ -14,7 +14,8 @@ use journey_types::{CustomerEvent, InstanceNumber, JourneyId, TimeSpan, Timestam
 
 use super::operations::may_follow;
 use super::{Position, Turn};
-use crate::effect::OutboxRow;
+use crate::contact::Digest;
+use crate::effect::{OutboxRow, Request};
 use crate::instance::{Ending, Instance, InstanceFact};
 use crate::limits::{HELD_BACK_LOOK_MIN, KEPT_EVENTS_MAX, KEPT_EVENTS_SIZE_BYTES_MAX};
 use crate::measure::Measure as _;
@@ -35,7 +36,12 @@ pub fn is_behind(state: &CustomerState, catalog: &Catalog, n_sweeps: u64) -> boo
     if !state.is_person() {
         return false;
     }
-    if may_follow(state, catalog, n_sweeps) {
+    let has_paused_digest = state
+        .contact
+        .digests
+        .values()
+        .any(|it| it.due_at == Digest::PAUSED);
+    if has_paused_digest || may_follow(state, catalog, n_sweeps) {
         return true;
     }
     let may_read_context = !catalog.context.declared.facts.is_empty();
@@ -61,6 +67,17 @@ pub fn is_behind(state: &CustomerState, catalog: &Catalog, n_sweeps: u64) -> boo
                 .get(journey)
                 .is_some_and(|it| it.refusal().is_none())
         })
+}
+
+/// Whether a customer may have addresses, suppressions or open messages from before stored format 4.
+#[must_use]
+pub fn needs_backfill(state: &CustomerState) -> bool {
+    let has_addresses = !state.profile.traits.is_empty() && state.addresses.book.current.is_empty();
+    state.is_person()
+        && (has_addresses
+            || !state.contact.suppressed.is_empty()
+            || state.contact.has_paused()
+            || state.unsent_rows().next().is_some())
 }
 
 /// Whether those inside were ended since it entered.
@@ -105,14 +122,19 @@ impl<'a> Turn<'a> {
             || self.starts_at(instance).is_some()
     }
 
-    /// Whether a pause keeps this effect from being handed over.
+    /// Whether a pause keeps the row from being dispatched. A digest is never held as a whole: the
+    /// gate takes its paused items out.
     pub(crate) fn holds_back(&self, row: &OutboxRow) -> bool {
-        self.context.catalog.is_paused(&row.journey)
-            || self
-                .state
-                .steering
-                .pauses
-                .contains_key(&row.position.instance)
+        let purpose = row.message().map(|_| row.purpose.as_str());
+        !row.is_digest() && self.pauses(&row.request(), purpose)
+    }
+
+    /// Whether a request's journey or instance is paused. A message, which has a purpose, is also
+    /// held by the customer's own pause.
+    pub(crate) fn pauses(&self, request: &Request<'_>, purpose: Option<&str>) -> bool {
+        self.context.catalog.is_paused(request.journey)
+            || self.state.steering.pauses.contains_key(&request.instance)
+            || purpose.is_some_and(|it| self.state.contact.has_paused_purpose(it))
     }
 
     /// Lets every instance follow what was said of its journey since this customer's last turn.

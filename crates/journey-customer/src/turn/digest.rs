@@ -4,18 +4,27 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_model::{Content, StepKind};
-use journey_types::{CapId, Channel, Timestamp, Value};
+use journey_model::{Content, DIGEST_BODY_HTML, MessageStep, StepKind};
+use journey_types::{CapId, Channel, MessageStatus, Timestamp, Value};
 
 use super::{EvaluationSubject, Turn};
-use crate::arbiter::{self, Gathered, Intent, IntentOrigin, Reason};
-use crate::contact::{ContactFact, GatheredMessage};
+use crate::arbiter::{self, Clearance, Dispatch, Gathered, Intent, IntentOrigin, Reason};
+use crate::contact::{ContactFact, Digest, GatheredMessage};
 use crate::effect::FallbackScope;
 use crate::instance::Departure;
+use crate::limits::HELD_BACK_LOOK_MIN;
+use crate::step::message;
 
 /// What a digest can say of each message, beside the id of its journey. What a message does not
 /// have is null, so that a template may name it.
-const TEXTS: [&str; 5] = ["subject", "title", "body", "link", "image"];
+const TEXTS: [&str; 6] = [
+    "subject",
+    "title",
+    "body",
+    "link",
+    "image",
+    DIGEST_BODY_HTML,
+];
 
 impl<'a> Turn<'a> {
     /// Keeps what an intent is for until its cap frees, and lets the instance go on.
@@ -49,43 +58,152 @@ impl<'a> Turn<'a> {
         }
     }
 
-    /// Asks the arbiter for the digests that are due at that instant.
+    /// Sends the digests that are due at that instant.
     pub(crate) fn send_digests(&mut self, due_at: Timestamp) {
-        let digests = self.state.contact.digests.iter();
-        let due = digests.filter(|(_, digest)| digest.due_at == due_at);
+        self.send_digests_where(|_, digest| digest.due_at == due_at);
+    }
+
+    /// Wakes the paused digests that have an item which is not paused any more.
+    pub(crate) fn resume_digests(&mut self) {
+        self.send_digests_where(|turn, digest| {
+            digest.due_at == Digest::PAUSED
+                && !digest.messages.iter().all(|it| turn.pauses_item(it))
+        });
+    }
+
+    fn send_digests_where(&mut self, is_due: impl Fn(&Self, &Digest) -> bool) {
+        let due = self
+            .state
+            .contact
+            .digests
+            .iter()
+            .filter(|(_, it)| is_due(self, it));
         let due: Vec<_> = due
-            .map(|(cap, digest)| (cap.clone(), digest.messages.clone()))
+            .map(|(cap, it)| (cap.clone(), it.messages.clone()))
             .collect();
         for (cap, messages) in due {
             self.record(ContactFact::DigestDue { cap: cap.clone() });
-            let intents = messages.iter();
-            let intents: Vec<_> = intents.filter_map(|it| self.intent_of(&cap, it)).collect();
-            let mut wanted = Vec::new();
-            for intent in intents {
-                match arbiter::objection_to(self, &intent) {
-                    None => wanted.push(intent),
-                    Some(reason) => self.refuse(&intent, &reason.code()),
+            self.send_digest(&cap, &messages, &[]);
+        }
+    }
+
+    /// Asks the arbiter for one message with the items that pass the gate. The other items are
+    /// refused, gathered again, or sent as themselves on another channel.
+    pub(crate) fn send_digest(
+        &mut self,
+        cap: &CapId,
+        items: &[Arc<GatheredMessage>],
+        failed_channels: &[Channel],
+    ) {
+        let mut wanted = Vec::new();
+        for item in items {
+            let Some(mut intent) = self.intent_of(cap, item) else {
+                continue;
+            };
+            intent.failed_channels = failed_channels.to_vec();
+            match arbiter::permitted_channels(self, &intent) {
+                Err(reason) => self.refuse(&intent, MessageStatus::Suppressed, &reason.code()),
+                Ok(_) if self.pauses_item(item) => {
+                    let due_at = match self.stores_messaging() {
+                        true => Digest::PAUSED,
+                        false => self.stamp.plus(HELD_BACK_LOOK_MIN),
+                    };
+                    self.gather(&intent, (cap, due_at), &Reason::Paused);
+                }
+                Ok(_) => wanted.push(intent),
+            }
+        }
+        let policy = self.context.catalog.policies.caps.get(cap);
+        let Some(message) = policy
+            .and_then(|cap| cap.digest.as_ref())
+            .filter(|_| wanted.len() > 1)
+        else {
+            return wanted.into_iter().for_each(|intent| self.intend(intent));
+        };
+        let cleared = self.clear_items(cap, message, wanted);
+        let Some(first) = cleared.first().cloned() else {
+            return;
+        };
+        if cleared.len() == 1 {
+            return self.intend(first);
+        }
+        let messages = cleared.into_iter().flat_map(|it| it.gathered);
+        let gathered = Some(Gathered {
+            cap: cap.clone(),
+            messages: messages.flat_map(|it| it.messages).collect(),
+        });
+        self.intend(Intent {
+            message,
+            gathered,
+            ..first
+        });
+    }
+
+    /// Returns the items that pass the gate on the digest's channel, and disposes of the others.
+    fn clear_items(
+        &mut self,
+        cap: &CapId,
+        message: &'a MessageStep,
+        items: Vec<Intent<'a>>,
+    ) -> Vec<Intent<'a>> {
+        let digest = items.first().map(|first| Intent {
+            message,
+            ..first.clone()
+        });
+        let channel = digest.and_then(|digest| arbiter::digest_channel(self, &digest, &items));
+        let (mut cleared, mut held) = (Vec::new(), Vec::new());
+        for item in items {
+            let clearance = channel.as_ref().map_or(Clearance::TryOther, |channel| {
+                let dispatch = Dispatch {
+                    request: item.request(),
+                    purpose: &item.plan.policy.purpose,
+                    channel,
+                    effect: None,
+                };
+                arbiter::gate(self, &dispatch)
+            });
+            match clearance {
+                Clearance::Go => cleared.push(item),
+                Clearance::Hold(until, reason) => held.push((until, reason, item)),
+                Clearance::Paused | Clearance::Suppress(_) | Clearance::TryOther => {
+                    self.intend(item)
                 }
             }
-            let policies = &self.context.catalog.policies;
-            let digest = policies.caps.get(&cap).and_then(|cap| cap.digest.as_ref());
-            match (digest, wanted.as_slice()) {
-                (Some(message), [first, _, ..]) => {
-                    let messages = wanted.iter().filter_map(|intent| intent.gathered.as_ref());
-                    let messages = messages.flat_map(|it| it.messages.iter().cloned());
-                    let gathered = Gathered {
-                        cap,
-                        messages: messages.collect(),
-                    };
-                    let digest = Intent {
-                        message,
-                        gathered: Some(gathered),
-                        ..first.clone()
-                    };
-                    self.intend(digest);
+        }
+        if let Some(earliest) = held.iter().map(|(until, ..)| *until).min() {
+            for (_, reason, item) in held {
+                self.gather(&item, (cap, earliest), &reason);
+            }
+        }
+        cleared
+    }
+
+    fn pauses_item(&self, item: &GatheredMessage) -> bool {
+        let request = item.request();
+        self.pauses(&request, Some(self.purpose_of(&request)))
+    }
+
+    /// Takes rendered digests apart before a split, because their items may belong to both halves.
+    /// A digest that a worker or the dead letters hold gets no further attempt.
+    pub(super) fn dissolve_digests(&mut self) {
+        let rows = self
+            .state
+            .unsent_rows()
+            .filter(|row| row.is_digest() && row.withdrawn.is_none());
+        for row in rows.cloned().collect::<Vec<_>>() {
+            let stays =
+                row.is_with_worker(self.stamp) || !self.state.outbox.contains_key(&row.effect);
+            message::withdraw(self, &row, Reason::DigestChanged.code(), stays);
+            let digest = row.message().and_then(|it| it.digest.as_ref());
+            for (cap, item) in digest
+                .iter()
+                .flat_map(|it| it.messages.iter().map(|item| (&it.cap, item)))
+            {
+                if stays {
+                    message::withdraw_items(self, item.instance.number, |_| true, "of a split");
+                } else if let Some(intent) = self.intent_of(cap, item) {
+                    self.gather(&intent, (cap, self.stamp), &Reason::DigestChanged);
                 }
-                // One alone, or a policy that knows no digest any more.
-                (_, _) => wanted.into_iter().for_each(|intent| self.intend(intent)),
             }
         }
     }
@@ -118,7 +236,7 @@ impl<'a> Turn<'a> {
     /// What the content of a digest sees as `messages`: each as it would have read on that channel,
     /// or on its own first one.
     pub(super) fn gathered_texts(&self, intent: &Intent<'a>, channel: &Channel) -> Vec<Value> {
-        let gathered = intent.gathered.as_ref().filter(|it| it.messages.len() > 1);
+        let gathered = intent.digest();
         let messages = gathered.into_iter().flat_map(|it| &it.messages);
         let texts = messages.filter_map(|message| {
             let instance = &message.instance;
@@ -135,7 +253,8 @@ impl<'a> Turn<'a> {
             let subject = EvaluationSubject::of_fallback(scope, &step.id, plan);
             let mut channels = [channel].into_iter().chain(&asked.channels);
             let channel = channels.find(|it| content.variants.contains_key(*it))?;
-            let (rendered, _) = self.read(subject, |scope| content.render(channel, scope));
+            let (rendered, _) =
+                self.read(subject, |scope| content.render_digest_item(channel, scope));
             let rendered = rendered.ok()?;
             let texts = TEXTS.into_iter().map(|name| {
                 let text = rendered.get(name);

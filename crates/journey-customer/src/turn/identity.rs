@@ -40,7 +40,7 @@ impl Turn<'_> {
         (sender, known.map(|(number, _)| *number).unwrap_or_default())
     }
 
-    fn send(&mut self, to: &CustomerId, body: ParcelBody) {
+    pub(crate) fn send(&mut self, to: &CustomerId, body: ParcelBody) {
         self.be_born();
         self.record(IdentityFact::Sent(Arc::new(Parcel {
             from: self.state.key.customer.clone(),

@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use journey_model::{Content, LocaleFit, MessageAwait};
 use journey_types::limits::EMIT_DEPTH_MAX;
-use journey_types::{Channel, ContentVersion, Timestamp, Value};
+use journey_types::{Channel, ContentVersion, MessageStatus, Timestamp, Value};
 
 use super::{EvaluationSubject, Position, Turn};
-use crate::arbiter::{self, Intent, IntentOrigin, Reason, Ruling, address_on};
-use crate::effect::{EffectFact, FallbackScope, MessageGranted};
+use crate::arbiter::{self, Intent, IntentOrigin, Reason, Ruling, address_traits};
+use crate::contact::DigestItems;
+use crate::effect::{EffectFact, FallbackScope, MessageGranted, Recipient};
 use crate::instance::{ArmedTimer, Departure, TimerKind};
 use crate::limits::RENDERED_SIZE_BYTES_MAX;
 use crate::measure::Measure as _;
@@ -19,6 +20,11 @@ impl<'a> Turn<'a> {
     /// Hands an intent to the next round of the arbiter.
     pub(crate) fn intend(&mut self, intent: Intent<'a>) {
         self.intents.push(intent);
+    }
+
+    /// Whether an intent waits for the arbiter.
+    pub(crate) const fn has_intents(&self) -> bool {
+        !self.intents.is_empty()
     }
 
     /// How many raised events led to what is being done.
@@ -69,7 +75,8 @@ impl<'a> Turn<'a> {
             Ruling::Grant {
                 channel,
                 why,
-                remaining_channels,
+                n_fallbacks,
+                held,
             } => match self.write(intent, &channel) {
                 Ok((variant, message)) => {
                     let why = match variant.why {
@@ -82,13 +89,16 @@ impl<'a> Turn<'a> {
                         version: variant.version,
                         locale: variant.locale,
                         message,
-                        has_fallback: !remaining_channels.is_empty(),
+                        has_fallback: n_fallbacks > 0,
                     };
                     self.grant(intent, granted);
+                    if let Some((until, reason)) = held {
+                        self.note_deferred(intent, until, &reason);
+                    }
                 }
                 Err(reason) => {
                     let reason = format!("render_failed: {reason}");
-                    self.refuse(intent, &reason);
+                    self.refuse(intent, MessageStatus::Failed, &reason);
                     message::fail_to_render(self, intent, reason);
                 }
             },
@@ -96,7 +106,7 @@ impl<'a> Turn<'a> {
             Ruling::Gather { cap, until, reason } => self.gather(intent, (&cap, until), &reason),
             Ruling::Refuse(reason) => {
                 let reason = reason.code();
-                self.refuse(intent, &reason);
+                self.refuse(intent, MessageStatus::Suppressed, &reason);
                 message::be_refused(self, intent, &reason);
             }
         }
@@ -107,13 +117,7 @@ impl<'a> Turn<'a> {
         let Some(position) = self.position(intent.instance.number) else {
             return;
         };
-        self.record(EffectFact::MessageDeferred {
-            instance: intent.instance.clone(),
-            step: intent.step.id.clone(),
-            content: intent.message.content.clone(),
-            until,
-            reason: reason.code(),
-        });
+        self.note_deferred(intent, until, reason);
         let timer = ArmedTimer {
             due_at: until,
             kind: TimerKind::Deferral,
@@ -121,22 +125,38 @@ impl<'a> Turn<'a> {
         self.wait_on(position, vec![timer], None);
     }
 
-    pub(super) fn refuse(&mut self, intent: &Intent<'a>, reason: &str) {
-        self.record(EffectFact::MessageRefused {
+    fn note_deferred(&mut self, intent: &Intent<'a>, until: Timestamp, reason: &Reason) {
+        self.record(EffectFact::MessageDeferred {
             instance: intent.instance.clone(),
+            step: intent.step.id.clone(),
             content: intent.message.content.clone(),
-            reason: reason.to_owned(),
+            until,
+            reason: reason.code(),
         });
     }
 
+    /// Records why a message is not granted; for a digest, once for each item.
+    pub(super) fn refuse(&mut self, intent: &Intent<'a>, status: MessageStatus, reason: &str) {
+        let instances = match intent.digest() {
+            Some(digest) => digest
+                .messages
+                .iter()
+                .map(|it| it.instance.clone())
+                .collect(),
+            None => vec![intent.instance.clone()],
+        };
+        let content = &intent.message.content;
+        for instance in instances {
+            let effect = self.record(EffectFact::MessageRefused {
+                instance: instance.clone(),
+                content: content.clone(),
+                reason: reason.to_owned(),
+            });
+            self.track_refusal(effect.into(), (&instance, content), status, reason);
+        }
+    }
+
     fn grant(&mut self, intent: &Intent<'a>, granted: Granted) {
-        // What a digest says stands together on one channel.
-        let is_digest = intent
-            .gathered
-            .as_ref()
-            .is_some_and(|it| it.messages.len() > 1);
-        let has_fallback = granted.has_fallback && !is_digest;
-        let fallback = has_fallback.then(|| Arc::clone(&intent.scope));
         let position = match intent.origin {
             IntentOrigin::Step { .. } => self.position(intent.instance.number),
             IntentOrigin::Fallback { of } => message::awaiting(self, of),
@@ -149,8 +169,11 @@ impl<'a> Turn<'a> {
             self.park(&position.instance, reason);
             return;
         }
-        let address = address_on(self, &granted.channel);
         self.note_granted(intent, &granted.channel);
+        let recipient = message::recipient(self, &granted.channel);
+        if let Some(id) = recipient.address_id {
+            self.refresh_untracked(id);
+        }
         let size_before = self.budget.size_bytes();
         // A step that goes on with the grant has no time by which the message must be out.
         let send_by = match intent.message.awaits {
@@ -159,27 +182,13 @@ impl<'a> Turn<'a> {
                 position.as_ref().and_then(Position::times_out_at)
             }
         };
-        let effect = self.record(EffectFact::MessageGranted(Box::new(MessageGranted {
-            position: number.into(),
-            journey: intent.instance.journey.clone(),
-            version: intent.instance.version,
-            step: intent.step.id.clone(),
-            channel: granted.channel,
-            content: intent.message.content.clone(),
-            content_version: granted.version,
-            locale: granted.locale,
-            rendered: granted.message.rendered,
-            traits: granted.message.traits,
-            address,
-            why: granted.why,
-            purpose: intent.plan.policy.purpose.clone(),
+        let fact = MessageGranted {
             send_by,
-            failed_channels: intent.failed_channels.clone(),
-            fallback,
-            depth: intent.depth,
-            // A digest speaks for others too.
-            launch: intent.scope.entry.launch().filter(|_| !is_digest),
-        })));
+            ..self.granted_fact(intent, granted, recipient)
+        };
+        let effect = self.record(EffectFact::MessageGranted(Box::new(fact)));
+        let row = Arc::clone(&self.state.outbox[&effect.into()]);
+        self.track(&row, MessageStatus::Queued, "");
         self.charge(number, size_before);
         let Some(position) = position else {
             return;
@@ -189,6 +198,48 @@ impl<'a> Turn<'a> {
             MessageAwait::Sent | MessageAwait::Delivered => {
                 self.wait_on(position, Vec::new(), Some(effect.into()));
             }
+        }
+    }
+
+    fn granted_fact(
+        &self,
+        intent: &Intent<'a>,
+        granted: Granted,
+        recipient: Recipient,
+    ) -> MessageGranted {
+        let is_digest = intent.digest().is_some();
+        let digest = intent.digest().filter(|_| self.stores_messaging());
+        // A digest falls back with the scopes of its items.
+        let has_fallback = granted.has_fallback && !is_digest;
+        let may_exit = !intent.plan.exits.is_empty() || intent.plan.goals.iter().any(|it| it.exit);
+        let needs_scope = may_exit && !has_fallback && !is_digest && self.stores_messaging();
+        MessageGranted {
+            position: self.root_of(intent.instance.number).into(),
+            journey: intent.instance.journey.clone(),
+            version: intent.instance.version,
+            step: intent.step.id.clone(),
+            channel: granted.channel,
+            content: intent.message.content.clone(),
+            content_version: granted.version,
+            locale: granted.locale,
+            rendered: granted.message.rendered,
+            traits: granted.message.traits,
+            address: recipient.address,
+            why: granted.why,
+            purpose: intent.plan.policy.purpose.clone(),
+            send_by: None,
+            failed_channels: intent.failed_channels.clone(),
+            fallback: has_fallback.then(|| Arc::clone(&intent.scope)),
+            depth: intent.depth,
+            // A digest speaks for others too.
+            launch: intent.scope.entry.launch().filter(|_| !is_digest),
+            address_id: recipient.address_id,
+            scope: needs_scope.then(|| Arc::clone(&intent.scope)),
+            digest: digest.map(|it| DigestItems {
+                cap: it.cap.clone(),
+                messages: it.messages.clone(),
+                is_stale: false,
+            }),
         }
     }
 
@@ -260,34 +311,11 @@ impl<'a> Turn<'a> {
     /// there, and what the content lists.
     fn traits_beside(&self, content: &Content) -> BTreeMap<String, Value> {
         let traits = &self.state.profile.traits;
-        let addresses = ADDRESS_TRAITS.into_iter().filter_map(|name| {
-            let address = traits.get(name)?;
-            let is_address = match address {
-                Value::Text(text) => !text.trim().is_empty(),
-                // A phone number may have come as a number.
-                Value::Int(_) => true,
-                Value::Null
-                | Value::Bool(_)
-                | Value::Double(_)
-                | Value::Time(_)
-                | Value::List(_)
-                | Value::Map(_) => false,
-            };
-            let address = if let Value::Int(number) = address {
-                Value::Text(number.to_string())
-            } else {
-                address.clone()
-            };
-            is_address.then(|| (name.to_owned(), address))
-        });
         let listed = content.traits.iter();
         let listed = listed.filter_map(|name| Some((name.clone(), traits.get(name)?.clone())));
-        listed.chain(addresses).collect()
+        listed.chain(address_traits(self)).collect()
     }
 }
-
-/// Traits that say where a message goes.
-const ADDRESS_TRAITS: [&str; 2] = ["email", "phone"];
 
 /// A message with what travels beside it.
 struct WrittenMessage {

@@ -25,6 +25,7 @@ use crate::step::{message, wait_until};
 impl<'a> Turn<'a> {
     /// Every instance hears the event, in order of number, then the goals of ended ones.
     pub(super) fn listen(&mut self, event: &Arc<CustomerEvent>) {
+        self.exit_completed(event, |_| true);
         for number in self.running() {
             self.match_event(number, event);
         }
@@ -344,7 +345,7 @@ impl<'a> Turn<'a> {
             )
     }
 
-    fn matches_as(
+    pub(super) fn matches_as(
         &self,
         (matching, place): (&EventMatch, ConditionPlace<'_>),
         (key, subject): (Option<&str>, EvaluationSubject<'_>),

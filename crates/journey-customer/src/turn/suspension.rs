@@ -3,8 +3,9 @@
 //! timers, so both may come and go in any order.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use journey_model::Restraint;
+use journey_model::{Plan, Restraint, StepKind};
 use journey_types::{InstanceNumber, JourneyId, TimeSpan, Timestamp};
 
 use super::Turn;
@@ -13,17 +14,27 @@ use crate::{CareFact, InstancePause, SteeringFact};
 impl Turn<'_> {
     /// Whether anything of this customer may have to be suspended.
     fn may_suspend(&self) -> bool {
-        self.is_paused_by_customer() || !self.state.care.struggles.are_calm()
+        self.state.contact.has_paused() || !self.state.care.struggles.are_calm()
     }
 
-    fn is_paused_by_customer(&self) -> bool {
-        self.state.contact.has_paused() && self.knows_identities()
+    /// The customer's pause suspends a journey that only sends non-service messages, so that a
+    /// series does not pile up. A journey with calls or tasks runs on, and the gate holds its
+    /// messages.
+    fn is_paused_by_customer(&self, journey: &JourneyId) -> bool {
+        let only_sends = |plan: &Arc<Plan>| {
+            let mut kinds = plan.steps.iter().map(|step| &step.kind);
+            self.state.contact.has_paused_purpose(&plan.policy.purpose)
+                && kinds.clone().any(|it| matches!(it, StepKind::Message(_)))
+                && !kinds.any(|it| matches!(it, StepKind::Call(_) | StepKind::Task(_)))
+        };
+        let published = self.context.catalog.journeys.get(journey);
+        self.knows_identities() && published.is_some_and(|it| it.versions.values().all(only_sends))
     }
 
     fn suspends(&self, journey: &JourneyId) -> bool {
         let struggles = &self.state.care.struggles;
         let restraint = || struggles.restraint_of(journey, self.context.catalog, self.stamp);
-        self.is_paused_by_customer()
+        self.is_paused_by_customer(journey)
             || (!struggles.are_calm() && matches!(restraint(), Some((Restraint::Suspend, ..))))
     }
 
@@ -103,7 +114,7 @@ impl Turn<'_> {
             pause: Some(pause),
             held_for: TimeSpan::ZERO,
         });
-        if !self.is_paused_by_customer() {
+        if !self.is_paused_by_customer(journey) {
             // The silence has to be explained when the struggle is long over, too.
             let struggles = &self.state.care.struggles;
             self.record(CareFact::StruggleTold {

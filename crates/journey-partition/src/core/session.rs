@@ -287,6 +287,7 @@ impl PartitionCore {
             revision,
             digest,
             n_sweeps: reached.n_sweeps,
+            has_backfilled: reached.has_backfilled,
             stored_format: self.stored_format.max(catalog.stored_format),
             retired: self.reader.retired_versions(&catalog),
             waves: self.waves_adopted(&catalog, (reached.waves, stamp)),

@@ -13,7 +13,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use journey_customer::{Command, Wave, is_behind};
+use journey_customer::{Command, Wave, is_behind, needs_backfill};
 use journey_model::{Catalog, DocumentKind};
 use journey_types::{CustomerKey, JourneyId, TimeSpan, Timestamp};
 
@@ -30,6 +30,8 @@ pub(crate) struct Sweep {
     done: u64,
     /// Up to which the adopted catalog wants it.
     wanted: u64,
+    /// Whether the journal asks for the backfill of stored format 4.
+    needs_backfill: bool,
     /// The next instant of each schedule for which customers are to be visited.
     next_waves: BTreeMap<JourneyId, Timestamp>,
     pass: Option<Pass>,
@@ -40,6 +42,8 @@ pub(crate) struct Sweep {
 struct Pass {
     /// Up to which of the catalog's sweeps it brings the partition.
     to: u64,
+    /// Whether it carries out the backfill.
+    backfills: bool,
     /// When it began.
     began_at: Timestamp,
     /// The schedules for which it asks.
@@ -66,6 +70,8 @@ struct Pass {
 pub(crate) struct Reached {
     /// Up to which of the catalog's sweeps they were visited.
     pub(crate) n_sweeps: u64,
+    /// Whether the backfill has visited them.
+    pub(crate) has_backfilled: bool,
     /// Up to which instant they were asked, by journey.
     pub(crate) waves: BTreeMap<JourneyId, Timestamp>,
 }
@@ -84,7 +90,10 @@ impl Sweep {
             Some((journey.clone(), next))
         });
         self.next_waves = next.collect();
-        let goes_on = self.pass.as_ref().is_some_and(|pass| pass.to > done);
+        let goes_on = self
+            .pass
+            .as_ref()
+            .is_some_and(|pass| pass.to > done || (pass.backfills && self.needs_backfill));
         if !goes_on {
             self.pass = None;
         }
@@ -104,9 +113,10 @@ impl Sweep {
                 due_at: *due_at,
             })
             .collect();
-        if self.pass.is_none() && (self.is_wanted() || !waves.is_empty()) {
+        if self.pass.is_none() && (self.is_wanted() || self.needs_backfill || !waves.is_empty()) {
             self.pass = Some(Pass {
                 to: self.wanted,
+                backfills: self.needs_backfill,
                 began_at: now,
                 waves,
                 ..Pass::default()
@@ -151,6 +161,7 @@ impl Sweep {
             let waves = waves.map(|wave| (wave.journey.clone(), pass.began_at));
             Reached {
                 n_sweeps: pass.to,
+                has_backfilled: pass.backfills,
                 waves: waves.collect(),
             }
         })
@@ -186,9 +197,10 @@ impl PartitionCore {
 
     /// Takes up what the journal and the adopted catalog ask for.
     pub(crate) fn look_for_sweeps(&mut self) {
-        let n_sweeps = self.reader.control().n_sweeps;
+        let control = self.reader.control();
         let waves = self.reader.waves();
-        self.sweep.look((n_sweeps, &waves), &self.catalog);
+        self.sweep.needs_backfill = control.needs_backfill;
+        self.sweep.look((control.n_sweeps, &waves), &self.catalog);
     }
 
     /// How far the schedules have come with the adoption of a catalog: new ones begin now.
@@ -292,7 +304,8 @@ impl PartitionCore {
             let workspace = Some(&customer.workspace);
             catalog.owners.serves(DocumentKind::Journey, id, workspace)
         });
-        if !is_scheduled && !self.sweep.is_wanted() {
+        let backfills = self.sweep.needs_backfill;
+        if customer.is_address_record() || !(is_scheduled || backfills || self.sweep.is_wanted()) {
             return Ok(false);
         }
         let active = self.customers.find(customer);
@@ -314,7 +327,11 @@ impl PartitionCore {
                 loaded.state
             }
         };
-        let is_meant = |state: &Arc<_>| is_scheduled || is_behind(state, catalog, self.sweep.done);
+        let is_meant = |state: &Arc<_>| {
+            is_scheduled
+                || (self.sweep.is_wanted() && is_behind(state, catalog, self.sweep.done))
+                || (backfills && needs_backfill(state))
+        };
         if !state.as_ref().is_some_and(is_meant) {
             return Ok(false);
         }

@@ -277,6 +277,7 @@ impl PartitionCore {
             | Reply::Withdrawn { .. }
             | Reply::Held { .. }
             | Reply::Recorded
+            | Reply::Answered(_)
             | Reply::Settled
             | Reply::Replayed { .. }
             | Reply::Retried { .. }

@@ -149,7 +149,7 @@ impl Replica {
                     self.control.catalog_revision = adopted.revision;
                     self.control.catalog_digest = adopted.digest;
                     self.control.n_sweeps = self.control.n_sweeps.max(adopted.n_sweeps);
-                    self.control.stored_format = adopted.stored_format;
+                    self.control.adopt_format(adopted);
                     self.control.note_waves(&adopted.waves);
                     self.counts.retire(lsn, &adopted.retired);
                 }
@@ -286,7 +286,7 @@ impl Replica {
     /// control is as of the floor, and counts have marks of their own.
     fn note(&mut self, lsn: Lsn, customer: &CustomerKey, event: &Fact) {
         self.control.stamp = self.control.stamp.max(event.stamp);
-        if matches!(event.body, FactBody::Born { .. }) {
+        if matches!(event.body, FactBody::Born { .. }) && !customer.is_address_record() {
             self.control.n_customers += 1;
             self.note_birth(customer);
         }

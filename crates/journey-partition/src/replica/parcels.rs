@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_codec::decode_id_segment;
 use journey_customer::{Parcel, ParcelBody};
-use journey_types::{CustomerId, CustomerKey};
+use journey_types::CustomerKey;
 
 use super::Replica;
 use super::place::Place;
@@ -19,13 +19,13 @@ impl Replica {
     pub fn parcels(
         &mut self,
         sender: &CustomerKey,
-    ) -> Result<BTreeMap<CustomerId, Vec<Parcel>>, PartitionError> {
-        let mut by_receiver: BTreeMap<CustomerId, Vec<Parcel>> = BTreeMap::new();
+    ) -> Result<BTreeMap<CustomerKey, Vec<Parcel>>, PartitionError> {
+        let mut by_receiver: BTreeMap<CustomerKey, Vec<Parcel>> = BTreeMap::new();
         let Some(state) = self.customer(sender)? else {
             return Ok(by_receiver);
         };
         for parcel in &state.identity.outgoing {
-            let queue = by_receiver.entry(parcel.to.clone()).or_default();
+            let queue = by_receiver.entry(parcel.receiver(sender)).or_default();
             if queue.len() == PARCELS_AT_ONCE {
                 continue;
             }

@@ -93,7 +93,7 @@ impl Replica {
             let (Some(state), Some(found)) = (state, self.usage.found.as_mut()) else {
                 continue;
             };
-            if is_in_state(&state) {
+            if is_in_state(&state) && !state.key.is_address_record() {
                 let workspace = place.customer.workspace.clone();
                 let usage = found.entry(workspace).or_default();
                 usage.n_customers += 1;

@@ -4,6 +4,7 @@
     reason = "one journey makes few kinds of facts"
 )]
 
+mod addresses;
 mod identities;
 mod publishes;
 mod usage;

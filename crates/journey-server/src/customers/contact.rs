@@ -8,7 +8,7 @@ use journey_types::Timestamp;
 use crate::convert::timestamp_to_wire;
 
 pub(super) fn consents_to_wire(contact: &Contact) -> Vec<wire::Consent> {
-    let consents = contact.consents.iter();
+    let consents = contact.effective_answers();
     let consents = consents.map(|(scope, answer)| wire::Consent {
         purpose: scope.purpose.clone().unwrap_or_default(),
         channel: scope
@@ -21,12 +21,12 @@ pub(super) fn consents_to_wire(contact: &Contact) -> Vec<wire::Consent> {
     consents.collect()
 }
 
-pub(super) fn suppressed_to_wire(contact: &Contact) -> Vec<wire::Suppression> {
-    let suppressed = contact.suppressed.iter();
+pub(super) fn suppressed_to_wire(state: &CustomerState) -> Vec<wire::Suppression> {
+    let suppressed = state.suppressions().into_iter();
     let suppressed = suppressed.map(|(channel, it)| wire::Suppression {
-        channel: channel.to_string(),
-        address: it.address.clone().unwrap_or_default(),
-        cause: it.cause.clone(),
+        channel: channel.map(|it| it.to_string()).unwrap_or_default(),
+        address: it.address.unwrap_or_default(),
+        cause: it.cause,
         since: Some(timestamp_to_wire(it.since)),
     });
     suppressed.collect()

@@ -76,12 +76,18 @@ async fn carry(node: &Node, sender: &CustomerKey) -> Result<(), Status> {
     let queues = handle.parcels(sender).map_err(internal)?;
     let mark = handle.backup_mark();
     let deliveries = queues.into_iter().map(|(receiver, parcels)| async move {
-        let (n_arrived, mark) = node
-            .deliver(&sender.beside(&receiver), &parcels, mark)
-            .await?;
-        let numbers = parcels.iter().take(n_arrived).map(|it| it.number).collect();
-        let receipt = Parcel::request(&sender.customer, ParcelBody::Delivered { numbers });
-        node.deliver(sender, &[receipt], mark).await.map(drop)
+        let arrival = node.deliver(&receiver, &parcels, mark).await?;
+        let receipt = arrival.answer.unwrap_or_else(|| {
+            let numbers = parcels
+                .iter()
+                .take(arrival.n_parcels)
+                .map(|it| it.number)
+                .collect();
+            Parcel::request(&sender.customer, ParcelBody::Delivered { numbers })
+        });
+        node.deliver(sender, &[receipt], arrival.mark)
+            .await
+            .map(drop)
     });
     let ended: Vec<_> = stream::iter(deliveries)
         .buffer_unordered(RECEIVERS_AT_ONCE)

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use data_encoding::HEXLOWER;
-use journey_customer::{Aggregate, CustomerState, Happening};
+use journey_customer::{Address, Aggregate, CustomerState, Happening};
 use journey_model::Catalog;
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
@@ -230,11 +230,19 @@ fn of_state(state: &CustomerState, catalog: &Catalog) -> Vec<(&'static str, Valu
             ("channel", optional(scope.channel.as_ref())),
             ("granted", Value::Bool(answer.is_granted)),
             ("answered_at", text(answer.answered_at)),
+            ("implicit", Value::Bool(scope.is_implicit)),
         ])
     });
-    let suppressed = contact.suppressed.iter().map(|(channel, it)| {
+    let suppressed = state.suppressions().into_iter().map(|(channel, it)| {
+        // Every release imports a suppression only with a channel.
+        let address = it.address.as_deref().and_then(Address::new);
+        let usual = if address.is_some_and(|it| it.is_phone()) {
+            "sms"
+        } else {
+            "email"
+        };
         object([
-            ("channel", text(channel)),
+            ("channel", channel.map_or_else(|| text(usual), text)),
             ("address", optional(it.address.as_ref())),
             ("cause", text(&it.cause)),
             ("since", text(it.since)),

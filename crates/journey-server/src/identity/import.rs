@@ -122,6 +122,7 @@ fn read(export: &Value, now: Timestamp) -> Result<(String, Share), String> {
         let scope = ConsentScope {
             purpose: parsed(it, "purpose").ok(),
             channel: parsed(it, "channel").ok(),
+            is_implicit: parsed(it, "implicit").unwrap_or(false),
         };
         contact.consents.insert(
             scope,

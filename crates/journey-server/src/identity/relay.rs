@@ -7,7 +7,7 @@ use journey_codec::{
     decode_parcel, decode_state, decode_timeline_segment, encode_parcel, encode_state,
     encode_timeline_segment,
 };
-use journey_customer::{CustomerState, Parcel, ParcelBody};
+use journey_customer::{CustomerState, Parcel, ParcelBody, Reply};
 use journey_partition::{Answer, PartitionHandle, Remembered};
 use journey_proto::v1 as wire;
 use journey_proto::v1::identity_service_client::IdentityServiceClient;
@@ -27,6 +27,16 @@ use crate::limits::{
 use crate::node::Node;
 use crate::refusals::rejection_code;
 use crate::router::{Hop, Target, hop_request};
+
+/// The result of a delivery.
+pub(super) struct Arrival {
+    /// How many of the parcels have arrived; at least one.
+    pub(super) n_parcels: usize,
+    /// The backup mark that the receiver has passed.
+    pub(super) mark: BackupMark,
+    /// The reply of an address record, which replaces the receipt.
+    pub(super) answer: Option<Parcel>,
+}
 
 pub(super) fn service(channel: CallChannel) -> IdentityServiceClient<CallChannel> {
     IdentityServiceClient::new(channel).max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX)
@@ -113,21 +123,20 @@ impl Node {
     }
 
     /// Asks something of a customer.
-    pub(super) async fn ask(&self, key: &CustomerKey, body: ParcelBody) -> Result<(), Status> {
+    pub(crate) async fn ask(&self, key: &CustomerKey, body: ParcelBody) -> Result<(), Status> {
         let parcel = Parcel::request(&key.customer, body);
         self.deliver(key, &[parcel], BackupMark::default())
             .await
             .map(drop)
     }
 
-    /// Gives parcels to a customer behind a backup's mark. Answers how many have arrived, at least one, and the
-    /// mark that it has passed by then.
+    /// Delivers parcels to a customer, once its partition has passed a backup's mark.
     pub(super) async fn deliver(
         &self,
         key: &CustomerKey,
         parcels: &[Parcel],
         mark: BackupMark,
-    ) -> Result<(usize, BackupMark), Status> {
+    ) -> Result<Arrival, Status> {
         let mut size_bytes = 0;
         let parcels = parcels.iter().map(encode_parcel).take_while(|parcel| {
             let has_room = size_bytes < PARCELS_SIZE_BYTES_AT_ONCE;
@@ -140,7 +149,12 @@ impl Node {
             ..about(key)
         };
         let answer = self.relay(&Hop::default(), &request).await?;
-        Ok((answer.arrived as usize, BackupMark::new(answer.backup_mark)))
+        let reply = answer.answer.map(|bytes| decode_parcel(&bytes));
+        Ok(Arrival {
+            n_parcels: answer.arrived as usize,
+            mark: BackupMark::new(answer.backup_mark),
+            answer: reply.transpose().map_err(internal)?,
+        })
     }
 
     /// Carries a request out where its partition is led. All of them may be repeated, as reads are.
@@ -230,13 +244,19 @@ impl Node {
             }
             Some(Answer::Refused(refusal)) => (refusal.to_string(), refusal.is_retryable()),
             Some(Answer::Done { .. }) | None => {
-                let arrived = answers
-                    .iter()
-                    .take_while(|it| matches!(it, Answer::Done { .. }))
-                    .map(|_| 1)
-                    .sum();
+                let replies = answers.iter().map_while(|it| match it {
+                    Answer::Done { reply, .. } => Some(reply),
+                    Answer::Rejected(_) | Answer::Refused(_) => None,
+                });
+                let answer = replies.clone().last().and_then(|reply| {
+                    let Reply::Answered(parcel) = reply else {
+                        return None;
+                    };
+                    Some(encode_parcel(parcel))
+                });
                 return Ok(wire::RelayResponse {
-                    arrived,
+                    arrived: replies.map(|_| 1).sum(),
+                    answer,
                     backup_mark: handle.backup_mark().get(),
                     ..Default::default()
                 });

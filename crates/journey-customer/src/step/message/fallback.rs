@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_model::StepKind;
-use journey_types::{Channel, ContentId, EffectKey, EventName, StepId, Value};
+use journey_types::{Channel, ContentId, EffectKey, EventName, MessageStatus, StepId, Value};
 
 use super::awaiting;
 use crate::arbiter::{Intent, IntentOrigin};
 use crate::effect::{MessageBody, OutboxRow};
 use crate::fact::InstanceRef;
+use crate::limits::REASON_SIZE_BYTES_MAX;
 use crate::turn::{Raising, Turn};
 
 /// The event that tells journeys that a message failed on its last channel.
@@ -22,6 +23,17 @@ pub(crate) fn fall_back(
     (row, body): (&OutboxRow, &MessageBody),
     reason: &str,
 ) {
+    if let Some(digest) = &body.digest {
+        let failed = failed_channels(row, body);
+        let cap = turn.context.catalog.policies.caps.get(&digest.cap);
+        let mut channels = cap
+            .and_then(|it| it.digest.as_ref())
+            .into_iter()
+            .flat_map(|it| &it.channels);
+        if channels.any(|it| !failed.contains(it)) {
+            return turn.send_digest(&digest.cap, &digest.messages, &failed);
+        }
+    }
     let plan = turn.context.catalog.plan(&row.journey, row.version);
     let step = plan.and_then(|plan| Some((plan, plan.step(plan.step_idx(&row.step)?))));
     if let Some(scope) = &body.fallback
@@ -41,6 +53,31 @@ pub(crate) fn fall_back(
         });
     } else {
         lose(turn, (row, body), reason);
+    }
+}
+
+/// A bounce was reported. If the message had been sent and its address is dead, the next channel is
+/// tried; without one, a step that awaits the delivery fails. A message that is still with its
+/// worker falls back when the worker answers.
+pub(crate) fn bounce(turn: &mut Turn<'_>, effect: EffectKey, reason: &str, is_permanent: bool) {
+    let tracked = turn.state().contact.messages.get(&effect);
+    let sent = tracked.and_then(|it| {
+        // A merge renumbers the entry, not the row in it.
+        Some(OutboxRow {
+            effect,
+            position: it.instance.into(),
+            ..OutboxRow::clone(it.fallback_at(turn.stamp)?)
+        })
+    });
+    let is_new = turn.track_receipt(effect, MessageStatus::Bounced, reason);
+    if !is_new || !is_permanent || turn.state().outbox.contains_key(&effect) {
+        return;
+    }
+    let reason = &reason[..reason.floor_char_boundary(REASON_SIZE_BYTES_MAX)];
+    if let Some((row, body)) = sent.as_ref().and_then(|row| Some((row, row.message()?))) {
+        fall_back(turn, (row, body), reason);
+    } else if let Some(position) = awaiting(turn, effect) {
+        turn.fail(&position, reason.to_owned());
     }
 }
 
@@ -97,15 +134,14 @@ fn give_up_on(turn: &mut Turn<'_>, lost: Lost<'_>, effect: EffectKey, reason: &s
     ]);
     let name = EventName::new(MESSAGE_FAILED).expect("a short text");
     let depth = lost.depth.saturating_add(1);
-    let raised = turn.raise(Raising {
+    // The queue is full only when one suppression fails hundreds of messages; each keeps its status.
+    drop(turn.raise(Raising {
         depth,
         raised_by: Some(lost.instance),
         name,
         about: "",
         properties,
-    });
-    // One effect fails per turn, and before its turn raises anything else.
-    assert!(raised.is_ok(), "a turn has room for its first raised event");
+    }));
     if let Some(position) = awaiting(turn, effect) {
         turn.fail(&position, reason.to_owned());
     }

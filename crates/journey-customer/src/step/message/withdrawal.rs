@@ -4,12 +4,12 @@
 use std::sync::Arc;
 
 use journey_model::StepKind;
-use journey_types::EffectKey;
+use journey_types::{EffectKey, InstanceNumber, MessageStatus, StepId};
 
 use super::{awaiting, fall_back};
 use crate::arbiter::Reason;
 use crate::contact::ContactFact;
-use crate::effect::{EffectBody, EffectFact, OutboxRow};
+use crate::effect::{EffectBody, EffectFact, OutboxRow, Request};
 use crate::instance::{Departure, Ending, Instance};
 use crate::printer::ending_text;
 use crate::turn::Turn;
@@ -22,18 +22,38 @@ pub(crate) fn withdraw_all(turn: &mut Turn<'_>, instance: &Instance, ending: &En
         Ending::Exited(reason) if reason == Ending::RESTARTED => return,
         Ending::Goal(_) | Ending::Exited(_) => {}
     }
-    let number = instance.number;
-    let mut digests = turn.state().contact.digests.values();
-    if digests.any(|digest| {
-        digest
-            .messages
-            .iter()
-            .any(|it| it.instance.number == number)
-    }) {
-        turn.record(ContactFact::GatheredWithdrawn { instance: number });
+    let since = format!("#{} ended: {}", instance.number, ending_text(ending));
+    withdraw_of(turn, instance.number, &since);
+}
+
+/// Withdraws the messages and digest items of an instance, except those of steps with `keep: true`.
+pub(crate) fn withdraw_of(turn: &mut Turn<'_>, instance: InstanceNumber, since: &str) {
+    let catalog = turn.context.catalog;
+    withdraw_items(turn, instance, |it| !it.is_kept(catalog), since);
+    withdraw_those(turn, |row| row.position.instance == instance, since);
+}
+
+/// Takes the selected items of an instance out of all digests.
+pub(crate) fn withdraw_items(
+    turn: &mut Turn<'_>,
+    instance: InstanceNumber,
+    is_selected: impl Fn(&Request<'_>) -> bool,
+    since: &str,
+) {
+    let items = turn.state().digest_items().map(|it| it.request());
+    let items = items.filter(|it| it.instance == instance && is_selected(it));
+    let steps: Vec<StepId> = items.map(|it| it.step.clone()).collect();
+    if steps.is_empty() {
+        return;
     }
-    let since = format!("#{number} ended: {}", ending_text(ending));
-    withdraw_those(turn, |row| row.position.instance == number, &since);
+    turn.record(match turn.stores_messaging() {
+        true => ContactFact::ItemsWithdrawn {
+            instance,
+            steps,
+            reason: since.to_owned(),
+        },
+        false => ContactFact::GatheredWithdrawn { instance },
+    });
 }
 
 /// Withdraws the messages that are meant, but for those that are to be kept; answers them.
@@ -42,6 +62,16 @@ pub(crate) fn withdraw_those(
     is_meant: impl Fn(&OutboxRow) -> bool,
     since: &str,
 ) -> Vec<OutboxRow> {
+    let sent = turn.state().contact.messages.iter().filter(|(_, it)| {
+        let row = it.fallback_at(turn.stamp).map(|row| OutboxRow {
+            position: it.instance.into(),
+            ..OutboxRow::clone(row)
+        });
+        row.is_some_and(|row| is_meant(&row) && may_withdraw(turn, &row))
+    });
+    for effect in sent.map(|(effect, _)| *effect).collect::<Vec<_>>() {
+        turn.cancel_late_fallback(effect);
+    }
     let letters = turn.state().incidents.dead_letters.values();
     let letters = letters.map(|letter| (&letter.row, true));
     let rows = turn.state().outbox.values().map(Arc::as_ref);
@@ -66,14 +96,32 @@ pub(crate) fn withdraw_those(
 /// Takes an effect back; one that `stays` may go out still, by the worker that has it in hand. Where
 /// nobody knows whether it went out, caps count it on as if it had just now.
 pub(crate) fn withdraw(turn: &mut Turn<'_>, row: &OutboxRow, reason: String, stays: bool) {
+    remove(turn, row, reason, stays, MessageStatus::Withdrawn);
+}
+
+/// Removes an effect that has outlived its `send_by`.
+pub(crate) fn expire(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) {
+    remove(turn, row, reason.to_owned(), false, MessageStatus::Failed);
+}
+
+fn remove(
+    turn: &mut Turn<'_>,
+    row: &OutboxRow,
+    reason: String,
+    stays: bool,
+    status: MessageStatus,
+) {
     turn.record(EffectFact::Withdrawn {
         effect: row.effect,
-        reason,
+        reason: reason.clone(),
         stays,
         message: row.message_ref(),
     });
-    if !stays && row.may_have_gone_out() {
-        turn.count_for_caps(row);
+    if !stays {
+        turn.track(row, status, &reason);
+        if row.may_have_gone_out() {
+            turn.count_for_caps(row);
+        }
     }
 }
 
@@ -81,7 +129,7 @@ pub(crate) fn withdraw(turn: &mut Turn<'_>, row: &OutboxRow, reason: String, sta
 pub(crate) fn refuse_granted(turn: &mut Turn<'_>, row: &OutboxRow, reason: &Reason) {
     let reason = reason.code();
     let stays = row.is_with_worker(turn.stamp);
-    withdraw(turn, row, reason.clone(), stays);
+    remove(turn, row, reason.clone(), stays, MessageStatus::Suppressed);
     if !stays {
         lead_on(turn, row, reason);
     }
@@ -91,7 +139,7 @@ pub(crate) fn refuse_granted(turn: &mut Turn<'_>, row: &OutboxRow, reason: &Reas
 pub(crate) fn redirect(turn: &mut Turn<'_>, row: &OutboxRow) {
     let stays = row.is_with_worker(turn.stamp);
     let reason = Reason::Unreachable.code();
-    withdraw(turn, row, reason.clone(), stays);
+    remove(turn, row, reason.clone(), stays, MessageStatus::Suppressed);
     if !stays {
         lead_on(turn, row, reason);
     }
@@ -106,7 +154,15 @@ pub(crate) fn complete_withdrawal(turn: &mut Turn<'_>, effect: EffectKey) -> boo
     let Some(reason) = row.withdrawn.clone() else {
         return false;
     };
-    withdraw(turn, &row, reason.clone(), false);
+    let is_by_policy = [Reason::NoConsent, Reason::Unreachable]
+        .iter()
+        .any(|it| it.code() == reason);
+    let status = if is_by_policy {
+        MessageStatus::Suppressed
+    } else {
+        MessageStatus::Withdrawn
+    };
+    remove(turn, &row, reason.clone(), false, status);
     lead_on(turn, &row, reason);
     true
 }
@@ -128,11 +184,7 @@ fn lead_on(turn: &mut Turn<'_>, row: &OutboxRow, reason: String) {
     }
 }
 
-/// Whether the row is a message that its step does not keep.
+/// Whether the row is a message that its step does not keep. A digest is withdrawn item by item.
 fn may_withdraw(turn: &Turn<'_>, row: &OutboxRow) -> bool {
-    let plan = turn.context.catalog.plan(&row.journey, row.version);
-    let step = plan.and_then(|plan| Some(plan.step(plan.step_idx(&row.step)?)));
-    let is_kept =
-        step.is_some_and(|step| matches!(&step.kind, StepKind::Message(message) if message.keep));
-    row.message().is_some() && !is_kept
+    row.message().is_some() && !row.is_digest() && !row.request().is_kept(turn.context.catalog)
 }

@@ -9,6 +9,7 @@ use journey_types::{
     WorkspaceId,
 };
 
+use crate::tests::records::Records;
 use crate::tests::script::{World, read_value};
 use crate::{
     CanaryPlaces, Command, CustomerState, DecideContext, DeliverySettings, GoalWorths, IngestMode,
@@ -24,6 +25,7 @@ pub(super) struct People {
     pub(super) now: Timestamp,
     pub(super) stored_format: StoredFormat,
     n_events: usize,
+    pub(super) records: Records,
 }
 
 pub(super) const KEY: ClusterKey = ClusterKey::new([1; 16]);
@@ -46,6 +48,7 @@ impl People {
             now: world.now,
             stored_format: StoredFormat::NEWEST,
             n_events: 0,
+            records: Records::default(),
         };
         people.script(script);
         people
@@ -164,6 +167,10 @@ impl People {
             ),
             "{id}"
         );
+        for answer in self.records.answer(state, &context) {
+            self.command(answer.to.clone().as_str(), &answer.into())
+                .unwrap();
+        }
         Ok(decision.reply)
     }
 

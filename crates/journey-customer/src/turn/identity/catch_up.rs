@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use journey_types::{CustomerEvent, InstanceNumber, Timestamp};
 
+use crate::effect::FallbackScope;
 use crate::identity::evicted;
 use crate::turn::Turn;
 use crate::{IdentityFact, RecentEvent};
@@ -56,6 +57,11 @@ impl Turn<'_> {
                 }
             }
             self.match_recent_for_ended(numbers, recent);
+            self.exit_completed(&recent.event, |request| {
+                let follows =
+                    |it: &FallbackScope| recent.follows_entry(it.entered_at, it.entry.event());
+                numbers.contains(&request.instance) && request.scope.is_some_and(follows)
+            });
             if !self.ready.is_empty() {
                 self.advance();
             }

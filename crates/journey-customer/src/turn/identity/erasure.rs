@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_types::{CustomerId, Sequence, Timestamp};
+use journey_types::{CustomerId, MessageStatus, Sequence, Timestamp};
 
 use crate::turn::Turn;
 use crate::{
@@ -44,6 +44,7 @@ impl Turn<'_> {
                 stays: false,
                 message,
             });
+            self.track(row, MessageStatus::Withdrawn, Ending::ERASED);
         }
         self.unlearn();
         self.discard_set_aside();
@@ -147,6 +148,7 @@ impl Turn<'_> {
     }
 
     fn forget_past(&mut self, erasure: Erasure) {
+        self.erase_addresses();
         let forgets_after = Some(self.state.last_sequence);
         self.record(IdentityFact::ErasureSet(Erasure {
             forgets_after,

@@ -241,6 +241,7 @@ impl Turn<'_> {
             return;
         }
         self.tell_change(IdentityChange::Split, member.as_str());
+        self.dissolve_digests();
         let mut left = Holdings::of(&self.state);
         left.merges.note_split(self.stamp);
         let gone = left.split_off(member);
@@ -263,6 +264,9 @@ impl Turn<'_> {
     pub(crate) fn import(&mut self, origin: &str, share: &Share) -> Result<(), Rejection> {
         self.refuse_erased(self.stamp)?;
         let mut holdings = Holdings::of_share(share.clone());
+        if !self.stores_messaging() {
+            holdings.contact.drop_implicit_marks();
+        }
         // No id holds a control character, so no sender has this name.
         let (sender, last) = self.last_received(&format!("\0{origin}"));
         if last > Sequence::default() {

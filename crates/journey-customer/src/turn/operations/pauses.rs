@@ -124,24 +124,16 @@ impl Turn<'_> {
         &self,
         directive: &Directive,
     ) -> BTreeMap<InstanceNumber, (InstanceRef, StepId)> {
-        let rows = self.state.outbox.values().filter(|row| {
-            let plan = self.context.catalog.plan(&row.journey, row.version);
-            row.journey == directive.journey
-                && !self.state.instances.contains_key(&row.position.instance)
-                && directive.step.as_ref().is_none_or(|step| *step == row.step)
+        let rows = self.state.outbox.values().filter(|row| !row.is_digest());
+        let items = self.state.digest_items().map(|it| it.request());
+        let requests = rows.map(|row| row.request()).chain(items).filter(|it| {
+            let plan = it.plan(self.context.catalog);
+            *it.journey == directive.journey
+                && !self.state.instances.contains_key(&it.instance)
+                && directive.step.as_ref().is_none_or(|step| step == it.step)
                 && plan.is_some_and(|plan| self.meets(directive, EvaluationSubject::outside(plan)))
         });
-        let ended = rows.map(|row| {
-            let (number, journey) = (row.position.instance, row.journey.clone());
-            (
-                InstanceRef {
-                    number,
-                    journey,
-                    version: row.version,
-                },
-                row.step.clone(),
-            )
-        });
+        let ended = requests.map(|it| (it.instance_ref(), it.step.clone()));
         let running = self.meant(directive).into_iter();
         let running = running.map(|at| (at.instance_ref(), at.instance.step.clone()));
         running

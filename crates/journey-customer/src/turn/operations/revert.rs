@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use journey_model::{Operation, StepKind, WaitTrigger};
 use journey_types::{CustomerEvent, InstanceNumber, JourneyId, TimeSpan};
 
-use crate::contact::ContactFact;
 use crate::effect::OutboxRow;
 use crate::fact::InstanceRef;
 use crate::instance::{Departure, Ending, Instance};
@@ -92,14 +91,14 @@ impl<'a> Turn<'a> {
             row.launch == Some(of) && row.journey == *journey && row.withdrawn.is_none()
         };
         let since = format!("operation {of} was reverted");
-        let digests = self.state.contact.digests.values();
-        let mut withdrawn: BTreeMap<_, _> = digests
-            .flat_map(|digest| &digest.messages)
+        let mut withdrawn: BTreeMap<_, _> = self
+            .state
+            .digest_items()
             .filter(|it| it.scope.entry.launch() == Some(of) && it.instance.journey == *journey)
             .map(|it| (it.instance.number, (it.instance.clone(), it.step.clone())))
             .collect();
         for &instance in withdrawn.keys() {
-            self.record(ContactFact::GatheredWithdrawn { instance });
+            message::withdraw_items(self, instance, |_| true, &since);
         }
         for row in message::withdraw_those(self, is_meant, &since) {
             let (number, journey, version) = (row.position.instance, row.journey, row.version);

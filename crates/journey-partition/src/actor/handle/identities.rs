@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_codec::Control;
 use journey_customer::Parcel;
-use journey_types::{BackupMark, CustomerId, CustomerKey};
+use journey_types::{BackupMark, CustomerKey};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 
@@ -45,7 +45,7 @@ impl PartitionHandle {
     pub fn parcels(
         &self,
         sender: &CustomerKey,
-    ) -> Result<BTreeMap<CustomerId, Vec<Parcel>>, PartitionError> {
+    ) -> Result<BTreeMap<CustomerKey, Vec<Parcel>>, PartitionError> {
         self.shared.options.replica.lock().parcels(sender)
     }
 

@@ -254,6 +254,7 @@ impl CoreHarness {
                 n_parked: 0,
                 n_sweeps: 0,
                 stored_format: StoredFormat::default(),
+                needs_backfill: false,
             },
             waves: BTreeMap::new(),
             producers: journey_types::Producers::default(),
@@ -668,5 +669,8 @@ fn granted(channel: &str) -> MessageGranted {
         fallback: None,
         depth: 0,
         launch: None,
+        address_id: None,
+        scope: None,
+        digest: None,
     }
 }

@@ -55,6 +55,7 @@ impl CommittedReader for Rows {
             n_parked: 0,
             n_sweeps: 0,
             stored_format: StoredFormat::default(),
+            needs_backfill: false,
         }
     }
 

@@ -235,6 +235,9 @@ fn granted(state: &CustomerState, draw: &mut Draw) -> Option<FactBody> {
             fallback: None,
             depth: 0,
             launch: None,
+            address_id: None,
+            scope: None,
+            digest: None,
         },
     ))))
 }

@@ -341,6 +341,7 @@ impl<E: Engine + Clone> World<E> {
                     digest: [u8::try_from(revision % 256).unwrap(); 32],
                     retired: self.some_counted(revision),
                     waves: BTreeMap::new(),
+                    has_backfilled: false,
                 });
                 let batch = self.numbered(vec![record]);
                 self.append(Some(JournalEntry::Batch(batch)));

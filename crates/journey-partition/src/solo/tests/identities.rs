@@ -301,7 +301,7 @@ impl Simulation {
                 self.stale.extend(parcels.iter().cloned());
                 if !self.fails(2) {
                     let n = self.submit(
-                        to.as_str(),
+                        to.customer.as_str(),
                         parcels
                             .iter()
                             .map(|it| decode_parcel(&encode_parcel(it)).unwrap().into())

@@ -1,0 +1,124 @@
+//! Address books, address records, and the messages between them.
+
+use journey_customer::{
+    AddressBook, AddressChange, AddressFact, AddressLookup, AddressRecord, AddressRequest,
+    AddressStatus, AddressSuppression, Addresses, Holder, Restrictions, SuppressionReason,
+};
+use journey_types::AddressId;
+
+use crate::wire::field::Plain;
+use crate::wire::message::{kinds, message};
+use crate::wire::{Fault, Wire, Writer};
+
+impl Plain for AddressId {
+    fn put(&self, number: u32, out: &mut Writer<'_>) {
+        self.bytes().put(number, out);
+    }
+
+    fn take(wire: Wire<'_>) -> Result<Self, Fault> {
+        Plain::take(wire).map(Self::new)
+    }
+}
+
+kinds! { AddressFact as "Fact" {
+    newtypes {
+        130 => BookSet,
+        131 => RecordSet,
+    }
+    structs {
+        132 => HolderSet as "HolderSet" {
+            1 => customer,
+            2 => holder,
+        },
+        133 => SuppressionChanged as "SuppressionChanged" {
+            1 => channel,
+            2 => address,
+            3 => reason,
+        },
+        134 => SuppressionMigrated as "SuppressionMigrated" {
+            1 => channel,
+        },
+    }
+}}
+
+message! { Addresses as "Addresses" {
+    1 => book,
+    2 => record,
+    3 => holders,
+}}
+
+message! { AddressBook as "AddressBook" {
+    1 => current,
+    2 => former,
+}}
+
+message! { AddressLookup as "AddressLookup" {
+    1 => version,
+    2 => is_untracked,
+    3 => address,
+    4 => restrictions,
+}}
+
+message! { AddressRecord as "AddressRecord" {
+    1 => workspace,
+    2 => address,
+    3 => restrictions,
+}}
+
+message! { Holder as "Holder" {
+    1 => released_at,
+}}
+
+message! { Restrictions as "Restrictions" {
+    1 => suppressions,
+    2 => opt_outs,
+}}
+
+message! { AddressSuppression as "AddressSuppression" {
+    1 => channel,
+    2 => reason,
+    3 => since,
+}}
+
+kinds! { SuppressionReason as "SuppressionReason" {
+    units {
+        1 => Bounced,
+        2 => Manual,
+        3 => Complained,
+    }
+}}
+
+message! { AddressRequest as "AddressRequest" {
+    1 => id,
+    2 => workspace,
+    3 => address,
+    4 => change,
+}}
+
+kinds! { AddressChange as "AddressChange" {
+    units {
+        1 => Register,
+        2 => Release,
+        3 => Erase,
+    }
+    newtypes {
+        4 => Suppress,
+    }
+    structs {
+        5 => Lift as "AddressLift" {
+            1 => channel,
+            2 => reason,
+        },
+        6 => OptOut as "AddressOptOut" {
+            1 => scopes,
+            2 => at,
+        },
+    }
+}}
+
+message! { AddressStatus as "AddressStatus" {
+    1 => id,
+    2 => workspace,
+    3 => acknowledges,
+    4 => lookup,
+}}

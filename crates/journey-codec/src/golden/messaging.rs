@@ -1,0 +1,332 @@
+//! The additions of stored format 4: addresses, message statuses and the items of digests.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use journey_customer::{
+    AddressBook, AddressChange, AddressFact, AddressLookup, AddressRecord, AddressRequest,
+    AddressStatus, AddressSuppression, Addresses, ConsentAnswer, ConsentScope, Contact,
+    ContactFact, Count, DigestItems, EffectBody, EffectFact, EffectStatus, EntrySource, FactBody,
+    FallbackScope, GatheredMessage, Holder, JourneyCounts, MessageBody, MessageGranted, OutboxRow,
+    Parcel, ParcelBody, Recipient, Restrictions, SuppressionReason, TrackedMessage,
+};
+use journey_proto::durable;
+use journey_types::{
+    AddressId, BirthIndex, ContentVersion, Destination, EffectKey, MessageStatus, Sequence,
+    StoredFormat, Value,
+};
+
+use super::identity::through;
+use super::{at, event, id, instance, key, lines, table, turn_of};
+use crate::wire::message::Message;
+use crate::{
+    decode_counts, decode_entry, decode_parcel, encode_counts, encode_entry, encode_parcel, stored,
+};
+
+const GOLDEN: &str = include_str!("messaging_4.txt");
+const ADDRESS: AddressId = AddressId::new([7; 10]);
+
+fn scope() -> ConsentScope {
+    ConsentScope {
+        purpose: Some("ads".to_owned()),
+        channel: Some(id("email")),
+        is_implicit: true,
+    }
+}
+
+fn suppression(reason: SuppressionReason) -> AddressSuppression {
+    AddressSuppression {
+        channel: Some(id("email")),
+        reason,
+        since: at(5),
+    }
+}
+
+fn lookup() -> AddressLookup {
+    use SuppressionReason::{Bounced, Complained, Manual};
+    AddressLookup {
+        version: Sequence::new(3),
+        is_untracked: true,
+        address: Some("ann@shop.example".to_owned()),
+        restrictions: Restrictions {
+            suppressions: [Bounced, Manual, Complained].map(suppression).into(),
+            opt_outs: BTreeMap::from([(scope(), at(6))]),
+        },
+    }
+}
+
+fn addresses() -> Addresses {
+    let released_at = Some(at(7));
+    Addresses {
+        book: AddressBook {
+            current: BTreeMap::from([(ADDRESS, lookup())]),
+            former: vec![AddressId::new([8; 10])],
+        },
+        record: Some(Box::new(AddressRecord {
+            workspace: id("shop"),
+            address: lookup().address,
+            restrictions: lookup().restrictions,
+        })),
+        holders: BTreeMap::from([(id("ann"), Holder { released_at })]),
+    }
+}
+
+fn granted() -> MessageGranted {
+    let scope = Arc::new(FallbackScope {
+        key: None,
+        entry: EntrySource::Event(event()),
+        entered_at: at(4),
+        vars: BTreeMap::new(),
+    });
+    let item = GatheredMessage {
+        instance: instance(),
+        step: id("tell"),
+        scope: Arc::clone(&scope),
+        depth: 1,
+    };
+    MessageGranted {
+        position: instance().number.into(),
+        journey: instance().journey,
+        version: instance().version,
+        step: id("tell"),
+        channel: id("email"),
+        content: id("weekly"),
+        content_version: ContentVersion::new(1),
+        locale: None,
+        rendered: BTreeMap::new(),
+        traits: BTreeMap::new(),
+        address: None,
+        why: String::new(),
+        purpose: "ads".to_owned(),
+        send_by: None,
+        failed_channels: Vec::new(),
+        fallback: None,
+        depth: 0,
+        launch: None,
+        address_id: Some(ADDRESS),
+        scope: Some(scope),
+        digest: Some(DigestItems {
+            cap: id("news"),
+            messages: vec![Arc::new(item)],
+            is_stale: true,
+        }),
+    }
+}
+
+fn row() -> OutboxRow {
+    let granted = granted();
+    OutboxRow {
+        effect: EffectKey::own(9),
+        birth: BirthIndex::new(2),
+        emitter: None,
+        created_at: at(8),
+        position: granted.position,
+        journey: granted.journey,
+        version: granted.version,
+        step: granted.step,
+        destination: Destination::Channel(granted.channel),
+        purpose: granted.purpose,
+        send_by: None,
+        body: EffectBody::Message(MessageBody {
+            content: granted.content,
+            content_version: granted.content_version,
+            locale: None,
+            rendered: granted.rendered,
+            traits: granted.traits,
+            address: None,
+            why: granted.why,
+            failed_channels: Vec::new(),
+            fallback: None,
+            depth: 0,
+            address_id: granted.address_id,
+            scope: granted.scope,
+            digest: granted.digest,
+        }),
+        attempt: 1,
+        status: EffectStatus::Open,
+        attempts: Vec::new(),
+        attempts_before_replay: 0,
+        attempts_returned: 0,
+        returned_in_a_row: 0,
+        withdrawn: None,
+        launch: None,
+    }
+}
+
+fn tracked(status: MessageStatus) -> Arc<TrackedMessage> {
+    Arc::new(TrackedMessage {
+        status,
+        since: at(9),
+        reason: "busy".to_owned(),
+        instance: instance().number,
+        journey: instance().journey,
+        version: instance().version,
+        content: id("weekly"),
+        channel: Some(id("email")),
+        address: Some(ADDRESS),
+        fallback: (status == MessageStatus::Sent).then(|| Arc::new(row())),
+    })
+}
+
+pub(super) fn facts() -> Vec<FactBody> {
+    let (
+        effect,
+        Addresses {
+            book,
+            record,
+            holders,
+        },
+    ) = (EffectKey::own(9), addresses());
+    let recipient = Recipient {
+        address: lookup().address,
+        address_id: Some(ADDRESS),
+        traits: BTreeMap::from([("email".to_owned(), Value::text("ann@shop.example"))]),
+    };
+    vec![
+        AddressFact::BookSet(book).into(),
+        AddressFact::RecordSet(*record.unwrap()).into(),
+        AddressFact::HolderSet {
+            customer: id("ann"),
+            holder: holders.into_values().next(),
+        }
+        .into(),
+        AddressFact::SuppressionChanged {
+            channel: Some(id("email")),
+            address: lookup().address,
+            reason: Some(SuppressionReason::Manual),
+        }
+        .into(),
+        AddressFact::SuppressionMigrated {
+            channel: id("email"),
+        }
+        .into(),
+        EffectFact::MessageGranted(Box::new(granted())).into(),
+        EffectFact::Readdressed {
+            effect,
+            recipient,
+            has_changed: true,
+        }
+        .into(),
+        ContactFact::ItemsWithdrawn {
+            instance: instance().number,
+            steps: vec![id("tell")],
+            reason: "exit".to_owned(),
+        }
+        .into(),
+        ContactFact::StatusChanged {
+            effect,
+            from: Some(MessageStatus::Dispatched),
+            message: tracked(MessageStatus::Sent),
+        }
+        .into(),
+        ContactFact::AnswerKeptForSplit {
+            scope: scope(),
+            answer: ConsentAnswer {
+                is_granted: true,
+                answered_at: at(3),
+            },
+        }
+        .into(),
+        ContactFact::OptOutWidened {
+            warning: "unknown".to_owned(),
+        }
+        .into(),
+    ]
+}
+
+fn parcels() -> Vec<Parcel> {
+    let changes = [
+        AddressChange::Register,
+        AddressChange::Release,
+        AddressChange::Erase,
+        AddressChange::Suppress(suppression(SuppressionReason::Bounced)),
+        AddressChange::Lift {
+            channel: Some(id("email")),
+            reason: Some(SuppressionReason::Bounced),
+        },
+        AddressChange::OptOut {
+            scopes: vec![scope()],
+            at: at(6),
+        },
+    ];
+    let requests = changes.map(|change| {
+        ParcelBody::ToAddress(Box::new(AddressRequest {
+            id: ADDRESS,
+            workspace: id("shop"),
+            address: lookup().address,
+            change,
+        }))
+    });
+    let status = ParcelBody::FromAddress(Box::new(AddressStatus {
+        id: ADDRESS,
+        workspace: id("shop"),
+        acknowledges: Sequence::new(4),
+        lookup: lookup(),
+    }));
+    let bodies = requests.into_iter().chain([status]);
+    bodies
+        .map(|body| Parcel::request(&id("ann"), body))
+        .collect()
+}
+
+fn contact() -> Contact {
+    let messages = (1..)
+        .map(EffectKey::own)
+        .zip(MessageStatus::ALL.map(tracked));
+    Contact {
+        messages: messages.collect(),
+        ..Contact::default()
+    }
+}
+
+fn counts() -> JourneyCounts {
+    let (mut counts, message) = (JourneyCounts::default(), tracked(MessageStatus::Bounced));
+    let count = Count::StatusChanged(Some(MessageStatus::Sent), &message);
+    counts.record(count, &key(), at(9), StoredFormat::MESSAGING);
+    counts
+}
+
+fn part(part: &impl Message) -> Bytes {
+    stored::encode(Some(&key()), |out| part.write_fields(out))
+}
+
+fn read<T: Message>(bytes: &[u8]) -> T {
+    T::read_fields(stored::fields(bytes, T::NAME, Some(&key())).unwrap()).unwrap()
+}
+
+#[test]
+fn format_4_keeps_its_bytes() {
+    let parcels = parcels();
+    let parcels: Vec<_> = (0..).map(|n| format!("parcel_{n}")).zip(&parcels).collect();
+    let rows = [
+        ("facts", encode_entry(&turn_of(facts()))),
+        ("addresses", part(&addresses())),
+        ("contact", part(&contact())),
+        ("counts", encode_counts(&counts())),
+    ];
+    let parcels = parcels
+        .iter()
+        .map(|(name, it)| (name.as_str(), encode_parcel(it)));
+    let written = table(rows.into_iter().chain(parcels));
+    assert!(written == GOLDEN, "stored format 4 has changed:\n{written}");
+}
+
+#[test]
+fn format_4_is_read_through_the_generated_code() {
+    let stored = lines(GOLDEN);
+    let entry = through::<durable::JournalEntry>(&stored["facts"]);
+    assert_eq!(decode_entry(&entry).unwrap(), turn_of(facts()));
+    let part = through::<durable::Addresses>(&stored["addresses"]);
+    assert_eq!(read::<Addresses>(&part), addresses());
+    assert_eq!(
+        read::<Contact>(&through::<durable::Contact>(&stored["contact"])),
+        contact()
+    );
+    let row = through::<durable::JourneyCounts>(&stored["counts"]);
+    assert_eq!(decode_counts(&row).unwrap(), counts());
+    for (n, parcel) in parcels().into_iter().enumerate() {
+        let bytes = through::<durable::Parcel>(&stored[&*format!("parcel_{n}")]);
+        assert_eq!(decode_parcel(&bytes).unwrap(), parcel);
+    }
+}

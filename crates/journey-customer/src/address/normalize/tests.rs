@@ -1,0 +1,34 @@
+//! Spellings of one address are equal, and different addresses stay apart.
+
+use super::Address;
+
+#[test]
+fn spellings_of_one_address_are_equal() {
+    for (one, other) in [
+        ("bob.lee@home.example", " Bob.Lee@Home.Example "),
+        ("dana@home.example", "\"Roy, Dana\" <dana@home.example>"),
+        ("dana@home.example", "<MAILTO:dana@home.example.>"),
+        ("cem@xn--bcher-kva.example", "cem@BÜCHER.example"),
+        ("zoë@home.example", "Zoe\u{308}@home.example"),
+        ("+491715550100", "+49 (0) 171 555-0100"),
+        ("+491715550100", "0049 171 5550100"),
+        ("+491715550100", "whatsapp:+491715550100"),
+        ("+491715550100", "491715550100"),
+    ] {
+        assert!(Address::new(one).unwrap().is_spelled(other), "{other}");
+    }
+}
+
+#[test]
+fn different_addresses_stay_apart() {
+    for (one, other) in [
+        ("ann@home.example", "ann+shop@home.example"),
+        ("ann.lee@home.example", "annlee@home.example"),
+        ("+491715550100", "01715550100"),
+        ("fcm-Token_A", "fcm-token_a"),
+        ("https://push.example/A@b", "https://push.example/a@b"),
+    ] {
+        assert!(!Address::new(one).unwrap().is_spelled(other), "{other}");
+    }
+    assert_eq!(Address::new("  "), None);
+}

@@ -1,0 +1,115 @@
+//! The suppressions and opt-outs of one address.
+
+use std::collections::BTreeMap;
+
+use journey_types::{Channel, Timestamp};
+
+use crate::contact::ConsentScope;
+use crate::limits::ADDRESS_OPT_OUTS_MAX;
+use crate::measure::{Measure, RECORD_SIZE_BYTES};
+
+/// The restrictions that apply to every customer who has an address.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Restrictions {
+    /// At most one suppression for each channel, and one for all channels.
+    pub suppressions: Vec<AddressSuppression>,
+    /// The time of the newest opt-out for each scope. A customer's later explicit yes overrides it
+    /// for that customer.
+    pub opt_outs: BTreeMap<ConsentScope, Timestamp>,
+}
+
+/// A block on all messages to an address, whatever their purpose.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AddressSuppression {
+    /// The channel; `None` means all channels.
+    pub channel: Option<Channel>,
+    /// The cause.
+    pub reason: SuppressionReason,
+    /// When the address was suppressed.
+    pub since: Timestamp,
+}
+
+/// The cause of a suppression, weakest first. A weaker cause never replaces a stronger one, so that
+/// removing all bounces leaves complaints in place.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SuppressionReason {
+    /// The address does not exist.
+    Bounced,
+    /// An operator added the address.
+    Manual,
+    /// The recipient reported a message as spam.
+    Complained,
+}
+
+impl SuppressionReason {
+    /// The lower-case name.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Bounced => "bounced",
+            Self::Manual => "manual",
+            Self::Complained => "complained",
+        }
+    }
+
+    /// The reason with that name.
+    #[must_use]
+    pub fn named(name: &str) -> Option<Self> {
+        let all = [Self::Bounced, Self::Manual, Self::Complained];
+        all.into_iter().find(|it| it.as_str() == name)
+    }
+}
+
+impl Restrictions {
+    /// Whether the address is suppressed on the channel.
+    #[must_use]
+    pub fn suppresses(&self, channel: &Channel) -> bool {
+        let mut channels = self.suppressions.iter().map(|it| it.channel.as_ref());
+        channels.any(|own| own.is_none_or(|own| own == channel))
+    }
+
+    /// The time of the newest opt-out that covers the purpose on the channel.
+    pub(crate) fn opted_out_at(&self, purpose: &str, channel: &Channel) -> Option<Timestamp> {
+        let covering = self
+            .opt_outs
+            .iter()
+            .filter(|(it, _)| it.covers(purpose, channel));
+        covering.map(|(_, at)| *at).max()
+    }
+
+    pub(crate) fn suppress(&mut self, new: &AddressSuppression) {
+        match self
+            .suppressions
+            .iter_mut()
+            .find(|it| it.channel == new.channel)
+        {
+            Some(known) if known.reason < new.reason => *known = new.clone(),
+            Some(_) => {}
+            None => self.suppressions.push(new.clone()),
+        }
+    }
+
+    /// Removes the suppressions that match. `None` matches every channel or reason.
+    pub(crate) fn lift(&mut self, channel: Option<&Channel>, reason: Option<SuppressionReason>) {
+        self.suppressions.retain(|it| {
+            channel.is_some_and(|channel| it.channel.as_ref() != Some(channel))
+                || reason.is_some_and(|reason| it.reason != reason)
+        });
+    }
+
+    /// At the limit, an opt-out with a new scope is stored with the widest scope.
+    pub(crate) fn opt_out(&mut self, scope: &ConsentScope, at: Timestamp) {
+        let mut scope = scope.clone();
+        if self.opt_outs.len() >= ADDRESS_OPT_OUTS_MAX && !self.opt_outs.contains_key(&scope) {
+            (scope.purpose, scope.channel) = (None, None);
+        }
+        let known = self.opt_outs.entry(scope).or_insert(at);
+        *known = at.max(*known);
+    }
+}
+
+impl Measure for Restrictions {
+    fn size_bytes(&self) -> usize {
+        (self.suppressions.len() + self.opt_outs.len()) * RECORD_SIZE_BYTES
+    }
+}

@@ -1,0 +1,96 @@
+//! The requests of journey steps behind waiting messages. A digest has several; any other message
+//! has one.
+
+use std::sync::Arc;
+
+use journey_model::{Catalog, Plan, StepKind};
+use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, StepId};
+
+use super::{FallbackScope, OutboxRow};
+use crate::contact::GatheredMessage;
+use crate::fact::InstanceRef;
+use crate::state::CustomerState;
+
+/// A step's request for a message, a call or a task. Its instance may have ended.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Request<'r> {
+    pub(crate) instance: InstanceNumber,
+    pub(crate) journey: &'r JourneyId,
+    pub(crate) version: DefinitionVersion,
+    pub(crate) step: &'r StepId,
+    /// The instance's key, entry and variables, if they were kept.
+    pub(crate) scope: Option<&'r FallbackScope>,
+}
+
+impl Request<'_> {
+    pub(crate) fn plan<'c>(&self, catalog: &'c Catalog) -> Option<&'c Plan> {
+        catalog.plan(self.journey, self.version).map(Arc::as_ref)
+    }
+
+    /// Whether the step has `keep: true`, so that no exit withdraws its message.
+    pub(crate) fn is_kept(&self, catalog: &Catalog) -> bool {
+        let plan = self.plan(catalog);
+        let step = plan.and_then(|plan| Some(plan.step(plan.step_idx(self.step)?)));
+        step.is_some_and(|step| matches!(&step.kind, StepKind::Message(message) if message.keep))
+    }
+
+    pub(crate) fn instance_ref(&self) -> InstanceRef {
+        InstanceRef {
+            number: self.instance,
+            journey: self.journey.clone(),
+            version: self.version,
+        }
+    }
+}
+
+impl GatheredMessage {
+    pub(crate) fn request(&self) -> Request<'_> {
+        Request {
+            instance: self.instance.number,
+            journey: &self.instance.journey,
+            version: self.instance.version,
+            step: &self.step,
+            scope: Some(&self.scope),
+        }
+    }
+}
+
+impl OutboxRow {
+    /// The request of the row's own step; for a digest, that of its first item.
+    pub(crate) fn request(&self) -> Request<'_> {
+        Request {
+            instance: self.position.instance,
+            journey: &self.journey,
+            version: self.version,
+            step: &self.step,
+            scope: self
+                .message()
+                .and_then(|it| it.fallback.as_deref().or(it.scope.as_deref())),
+        }
+    }
+
+    /// The items of a digest; nothing for any other row.
+    pub(crate) fn digest_items(&self) -> impl Iterator<Item = &Arc<GatheredMessage>> {
+        let digest = self.message().and_then(|it| it.digest.as_ref());
+        digest.into_iter().flat_map(|it| &it.messages)
+    }
+
+    /// Whether the row is a digest that lists its items.
+    pub(crate) fn is_digest(&self) -> bool {
+        self.message().is_some_and(|it| it.digest.is_some())
+    }
+}
+
+impl CustomerState {
+    /// Every digest item, whether it still waits for its cap or is part of an unsent digest.
+    pub(crate) fn digest_items(&self) -> impl Iterator<Item = &Arc<GatheredMessage>> {
+        let waiting = self.contact.digests.values().flat_map(|it| &it.messages);
+        waiting.chain(self.unsent_rows().flat_map(OutboxRow::digest_items))
+    }
+
+    /// The rows of the outbox and of dead letters.
+    pub(crate) fn unsent_rows(&self) -> impl Iterator<Item = &OutboxRow> {
+        let letters = self.incidents.dead_letters.values().map(|it| &it.row);
+        self.outbox.values().map(Arc::as_ref).chain(letters)
+    }
+}

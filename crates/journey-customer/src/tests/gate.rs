@@ -1,0 +1,444 @@
+//! The dispatch gate, where addresses, bounces, digests, caps, pauses and exits meet.
+
+use journey_types::{MessageStatus, StoredFormat, Value};
+
+use super::script::World;
+use crate::{EffectStatus, MessageBody};
+
+const SHOP: &str = r#"
+policy: house
+purposes: { news: { default: granted }, offers: { default: granted } }
+channels: { email: { address: customer.traits.email, suppress_on: [bounced, complained] } }
+caps:
+  few: { max: 1, per: 1d, purposes: [news, offers], then: digest, content: digest }
+  texts: { max: 1, per: 1h, channels: [sms], purposes: [service], then: defer }
+---
+journey: letter
+entry: [ { event: published } ]
+policy: { purpose: news }
+steps: { tell: { message: { content: note, channels: [email, sms] } } }
+---
+journey: offer
+entry: [ { event: looked } ]
+policy: { purpose: offers }
+goals: [ { id: bought, event: bought, exit: true } ]
+exit: [ { when: customer.traits.?plan.orValue('') == 'gone', reason: left } ]
+steps: { tell: { message: { content: note, channels: [email] } } }
+---
+journey: receipt
+entry: [ { event: paid } ]
+policy: { purpose: service }
+exit: [ { event: refunded } ]
+steps: { tell: { message: { content: note, channels: [email, sms] } } }
+---
+journey: code
+entry: [ { event: code_asked } ]
+policy: { purpose: service }
+steps: { tell: { message: { content: note, channels: [sms, email] } } }
+---
+journey: retention
+entry: [ { event: cancelled } ]
+policy: { purpose: offers }
+steps:
+  tell: { message: { content: note, channels: [email] }, next: close }
+  close: { call: { worker: billing } }
+---
+content: note
+variants:
+  - { channel: email, subject: Note, body: "{{ entry.name }}" }
+  - { channel: sms, body: "{{ entry.name }}" }
+---
+content: digest
+variants:
+  - { channel: email, subject: Digest, body: "{% for it in messages %}{{ it.body }},{% endfor %}" }
+  - { channel: sms, body: "{% for it in messages %}{{ it.body }},{% endfor %}" }
+"#;
+
+/// A rendered digest of three items waits for a worker.
+const DIGEST: &str =
+    "event published; claim; ack; event looked; event published; event published; advance 25h";
+
+fn after(script: &str) -> World {
+    let mut world = World::new(SHOP);
+    world.script("event identify email=ann@home.example");
+    play(&mut world, script);
+    world
+}
+
+fn play(world: &mut World, script: &str) {
+    world.script(&script.replace("; ", "\n"));
+}
+
+/// Claims until a message passes the gate, and returns its channel and text.
+fn next(world: &mut World) -> Option<String> {
+    for _ in 0..3 {
+        world.script("claim");
+        if let Some((channel, message)) = dispatched(world) {
+            let text = format!("{channel}: {}", message.rendered["body"]);
+            world.script("ack");
+            return Some(text);
+        }
+    }
+    None
+}
+
+fn dispatched(world: &World) -> Option<(String, MessageBody)> {
+    let mut rows = world.state.outbox.values();
+    let row = rows.find(|it| matches!(it.status, EffectStatus::Claimed { .. }))?;
+    Some((row.destination.to_string(), row.message()?.clone()))
+}
+
+fn statuses(world: &World) -> Vec<MessageStatus> {
+    world
+        .state
+        .contact
+        .messages
+        .values()
+        .map(|it| it.status)
+        .collect()
+}
+
+/// Reports on the customer's first message.
+fn report(world: &mut World, name: &str, more: &str) {
+    let effect = world.state.contact.messages.keys().next().unwrap();
+    world.script(&format!(
+        "event {name} effect_id=e1~0000000000000001~1~default~anna~7~{effect}~0 {more}"
+    ));
+}
+
+#[test]
+fn every_attempt_goes_to_the_address_of_that_moment() {
+    for before in [
+        "",
+        "claim; nack 1m; advance 2m",
+        "budget 1; claim; nack 1m; replay",
+    ] {
+        let mut world = after(&format!(
+            "event looked; {before}; event identify email=ann@work.example; claim"
+        ));
+        let (_, message) = dispatched(&world).unwrap();
+        assert_eq!(
+            message.address.as_deref(),
+            Some("ann@work.example"),
+            "{before}"
+        );
+        assert_eq!(message.traits["email"], Value::text("ann@work.example"));
+        assert!(
+            world
+                .journal()
+                .contains("goes to the customer's new address")
+        );
+        world.script("ack");
+        assert_eq!(statuses(&world), [MessageStatus::Sent]);
+    }
+}
+
+#[test]
+fn a_message_waits_for_the_lookup_of_its_address() {
+    let mut world = after("event looked");
+    let mut event = world.new_event("identify");
+    event
+        .properties
+        .insert("email".to_owned(), Value::text("ann@work.example"));
+    world
+        .decide(&crate::Command::ingest(event, crate::IngestMode::Live))
+        .unwrap();
+    let (effect, until) = (*world.state.outbox.keys().next().unwrap(), world.now);
+    let claim = crate::Command::Claim {
+        effect,
+        until,
+        worker: String::new(),
+    };
+    assert!(matches!(
+        world.decide(&claim),
+        Ok(crate::Reply::Held { .. })
+    ));
+    assert_eq!(world.state.offerable_effects(|_| false).count(), 0);
+    world.script("visit");
+    assert_eq!(next(&mut world).as_deref(), Some("email: looked"));
+}
+
+#[test]
+fn a_bounce_falls_back_to_the_next_channel() {
+    for (before, answer) in [("claim", "fail"), ("claim; ack; advance 10m", "")] {
+        let mut world = after(&format!("event paid; {before}"));
+        report(
+            &mut world,
+            "message_bounced",
+            "address=masked@provider.example",
+        );
+        play(&mut world, answer);
+        assert_eq!(
+            next(&mut world).as_deref(),
+            Some("sms: paid"),
+            "{}",
+            world.journal()
+        );
+        assert_eq!(
+            statuses(&world),
+            [MessageStatus::Bounced, MessageStatus::Sent]
+        );
+        let suppressed = world.state.suppressions();
+        assert_eq!(suppressed[0].1.address.as_deref(), Some("ann@home.example"));
+    }
+}
+
+#[test]
+fn a_late_bounce_starts_no_fallback_after_an_exit_or_after_an_hour() {
+    for between in ["event refunded", "advance 61m"] {
+        let mut world = after(&format!("event paid; claim; ack; {between}"));
+        report(&mut world, "message_bounced", "");
+        assert_eq!(next(&mut world), None, "{between}");
+        assert_eq!(statuses(&world), [MessageStatus::Bounced]);
+    }
+}
+
+#[test]
+fn a_late_bounce_of_a_former_address_leaves_the_new_one_alone() {
+    let mut world = after("event looked; claim; ack; event identify email=ann@work.example");
+    report(&mut world, "message_bounced", "");
+    play(&mut world, "event paid");
+    assert_eq!(next(&mut world).as_deref(), Some("email: paid"));
+    play(
+        &mut world,
+        "event identify email=Ann@Home.example; event paid",
+    );
+    assert_eq!(next(&mut world).as_deref(), Some("sms: paid"));
+}
+
+#[test]
+fn a_report_is_read_in_its_usual_spellings() {
+    for (line, is_suppressed) in [
+        ("Message_Bounced channel=E-Mail", true),
+        ("message_bounced address=ANN@home.example", true),
+        ("message_bounced channel=email permanent='false'", false),
+        ("message_bounced channel=email permanent=0", false),
+        (
+            "message_complained channel=email address=bob@home.example",
+            false,
+        ),
+    ] {
+        let world = after(&format!("event {line}"));
+        assert_eq!(
+            !world.state.suppressions().is_empty(),
+            is_suppressed,
+            "{line}"
+        );
+    }
+    let mut world = after("");
+    let mut event = world.new_event("message_complained");
+    event.channel = Some("email".to_owned());
+    world.command(&crate::Command::ingest(event, crate::IngestMode::Live));
+    assert_eq!(world.state.suppressions().len(), 1);
+}
+
+#[test]
+fn receipts_only_move_a_status_forward() {
+    let mut world = after("event looked; claim");
+    report(&mut world, "message_delivered", "");
+    world.script("ack");
+    assert_eq!(statuses(&world), [MessageStatus::Delivered]);
+    for name in ["message_bounced", "message_delivered", "message_bounced"] {
+        report(&mut world, name, "");
+        assert_eq!(statuses(&world), [MessageStatus::Bounced]);
+    }
+    let counts = world.counts().into_values().flat_map(|it| it.statuses);
+    let counts: Vec<_> = counts.map(|(key, n)| (key.status, n)).collect();
+    assert_eq!(counts, [(MessageStatus::Bounced, 1)]);
+}
+
+#[test]
+fn each_end_of_a_message_has_its_status() {
+    use MessageStatus::{Delivered, Dispatched, Failed, Queued, Suppressed, Withdrawn};
+    for (script, status) in [
+        ("event looked", Queued),
+        ("event looked; claim", Dispatched),
+        ("event looked; claim; nack 1m", Queued),
+        ("event looked; claim; ack; deliver", Delivered),
+        ("event looked; claim; fail", Failed),
+        ("budget 1; event looked; claim; nack 1m", Failed),
+        ("budget 1; event looked; claim; nack 1m; replay", Queued),
+        ("event unsubscribed; event looked", Suppressed),
+        (
+            "event looked; claim; event unsubscribed; return",
+            Suppressed,
+        ),
+        ("event looked; event bought", Withdrawn),
+        ("event looked; claim; event bought; nack 1m", Withdrawn),
+        ("event looked; event identify plan=gone", Withdrawn),
+    ] {
+        assert_eq!(statuses(&after(script)), [status], "{script}");
+    }
+}
+
+#[test]
+fn a_fallback_waits_for_its_cap() {
+    for event in ["paid", "code_asked"] {
+        let mut world = after(&format!(
+            "event code_asked; claim; ack; event {event}; claim email; fail"
+        ));
+        assert_eq!(next(&mut world), None, "{}", world.journal());
+        assert!(
+            world
+                .journal()
+                .contains("waits until 2026-01-05T10:00:00Z: cap_reached: texts")
+        );
+        world.script("advance 1h");
+        assert_eq!(next(&mut world), Some(format!("sms: {event}")));
+    }
+}
+
+#[test]
+fn a_replayed_dead_letter_passes_the_gate() {
+    let dead = "budget 1; event looked; claim; nack 1m; advance 2d";
+    assert_eq!(
+        next(&mut after(&format!("{dead}; replay"))).as_deref(),
+        Some("email: looked")
+    );
+    for obstacle in [
+        "event unsubscribed",
+        "event bought",
+        "pause offer",
+        "event published; claim; ack",
+    ] {
+        assert_eq!(
+            next(&mut after(&format!("{dead}; {obstacle}; replay"))),
+            None,
+            "{obstacle}"
+        );
+    }
+}
+
+#[test]
+fn a_digest_is_rendered_from_the_items_that_still_pass() {
+    assert_eq!(
+        next(&mut after(DIGEST)).as_deref(),
+        Some("email: looked,published,published,")
+    );
+    for obstacle in [
+        "event bought",
+        "event unsubscribed purpose=offers",
+        "event unsubscribed purpose=offers channel=email",
+        "pause offer",
+        "ask { pause: offer, where: 'true' }; visit",
+    ] {
+        let before_render = DIGEST.replace("advance 25h", &format!("{obstacle}; advance 25h"));
+        let after_attempt = format!("{DIGEST}; claim; {obstacle}; nack 1m; advance 2m");
+        let after_replay = format!("{DIGEST}; budget 1; claim; nack 1m; {obstacle}; replay");
+        for script in [
+            before_render,
+            format!("{DIGEST}; {obstacle}"),
+            after_attempt,
+            after_replay,
+        ] {
+            let mut world = after(&script);
+            let text = next(&mut world);
+            assert_eq!(
+                text.as_deref(),
+                Some("email: published,published,"),
+                "{script}\n{}",
+                world.journal()
+            );
+        }
+    }
+}
+
+#[test]
+fn a_paused_item_leaves_after_the_resume() {
+    let mut world = after(&format!("{DIGEST}; pause letter"));
+    assert_eq!(next(&mut world).as_deref(), Some("email: looked"));
+    world.script("advance 30d");
+    assert_eq!((next(&mut world), world.state.next_due_at()), (None, None));
+    play(&mut world, "resume letter");
+    assert!(crate::is_behind(&world.state, &world.catalog, 0));
+    world.script("visit");
+    assert_eq!(
+        next(&mut world).as_deref(),
+        Some("email: published,published,")
+    );
+}
+
+#[test]
+fn a_digest_that_fails_takes_the_next_channel() {
+    let mut world = after(&format!("{DIGEST}; claim; fail"));
+    assert_eq!(
+        next(&mut world).as_deref(),
+        Some("sms: published,published,")
+    );
+    assert!(
+        world
+            .journal()
+            .contains("#2 message note refused: unreachable"),
+        "{}",
+        world.journal()
+    );
+}
+
+#[test]
+fn the_customers_pause_holds_only_non_service_messages() {
+    let pause = "event consent purpose=all_journeys granted=false";
+    let mut world = after(&format!(
+        "{pause}; event cancelled; event published; event paid"
+    ));
+    play(&mut world, "claim; done 1");
+    assert!(
+        world.journal().contains("#1 ended: completed"),
+        "{}",
+        world.journal()
+    );
+    assert_eq!(next(&mut world).as_deref(), Some("email: paid"));
+    assert_eq!(next(&mut world), None);
+    play(
+        &mut world,
+        "advance 3d; event consent purpose=all_journeys granted=true",
+    );
+    assert_eq!(next(&mut world).as_deref(), Some("email: cancelled"));
+    world.script("advance 25h");
+    assert_eq!(next(&mut world).as_deref(), Some("email: published"));
+}
+
+#[test]
+fn before_format_4_the_gate_records_no_new_kind_of_fact() {
+    let mut world = World::new(SHOP);
+    world.stored_format = StoredFormat::new(3);
+    play(
+        &mut world,
+        "event identify email=ann@home.example; event unsubscribed channel=fax purpose=ads",
+    );
+    play(
+        &mut world,
+        "advance 1s; event consent purpose=news granted=1; event consent purpose=offers granted=1",
+    );
+    play(
+        &mut world,
+        &DIGEST.replace("advance 25h", "event bought; pause letter; advance 25h"),
+    );
+    play(
+        &mut world,
+        "event paid; event identify email=ann@work.example; claim",
+    );
+    play(
+        &mut world,
+        "event message_bounced channel=email address=Ann@Work.example; fail",
+    );
+    assert_eq!(next(&mut world).as_deref(), Some("sms: paid"));
+    play(&mut world, "resume letter; advance 2m");
+    assert_eq!(
+        next(&mut world).as_deref(),
+        Some("sms: published,published,")
+    );
+    let printed = format!("{:?}", world.facts);
+    let of_format_4 = [
+        "Address(",
+        "StatusChanged",
+        "Readdressed",
+        "ItemsWithdrawn",
+        "Widened",
+    ];
+    for name in of_format_4
+        .into_iter()
+        .chain(["address_id: Some", "scope: Some", "digest: Some"])
+    {
+        assert!(!printed.contains(name), "{name}");
+    }
+}

@@ -1,0 +1,61 @@
+//! The address records of a test, with a relay that delivers at once.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_types::CustomerKey;
+
+use crate::{
+    Command, ContactFact, CustomerState, DecideContext, FactBody, IdentityFact, Parcel, ParcelBody,
+    Reply, decide,
+};
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Records {
+    pub(super) states: BTreeMap<CustomerKey, CustomerState>,
+}
+
+impl Records {
+    /// Delivers a customer's oldest address request. Returns the reply and the notifications.
+    pub(super) fn answer(
+        &mut self,
+        sender: &CustomerState,
+        context: &DecideContext<'_>,
+    ) -> Vec<Parcel> {
+        let mut outgoing = sender.identity.outgoing.iter();
+        let Some(parcel) = outgoing.find(|it| matches!(it.body, ParcelBody::ToAddress(_))) else {
+            return Vec::new();
+        };
+        let key = parcel.receiver(&sender.key);
+        let state = self
+            .states
+            .entry(key.clone())
+            .or_insert_with(|| CustomerState::new(key));
+        let decision = decide(state, &Command::Receive(Arc::clone(parcel)), context).unwrap();
+        let Reply::Answered(reply) = decision.reply else {
+            panic!("an address record answers: {:?}", decision.reply);
+        };
+        let pushed = &decision.state.identity.outgoing;
+        let numbers = pushed.iter().map(|it| it.number).collect();
+        let receipt = Parcel::request(&state.key.customer, ParcelBody::Delivered { numbers });
+        *state = decide(&decision.state, &receipt.into(), context)
+            .unwrap()
+            .state;
+        [&reply]
+            .into_iter()
+            .chain(pushed)
+            .map(|it| Parcel::clone(it))
+            .collect()
+    }
+}
+
+/// Whether a fact only maintains address lookups or message statuses.
+pub(super) fn is_bookkeeping(fact: &FactBody) -> bool {
+    match fact {
+        FactBody::Address(fact) => !matches!(fact, crate::AddressFact::SuppressionChanged { .. }),
+        FactBody::Identity(IdentityFact::Sent(it)) => matches!(it.body, ParcelBody::ToAddress(_)),
+        FactBody::Identity(IdentityFact::ResendArmed { .. } | IdentityFact::Delivered { .. })
+        | FactBody::Contact(ContactFact::StatusChanged { .. }) => true,
+        _ => false,
+    }
+}

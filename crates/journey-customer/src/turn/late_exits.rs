@@ -1,0 +1,71 @@
+//! Exits and goals of instances that have completed while their messages still wait.
+//!
+//! A reminder is often the last step of its journey. If the customer buys before the reminder has
+//! left, the reminder is withdrawn as if its instance were still running.
+
+use std::collections::BTreeMap;
+
+use journey_model::ExitTrigger;
+use journey_types::{CustomerEvent, InstanceNumber};
+
+use super::{ConditionPlace, EvaluationSubject, Turn};
+use crate::effect::{OutboxRow, Request};
+use crate::step::message;
+
+impl Turn<'_> {
+    /// Withdraws the waiting messages of completed instances that the event would have ended.
+    pub(super) fn exit_completed(
+        &mut self,
+        event: &CustomerEvent,
+        concerns: impl Fn(&Request<'_>) -> bool,
+    ) {
+        let state = &self.state;
+        let rows = state
+            .unsent_rows()
+            .filter(|row| row.withdrawn.is_none() && !row.is_digest());
+        let sent = state.contact.messages.values().filter_map(|it| {
+            let row = it.fallback_at(self.stamp)?;
+            Some(Request {
+                instance: it.instance,
+                ..row.request()
+            })
+        });
+        let items = state.digest_items().map(|it| it.request());
+        let requests = rows.map(OutboxRow::request).chain(sent).chain(items);
+        let ended: BTreeMap<InstanceNumber, String> = requests
+            .filter(|it| !state.instances.contains_key(&it.instance) && concerns(it))
+            .filter_map(|it| Some((it.instance, self.ending_by(&it, event)?)))
+            .collect();
+        for (instance, ending) in ended {
+            message::withdraw_of(self, instance, &format!("{ending} after #{instance} ended"));
+        }
+    }
+
+    /// Names the exit or the goal that the event meets.
+    fn ending_by(&self, request: &Request<'_>, event: &CustomerEvent) -> Option<String> {
+        let (scope, plan) = (request.scope?, request.plan(self.context.catalog)?);
+        let subject = EvaluationSubject::of_fallback(scope, request.step, plan);
+        let keyed = (scope.key.as_deref(), subject);
+        let exit = plan.exits.iter().find(|exit| {
+            let place = ConditionPlace::Exit(&exit.reason);
+            match &exit.trigger {
+                ExitTrigger::Event(matching) => {
+                    self.matches_as((matching, place), keyed, plan, event)
+                }
+                ExitTrigger::When(condition) => {
+                    self.changes
+                        .touch(condition.dependencies(), request.instance)
+                        && self.holds(condition, subject, place)
+                }
+            }
+        });
+        let goal = || {
+            plan.goals.iter().filter(|goal| goal.exit).find(|goal| {
+                let reached_by = (&goal.reached_by, ConditionPlace::Goal(&goal.id));
+                self.matches_as(reached_by, keyed, plan, event)
+            })
+        };
+        let exit = exit.map(|exit| format!("exit {} matched", exit.reason));
+        exit.or_else(|| goal().map(|goal| format!("goal {} was reached", goal.id)))
+    }
+}

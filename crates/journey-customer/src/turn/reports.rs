@@ -1,0 +1,172 @@
+//! Delivery reports: the events `message_delivered`, `message_bounced`, `message_complained` and
+//! `suppression_lifted`.
+
+use journey_model::SuppressionCause;
+use journey_types::{AddressId, Channel, CustomerEvent, MessageStatus, Value};
+
+use super::Turn;
+use crate::address::{Address, AddressSuppression, SuppressionReason};
+use crate::arbiter::normalized_address_on;
+use crate::contact::{ContactFact, TrackedMessage, spelling};
+use crate::step::message;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Report {
+    Delivered,
+    Bounced,
+    Complained,
+    SuppressionLifted,
+}
+
+const REPORTS: [(&str, Report); 4] = [
+    ("message_delivered", Report::Delivered),
+    ("message_bounced", Report::Bounced),
+    ("message_complained", Report::Complained),
+    ("suppression_lifted", Report::SuppressionLifted),
+];
+
+impl Turn<'_> {
+    /// Applies the event if it is a delivery report. Returns whether it suppressed an address.
+    pub(super) fn record_report(&mut self, event: &CustomerEvent) -> bool {
+        let name = event.name.as_str();
+        let Some((_, report)) = REPORTS.iter().find(|(it, _)| it.eq_ignore_ascii_case(name)) else {
+            return false;
+        };
+        let effect = message::effect_named_by(self, event);
+        let tracked = effect.and_then(|it| self.state.contact.messages.get(&it).cloned());
+        let permanent = spelling::property(event, "permanent");
+        let is_permanent = permanent.and_then(spelling::boolean) != Some(false);
+        let channel = self.channel_of_report(event, tracked.as_deref());
+        match (report, effect, channel) {
+            (Report::Delivered, Some(effect), _) => {
+                self.track_receipt(effect, MessageStatus::Delivered, "");
+            }
+            (Report::SuppressionLifted, _, Some(channel)) => self.lift_suppression(event, channel),
+            (Report::Complained, _, Some(channel)) => {
+                let cause = SuppressionCause::Complained;
+                return self.suppress(event, channel, cause, tracked.as_deref());
+            }
+            (Report::Bounced, effect, channel) => {
+                let is_suppressed = channel.filter(|_| is_permanent).is_some_and(|channel| {
+                    self.suppress(
+                        event,
+                        channel,
+                        SuppressionCause::Bounced,
+                        tracked.as_deref(),
+                    )
+                });
+                if let Some(effect) = effect {
+                    let reason = text(event, "reason").unwrap_or("bounced");
+                    message::bounce(self, effect, reason, is_permanent);
+                }
+                return is_suppressed;
+            }
+            (Report::Delivered, None, _)
+            | (Report::SuppressionLifted | Report::Complained, _, None) => {}
+        }
+        false
+    }
+
+    /// The property `channel`, the reported message's channel, the event's own channel, or the
+    /// channel that the address implies.
+    fn channel_of_report(
+        &self,
+        event: &CustomerEvent,
+        tracked: Option<&TrackedMessage>,
+    ) -> Option<Channel> {
+        let known = |name: &str| spelling::known_channel(self.context.catalog, name);
+        let of_address = || {
+            let address = text(event, "address").and_then(Address::new)?;
+            let name = address.is_email().then_some("email");
+            known(name.or_else(|| address.is_phone().then_some("sms"))?)
+        };
+        text(event, "channel")
+            .and_then(known)
+            .or_else(|| tracked?.channel.clone())
+            .or_else(|| known(event.channel.as_deref()?))
+            .or_else(of_address)
+    }
+
+    /// Suppresses the reported address, if the channel's policy asks for that.
+    fn suppress(
+        &mut self,
+        event: &CustomerEvent,
+        channel: Channel,
+        cause: SuppressionCause,
+        tracked: Option<&TrackedMessage>,
+    ) -> bool {
+        let rule = self.context.catalog.policies.channels.get(&channel);
+        if !rule.is_some_and(|rule| rule.suppress_on.contains(&cause)) {
+            return false;
+        }
+        let reported = self.reported_address(event, &channel, tracked);
+        if let Some((id, address)) = reported.as_ref().filter(|_| self.stores_messaging()) {
+            let suppression = AddressSuppression {
+                channel: Some(channel),
+                reason: match cause {
+                    SuppressionCause::Bounced => SuppressionReason::Bounced,
+                    SuppressionCause::Complained => SuppressionReason::Complained,
+                },
+                since: self.stamp,
+            };
+            self.suppress_address(*id, address.as_ref(), suppression);
+            return true;
+        }
+        let address = reported.and_then(|(_, it)| Some(it?.as_str().to_owned()));
+        let known = self.state.contact.suppressed.get(&channel);
+        if known.is_none_or(|known| known.address != address) {
+            let cause = cause.word().to_owned();
+            self.record(ContactFact::AddressSuppressed {
+                channel,
+                address,
+                cause,
+            });
+        }
+        true
+    }
+
+    /// The address that the reported message went to, with its text if that is known.
+    ///
+    /// A report may name another address than the message had: providers mask the recipient, and
+    /// forwarders replace it. The named address therefore counts only if the report identifies no
+    /// message, or if the address is or was the customer's.
+    fn reported_address(
+        &self,
+        event: &CustomerEvent,
+        channel: &Channel,
+        tracked: Option<&TrackedMessage>,
+    ) -> Option<(AddressId, Option<Address>)> {
+        let with_id = |address: Address| (self.address_id(&address), Some(address));
+        let named = text(event, "address").and_then(Address::new).map(with_id);
+        let own = normalized_address_on(self, channel).map(with_id);
+        let of_token = text(event, "address_id").and_then(|it| it.parse().ok());
+        let former = &self.state.addresses.book.former;
+        let is_own = |id: &AddressId| {
+            former.contains(id) || self.state.addresses.book.current.contains_key(id)
+        };
+        if let Some(id) = of_token.filter(is_own).or_else(|| tracked?.address) {
+            let with_text = own.into_iter().chain(named).find(|(it, _)| *it == id);
+            return with_text.or(Some((id, None)));
+        }
+        let names_message = text(event, "effect_id").is_some();
+        match named {
+            Some(named) if !names_message || is_own(&named.0) || own.is_none() => Some(named),
+            Some(_) | None => own,
+        }
+    }
+
+    fn lift_suppression(&mut self, event: &CustomerEvent, channel: Channel) {
+        let named = text(event, "address").and_then(Address::new);
+        let address = named.or_else(|| normalized_address_on(self, &channel));
+        if let Some(address) = address.filter(|_| self.stores_messaging()) {
+            self.lift_address(&address, &channel);
+        }
+        if self.state.contact.suppressed.contains_key(&channel) {
+            self.record(ContactFact::SuppressionLifted { channel });
+        }
+    }
+}
+
+fn text<'e>(event: &'e CustomerEvent, name: &str) -> Option<&'e str> {
+    spelling::property(event, name).and_then(Value::as_text)
+}

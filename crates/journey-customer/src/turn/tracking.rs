@@ -1,0 +1,173 @@
+//! Records each change of a message's status.
+
+use std::sync::Arc;
+
+use journey_types::{ContentId, DefinitionVersion, EffectKey, MessageStatus};
+
+use super::Turn;
+use crate::contact::{ContactFact, TrackedMessage};
+use crate::effect::{EffectBody, OutboxRow};
+use crate::fact::InstanceRef;
+use crate::limits::STATUS_REASON_SIZE_BYTES_MAX;
+
+impl Turn<'_> {
+    /// Records the new status of an outbox row, after the fact that changed the row. Calls and
+    /// tasks have no status.
+    pub(crate) fn track(&mut self, row: &OutboxRow, status: MessageStatus, reason: &str) {
+        let Some(body) = row.message().filter(|_| self.stores_messaging()) else {
+            return;
+        };
+        // A receipt may overtake the worker's answer, and then it knows better.
+        let is_finished = !matches!(status, MessageStatus::Queued | MessageStatus::Dispatched);
+        let known = self
+            .state
+            .contact
+            .messages
+            .get(&row.effect)
+            .map(|it| it.status);
+        if is_finished
+            && matches!(
+                known,
+                Some(MessageStatus::Delivered | MessageStatus::Bounced)
+            )
+        {
+            return;
+        }
+        let may_fall_back = matches!(status, MessageStatus::Sent | MessageStatus::Delivered)
+            && body.address_id.is_some()
+            && body.fallback.is_some()
+            && row.withdrawn.is_none();
+        let message = TrackedMessage {
+            status,
+            since: self.stamp,
+            reason: shortened(reason),
+            instance: row.position.instance,
+            journey: row.journey.clone(),
+            version: row.version,
+            content: body.content.clone(),
+            channel: row.destination.channel().cloned(),
+            address: body.address_id,
+            fallback: may_fall_back.then(|| Arc::new(without_text(row))),
+        };
+        self.set_status(row.effect, message);
+    }
+
+    /// Records a message that was stopped before it reached the outbox.
+    pub(super) fn track_refusal(
+        &mut self,
+        effect: EffectKey,
+        (instance, content): (&InstanceRef, &ContentId),
+        status: MessageStatus,
+        reason: &str,
+    ) {
+        if self.stores_messaging() {
+            let message = TrackedMessage {
+                status,
+                since: self.stamp,
+                reason: shortened(reason),
+                instance: instance.number,
+                journey: instance.journey.clone(),
+                version: instance.version,
+                content: content.clone(),
+                channel: None,
+                address: None,
+                fallback: None,
+            };
+            self.set_status(effect, message);
+        }
+    }
+
+    /// Records a receipt for a dispatched message, and returns whether it was new. Receipts repeat
+    /// and arrive in any order, so a status only moves forward: sent, delivered, bounced.
+    pub(crate) fn track_receipt(
+        &mut self,
+        effect: EffectKey,
+        status: MessageStatus,
+        reason: &str,
+    ) -> bool {
+        let known = self.state.contact.messages.get(&effect);
+        let moves_on = |it: &&Arc<TrackedMessage>| {
+            it.status >= MessageStatus::Dispatched && it.status < status.min(MessageStatus::Bounced)
+        };
+        let Some(known) = known.filter(moves_on) else {
+            return false;
+        };
+        let message = TrackedMessage {
+            status,
+            since: self.stamp,
+            reason: shortened(reason),
+            fallback: None,
+            ..TrackedMessage::clone(known)
+        };
+        self.set_status(effect, message);
+        true
+    }
+
+    /// Keeps a later bounce of a sent message from starting a fallback.
+    pub(crate) fn cancel_late_fallback(&mut self, effect: EffectKey) {
+        if let Some(known) = self.state.contact.messages.get(&effect) {
+            let message = TrackedMessage {
+                fallback: None,
+                ..TrackedMessage::clone(known)
+            };
+            self.set_status(effect, message);
+        }
+    }
+
+    /// Gives a status to the open messages that an earlier stored format has left without one.
+    pub(crate) fn backfill_statuses(&mut self) {
+        let open = self
+            .state
+            .outbox
+            .values()
+            .map(|row| match row.is_with_worker(self.stamp) {
+                true => (row.as_ref(), MessageStatus::Dispatched, ""),
+                false => (row.as_ref(), MessageStatus::Queued, ""),
+            });
+        let letters = self.state.incidents.dead_letters.values();
+        let letters = letters.map(|it| (&it.row, MessageStatus::Failed, it.reason.as_str()));
+        let tracked = &self.state.contact.messages;
+        let missing = open.chain(letters);
+        let missing =
+            missing.filter(|(it, ..)| it.message().is_some() && !tracked.contains_key(&it.effect));
+        let missing = missing.map(|(row, status, reason)| (row.clone(), status, reason.to_owned()));
+        for (row, status, reason) in missing.collect::<Vec<_>>() {
+            self.track(&row, status, &reason);
+        }
+    }
+
+    fn set_status(&mut self, effect: EffectKey, mut message: TrackedMessage) {
+        if self
+            .context
+            .catalog
+            .plan(&message.journey, message.version)
+            .is_none()
+        {
+            // The counts of retired versions are summed up under version 0.
+            message.version = DefinitionVersion::new(0);
+        }
+        let from = self.state.contact.messages.get(&effect).map(|it| it.status);
+        let message = Arc::new(message);
+        self.record(ContactFact::StatusChanged {
+            effect,
+            from,
+            message,
+        });
+    }
+}
+
+fn shortened(reason: &str) -> String {
+    reason[..reason.floor_char_boundary(STATUS_REASON_SIZE_BYTES_MAX)].to_owned()
+}
+
+fn without_text(row: &OutboxRow) -> OutboxRow {
+    let mut row = row.clone();
+    row.attempts.clear();
+    if let EffectBody::Message(body) = &mut row.body {
+        body.rendered.clear();
+        body.traits.clear();
+        body.why.clear();
+        body.address = None;
+    }
+    row
+}
