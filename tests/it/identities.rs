@@ -22,11 +22,11 @@ segment: regular
 when: history.count('seen') >= 3
 ---
 journey: cart
-title: Your cart
+public_title: Your cart
 entry: [ { event: cart } ]
 steps:
-  wait: { wait_until: [ { event: left, next: remind }, { after: 9d, next: remind } ] }
-  remind: { message: { content: reminder, channels: [push], await: sent }, next: end }
+  wait: { public_title: Shopping, wait_until: [ { event: left, next: remind }, { after: 9d, next: remind } ] }
+  remind: { public_title: Cart reminder, message: { content: reminder, channels: [push], await: sent }, next: end }
 ---
 content: reminder
 variants: [ { channel: push, body: \"Hello {{ customer.traits.name | default('there') }}\" } ]

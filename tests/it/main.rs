@@ -75,6 +75,7 @@ mod refusals;
 mod restart;
 mod rolling;
 mod routing;
+mod safe_defaults;
 mod scenarios;
 mod security;
 mod segments;

@@ -9,6 +9,7 @@ mod health;
 mod journey;
 mod list;
 mod marks;
+mod purpose;
 mod step;
 
 use axum::Router;

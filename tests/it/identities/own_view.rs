@@ -73,7 +73,7 @@ async fn a_person_sees_switches_pauses_corrects_exports_and_erases() -> anyhow::
     // The journey begins otherwise by now, which is not why she was written to.
     publish(client, &SHOP.replace("{ event: cart }", "{ event: wish }")).await?;
     said(&world.ctl, &["worker", "--limit", "1"]).await?;
-    expect("", 200, &["reminder (push)", "That began with: cart"]);
+    expect("", 200, &["Cart reminder (push)", "That began with: cart"]);
     expect(
         "wish=correct&name=locale&value=de-AT",
         200,

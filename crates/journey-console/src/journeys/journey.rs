@@ -4,7 +4,7 @@ use futures::try_join;
 use journey_client::wire;
 use maud::{Markup, html};
 
-use super::{address_of, comparison, counts, experiments, marks, people, standing};
+use super::{address_of, comparison, counts, experiments, marks, people, purpose, standing};
 use crate::address::with_query;
 use crate::app::App;
 use crate::fault::Fault;
@@ -39,8 +39,10 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
     let is_one_version = version > 0 || journey.version == 1;
     let marks = marks::marks(&id, &graph, &counts, is_one_version);
     let picture = app.layouts.draw(&graph, &marks).await;
+    let purpose_warning = purpose::warning(&app.client, &journey, &read.source).await;
     let main = html! {
         (head(&journey, version, visit.may_change()))
+        (purpose_warning)
         (counts::cards(&counts))
         div.beside {
             div {

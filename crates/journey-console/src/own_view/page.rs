@@ -107,16 +107,17 @@ impl Page<'_> {
             _ => words.next_step,
         };
         html! {
-            h3 { (spoken(&journey.title)) }
+            h3 { (journey.title) }
             ul {
-                li { (fill(words.now_at, &spoken(&journey.step))) @if journey.paused { " " (words.paused) } }
+                @if !journey.step.is_empty() { li { (fill(words.now_at, &journey.step)) } }
+                @if journey.paused { li { (words.paused) } }
                 @if !journey.waits_for.is_empty() {
                     li { (fill(words.waits_for, &spoken(&journey.waits_for.join(", ")))) }
                 }
-                li {
-                    (fill(next, &spoken(&journey.next_step)))
+                @if !journey.next_kind.is_empty() { li {
+                    (fill(next, &journey.next_step))
                     @if let Some(at) = &journey.next_at { " " (fill(words.about, &self.time(at))) }
-                }
+                } }
                 @if journey.steps_left > 0 { li { (fill(words.steps_left, &journey.steps_left.to_string())) } }
             }
         }
@@ -125,9 +126,12 @@ impl Page<'_> {
     fn message(&self, message: &wire::OwnMessage) -> Markup {
         let words = self.words;
         html! {
-            dt { (spoken(&message.content)) " (" (message.channel) ")" }
+            dt {
+                @if message.content.is_empty() { (message.channel) }
+                @else { (message.content) " (" (message.channel) ")" }
+            }
             dd {
-                @if !message.journey.is_empty() { (fill(words.part_of, &spoken(&message.journey))) " " }
+                @if !message.journey.is_empty() { (fill(words.part_of, &message.journey)) " " }
                 @if !message.event.is_empty() { (fill(words.began_with, &spoken(&message.event))) " " }
                 (fill(words.was_allowed, &spoken(&message.purpose)))
                 @if let Some(at) = &message.at { small { (self.time(at)) } }

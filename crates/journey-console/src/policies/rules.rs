@@ -4,10 +4,11 @@ use futures::future::try_join_all;
 use journey_client::wire::{Document, GetDocumentRequest, ListDocumentsRequest};
 use journey_client::{Client, ClientError};
 use journey_model::{
-    Cap, CapScope, Catalog, CatalogError, ChannelRule, DocumentKind, ExclusiveGroup, HoldAction,
-    Policies, PublishedDocument, PurposeRule, QuietHours, SuppressionCause, ZoneChoice,
+    CalendarPeriod, Cap, CapScope, Catalog, CatalogError, ChannelRule, DocumentKind,
+    ExclusiveGroup, HoldAction, Policies, PublishedDocument, PurposeRule, QuietHours,
+    SuppressionCause, ZoneChoice,
 };
-use journey_types::CatalogRevision;
+use journey_types::{CatalogRevision, WorkspaceId};
 use maud::{Markup, html};
 
 use crate::format::{counted, instant};
@@ -16,7 +17,7 @@ use crate::write;
 /// The policies that are published.
 pub(super) struct Published {
     documents: Vec<Document>,
-    policies: Result<Policies, CatalogError>,
+    catalog: Result<Catalog, CatalogError>,
 }
 
 /// Reads them with their texts.
@@ -50,17 +51,23 @@ pub(super) fn read(documents: Vec<Document>) -> Published {
         source: document.source.clone(),
     });
     let catalog = Catalog::build(CatalogRevision::new(1), &texts.collect::<Vec<_>>());
-    Published {
-        documents,
-        policies: catalog.map(|catalog| catalog.policies),
-    }
+    Published { documents, catalog }
 }
 
 /// The rules alone, for pages that say what holds for a customer.
 pub(crate) async fn in_force(client: &Client) -> Result<Policies, ClientError> {
     let published = published(client).await?;
     // The page of the policies says what is wrong with them.
-    Ok(published.policies.unwrap_or_default())
+    Ok(published.catalog.unwrap_or_default().policies)
+}
+
+/// The `default_purpose` that applies to a workspace, if a policy sets one.
+pub(crate) async fn default_purpose(
+    client: &Client,
+    workspace: Option<&WorkspaceId>,
+) -> Result<Option<String>, ClientError> {
+    let catalog = published(client).await?.catalog.unwrap_or_default();
+    Ok(catalog.around(workspace).policies.default_purpose.clone())
 }
 
 pub(super) fn section(published: &Published) -> Markup {
@@ -72,8 +79,8 @@ pub(super) fn section(published: &Published) -> Markup {
                 a href="/console/write" { "Write a policy" }
             }
         }
-        @match &published.policies {
-            Ok(policies) => (rules(policies)),
+        @match &published.catalog {
+            Ok(catalog) => (rules(&catalog.policies)),
             Err(error) => p.trouble { (error) }
         }
         @for document in &published.documents { (written(document)) }
@@ -94,6 +101,9 @@ fn written(document: &Document) -> Markup {
 
 fn rules(policies: &Policies) -> Markup {
     html! {
+        @if let Some(purpose) = &policies.default_purpose {
+            p { "Default purpose: " code { (purpose) } ". It applies to journeys that name no purpose." }
+        }
         div.columns {
             @if !policies.caps.is_empty() { div {
                 h3 { "How much a customer gets" }
@@ -120,7 +130,13 @@ fn rules(policies: &Policies) -> Markup {
 }
 
 fn cap_in_words(cap: &Cap) -> String {
-    let mut text = format!("at most {} in {}", counted(cap.max, "message"), cap.per);
+    let window = match cap.period {
+        None => format!("in {}", cap.per),
+        Some(CalendarPeriod::Day) => "per calendar day".to_owned(),
+        Some(CalendarPeriod::Week) => "per calendar week".to_owned(),
+        Some(CalendarPeriod::Month) => "per calendar month".to_owned(),
+    };
+    let mut text = format!("at most {} {window}", counted(cap.max, "message"));
     let each = match cap.scope {
         CapScope::Customer => "",
         CapScope::Purpose => ", for each purpose",

@@ -3,6 +3,7 @@
 
 mod link;
 mod messages;
+mod titles;
 mod view;
 
 use std::collections::BTreeMap;

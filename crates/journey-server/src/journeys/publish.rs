@@ -41,6 +41,7 @@ pub(crate) async fn publish(
     report: CheckReport,
     operation: Option<Vec<NewDocument>>,
 ) -> Result<wire::PublishJourneysResponse, ServerError> {
+    require_formats(node, &report)?;
     let is_operation = operation.is_some();
     let documents = report
         .documents
@@ -92,11 +93,41 @@ pub(crate) async fn publish(
     let staying = staying.map(|journey| format!(
         "those inside {journey} stay on their versions until `journeyctl journey migrate {journey}` moves them"
     ));
+    let notes = counting.into_iter().chain(asking).chain(staying);
+    let notes = notes.chain(content_note(catalog, &live)).collect();
     Ok(wire::PublishJourneysResponse {
         revision,
         documents,
         diagnostics: diagnostics_to_wire(&report.diagnostics),
-        notes: counting.into_iter().chain(asking).chain(staying).collect(),
+        notes,
+    })
+}
+
+/// Rejects documents that a node of an earlier release could not compile.
+fn require_formats(node: &Node, report: &CheckReport) -> Result<(), ServerError> {
+    let active = node.metadata().current().stored_format();
+    for document in &report.documents {
+        if let Some((key, format)) = document.required_format.filter(|it| it.1 > active) {
+            let reason = format!(
+                "{} `{}` uses `{key}`, which requires stored format {format}, but the cluster is on format {active}: upgrade every node, then run `journeyctl upgrade finalize`",
+                document.kind, document.id
+            );
+            return Err(ServerError::Precondition { reason });
+        }
+    }
+    Ok(())
+}
+
+/// A message is rendered when it is queued, so a new content version does not reach the queue.
+fn content_note(before: &Catalog, after: &Catalog) -> Option<String> {
+    let changed = before.contents.iter().filter(|(id, old)| {
+        let new = after.contents.get(*id);
+        new.is_some_and(|new| new.version != old.version)
+    });
+    let ids: Vec<&str> = changed.map(|(id, _)| id.as_str()).collect();
+    (!ids.is_empty()).then(|| {
+        let ids = ids.join(", ");
+        format!("content changed ({ids}): messages that are already queued keep the earlier text")
     })
 }
 

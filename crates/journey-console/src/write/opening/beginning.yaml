@@ -2,6 +2,7 @@
 journey: hello
 title: Say hello
 entry: [{ event: signed_up }]
+policy: { purpose: service }
 steps:
   greet:
     message: { content: hello, channels: [push, email] }

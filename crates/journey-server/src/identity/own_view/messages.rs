@@ -6,24 +6,27 @@ use journey_proto::v1 as wire;
 use journey_types::DefinitionVersion;
 use journey_wire::timestamp_to_wire;
 
-use super::view::title;
+use super::titles::PublicJourney;
 use crate::limits::OWN_MESSAGES_MAX;
 
-/// The newest first.
+/// The newest first. A message of an internal journey shows only its time, channel and purpose.
 pub(super) fn messages(happenings: &[Happening], catalog: &Catalog) -> Vec<wire::OwnMessage> {
     let granted = happenings.iter().enumerate().rev();
     let sent = granted.filter(|(idx, it)| it.kind == "sent" && went_out(it, &happenings[*idx..]));
     let messages = sent.take(OWN_MESSAGES_MAX).map(|(idx, sent)| {
         let journey = sent.journey.parse().ok();
-        let plan = journey.and_then(|journey| catalog.newest_plan(&journey));
+        let public = journey.and_then(|journey| PublicJourney::of(catalog, &journey));
+        let public = public.as_ref();
+        let title = public.and_then(|it| it.message_title(sent.field("content")));
+        let event = public.and_then(|_| began_with(sent, &happenings[..idx], catalog));
         let purpose = sent.field("why").strip_prefix("purpose ");
         let purpose = purpose.and_then(|it| it.split(';').next());
         wire::OwnMessage {
             at: Some(timestamp_to_wire(sent.stamp)),
-            content: sent.field("content").to_owned(),
+            content: title.unwrap_or_default().to_owned(),
             channel: sent.field("channel").to_owned(),
-            journey: plan.map_or_else(|| sent.journey.clone(), |it| title(it)),
-            event: began_with(sent, &happenings[..idx], catalog).unwrap_or_default(),
+            journey: public.map_or("", |it| it.title).to_owned(),
+            event: event.unwrap_or_default(),
             purpose: purpose.unwrap_or_default().to_owned(),
         }
     });

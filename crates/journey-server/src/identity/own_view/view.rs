@@ -13,6 +13,7 @@ use journey_types::{Timestamp, Value};
 use journey_wire::timestamp_to_wire;
 
 use super::messages::messages;
+use super::titles::PublicJourney;
 
 pub(super) fn of(
     state: &CustomerState,
@@ -40,7 +41,8 @@ pub(super) fn of(
         correctable: correctable.contains(name),
     });
     let segments = state.segments(&catalog.conditions);
-    let inferred = segments.iter().map(plain).chain(
+    let public_title = |id: &Value| catalog.segments.get(id.as_text()?)?.public_title.clone();
+    let inferred = segments.iter().filter_map(public_title).chain(
         profile
             .interests
             .keys()
@@ -85,6 +87,7 @@ pub(super) fn purposes(state: &CustomerState, catalog: &Catalog) -> BTreeMap<Str
         .journeys
         .keys()
         .filter_map(|it| hers.newest_plan(it))
+        .filter(|plan| plan.sends_messages())
         .map(|plan| &plan.policy.purpose);
     let answered = contact
         .consents
@@ -120,6 +123,7 @@ fn journey(
     state: &CustomerState,
     catalog: &Catalog,
 ) -> Option<wire::OwnJourney> {
+    let public = PublicJourney::of(catalog, &instance.journey)?;
     let plan = catalog.plan(&instance.journey, instance.version)?;
     let step_idx = plan.step_idx(&instance.step)?;
     let step = plan.step(step_idx);
@@ -138,26 +142,33 @@ fn journey(
         plan,
         by_time.map_or_else(|| usual_target(step), |(_, target)| target),
     );
+    let title = public.step_title(step);
+    let next_title = ahead.first().and_then(|it| public.step_title(it));
+    // The kind and the time of an internal step are internal too.
+    let shows_next = ahead.is_empty() || next_title.is_some();
+    let n_public_ahead = ahead.iter().filter_map(|it| public.step_title(it)).count();
     let next_kind = match ahead.first().map(|it| &it.kind) {
         None => "end",
+        Some(_) if !shows_next => "",
         Some(StepKind::Message(_)) => "message",
         Some(StepKind::Task(_)) => "task",
         Some(_) => "step",
     };
     Some(wire::OwnJourney {
-        title: title(plan),
-        step: step_title(step),
+        title: public.title.to_owned(),
+        step: title.unwrap_or_default().to_owned(),
         entered_at: Some(timestamp_to_wire(instance.entered_at)),
         next_kind: next_kind.to_owned(),
-        next_step: ahead.first().copied().map(step_title).unwrap_or_default(),
+        next_step: next_title.unwrap_or_default().to_owned(),
         next_at: by_time
-            .filter(|_| !paused)
+            .filter(|_| shows_next && !paused)
             .map(|(at, _)| timestamp_to_wire(at)),
         waits_for: step
             .awaited_events()
+            .filter(|_| title.is_some())
             .map(|(_, it)| it.event.to_string())
             .collect(),
-        steps_left: u32::try_from(ahead.len()).unwrap_or(u32::MAX),
+        steps_left: u32::try_from(n_public_ahead).unwrap_or(u32::MAX),
         paused,
     })
 }
@@ -214,14 +225,4 @@ fn steps_from(plan: &Plan, mut target: Target) -> Vec<&Step> {
         )
     });
     steps
-}
-
-pub(super) fn title(plan: &Plan) -> String {
-    plan.title
-        .clone()
-        .unwrap_or_else(|| plan.journey.to_string())
-}
-
-fn step_title(step: &Step) -> String {
-    step.title.clone().unwrap_or_else(|| step.id.to_string())
 }

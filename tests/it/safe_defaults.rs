@@ -1,0 +1,142 @@
+//! Default purposes, public titles and the notes of a publish, on a real node.
+
+use journey_client::Client;
+use tests::{Ctl, NodeProcess, http_get, http_post};
+
+use crate::world::{World, accept, event, programs, publish};
+
+const NEWS: &str = "
+journey: news
+entry: [ { event: published } ]
+steps: { tell: { message: { content: news, channels: [email] } } }
+---
+content: news
+variants: [ { channel: email, subject: News, body: This week } ]
+";
+
+const MARKETING_BY_DEFAULT: &str = "
+policy: house
+default_purpose: marketing
+purposes: { marketing: { default: denied } }
+";
+
+/// Every internal name contains `secret`.
+const RISK: &str = "
+journey: secret_check
+title: A secret check
+policy: { purpose: service }
+entry: [ { event: secret_payment } ]
+steps:
+  secret_mail: { message: { content: secret_text, channels: [push] }, next: secret_task }
+  secret_task: { title: A secret task, task: { queue: risk } }
+---
+journey: secret_order
+title: A secret order
+public_title: Your order
+entry: [ { event: secret_payment } ]
+steps:
+  secret_wait: { wait_until: [ { event: secret_verdict }, { after: 1d } ], next: secret_review }
+  secret_review: { title: A secret review, task: { queue: risk }, next: secret_shipping }
+  secret_shipping: { public_title: Shipping, delay: 1d }
+---
+segment: secret_payer
+when: history.count('secret_payment') > 0
+---
+segment: secret_member
+public_title: Club member
+when: history.count('secret_payment') > 0
+---
+content: secret_text
+variants: [ { channel: push, body: Please call us } ]
+";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_missing_purpose_is_reported_until_a_policy_sets_a_default() -> anyhow::Result<()> {
+    let world = World::start().await?;
+    let page = || http_get(world.node.http(), "/console/journeys/news").map(|it| it.body);
+    let published = publish(&world.client, NEWS).await?;
+    assert!(
+        published.diagnostics[0]
+            .message
+            .contains("names no purpose")
+    );
+    assert!(page()?.contains("names no purpose"));
+
+    publish(&world.client, MARKETING_BY_DEFAULT).await?;
+    assert!(!page()?.contains("names no purpose"));
+    accept(&world.client, event("ann", "1", "published")).await?;
+    let explained = world.ctl.run(&["customer", "explain", "ann"])?.stdout;
+    assert!(explained.contains("consent"), "{explained}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_content_change_notes_that_queued_messages_keep_their_text() -> anyhow::Result<()> {
+    let world = World::start().await?;
+    for _ in 0..2 {
+        assert_eq!(publish(&world.client, NEWS).await?.notes, [""; 0]);
+    }
+    let changed = publish(&world.client, &NEWS.replace("This", "Next")).await?;
+    let note = "content changed (news): messages that are already queued keep the earlier text";
+    assert_eq!(changed.notes, [note]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn new_keys_are_rejected_until_the_upgrade_is_finalized() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let earlier = programs().with_environment("JOURNEY_TEST_FORMAT", "3");
+    let mut node = NodeProcess::start(&earlier, folder.path(), &["--partitions", "2"])?;
+    let client = Client::connect(node.address()).await?;
+    publish(&client, NEWS).await?;
+    let calendar_cap = "policy: caps\ncaps: { daily: { max: 1, per: calendar_day } }";
+    let documents = [
+        (MARKETING_BY_DEFAULT, "default_purpose"),
+        (calendar_cap, "calendar_day"),
+        (RISK, "public_title"),
+    ];
+    for (yaml, key) in documents {
+        let error = publish(&client, yaml).await.unwrap_err().to_string();
+        let cause = format!("uses `{key}`, which requires stored format 4");
+        assert!(error.contains(&cause), "{error}");
+    }
+
+    node.terminate()?;
+    node.set_environment("JOURNEY_TEST_FORMAT", "4");
+    node.restart()?;
+    let finalized = Ctl::new(&programs(), node.address()).json(&["upgrade", "finalize"])?;
+    assert_eq!(finalized["format"], 4, "{finalized}");
+    let client = Client::connect(node.address()).await?;
+    for (yaml, _) in documents {
+        publish(&client, yaml).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_privacy_page_shows_only_public_titles() -> anyhow::Result<()> {
+    let world = World::with_journeys(RISK).await?;
+    accept(&world.client, event("ann", "1", "secret_payment")).await?;
+    let worked = world
+        .ctl
+        .run(&["worker", "--channel", "push", "--limit", "1"])?;
+    assert_eq!(worked.code, 0, "{worked:?}");
+    let link = world.ctl.run(&["customer", "link", "ann"])?.stdout;
+    let (http, path) = (world.node.http(), link.trim());
+
+    let page = http_get(http, path)?.body;
+    for shown in ["Your order", "Club member", "<dt>push</dt>", "about 1."] {
+        assert!(page.contains(shown), "{shown}: {page}");
+    }
+    for hidden in ["secret", "look after it", "Expected"] {
+        assert!(!page.contains(hidden), "{hidden}: {page}");
+    }
+    let export = http_post(http, path, "wish=export")?.body;
+    assert!(export.contains("secret_check"), "{export}");
+
+    // A new title also applies to the customers on the previous version.
+    let titled = RISK.replace("secret_wait: {", "secret_wait: { public_title: Payment,");
+    publish(&world.client, &titled).await?;
+    assert!(http_get(http, path)?.body.contains("You are at “Payment”"));
+    Ok(())
+}
