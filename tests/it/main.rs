@@ -48,6 +48,7 @@ mod explain;
 mod failover;
 mod files;
 mod folders;
+mod generated_docs;
 mod handovers;
 mod health;
 mod identities;
