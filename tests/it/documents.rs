@@ -1,38 +1,41 @@
-//! The pages of `docs/` and the README hold: every example compiles as `journeyctl journey check`
-//! reads it and gives what
-//! the page says, what the language has is named, and the first clients run.
+//! Tests of the manual: `docs/` and the Markdown files at the top of the repository.
 //!
-//! The word after a fence says what a block is:
+//! The words after a code fence select how a block is tested:
 //!
 //! ```text
-//!   yaml            whole documents, without any problem
+//!   yaml            complete documents, which must have no errors or warnings
 //!   yaml journey    fields of a journey, which the test completes
-//!   yaml steps      steps of a journey, likewise
-//!   yaml change-set the file of a change-set
-//!   yaml wrong      refused, with what the `text` block after it says
-//!   cel, jinja      one example a line, with what it gives in a comment
-//!   console         commands after `$`, run against a node, with what they print
+//!   yaml steps      steps of a journey, which the test completes
+//!   yaml change-set a change set
+//!   yaml wrong      an invalid file; the `text` block after it has the expected report
+//!   cel, jinja      one example per line, with the expected result in a comment
+//!   console         commands after `$ ` with their output; see `walkthroughs`
 //! ```
+//!
+//! A trailing `title="NAME"` names the file that the reader saves the block as.
 
 mod clients;
 mod examples;
 mod language;
 mod names;
+mod style;
+mod walkthroughs;
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use journey_model::{Catalog, CheckReport, Diagnostic, Source, check, read_change_set};
 
-use crate::world::{World, programs};
+use crate::world::programs;
 
 /// A fenced block of a page.
 struct Block {
-    /// `docs/journeys.md:12`.
+    /// The page and line, such as `docs/tutorial.md:12`.
     place: String,
-    /// The words after the fence.
+    /// The words after the fence, without the title.
     words: String,
+    /// The file name in `title="NAME"`.
+    file: Option<String>,
     text: String,
 }
 
@@ -44,27 +47,48 @@ fn page(name: &str) -> anyhow::Result<String> {
     Ok(std::fs::read_to_string(root().join(name))?)
 }
 
-/// The README and every page of `docs/`, by name.
-fn pages() -> anyhow::Result<Vec<(String, String)>> {
-    let mut names = vec!["README.md".to_owned()];
-    for entry in std::fs::read_dir(root().join("docs"))? {
-        names.push(format!("docs/{}", entry?.file_name().display()));
+/// Adds the Markdown files in a directory, as paths from the root of the repository.
+fn find_pages(directory: &Path, names: &mut Vec<String>) -> anyhow::Result<()> {
+    for entry in std::fs::read_dir(root().join(directory))? {
+        let entry = entry?;
+        let path = directory.join(entry.file_name());
+        if entry.file_type()?.is_dir() && path.starts_with("docs") {
+            find_pages(&path, names)?;
+        } else if path.extension().is_some_and(|extension| extension == "md") {
+            names.push(path.display().to_string());
+        }
     }
+    Ok(())
+}
+
+/// The path and text of each top-level Markdown file and of each page below `docs/`.
+fn pages() -> anyhow::Result<Vec<(String, String)>> {
+    let mut names = Vec::new();
+    find_pages(Path::new(""), &mut names)?;
     names.sort();
     let read = |name: String| Ok((name.clone(), page(&name)?));
     names.into_iter().map(read).collect()
+}
+
+/// The text after the backticks, if the line opens or closes a block.
+fn fence(line: &str) -> Option<&str> {
+    line.trim_start().strip_prefix("```")
 }
 
 fn blocks(name: &str, page: &str) -> Vec<Block> {
     let mut blocks: Vec<Block> = Vec::new();
     let mut is_open = false;
     for (number, line) in (1..).zip(page.lines()) {
-        match line.strip_prefix("```") {
-            Some(words) if !is_open => blocks.push(Block {
-                place: format!("{name}:{number}"),
-                words: words.to_owned(),
-                text: String::new(),
-            }),
+        match fence(line) {
+            Some(info) if !is_open => {
+                let titled = info.split_once(" title=");
+                blocks.push(Block {
+                    place: format!("{name}:{number}"),
+                    words: titled.map_or(info, |(words, _)| words).to_owned(),
+                    file: titled.map(|(_, file)| file.trim_matches('"').to_owned()),
+                    text: String::new(),
+                });
+            }
             Some(_) => {}
             None => {
                 if let Some(block) = blocks.last_mut().filter(|_| is_open) {
@@ -80,7 +104,7 @@ fn blocks(name: &str, page: &str) -> Vec<Block> {
     blocks
 }
 
-/// What stands between the blocks.
+/// The text between the blocks.
 fn prose_of(page: &str) -> impl Iterator<Item = &str> {
     page.split("```").step_by(2)
 }
@@ -104,15 +128,15 @@ fn names_of(fragment: &str) -> Vec<&str> {
         .collect()
 }
 
-/// What an order carries: nobody has to ask whether it is there.
+/// Declares the properties of an order, so that examples can read them without a default.
 const ORDERS: &str = "---
 schema: example
 events: { order_placed: { order_id: text, total: double, departs_at: time } }
 ";
 
-/// Fields of a journey with the fields that it lacks.
+/// Completes a fragment of journey fields to a valid journey.
 fn completed_journey(fields: &str) -> String {
-    let mut journey = format!("journey: example\n{fields}");
+    let mut journey = "journey: example\n".to_owned();
     let names = names_of(fields);
     if !names.contains(&"entry") {
         journey.push_str("entry: [ { event: order_placed } ]\n");
@@ -120,12 +144,12 @@ fn completed_journey(fields: &str) -> String {
     if !names.contains(&"steps") {
         journey.push_str("steps: { rest: { delay: 30d } }\n");
     }
-    journey + ORDERS
+    journey + fields + ORDERS
 }
 
-/// A journey of these steps: each can be reached, and what they send is there.
+/// Builds a journey in which each of the steps is reachable and has its content.
 fn journey_of(steps: &str) -> anyhow::Result<String> {
-    let mut journey = "journey: example\nentry: [ { event: order_placed } ]\nkey: event.properties.order_id\nsteps:\n  any:\n    split:\n".to_owned();
+    let mut journey = "journey: example\npolicy: { purpose: service }\nentry: [ { event: order_placed } ]\nkey: event.properties.order_id\nsteps:\n  any:\n    split:\n".to_owned();
     for name in names_of(steps) {
         writeln!(
             journey,
@@ -153,7 +177,7 @@ fn journey_of(steps: &str) -> anyhow::Result<String> {
     Ok(journey + ORDERS)
 }
 
-/// What is wrong with an example, if anything is.
+/// Describes the problem with an example, if it has one.
 fn problem_of(block: &Block, next: Option<&Block>) -> anyhow::Result<Option<String>> {
     let text = match block.words.as_str() {
         "yaml" => block.text.clone(),
@@ -200,79 +224,23 @@ fn every_document_on_the_pages_compiles() -> anyhow::Result<()> {
 
 #[test]
 fn the_tests_of_the_examples_pass() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let blocks = all_blocks()?;
-    let tested = blocks
+    let tested: Vec<&Block> = blocks
         .iter()
-        .filter(|block| block.text.contains("\ntests:"));
-    for (idx, block) in tested.enumerate() {
-        std::fs::write(folder.path().join(format!("{idx}.yaml")), &block.text)?;
+        .filter(|block| block.words == "yaml" && block.text.contains("\ntests:"))
+        .collect();
+    assert!(tested.len() > 3, "only {} have tests", tested.len());
+    // Each example runs alone: the policy of one must not apply to another.
+    for block in tested {
+        let path = directory.path().join("example.yaml");
+        std::fs::write(&path, &block.text)?;
+        let output = programs()
+            .command("journeyctl")
+            .args(["journey", "test"])
+            .arg(path)
+            .output()?;
+        assert!(output.status.success(), "{}: {output:?}", block.place);
     }
-    let output = programs()
-        .command("journeyctl")
-        .args(["journey", "test"])
-        .arg(folder.path())
-        .output()?;
-    let stdout = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{stdout}");
-    Ok(())
-}
-
-/// Text without what differs from run to run: digits, and how wide they make a column.
-fn lasting(text: &str) -> Vec<String> {
-    let masked = |word: &str| {
-        let mut masked = word.replace(|c: char| c.is_ascii_digit(), "0");
-        while masked.contains("00") {
-            masked = masked.replace("00", "0");
-        }
-        masked
-    };
-    let line = |line: &str| {
-        let words: Vec<String> = line.split_whitespace().map(masked).collect();
-        words.join(" ")
-    };
-    text.lines()
-        .map(line)
-        .filter(|line| !line.is_empty())
-        .collect()
-}
-
-/// Runs a line as a reader types it, in a folder, against a node.
-fn typed(line: &str, folder: &Path, address: &str) -> anyhow::Result<String> {
-    let program = programs().command("journeyctl");
-    let program = Path::new(program.get_program()).display();
-    let output = Command::new("timeout")
-        .args(["60", "sh", "-c"])
-        .arg(format!(
-            "journeyctl() {{ '{program}' journeyctl \"$@\"; }}\n{line}"
-        ))
-        .env("JOURNEYCTL_ADDRESS", address)
-        .current_dir(folder)
-        .output()?;
-    let said = [output.stdout, output.stderr].concat();
-    Ok(String::from_utf8_lossy(&said).into_owned())
-}
-
-#[tokio::test]
-async fn the_readme_prints_what_its_commands_print() -> anyhow::Result<()> {
-    let world = World::start().await?;
-    let blocks = blocks("README.md", &page("README.md")?);
-    let journey = blocks.iter().find(|block| block.words == "yaml").unwrap();
-    world.file("hello.yaml", &journey.text)?;
-    let mut n_commands = 0;
-    for block in blocks.iter().filter(|block| block.words == "console") {
-        for told in block.text.split("$ ").skip(1) {
-            let (line, told) = told.split_once('\n').unwrap();
-            let said = typed(line, world.folder.path(), world.node.address())?;
-            assert_eq!(
-                lasting(&said),
-                lasting(told),
-                "{}: {line}\n{said}",
-                block.place
-            );
-            n_commands += 1;
-        }
-    }
-    assert!(n_commands > 3, "the README shows {n_commands} commands");
     Ok(())
 }

@@ -1,12 +1,12 @@
-//! The first clients of `docs/api.md`: the page shows the files of `tests/documents`, and they run
-//! where their packages are.
+//! The programs in the gRPC client guide equal the files in `tests/documents`, and they run if their
+//! packages are installed.
 
 use std::process::Command;
 
 use super::{Block, blocks, page};
 use crate::world::World;
 
-const PAGE: &str = "docs/api.md";
+const PAGE: &str = "docs/guides/grpc-client.md";
 
 /// A client with what runs it.
 struct Client {

@@ -1,14 +1,13 @@
-//! Examples of one line, `cel` and `jinja`: each gives what stands in the comment behind it, for
-//! the customer whose events
-//! the page shows as JSON.
+//! Each one-line `cel` and `jinja` example returns the result in its comment, for the example
+//! customer of the expressions page.
 
 use std::fmt::Write as _;
 
 use crate::world::{World, programs, write_file};
 
-use super::{Block, blocks, page};
+use super::{Block, all_blocks, blocks, page};
 
-const PAGE: &str = "docs/journeys.md";
+const EXPRESSIONS_PAGE: &str = "docs/reference/expressions.md";
 
 /// What the examples look at, beside the customer and her events.
 const WELCOME: &str = "\
@@ -39,15 +38,16 @@ fn examples(blocks: &[Block], words: &str, comment: [&str; 2]) -> Vec<Example> {
     examples.collect()
 }
 
-/// The events of the customer, one a line.
-fn events(blocks: &[Block]) -> &str {
-    let shown = blocks.iter().find(|block| block.words == "json");
-    &shown.unwrap().text
+/// The events of the example customer, one per line.
+fn events() -> anyhow::Result<String> {
+    let mut blocks = blocks(EXPRESSIONS_PAGE, &page(EXPRESSIONS_PAGE)?).into_iter();
+    let events = blocks.find(|block| block.words == "json");
+    Ok(events.expect("the page has a `json` block").text)
 }
 
 #[test]
 fn expressions_give_what_the_page_says() -> anyhow::Result<()> {
-    let blocks = blocks(PAGE, &page(PAGE)?);
+    let blocks = all_blocks()?;
     let examples = examples(&blocks, "cel", ["//", ""]);
     assert!(examples.len() > 40, "only {} were found", examples.len());
     let mut journey = "journey: example\nentry: [ { event: signed_up } ]\nkey: event.properties.plan\nsteps: { rest: { delay: 30d } }\ngoals:\n".to_owned();
@@ -64,7 +64,7 @@ fn expressions_give_what_the_page_says() -> anyhow::Result<()> {
         "example.yaml",
         &format!("{journey}{WELCOME}"),
     )?;
-    let events = write_file(folder.path(), "events.jsonl", events(&blocks))?;
+    let events = write_file(folder.path(), "events.jsonl", &events()?)?;
     let output = programs()
         .command("journeyctl")
         .args([
@@ -91,7 +91,7 @@ fn expressions_give_what_the_page_says() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn templates_write_what_the_page_says() -> anyhow::Result<()> {
-    let blocks = blocks(PAGE, &page(PAGE)?);
+    let blocks = all_blocks()?;
     let examples = examples(&blocks, "jinja", ["{#", "#}"]);
     assert!(examples.len() > 10, "only {} were found", examples.len());
     let templates: Vec<&str> = examples
@@ -100,10 +100,10 @@ async fn templates_write_what_the_page_says() -> anyhow::Result<()> {
         .collect();
     let body = serde_json::to_string(&templates.join("\n"))?;
     let world = World::with_journeys(&format!(
-        "journey: example\nentry: [ {{ event: signed_up }} ]\nsteps: {{ say: {{ message: {{ content: all, channels: [push] }} }} }}\n---\ncontent: all\nvariants: [ {{ channel: push, body: {body} }} ]\n"
+        "journey: example\npolicy: {{ purpose: service }}\nentry: [ {{ event: signed_up }} ]\nsteps: {{ say: {{ message: {{ content: all, channels: [push] }} }} }}\n---\ncontent: all\nvariants: [ {{ channel: push, body: {body} }} ]\n"
     ))
     .await?;
-    let events = world.file("events.jsonl", events(&blocks))?;
+    let events = world.file("events.jsonl", &events()?)?;
     world.ctl.json(&["ingest", &events])?;
     let effect = world.ctl.json(&["worker", "--limit", "1"])?;
     let written = effect["rendered"]["body"].as_str().unwrap_or_default();

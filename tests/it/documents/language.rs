@@ -1,13 +1,25 @@
-//! What the language has stands in the manual: the lists are those that `check` offers to authors.
+//! The language reference names every field and function, and states the limits of the code.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use super::{blocks, checked, page, prose_of, root};
 
-const PAGE: &str = "docs/journeys.md";
-/// Where `map` documents are described.
-const MAPS_PAGE: &str = "docs/events.md";
+/// The pages of the language reference.
+const PAGES: [&str; 11] = [
+    "docs/reference/language.md",
+    "docs/reference/triggers.md",
+    "docs/reference/steps.md",
+    "docs/reference/expressions.md",
+    "docs/reference/content.md",
+    "docs/reference/segments.md",
+    "docs/reference/schemas.md",
+    "docs/reference/policies.md",
+    "docs/reference/journey-tests.md",
+    "docs/reference/limits.md",
+    "docs/reference/events.md",
+];
+const LIMITS_PAGE: &str = "docs/reference/limits.md";
 
 /// A name that nothing has, in every place where there could be one: `check` then says what there
 /// is.
@@ -90,8 +102,8 @@ fn offered(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Words of code on the page: in blocks and between backticks.
-fn code_of(page: &str) -> BTreeSet<String> {
-    let blocks = blocks(PAGE, page);
+fn code_of(name: &str, page: &str) -> BTreeSet<String> {
+    let blocks = blocks(name, page);
     let inline = prose_of(page).flat_map(|prose| prose.split('`').skip(1).step_by(2));
     let code = blocks.iter().map(|block| block.text.as_str()).chain(inline);
     let words =
@@ -115,8 +127,10 @@ fn quoted_in(file: &str, from: &str, to: &str) -> anyhow::Result<Vec<String>> {
 
 #[test]
 fn everything_that_the_language_has_is_named() -> anyhow::Result<()> {
-    let mut named = code_of(&page(PAGE)?);
-    named.extend(code_of(&page(MAPS_PAGE)?));
+    let mut named = BTreeSet::new();
+    for name in PAGES {
+        named.extend(code_of(name, &page(name)?));
+    }
     let told = checked("probe.yaml", PROBES).diagnostics;
     let texts = told
         .iter()
@@ -148,144 +162,144 @@ fn everything_that_the_language_has_is_named() -> anyhow::Result<()> {
         .iter()
         .filter(|name| !named.contains(**name))
         .collect();
-    assert!(missing.is_empty(), "{PAGE} does not name {missing:?}");
+    assert!(missing.is_empty(), "the reference omits {missing:?}");
     Ok(())
 }
 
 /// Rows of the page's table with the constant of each.
 const LIMITS: [(&str, &str, &str); 27] = [
     (
-        "steps of a journey",
+        "Steps in a journey",
         "journey-model/src/limits.rs",
         "STEPS_PER_JOURNEY_MAX",
     ),
     (
-        "entries, branches, arms, goals and other lists",
+        "Items in a list of triggers, branches, arms, goals and so on",
         "journey-model/src/limits.rs",
         "RULES_PER_LIST_MAX",
     ),
     (
-        "running instances of a customer",
+        "Running instances per customer",
         "journey-types/src/limits.rs",
         "INSTANCES_PER_CUSTOMER_MAX",
     ),
     (
-        "variables of an instance",
+        "Variables of an instance",
         "journey-types/src/limits.rs",
         "VARS_SIZE_BYTES_MAX",
     ),
     (
-        "a customer with everything that runs",
+        "State of a customer, including all instances",
         "journey-types/src/limits.rs",
         "CUSTOMER_STATE_SIZE_BYTES_MAX",
     ),
     (
-        "what a call or task is given",
+        "Input of a call or task",
         "journey-customer/src/limits.rs",
         "INPUT_SIZE_BYTES_MAX",
     ),
     (
-        "events that raise events",
+        "Depth of events that raise events",
         "journey-types/src/limits.rs",
         "EMIT_DEPTH_MAX",
     ),
     (
-        "an authored id",
+        "Document or step id",
         "journey-types/src/limits.rs",
         "AUTHORED_ID_SIZE_BYTES_MAX",
     ),
     (
-        "an event's name",
+        "Event name",
         "journey-types/src/limits.rs",
         "EVENT_NAME_SIZE_BYTES_MAX",
     ),
     (
-        "a key",
+        "Instance key",
         "journey-customer/src/limits.rs",
         "KEY_SIZE_BYTES_MAX",
     ),
     (
-        "a title, an owner, a reason",
+        "Title, owner or reason",
         "journey-model/src/limits.rs",
         "LINE_SIZE_BYTES_MAX",
     ),
     (
-        "an expression",
+        "Expression source",
         "journey-model/src/expression/limits.rs",
         "SOURCE_SIZE_BYTES_MAX",
     ),
     (
-        "its parts",
+        "Nodes in an expression",
         "journey-model/src/expression/limits.rs",
         "NODES_MAX",
     ),
     (
-        "lists in an expression",
+        "Items in a list value",
         "journey-model/src/expression/limits.rs",
         "LIST_ITEMS_MAX",
     ),
     (
-        "`all`, `map` and their like inside one another",
+        "Nesting depth of `all`, `map` and other macros",
         "journey-model/src/expression/limits.rs",
         "COMPREHENSION_DEPTH_MAX",
     ),
     (
-        "a template, and what it renders to",
+        "Template source",
         "journey-model/src/content/limits.rs",
         "TEMPLATE_SIZE_BYTES_MAX",
     ),
     (
-        "a template, and what it renders to",
+        "Rendered field",
         "journey-model/src/content/limits.rs",
         "FIELD_SIZE_BYTES_MAX",
     ),
     (
-        "a rendered message",
+        "Rendered message",
         "journey-model/src/content/limits.rs",
         "MESSAGE_SIZE_BYTES_MAX",
     ),
     (
-        "a file, and all files of one publish",
+        "Size of a file, and of all files in one publish",
         "journey-model/src/limits.rs",
         "SOURCE_SIZE_BYTES_MAX",
     ),
     (
-        "how deep it nests",
+        "Nesting depth of an expression",
         "journey-model/src/expression/limits.rs",
         "NODE_DEPTH_MAX",
     ),
     (
-        "its work",
+        "Evaluation cost",
         "journey-model/src/expression/limits.rs",
         "STEPS_MAX",
     ),
     (
-        "a pattern of `matches`, compiled",
+        "Compiled `matches` pattern",
         "journey-model/src/expression/limits.rs",
         "PATTERN_SIZE_BYTES_MAX",
     ),
     (
-        "one tag of a template",
+        "One template tag",
         "journey-model/src/content/limits.rs",
         "TAG_SIZE_BYTES_MAX",
     ),
     (
-        "the work of rendering",
+        "Rendering cost",
         "journey-model/src/content/limits.rs",
         "FUEL",
     ),
     (
-        "values of a file",
+        "YAML values in a file",
         "journey-model/src/limits.rs",
         "YAML_NODES_MAX",
     ),
     (
-        "raised events that wait in a turn",
+        "Raised events queued in one turn",
         "journey-customer/src/limits.rs",
         "RAISED_EVENTS_MAX",
     ),
     (
-        "an event's properties",
+        "Properties of an event",
         "journey-types/src/limits.rs",
         "PROPERTIES_SIZE_BYTES_MAX",
     ),
@@ -309,7 +323,7 @@ fn shown(constant: &str, value: &str) -> Option<String> {
 
 #[test]
 fn limits_are_those_of_the_code() -> anyhow::Result<()> {
-    let page = page(PAGE)?;
+    let page = page(LIMITS_PAGE)?;
     let mut wrong = String::new();
     for (row, file, constant) in LIMITS {
         let source = std::fs::read_to_string(root().join("crates").join(file))?;

@@ -1,4 +1,4 @@
-//! What the pages name is there: links, commands with their flags, metrics, tests.
+//! Everything that the pages refer to exists: links, commands and their flags, metrics and tests.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -27,8 +27,8 @@ fn every_link_of_the_pages_leads_somewhere() -> anyhow::Result<()> {
             };
             let is_there = target.exists()
                 && (heading.is_empty()
-                    || std::fs::read_to_string(&target)?
-                        .lines()
+                    || prose_of(&std::fs::read_to_string(&target)?)
+                        .flat_map(str::lines)
                         .any(|line| line.starts_with('#') && anchor(line) == heading));
             if !is_there {
                 writeln!(dead, "{name}: {link}")?;
@@ -143,7 +143,7 @@ fn sources_of(folder: &Path, sources: &mut String) -> anyhow::Result<()> {
 
 #[test]
 fn the_tests_behind_each_promise_are_there() -> anyhow::Result<()> {
-    const PROMISES: &str = "docs/guarantees.md";
+    const PROMISES: &str = "docs/concepts/guarantees.md";
     let mut sources = String::new();
     sources_of(&root().join("tests"), &mut sources)?;
     sources_of(&root().join("crates"), &mut sources)?;

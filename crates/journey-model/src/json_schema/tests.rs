@@ -167,7 +167,20 @@ fn on_page(text: &str) -> Vec<String> {
 #[test]
 fn editors_accept_the_documents_on_the_pages() {
     let editor = Editor::new();
-    for page in ["docs/journeys.md", "docs/events.md"] {
+    for page in [
+        "docs/concepts/consent.md",
+        "docs/concepts/delivery.md",
+        "docs/concepts/experiments.md",
+        "docs/reference/content.md",
+        "docs/reference/events.md",
+        "docs/reference/journey-tests.md",
+        "docs/reference/language.md",
+        "docs/reference/policies.md",
+        "docs/reference/schemas.md",
+        "docs/reference/segments.md",
+        "docs/reference/steps.md",
+        "docs/reference/triggers.md",
+    ] {
         let text = std::fs::read_to_string(root().join(page)).unwrap();
         let documents = on_page(&text);
         assert!(!documents.is_empty(), "{page}");
