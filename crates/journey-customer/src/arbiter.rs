@@ -34,7 +34,7 @@ pub(crate) use self::gate::{Clearance, Dispatch, gate, permission};
 pub(crate) use self::recipient::{address_on, address_traits, addresses_of, normalized_address_on};
 pub use self::worth::GoalWorths;
 use crate::contact::GatheredMessage;
-use crate::effect::{FallbackScope, Request};
+use crate::effect::{FallbackScope, Request, UNREACHABLE};
 use crate::fact::InstanceRef;
 use crate::limits::{DIGEST_MESSAGES_MAX, DIGESTS_SIZE_BYTES_MAX};
 use crate::measure::Measure;
@@ -183,7 +183,7 @@ impl Reason {
     pub(crate) fn code(&self) -> String {
         match self {
             Self::NoConsent => "no_consent".to_owned(),
-            Self::Unreachable => "unreachable".to_owned(),
+            Self::Unreachable => UNREACHABLE.to_owned(),
             Self::CapReached(cap) => format!("cap_reached: {cap}"),
             Self::TooManyCounted => "too_many_counted".to_owned(),
             Self::QuietHours => "quiet_hours".to_owned(),

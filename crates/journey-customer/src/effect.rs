@@ -17,7 +17,7 @@ use journey_types::{
 pub use self::attempt::Attempt;
 pub(crate) use self::attempt::NO_ANSWER;
 pub(crate) use self::request::Request;
-pub(crate) use self::row::ADDRESS_TRAITS;
+pub(crate) use self::row::{ADDRESS_TRAITS, UNREACHABLE};
 pub use self::row::{
     EffectBody, EffectStatus, FallbackScope, MessageBody, Outbox, OutboxRow, Recipient, WorkBody,
     WorkKind,

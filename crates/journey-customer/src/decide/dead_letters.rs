@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use journey_types::{BirthIndex, EffectKey, MessageStatus};
 
-use crate::arbiter::Reason;
 use crate::command::{Outcome, Rejection, Reply};
 use crate::effect::{EffectBody, OutboxRow};
 use crate::incident::{Closing, DeadLetter, IncidentFact, SetAside};
@@ -36,13 +35,7 @@ pub(super) fn dead_letter_if_exhausted(turn: &mut Turn<'_>, row: &OutboxRow, rea
 pub(super) fn give_up(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) {
     match &row.body {
         _ if row.is_replay() => {}
-        // A withdrawn message tries no other channel, unless only its address was suppressed.
-        EffectBody::Message(body)
-            if row
-                .withdrawn
-                .as_ref()
-                .is_some_and(|it| *it != Reason::Unreachable.code()) =>
-        {
+        EffectBody::Message(body) if row.is_cancelled() => {
             message::lose(turn, (row, body), reason);
         }
         EffectBody::Message(body) => message::fall_back(turn, (row, body), reason),

@@ -19,6 +19,9 @@ use crate::part::MeasureInMemory;
 /// The traits that travel with every message.
 pub(crate) const ADDRESS_TRAITS: [&str; 2] = ["email", "phone"];
 
+/// The reason code for a message that has no usable address.
+pub(crate) const UNREACHABLE: &str = "unreachable";
+
 /// Effects without a terminal outcome, by the fact that emitted them.
 pub type Outbox = BTreeMap<EffectKey, Arc<OutboxRow>>;
 
@@ -108,6 +111,14 @@ impl OutboxRow {
             version: self.version,
             content: message.content.clone(),
         })
+    }
+
+    /// Whether the message was withdrawn for good. A message whose address was suppressed during an
+    /// attempt is also marked as withdrawn, but it can still take another channel.
+    pub(crate) fn is_cancelled(&self) -> bool {
+        self.withdrawn
+            .as_deref()
+            .is_some_and(|reason| reason != UNREACHABLE)
     }
 
     /// Replaces the address of a message.

@@ -22,7 +22,7 @@ impl Turn<'_> {
         let state = &self.state;
         let rows = state
             .unsent_rows()
-            .filter(|row| row.withdrawn.is_none() && !row.is_digest());
+            .filter(|row| !row.is_cancelled() && !row.is_digest());
         let sent = state.contact.messages.values().filter_map(|it| {
             let row = it.fallback_at(self.stamp)?;
             Some(Request {

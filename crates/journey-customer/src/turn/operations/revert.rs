@@ -88,7 +88,7 @@ impl<'a> Turn<'a> {
     /// messages of a large launch.
     fn withdraw_launched(&mut self, of: u32, operation: &Operation, journey: &JourneyId) {
         let is_meant = |row: &OutboxRow| {
-            row.launch == Some(of) && row.journey == *journey && row.withdrawn.is_none()
+            row.launch == Some(of) && row.journey == *journey && !row.is_cancelled()
         };
         let since = format!("operation {of} was reverted");
         let mut withdrawn: BTreeMap<_, _> = self
@@ -124,7 +124,7 @@ impl<'a> Turn<'a> {
             row.position.instance == saved.number
                 && row.created_at >= reverted.said.at
                 && row.created_at > saved.step_entered_at
-                && row.withdrawn.is_none()
+                && !row.is_cancelled()
                 && saved.wait.awaited_effect != Some(row.effect)
         };
         message::withdraw_those(self, is_meant, &format!("operation {of} was reverted"));
