@@ -211,6 +211,7 @@ message! { Share as "Share" {
     3 => contact,
     4 => instances,
     5 => journeys,
+    6 => keeps_senders,
 }}
 
 message! { Holdings as "Holdings" {

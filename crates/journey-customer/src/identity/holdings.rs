@@ -364,7 +364,7 @@ impl Merges {
     }
 
     /// All shares.
-    pub(super) fn shares(&mut self) -> impl Iterator<Item = &mut Share> {
+    pub(crate) fn shares(&mut self) -> impl Iterator<Item = &mut Share> {
         let of_members = self.members.values_mut().filter_map(|it| it.share.as_mut());
         of_members.chain(&mut self.own).map(Arc::make_mut)
     }

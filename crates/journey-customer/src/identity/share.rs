@@ -24,6 +24,9 @@ pub struct Share {
     pub instances: BTreeSet<InstanceNumber>,
     /// The journeys that it ever entered.
     pub journeys: BTreeSet<JourneyId>,
+    /// Whether `instances` keeps an ended instance while it has a digest item or a message status,
+    /// so that a split can move those. Set from stored format 4 on.
+    pub keeps_senders: bool,
 }
 
 impl Share {
@@ -52,6 +55,7 @@ impl Share {
             },
             instances: running.chain(sending).chain(watched).collect(),
             journeys: holdings.journeys.memories.keys().cloned().collect(),
+            keeps_senders: false,
         }
     }
 
@@ -111,12 +115,13 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
             &mut share.contact.suppressed,
         );
     } else if let FactBody::Instance(InstanceFact::Entered(entered)) = fact {
+        let keeps_senders = share.keeps_senders;
         let is_sending = |number| {
             state
                 .outbox
                 .values()
                 .any(|row| row.position.instance == number)
-                || has_tracked_messages(&state.contact, &state.outbox, number)
+                || (keeps_senders && has_messages(&state.contact, &state.outbox, number))
         };
         share
             .instances
@@ -126,14 +131,12 @@ pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
     }
 }
 
-/// Whether a split must still move a status or a digest item of the instance. Before stored format 4
-/// no status is tracked, and this is never so.
-fn has_tracked_messages(contact: &Contact, outbox: &Outbox, number: InstanceNumber) -> bool {
+/// Whether the instance has a digest item or a message status.
+fn has_messages(contact: &Contact, outbox: &Outbox, number: InstanceNumber) -> bool {
     let waiting = contact.digests.values().flat_map(|it| &it.messages);
     let mut items = waiting.chain(outbox.values().flat_map(|it| it.digest_items()));
-    !contact.messages.is_empty()
-        && (contact.messages.values().any(|it| it.instance == number)
-            || items.any(|it| it.instance.number == number))
+    contact.messages.values().any(|it| it.instance == number)
+        || items.any(|it| it.instance.number == number)
 }
 
 fn copy_change(fact: &ProfileFact, from: &Profile, to: &mut Profile) {

@@ -133,6 +133,12 @@ impl Turn<'_> {
             brought.backfill_assignments();
         }
         holdings.absorb(brought, member, self.stamp);
+        if self.stores_messaging() {
+            holdings
+                .merges
+                .shares()
+                .for_each(|it| it.keeps_senders = true);
+        }
         self.set_holdings(holdings, next_instance);
         let come = self
             .state
