@@ -6,6 +6,7 @@
 
 mod addresses;
 mod identities;
+mod permissions;
 mod publishes;
 mod usage;
 
