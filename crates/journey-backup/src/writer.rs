@@ -181,7 +181,7 @@ impl PartitionWriter {
             partition: self.partition.get(),
             entry: start.at.get(),
             later_turns_from_ms: end.later_turns_from.unix_ms(),
-            customers: end.n_customers,
+            customers: start.n_customers,
             state_hash: format!("{:032x}", end.state_hash),
         };
         Ok((self.file.finish().await?, marked))

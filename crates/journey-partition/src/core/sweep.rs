@@ -260,7 +260,7 @@ impl PartitionCore {
         }
         let n_next = pass.listed.len().min(CUSTOMERS_SWEPT_AT_ONCE);
         let page: Vec<CustomerKey> = pass.listed.drain(..n_next).collect();
-        pass.n_visited += n_next as u64;
+        pass.n_visited += page.iter().filter(|it| !it.is_address_record()).count() as u64;
         let mut n_waiting = 0;
         for customer in &page {
             n_waiting += usize::from(self.visit(customer)?);

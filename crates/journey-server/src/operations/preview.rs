@@ -134,7 +134,8 @@ async fn look(
                 tokio::task::yield_now().await;
             }
             let state = state.map_err(internal)?;
-            if hop.workspaces.admit(&state.key.workspace).is_ok() {
+            if hop.workspaces.admit(&state.key.workspace).is_ok() && !state.key.is_address_record()
+            {
                 trial.decide(&state, &Command::FollowControls);
             }
             after = Some(state.key.clone());

@@ -54,6 +54,8 @@ pub struct SnapshotStart {
     pub catalog_revision: CatalogRevision,
     /// The last backup that it has its place in.
     pub backup_mark: BackupMark,
+    /// The number of customers in the partition, without address records.
+    pub n_customers: u64,
 }
 
 /// Where a customer stands in every snapshot of a cluster.
@@ -103,6 +105,7 @@ impl SnapshotRecord {
             stamp: control.stamp,
             catalog_revision: control.catalog_revision,
             backup_mark: control.backup_mark,
+            n_customers: control.n_customers,
         })
     }
 
