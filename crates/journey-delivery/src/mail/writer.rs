@@ -169,7 +169,12 @@ fn body(delivery: &Delivery) -> Body {
     let body = said(delivery, "body");
     let text = body.filter(|body| !is_markup(body));
     let html = said(delivery, "html").or_else(|| body.filter(|body| is_markup(body)));
-    let text = text.map(|text| mail_lines(&unescaped(text)));
+    // Earlier releases escaped the text body too, and did not mark it.
+    let is_plain = said(delivery, "body_format") == Some("text");
+    let text = text.map(|text| match is_plain {
+        true => mail_lines(text),
+        false => mail_lines(&unescaped(text)),
+    });
     let html = html.map(|html| match said(delivery, "preheader") {
         Some(preheader) => mail_lines(&with_preheader(html, &one_line(preheader))),
         None => mail_lines(html),
