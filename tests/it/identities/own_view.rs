@@ -9,7 +9,14 @@ const ANN: &str = r#"{"name": "<b>Ann</b>", "tier": "gold", "order": 90071992547
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_person_sees_switches_pauses_corrects_exports_and_erases() -> anyhow::Result<()> {
-    let world = World::with_journeys(SHOP).await?;
+    // A customer's pause does not hold service messages, so the reminder needs another purpose.
+    let shop = SHOP
+        .replace(
+            "{ marketing:",
+            "{ reminders: { default: granted }, marketing:",
+        )
+        .replace("journey: cart\n", "journey: cart\npurpose: reminders\n");
+    let world = World::with_journeys(&shop).await?;
     let (client, http) = (&world.client, world.node.http());
     tell(client, "anonymous:1", "cart", "").await?;
     let of_visitor = said(&world.ctl, &["customer", "link", "anonymous:1"]).await?;
@@ -65,13 +72,13 @@ async fn a_person_sees_switches_pauses_corrects_exports_and_erases() -> anyhow::
     expect(
         "wish=pause",
         200,
-        &["You have paused everything", "This is paused"],
+        &["You have paused messages", "This is paused"],
     );
     tell(client, "ann", "left", "").await?;
     expect("", 200, &["Why we wrote to you</h2><p>Nothing"]);
     expect("wish=resume", 200, &["Why we wrote to you</h2><p>Nothing"]);
     // The journey begins otherwise by now, which is not why she was written to.
-    publish(client, &SHOP.replace("{ event: cart }", "{ event: wish }")).await?;
+    publish(client, &shop.replace("{ event: cart }", "{ event: wish }")).await?;
     said(&world.ctl, &["worker", "--limit", "1"]).await?;
     expect("", 200, &["Cart reminder (push)", "That began with: cart"]);
     expect(
