@@ -26,7 +26,10 @@ fn token(id: &str) -> MessageToken {
 
 #[test]
 fn tokens_in_sent_messages_stay_readable() {
-    assert_eq!(token("ann").encode(&KEY).unwrap(), "GOLDEN");
+    assert_eq!(
+        token("ann").encode(&KEY).unwrap(),
+        "b7jr2s4yuykhcvthdsccnxiaaeaaaaaaaadzsikljmhptdy4"
+    );
 }
 
 #[test]
