@@ -4,6 +4,7 @@
 mod address;
 mod care;
 mod contact;
+mod effects;
 mod experiments;
 mod identity;
 mod learning;
@@ -15,13 +16,12 @@ mod words;
 
 use journey_customer::{
     AddressFact, ArmedTimer, BranchFact, CareFact, ContactFact, Departure, EffectFact,
-    EndedJourney, Ending, Enrollment, EntryFact, EntrySource, ExperimentFact, FactBody,
-    FallbackScope, Feed, HistoryFact, IdentityFact, IncidentFact, InstanceEntered, InstanceFact,
-    InstanceRef, LearningFact, MessageGranted, Outcome, ProfileFact, QuarantinedCommand,
-    RaisedEvent, Recipient, SetAside, StandingFact, SteeringFact, TimerKind, TurnFact, Usage,
-    WaitState, WorkEmitted,
+    EndedJourney, Ending, Enrollment, EntryFact, EntrySource, ExperimentFact, FactBody, Feed,
+    HistoryFact, IdentityFact, IncidentFact, InstanceEntered, InstanceFact, InstanceRef,
+    LearningFact, ProfileFact, QuarantinedCommand, RaisedEvent, SetAside, StandingFact,
+    SteeringFact, TimerKind, TurnFact, Usage, WaitState,
 };
-use journey_types::{BirthIndex, Destination};
+use journey_types::BirthIndex;
 
 pub use self::identity::{decode_parcel, encode_parcel};
 use crate::error::CodecError;
@@ -220,62 +220,6 @@ kinds! {
 }
 
 kinds! {
-    EffectFact as "Fact" {
-        newtypes {
-            7 => MessageGranted,
-            24 => WorkEmitted,
-        }
-        structs {
-            8 => Claimed as "EffectClaimed" {
-                1 => effect,
-                2 => attempt,
-                3 => until,
-                4 => worker,
-            },
-            9 => Settled as "EffectSettled" {
-                1 => effect,
-                2 => attempt,
-                3 => outcome,
-            },
-            13 => MessageRefused as "MessageRefused" {
-                1 => instance,
-                2 => content,
-                3 => reason,
-            },
-            21 => Withdrawn as "EffectWithdrawn" {
-                1 => effect,
-                2 => reason,
-                3 => stays,
-                4 => message,
-            },
-            45 => MessageDeferred as "MessageDeferred" {
-                1 => instance,
-                2 => step,
-                3 => content,
-                4 => until,
-                5 => reason,
-            },
-            46 => Held as "EffectHeld" {
-                1 => effect,
-                2 => until,
-                3 => reason,
-            },
-            25 => TaskOverdue as "TaskOverdue" {
-                1 => instance,
-                2 => effect,
-                3 => due_at,
-                4 => escalated_to,
-            },
-            135 => Readdressed as "MessageReaddressed" {
-                1 => effect,
-                2 => recipient,
-                3 => has_changed,
-            },
-        }
-    }
-}
-
-kinds! {
     EntryFact as "Fact" {
         structs {
             14 => Refused as "EntryRefused" {
@@ -408,65 +352,6 @@ message! {
 }
 
 message! {
-    MessageGranted as "MessageGranted" {
-        1 => position,
-        2 => journey,
-        3 => version,
-        4 => step,
-        5 => channel,
-        6 => content,
-        7 => content_version,
-        8 => rendered,
-        9 => why,
-        10 => purpose,
-        11 => send_by,
-        12 => failed_channels,
-        13 => fallback,
-        15 => locale,
-        16 => depth,
-        17 => traits,
-        18 => address,
-        19 => launch,
-        20 => address_id,
-        21 => scope,
-        22 => digest,
-    }
-}
-
-message! {
-    Recipient as "Recipient" {
-        1 => address,
-        2 => address_id,
-        3 => traits,
-    }
-}
-
-message! {
-    WorkEmitted as "WorkEmitted" {
-        1 => position,
-        2 => journey,
-        3 => version,
-        4 => step,
-        5 => kind,
-        6 => destination,
-        7 => input,
-        8 => purpose,
-        9 => due_at,
-        10 => send_by,
-    }
-}
-
-kinds! {
-    Destination as "Destination" {
-        newtypes {
-            1 => Channel,
-            2 => Queue,
-            3 => Connector,
-        }
-    }
-}
-
-message! {
     QuarantinedCommand as "QuarantinedCommand" {
         1 => kind,
         2 => event,
@@ -487,16 +372,7 @@ kinds! {
     }
 }
 
-message! {
-    FallbackScope as "FallbackScope" {
-        1 => key,
-        2 => entry,
-        3 => entered_at,
-        4 => vars,
-    }
-}
-
-shared!(FallbackScope, QuarantinedCommand, Enrollment, EndedJourney);
+shared!(QuarantinedCommand, Enrollment, EndedJourney);
 
 message! {
     InstanceRef as "InstanceRef" {
@@ -576,30 +452,6 @@ kinds! {
         newtypes {
             2 => Goal,
             3 => Exited,
-        }
-    }
-}
-
-kinds! {
-    Outcome as "Outcome" {
-        units {
-            1 => Sent,
-            2 => Delivered,
-        }
-        structs {
-            3 => FailedForGood as "FailedForGood" {
-                1 => reason,
-            },
-            4 => FailedForNow as "FailedForNow" {
-                1 => reason,
-                2 => retry_at,
-            },
-            5 => Completed as "Completed" {
-                1 => result,
-            },
-            6 => Returned as "Returned" {
-                1 => retry_at,
-            },
         }
     }
 }
