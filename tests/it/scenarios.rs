@@ -1,6 +1,7 @@
-//! The seven scenarios of JOURNEYS section 13 against a real process, killed between their steps
-//! and with every event delivered again and again (the part of the fifth that begins by
-//! `qualify` is in `qualifying.rs`). In virtual time they are in `journey-customer`'s scripts.
+//! Runs seven example scenarios against a real process. The process is killed between steps, and
+//! every event is delivered repeatedly. The part of the fifth scenario that starts with `qualify`
+//! is in `qualifying.rs`. The script tests of `journey-customer` run the same scenarios in virtual
+//! time.
 //!
 //! All scenarios go through their steps side by side, so that one kill falls between two steps of
 //! each.

@@ -18,7 +18,7 @@ const LAPSES_DAYS: [i64; 4] = [30, 60, 90, 180];
 /// In an ordinary run every fifth customer of CDNOW is simulated: the whole file takes long without
 /// optimisation.
 const CUSTOMERS_PER_SAMPLED: usize = 5;
-/// How CDNOW is read: the document of JOURNEYS section 6.
+/// The `map` document for the CDNOW data set.
 const MAP: &str = r#"
 map: cdnow
 format: { delimiter: whitespace, header: true }

@@ -55,7 +55,7 @@ pub enum ConfigError {
     },
 }
 
-/// Partitions that a cluster may have: DESIGN section 2.
+/// Maximum number of partitions. Each is a Raft group, and more groups mean smaller batches.
 const PARTITIONS_MAX: u32 = 256;
 
 impl Config {

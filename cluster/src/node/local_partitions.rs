@@ -46,8 +46,8 @@ const HOSTED_PART_OF_CUSTOMERS: usize = 16;
 /// 10 µs where rows come in order, as in a storm, and more where they do not. After a restart clients,
 /// timers and offers want everybody at once.
 const COLD_LOADS_PER_CORE_SECOND_MAX: u32 = 40_000;
-/// A forward step of the clock above this holds the timers until an operator accepts it: DESIGN
-/// section 5.
+/// A larger forward jump of the clock holds the timers until an operator accepts it, because a
+/// wrong clock would fire them all at once.
 const CLOCK_STEP_MAX: TimeSpan = TimeSpan::from_hours(24);
 
 /// One partition of this node.

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-/// Largest entry of a log: a decision too large for a batch travels alone up to here (DESIGN
-/// section 3, sizes).
+/// Maximum size of a log entry. A decision that is too large for a batch gets an entry of its own,
+/// up to this size.
 pub const ENTRY_SIZE_BYTES_MAX: usize = 2 * 1_024 * 1_024;
 
 /// Shortest entry that is compressed in the log: a shorter one has a turn or two, and repeats little.

@@ -1,5 +1,4 @@
-//! The arbiter: one customer, many journeys, one decision over everything they want to say
-//! (JOURNEYS section 7).
+//! The arbiter: one customer, many journeys, one decision over everything they want to say.
 //!
 //! Never changes anything: it rules, and the turn carries the ruling out before the next one, so
 //! that each grant counts for what comes behind it.
@@ -226,7 +225,7 @@ struct Hold {
 /// Judges an intent for which these channels are left.
 type Rule = fn(&Turn<'_>, &Intent<'_>, &[Channel]) -> Verdict;
 
-/// In the order of JOURNEYS section 7.
+/// The rules, in the order in which they are evaluated.
 const RULES: [Rule; 8] = [
     consent::covers_purpose,
     channel::is_available,

@@ -1,4 +1,4 @@
-//! What a customer is going through: emotion, struggle, hesitation and intent (JOURNEYS section 7).
+//! What a customer is going through: emotion, struggle, hesitation and intent.
 //!
 //! Everything here fades. What is stored is a [`Level`] with its instant: `decide` computes, facts carry the
 //! result, and time alone writes nothing.

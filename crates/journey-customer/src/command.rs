@@ -333,7 +333,7 @@ pub enum Reply {
 /// A command refused by the domain: deterministic, and nothing changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Rejection {
-    /// Too many remembered event ids in the window (DESIGN G2).
+    /// Too many remembered event ids in the window.
     #[error(
         "HOT_CUSTOMER: this customer has {n_ids} event ids in the last 7 days, the most that are remembered; slow its producer down"
     )]

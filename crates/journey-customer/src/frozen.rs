@@ -4,20 +4,20 @@
 
 use journey_types::TimeSpan;
 
-/// How long event ids are remembered: DESIGN section 5.
+/// The deduplication window for event IDs.
 pub const DEDUPE_WINDOW: TimeSpan = journey_types::limits::DEDUPE_WINDOW;
-/// Single events kept for windows: JOURNEYS section 5 (exact up to 1,000, then saturated).
+/// Individual events kept for windowed aggregates. Counts are exact up to this number and then
+/// saturate.
 pub const WINDOW_EVENTS_MAX: usize = 1_000;
-/// Event ids in the head row: DESIGN section 5.
+/// Event IDs in the head row. Few, because that row is rewritten with every event.
 pub const DEDUPE_OPEN_IDS_MAX: usize = 16;
-/// Event ids of a chunk: DESIGN section 5. They lie in segments of as many as there may be in the
-/// head row.
+/// Event IDs per chunk. A chunk is stored in segments that each hold as many IDs as the head row.
 pub const DEDUPE_CHUNK_IDS_MAX: usize = 128;
 /// Attempts of an effect that are kept from the beginning: how it failed when it was fresh.
 pub const ATTEMPTS_KEPT_FIRST: usize = 3;
 /// Attempts of an effect that are kept up to now: with the first ones all of a default budget.
 pub const ATTEMPTS_KEPT_LAST: usize = 17;
-/// How long it is remembered when a trait was removed: JOURNEYS section 12.
+/// How long the deletion of a trait is remembered, so that an older event cannot restore the trait.
 pub const TRAIT_DELETIONS_KEPT_FOR: TimeSpan = TimeSpan::from_days(30);
 /// Removed traits that are remembered; the oldest go first. A customer has tens of traits: more are
 /// names that a program made up.

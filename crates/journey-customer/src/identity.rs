@@ -1,4 +1,4 @@
-//! One person behind many identifiers, without a directory (JOURNEYS section 14).
+//! One person behind many identifiers, without a directory.
 //!
 //! Every identifier is a customer. One that is merged sends all its [`Holdings`] to a stronger one and
 //! keeps a [`Link`], along which it forwards whatever names it later. Customers speak by [`Parcel`]s: each

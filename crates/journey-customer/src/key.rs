@@ -1,5 +1,4 @@
-//! The key of an instance: what tells several instances of one journey and customer apart (JOURNEYS
-//! section 2).
+//! The key of an instance: what tells several instances of one journey and customer apart.
 
 use journey_types::Value;
 

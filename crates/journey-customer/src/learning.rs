@@ -1,4 +1,4 @@
-//! What is learned of one customer, and from all of them (JOURNEYS section 16).
+//! What is learned of one customer, and from all of them.
 //!
 //! ```text
 //!   a decision or forecast ─► trial, open with its customer ─► window closes ─► sums of the partition

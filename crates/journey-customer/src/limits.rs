@@ -25,7 +25,7 @@ pub const UNMET_CONDITIONS_MAX: usize = 1_000;
 pub const OBSTACLES_OF_PLACE_MAX: usize = 8;
 /// Bytes of what is said of one of them: a line on a screen.
 pub const OBSTACLE_DETAIL_SIZE_BYTES_MAX: usize = 160;
-/// Entries that wait for a place per key: JOURNEYS section 2.
+/// Maximum number of queued entries per key.
 pub const QUEUED_ENTRIES_MAX: usize = 10;
 /// Raised events that wait to be taken in: an `emit` beyond it fails, so that no turn grows without
 /// end.
@@ -44,15 +44,15 @@ pub const HELD_BACK_LOOK_MIN: TimeSpan = TimeSpan::from_secs(60);
 /// Other identifiers of one customer that are remembered: far more than a person has devices, far
 /// below its bound.
 pub const IDENTIFIERS_MAX: usize = 100;
-/// Steps of an instance without a wait, over all pauses of its turn, before it is parked as an
-/// endless loop: JOURNEYS section 3. More than four times what the longest journey of 1,000 steps
+/// Steps that an instance can run without a wait, across all pauses of its turn, before it is
+/// parked as an infinite loop. This is more than four times what the longest journey of 1,000 steps
 /// needs.
 pub const LOOP_STEPS_MAX: u32 = 4_352;
-/// Bytes of facts of an instance without a wait: JOURNEYS section 3. A loop that writes much ends
-/// within a second.
+/// Bytes of facts that an instance can produce without a wait. This ends a write-heavy loop within
+/// a second.
 pub const LOOP_SIZE_BYTES_MAX: u64 = 16 * 1024 * 1024;
-/// Messages that one step sends without a wait: JOURNEYS section 3. One mistake of an author is no
-/// flood for a customer.
+/// Messages that one step can send without a wait, so that an author's mistake cannot flood a
+/// customer.
 pub const LOOP_MESSAGES_MAX: u32 = 10;
 /// An answer that comes sooner is no wait: longer than gateways take to accept a message, shorter
 /// than anybody polls.
@@ -69,13 +69,13 @@ pub const INTEREST_DAYS_MAX: i64 = 10 * INTEREST_HALF_LIFE_DAYS;
 pub const INTERESTS_MAX: usize = 100;
 /// The strongest interest: weights are compared with one another, whatever their scale.
 pub const INTEREST_WEIGHT_MAX: f64 = 1_000_000.0;
-/// Messages that a cap gathers for one digest: JOURNEYS section 7.
+/// Maximum number of messages that a cap collects for one digest.
 pub const DIGEST_MESSAGES_MAX: usize = 50;
 /// Bytes of all that is gathered of a customer: what each message sees of its instance is kept with
 /// it.
 pub const DIGESTS_SIZE_BYTES_MAX: usize = 128 * 1024;
-/// How long a goal counts that names no `within`, where customers are drawn: JOURNEYS section 2. As
-/// long in every arm, so that one which ends at once is at no disadvantage.
+/// Attribution window of a goal without `within`, in journeys that assign customers at random. It
+/// is the same in every arm, so an arm that ends at once has no disadvantage.
 pub const GOALS_COUNT_FOR: TimeSpan = TimeSpan::from_days(30);
 /// The most that one customer's goals are worth in the results of an experiment, in millionths:
 /// squares of a hundred million such customers fit a sum of 128 bits.
@@ -84,7 +84,7 @@ pub const PERSON_VALUE_MICROS_MAX: i64 = 1_000_000_000 * 1_000_000;
 pub const RENDERED_SIZE_BYTES_MAX: usize = 128 * 1024;
 /// Bytes of what a call or task is given: as much as the properties of an event.
 pub const INPUT_SIZE_BYTES_MAX: usize = 32 * 1024;
-/// Bytes of a key: JOURNEYS section 2.
+/// Maximum size of an instance key.
 pub const KEY_SIZE_BYTES_MAX: usize = 256;
 /// Bytes of a worker's reason that are kept: a line for people, not a stack trace.
 pub const REASON_SIZE_BYTES_MAX: usize = 512;
@@ -100,7 +100,7 @@ pub const RETRY_PAUSE_FIRST_DEFAULT: TimeSpan = TimeSpan::from_secs(1);
 /// The longest pause between two attempts, before jitter: a channel that comes back is used within
 /// the hour.
 pub const RETRY_PAUSE_MAX_DEFAULT: TimeSpan = TimeSpan::from_secs(30 * 60);
-/// How long dead letters and quarantined commands are kept: DESIGN section 6.
+/// Retention of dead letters and quarantined commands.
 pub const SET_ASIDE_SPAN: TimeSpan = TimeSpan::from_days(14);
 /// Dead letters of one customer: they count towards its size; beyond it effects stay in their
 /// queues, tried seldom.
@@ -120,7 +120,7 @@ pub const REVERT_FOLLOWED_WITHIN: TimeSpan = TimeSpan::from_days(1);
 /// Identifiers merged into one person: a new browser every week for twenty years.
 pub const MEMBERS_MAX: usize = 1_000;
 
-/// How long a merge can be undone: JOURNEYS section 14.
+/// How long a merge can be undone by a split.
 pub const SPLIT_WITHIN: TimeSpan = TimeSpan::from_days(30);
 
 /// How long the share of a member is kept: a split that is asked at the last moment has to arrive.
@@ -174,10 +174,10 @@ pub const EVIDENCE_MAX: usize = 32;
 /// Bytes of a target, topic or page that a detector keeps.
 pub const SIGHTING_SIZE_BYTES_MAX: usize = 128;
 
-/// A longer gap between two pages begins another visit: JOURNEYS section 7.
+/// A longer gap between two page views starts a new visit.
 pub const VISIT_GAP_MAX: TimeSpan = TimeSpan::from_secs(30 * 60);
 
-/// Stays on a page from which on one can be called long: JOURNEYS section 7.
+/// Dwell times that a page needs before one of them can be classified as long.
 pub const DWELL_CASES_MIN: u64 = 200;
 
 /// Pages of which a partition learns how long people stay: a megabyte or two.

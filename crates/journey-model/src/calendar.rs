@@ -1,4 +1,4 @@
-//! Local time: windows, times of day and weekdays in a zone (JOURNEYS section 11).
+//! Local time: windows, times of day and weekdays in a zone.
 //!
 //! Everything here is computed on real instants: a local time that a zone skips becomes the first
 //! instant after the gap, one that it has twice the first of the two. Zones come from the database

@@ -1,4 +1,4 @@
-//! A new version of a journey that only some customers enter at first (JOURNEYS section 8).
+//! A new version of a journey that only some customers enter at first.
 
 use std::fmt;
 use std::str::FromStr;

@@ -1,5 +1,5 @@
-//! What policies say of a customer's feelings: signals, detectors of struggle, intents, and what a struggle
-//! in one journey does to the others (JOURNEYS section 7).
+//! What policies say of a customer's feelings: signals, detectors of struggle, intents, and what a
+//! struggle in one journey does to the others.
 
 mod canonical;
 mod detector;

@@ -1,5 +1,5 @@
 //! Facts of the world, such as "the call centre is busy": declared by the `context` document, set
-//! by operators, read by conditions as `context.<name>` (JOURNEYS section 6).
+//! by operators, read by conditions as `context.<name>`.
 
 mod said;
 

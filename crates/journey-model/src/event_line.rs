@@ -1,5 +1,5 @@
-//! JSON values of a file as events (JOURNEYS section 12): native, CloudEvents or Segment, told
-//! apart by their fields, alone, in lists and in batches.
+//! JSON values of a file as events: native, CloudEvents or Segment, told apart by their fields,
+//! alone, in lists and in batches.
 
 mod batch;
 mod clock;

@@ -1,4 +1,4 @@
-//! A compiled CEL expression with what it depends on (JOURNEYS section 5).
+//! A compiled CEL expression with what it depends on.
 //!
 //! ```text
 //!   source + Site ──► parse (crate cel) ──► lower (names, limits, literals) ──► Expression, or every problem

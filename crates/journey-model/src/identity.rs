@@ -1,5 +1,5 @@
 //! An `identity` document: which traits identify a person, and which sources may say that two
-//! identifiers are one (JOURNEYS section 14).
+//! identifiers are one.
 
 mod matching;
 mod normalise;

@@ -1,4 +1,4 @@
-//! What documents say of decisions and predictions (JOURNEYS section 16).
+//! What documents say of decisions and predictions.
 
 mod read;
 

@@ -5,13 +5,13 @@ use journey_types::TimeSpan;
 /// Operations that are remembered: so many can be looked at and taken back. Each is a document of the
 /// metadata, compiled with every catalog.
 pub const OPERATIONS_KEPT_MAX: u32 = 250;
-/// How long versions and instances are kept as they were before an operation: JOURNEYS section 8.
+/// How long the previous versions and instances are kept, so that an operation can be reverted.
 pub const REVERTIBLE_FOR: TimeSpan = TimeSpan::from_days(7);
 /// Pauses and stops by a filter that hold for one journey at once: each is evaluated at every entry.
 pub const FILTERS_PER_JOURNEY_MAX: usize = 32;
-/// The highest priority: JOURNEYS section 2.
+/// The highest priority.
 pub const PRIORITY_MAX: u8 = 100;
-/// Steps of one journey: JOURNEYS section 3; a step's index fits 16 bits.
+/// Maximum number of steps in a journey. A step's index must fit in 16 bits.
 pub const STEPS_PER_JOURNEY_MAX: usize = 1_000;
 /// Running instances of one key that `concurrent` may allow: all a customer may have.
 pub const CONCURRENT_MAX: i64 = 1_000;
@@ -27,7 +27,7 @@ pub const CONDITIONS_MAX: usize = 1_000;
 pub const CONTEXT_TEXT_SIZE_BYTES_MAX: usize = 256;
 /// How far a cap may look back: a year, for "once a year".
 pub const CAP_SPAN_MAX: TimeSpan = TimeSpan::from_days(366);
-/// How long a message waits for caps and hours where nothing is written: JOURNEYS section 7.
+/// Default for how long caps and quiet hours can defer a message.
 pub const DEFER_SPAN_DEFAULT: TimeSpan = TimeSpan::from_days(3);
 /// Bytes of the name of a purpose: consent platforms call them by a word or two.
 pub const PURPOSE_SIZE_BYTES_MAX: usize = 64;

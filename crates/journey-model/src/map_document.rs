@@ -1,4 +1,4 @@
-//! The `map` document: how a delimited file is read as events (JOURNEYS section 6).
+//! The `map` document: how a delimited file is read as events.
 //!
 //! Lines are counted from 1, and those of the header and blank ones count too: `{line}` in an id is
 //! the number an editor shows.

@@ -1,5 +1,4 @@
-//! What operators ask of many customers at once (JOURNEYS sections 8 and 9): directives, one or several
-//! under one number.
+//! What operators ask of many customers at once: directives, one or several under one number.
 //!
 //! Each customer follows first thing in the next turn. An operation is a document of the metadata, as
 //! JSON that no author writes.

@@ -1,5 +1,5 @@
-//! Policies: what holds for all journeys of a workspace (JOURNEYS section 7). What customers agreed
-//! to, how much they get, when, and who speaks first.
+//! Policies: what holds for all journeys of a workspace. What customers agreed to, how much they
+//! get, when, and who speaks first.
 //!
 //! Several documents may exist; a purpose, a channel, a cap and an exclusive group are named once
 //! over all of them.

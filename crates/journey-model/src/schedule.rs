@@ -1,5 +1,5 @@
 //! When a journey lets customers in by the clock: `schedule: "0 9 * * mon"`, or a local date and
-//! time (JOURNEYS section 2).
+//! time.
 
 mod cron;
 

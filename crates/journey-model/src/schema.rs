@@ -1,4 +1,4 @@
-//! Schemas: what a workspace declares about its events and traits (JOURNEYS sections 5 and 6).
+//! Schemas: what a workspace declares about its events and traits.
 //!
 //! Schemas are optional: events and traits that none declares pass as they are. What is declared is
 //! held to its types, and names beside it are refused with a suggestion.

@@ -1,5 +1,5 @@
 //! A `segment` document: a condition with a name, kept for every customer as it comes true and
-//! ceases to (JOURNEYS section 6).
+//! ceases to.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! What must hold, one invariant a file (numbers of RELIABILITY section 2): the bounds after every
-//! input, the others at the end of every run.
+//! The invariants, one per file. The bounds are checked after every input, and the others at the
+//! end of every run.
 
 mod bounds;
 mod caps;

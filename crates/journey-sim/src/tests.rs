@@ -1,5 +1,4 @@
-//! The simulation in the ordinary test run, and the named seeds of DESIGN section 11 that one node
-//! can show.
+//! Runs the simulation as an ordinary test, including the named seeds that one node can reproduce.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -111,7 +111,7 @@ const _: () = assert!(
 );
 const _: () = assert!(
     17 * (KEY_SIZE_BYTES_MAX + STATE_VALUE_SIZE_BYTES_MAX) < STATE_SEGMENT_SIZE_BYTES / 4,
-    "the rule of DESIGN section 7 is weaker than ours"
+    "17 rows of the maximum size must fit in a quarter of a segment"
 );
 const _: () = assert!(
     CHUNKED_VALUE_SIZE_BYTES_MAX / (STATE_VALUE_SIZE_BYTES_MAX - 64) < VALUE_CHUNKS_MAX,

@@ -12,7 +12,7 @@ use crate::value::Value;
 /// The source of events that name none.
 pub const DEFAULT_SOURCE: &str = "default";
 
-/// One thing a customer did on some channel (JOURNEYS section 12).
+/// One thing a customer did on some channel.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CustomerEvent {
     /// Whose event it is.

@@ -2,8 +2,8 @@
 
 use std::cmp::Ordering;
 
-/// An exact decimal of the form `-?(0|[1-9][0-9]*)(\.[0-9]+)?` (JOURNEYS section 5). What has a
-/// leading zero, a plus, an exponent or a blank is an id, a code or a phone number, and stays text.
+/// An exact decimal of the form `-?(0|[1-9][0-9]*)(\.[0-9]+)?`. What has a leading zero, a plus, an
+/// exponent or a blank is an id, a code or a phone number, and stays text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Decimal<'t> {
     is_negative: bool,

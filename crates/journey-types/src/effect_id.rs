@@ -53,8 +53,8 @@ impl ClusterLives {
     }
 }
 
-/// Names one effect for ever: (cluster, incarnation, workspace, customer, birth index, sequence,
-/// ordinal) of DESIGN section 6. Two effects never share it and a redelivery never changes it.
+/// The permanent ID of an effect: (cluster, incarnation, workspace, customer, birth index,
+/// sequence, ordinal). Two effects never share it, and a redelivery never changes it.
 ///
 /// Wire form: `e1~<cluster hex>~<incarnation>~<workspace>~<customer>~<birth>~<sequence>~<ordinal>`,
 /// workspace and customer percent-encoded.

@@ -5,13 +5,13 @@ use crate::time::TimeSpan;
 /// Bytes of a workspace, customer, source or event id: long enough for a URL or an e-mail address,
 /// short enough that a key of two ids stays far below a storage key's limit.
 pub const ID_SIZE_BYTES_MAX: usize = 256;
-/// Bytes of an authored id (journey, step, content): JOURNEYS section 1.
+/// Maximum size of the ID of a journey, step or content document.
 pub const AUTHORED_ID_SIZE_BYTES_MAX: usize = 64;
-/// Bytes of an event name: JOURNEYS section 1.
+/// Maximum size of an event name.
 pub const EVENT_NAME_SIZE_BYTES_MAX: usize = 128;
 /// Bytes of the name of whoever pauses or stops a journey: a person and a ticket fit on one line.
 pub const INSTRUCTOR_SIZE_BYTES_MAX: usize = 128;
-/// Encoded bytes of one event's properties: JOURNEYS section 12.
+/// Maximum encoded size of one event's properties.
 pub const PROPERTIES_SIZE_BYTES_MAX: usize = 32 * 1024;
 /// Nesting of a value: deep enough for any real payload, shallow enough that recursion over it
 /// cannot overflow.
@@ -19,30 +19,33 @@ pub const VALUE_DEPTH_MAX: usize = 32;
 /// Nesting of a JSON text that is read at all, so that recursion over it cannot overflow; whoever
 /// takes the value in refuses what lies deeper than [`VALUE_DEPTH_MAX`] in words of its own.
 pub const JSON_DEPTH_MAX: usize = 128;
-/// How far ahead of its arrival an event may claim to have occurred: JOURNEYS section 11.
+/// How far an event's `occurred_at` can be ahead of its arrival.
 pub const OCCURRED_AHEAD_MAX: TimeSpan = TimeSpan::from_hours(24);
-/// The longest delay a journey may ask for: JOURNEYS section 3.
+/// Maximum delay in a journey: ten years.
 pub const DELAY_MAX: TimeSpan = TimeSpan::from_days(3_653);
-/// How long an accepted event id is remembered, by stamp: DESIGN G2.
+/// The deduplication window: how long an accepted event ID is remembered, by turn timestamp.
 pub const DEDUPE_WINDOW: TimeSpan = TimeSpan::from_days(7);
-/// Remembered ids of one customer: DESIGN G2; beyond it the customer is refused `HOT_CUSTOMER`.
+/// Maximum number of one customer's event IDs in the deduplication window. No ID in the window may
+/// be forgotten, so further events are rejected with `HOT_CUSTOMER`.
 pub const DEDUPE_IDS_MAX: usize = 65_536;
-/// Concurrent instances of one customer: JOURNEYS section 3.
+/// Maximum number of concurrent instances per customer.
 pub const INSTANCES_PER_CUSTOMER_MAX: usize = 1_000;
-/// Bytes of one customer's state without its remembered ids: JOURNEYS section 3.
+/// Maximum size of one customer's state, not counting its remembered event IDs.
 pub const CUSTOMER_STATE_SIZE_BYTES_MAX: usize = 1024 * 1024;
-/// Bytes of one instance's `vars`: JOURNEYS section 3.
+/// Maximum size of one instance's `vars`.
 pub const VARS_SIZE_BYTES_MAX: usize = 16 * 1024;
-/// Commands that wait in one customer's mailbox: DESIGN section 2; beyond it `HOT_CUSTOMER`.
+/// Maximum number of commands in one customer's mailbox. Further commands are rejected with
+/// `HOT_CUSTOMER`.
 pub const CUSTOMER_MAILBOX_MAX: usize = 64;
-/// Bytes of one turn's journal events: DESIGN section 3 (what remains is continued at the same
-/// stamp).
+/// Maximum size of one turn's facts, so that they fit in a log entry. The remaining work continues
+/// at the same timestamp.
 pub const TURN_SIZE_BYTES_MAX: usize = 1024 * 1024;
-/// Steps of one turn: DESIGN section 3.
+/// Maximum number of steps in one turn, so that one customer cannot block its partition.
 pub const TURN_STEPS_MAX: usize = 4_096;
-/// Steps of one instance in one turn: DESIGN section 3; it stops endless loops without a wait.
+/// Maximum number of steps of one instance in one turn. It interrupts infinite loops that have no
+/// wait.
 pub const INSTANCE_STEPS_PER_TURN_MAX: usize = 256;
-/// How deep `emit` may raise events out of events: JOURNEYS section 3.
+/// Maximum depth of events that `emit` raises in response to other events.
 pub const EMIT_DEPTH_MAX: usize = 16;
 
 const _: () = assert!(

@@ -54,8 +54,7 @@ number!(
     Lsn(u64)
 );
 number!(
-    /// A leader's session: the journal index of the `SessionOpened` entry that began it (DESIGN
-    /// section 3).
+    /// A leader's session: the journal index of the `SessionOpened` entry that began it.
     SessionId(u64)
 );
 number!(

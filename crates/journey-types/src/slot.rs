@@ -67,8 +67,8 @@ impl std::fmt::Debug for ClusterKey {
     }
 }
 
-/// The slot of a customer: `xxh3(cluster salt, workspace, customer id) mod 4096` (DESIGN section
-/// 2), each part led by its length so that two keys never run into one another.
+/// The slot of a customer: `xxh3(cluster salt, workspace, customer id) mod 4096`, each part led by
+/// its length so that two keys never run into one another.
 #[must_use]
 pub fn slot_of(key: &ClusterKey, customer: &CustomerKey) -> Slot {
     Slot::of_hash(customer_hash(key, customer))

@@ -148,8 +148,8 @@ impl TimeSpan {
     }
 
     /// Reads a duration of the journey language: a number with an optional fraction and one unit of
-    /// `ms`, `s`, `m`, `h`, `d`, `w`, such as `45s`, `1.5h`, `2d` (JOURNEYS section 11). No sign,
-    /// no blanks, no second part.
+    /// `ms`, `s`, `m`, `h`, `d`, `w`, such as `45s`, `1.5h`, `2d`. No sign, no blanks, no second
+    /// part.
     ///
     /// # Errors
     /// A text for people that says what is wrong and what would be right.

@@ -8,8 +8,8 @@ use serde::{Serialize, Serializer};
 use crate::limits::VALUE_DEPTH_MAX;
 use crate::time::Timestamp;
 
-/// A JSON-like value with the number rule of JOURNEYS section 5: a number without fraction that
-/// fits an i64 is `Int`, every other is `Double`.
+/// A JSON-like value. A number without a fraction that fits in an i64 is `Int`, and every other
+/// number is `Double`.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub enum Value {
     /// Nothing.

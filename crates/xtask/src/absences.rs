@@ -1,5 +1,4 @@
-//! What must not be named where (STYLE section 2, absences A1, A3, A4, A10), looked for in the
-//! source text.
+//! Searches the source text for violations of the rules A1, A3, A4 and A10 in `ARCHITECTURE.md`.
 
 use std::path::Path;
 

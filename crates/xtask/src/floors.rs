@@ -1,4 +1,4 @@
-//! A crate depends only on crates of lower floors (STYLE section 2), read from `cargo metadata`.
+//! Checks with `cargo metadata` that each crate depends only on crates of lower layers.
 
 use std::path::Path;
 

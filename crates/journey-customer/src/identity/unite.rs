@@ -1,5 +1,5 @@
-//! Two of each part made one (JOURNEYS section 14). Traits, history and consent come out the same
-//! whichever side comes first.
+//! Two of each part made one. Traits, history and consent come out the same whichever side comes
+//! first.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

@@ -1,5 +1,5 @@
-//! The scenarios of JOURNEYS section 13; the part of the fifth that
-//! begins by `qualify` is in `qualifying.rs`.
+//! Example scenarios in virtual time. The part of the fifth that starts with `qualify` is in
+//! `qualifying.rs`.
 
 use insta::assert_snapshot;
 

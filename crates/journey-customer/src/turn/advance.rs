@@ -1,5 +1,4 @@
-//! The order of a turn (JOURNEYS section 4): events, entries, steps, conditions, the arbiter, again
-//! until nothing moves.
+//! The order of a turn: events, entries, steps, conditions, the arbiter, again until nothing moves.
 
 use std::sync::Arc;
 

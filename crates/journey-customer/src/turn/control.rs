@@ -1,5 +1,4 @@
-//! What operators say of a journey, as its instances follow it: first thing in every turn (JOURNEYS
-//! section 4).
+//! What operators say of a journey, as its instances follow it: first thing in every turn.
 //!
 //! The pause of a whole journey visits nobody.
 //! An instance is held back when something would move it, and follows when

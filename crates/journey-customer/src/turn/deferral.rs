@@ -1,6 +1,5 @@
 //! Messages that wait until they may go out: their instances stay at the step, and what happens
-//! meanwhile counts for the waits behind it as if the message had gone out at once (JOURNEYS section
-//! 7).
+//! meanwhile counts for the waits behind it as if the message had gone out at once.
 
 use journey_model::{StepKind, WaitTrigger};
 use journey_types::{CustomerEvent, InstanceNumber, JourneyId};

@@ -1,5 +1,4 @@
-//! Entries and re-entry (JOURNEYS section 2): who may begin an instance now, who waits, who is
-//! refused and why.
+//! Entries and re-entry: who may begin an instance now, who waits, who is refused and why.
 
 use std::sync::Arc;
 

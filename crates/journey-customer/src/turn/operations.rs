@@ -1,5 +1,5 @@
-//! What operators ask of many customers at once, as one customer follows it: first thing in the next
-//! turn, in the order in which it was asked (JOURNEYS section 9).
+//! What operators ask of many customers at once, as one customer follows it: first thing in the
+//! next turn, in the order in which it was asked.
 //!
 //! Whoever has no turn by itself is visited. Nothing is noted of those who are visited and not meant:
 //! as long as nothing changes them, asking again gives the same answer. Whoever does change, by

@@ -68,8 +68,8 @@ impl Turn<'_> {
         }
     }
 
-    /// `identify` merges its properties into the traits; null deletes (JOURNEYS section 12). A trait
-    /// that was set later than the event occurred stays as it is.
+    /// `identify` merges its properties into the traits; null deletes. A trait that was set later
+    /// than the event occurred stays as it is.
     ///
     /// Another identifier that it or an `alias` names and does not join is remembered as a trait.
     pub(super) fn merge_identified(&mut self, event: &CustomerEvent) {

@@ -13,8 +13,7 @@ use crate::expression::nearest;
 
 /// The zone where nobody names a valid one.
 pub const DEFAULT_ZONE: &str = "UTC";
-/// The traits that say where a customer is, the first that names a zone counts (JOURNEYS section
-/// 11).
+/// The traits that say where a customer is, the first that names a zone counts.
 pub const ZONE_TRAITS: [&str; 2] = ["zone", "timezone"];
 /// No clock on earth is further from UTC.
 const OFFSET_HOURS_MAX: i32 = 14;

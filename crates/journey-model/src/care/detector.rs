@@ -81,7 +81,7 @@ impl Detector {
         }
     }
 
-    /// The table of JOURNEYS section 7.
+    /// The detector's default rule.
     #[must_use]
     pub fn standard(self) -> DetectorRule {
         let (events, weight, times, within_s): (&[&str], _, _, _) = match self {

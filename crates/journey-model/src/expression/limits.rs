@@ -1,11 +1,12 @@
-//! Bounds of expressions, each with its reason (JOURNEYS section 5).
+//! Bounds of expressions, each with its reason.
 
 use journey_types::TimeSpan;
 use journey_types::limits::{DELAY_MAX, PROPERTIES_SIZE_BYTES_MAX, VALUE_DEPTH_MAX};
 
-/// Bytes of a source: JOURNEYS section 5; it keeps the parser's worst case at a few milliseconds.
+/// Maximum size of an expression's source text. It keeps the parser's worst case at a few
+/// milliseconds.
 pub(crate) const SOURCE_SIZE_BYTES_MAX: usize = 4 * 1024;
-/// Nodes of an expression: JOURNEYS section 5.
+/// Maximum number of nodes in an expression, which bounds the cost of evaluating it.
 pub(crate) const NODES_MAX: usize = 500;
 /// How deep nodes nest: evaluation recurses once per level, and a thread of 2 MiB carries many
 /// times this.
@@ -13,7 +14,7 @@ pub(crate) const NODE_DEPTH_MAX: usize = 64;
 /// How deep the parser may recurse into parentheses and arguments: it spends a dozen stack frames a
 /// level.
 pub(crate) const PARSE_DEPTH_MAX: u16 = 48;
-/// Comprehensions inside comprehensions: JOURNEYS section 5.
+/// Maximum nesting depth of comprehensions. Each level multiplies the cost of evaluation.
 pub(crate) const COMPREHENSION_DEPTH_MAX: usize = 2;
 /// Problems reported of one source: beyond it the first ones explain the rest.
 pub(crate) const PROBLEMS_MAX: usize = 20;

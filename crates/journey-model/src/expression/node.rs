@@ -353,7 +353,7 @@ impl Place {
 
 impl Node {
     /// Whether its value comes from outside as it is: out of an event, a trait, an input or an
-    /// answer. There a text may spell a number (JOURNEYS section 5).
+    /// answer. There a text may spell a number.
     pub(crate) fn is_given(&self) -> bool {
         match self {
             Self::Place(place) | Self::PlaceIfAny { place, .. } => place.has_fields(),

@@ -1,5 +1,4 @@
-//! Expression fields: a YAML text is CEL; a number, a boolean and null are themselves (JOURNEYS
-//! section 1).
+//! Expression fields: a YAML text is CEL; a number, a boolean and null are themselves.
 
 use std::collections::BTreeSet;
 use std::ops::Range;

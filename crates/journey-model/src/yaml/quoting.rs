@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-/// The fields that take an expression (JOURNEYS section 1).
+/// The fields that take an expression.
 const EXPRESSION_FIELDS: [&str; 10] = [
     "where",
     "when",

@@ -1,4 +1,4 @@
-//! Trees of YAML, held against serde-saphyr with the switches of JOURNEYS section 1.
+//! Compares our YAML trees with those of serde-saphyr in its strict configuration.
 
 use serde_json::{Value as Json, json};
 

@@ -4,10 +4,9 @@ use std::time::Duration;
 
 use journey_types::{TimeSpan, limits::TURN_SIZE_BYTES_MAX};
 
-/// Encoded bytes at which a batch is closed: DESIGN section 3. A target, not a limit of an entry.
+/// Encoded size at which a batch is closed. This is a target, not the size limit of an entry.
 pub const BATCH_SIZE_BYTES_TARGET: usize = 48 * 1024;
-/// Encoded bytes of one entry: DESIGN section 3; a decision that needs more is quarantined before
-/// it is proposed.
+/// Maximum encoded size of an entry. A larger decision is quarantined before it is proposed.
 pub const ENTRY_SIZE_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// What an entry takes beside its turn: session, number, the frame and the position of a numbered
 /// event, at most.
@@ -33,12 +32,12 @@ pub const COLD_LOADS_PER_CALL_MAX: usize = 512;
 /// Customers that one call looks at for passivation: more than one call brings in, and bounded
 /// where all are busy.
 pub const PASSIVATION_LOOKS_MAX: usize = 2_048;
-/// Customers whose timers fire in one batch: DESIGN section 5.
+/// Customers whose timers fire in one batch, so that a burst of timers cannot starve ingestion.
 pub const TIMER_FIRES_PER_BATCH_MAX: usize = 256;
 /// Bytes of a batch that timers may take: half, so that a million timers due at once never starve
 /// ingest.
 pub const TIMER_FIRES_SIZE_BYTES_TARGET: usize = BATCH_SIZE_BYTES_TARGET / 2;
-/// Armed timers in memory: DESIGN section 5; about 20 MB of keys.
+/// Armed timers kept in memory: about 20 MB of keys. Later timers are loaded from rows.
 pub const TIMERS_IN_MEMORY_MAX: usize = 100_000;
 /// Timers further ahead than this are not kept in memory: a customer that waits for a year needs
 /// none, and a customer whose timer moves with every event moves it in rows only.
@@ -83,7 +82,8 @@ pub const CLAIM_SPAN_DEFAULT: TimeSpan = TimeSpan::from_secs(60);
 pub const CLAIM_SPAN_MIN: TimeSpan = TimeSpan::from_secs(5);
 /// The longest claim: for so long a dead worker keeps an effect from the others.
 pub const CLAIM_SPAN_MAX: TimeSpan = TimeSpan::from_hours(12);
-/// From a claim's turn until its hand-over: DESIGN section 6; later it is given back.
+/// Maximum time from a claim's turn until dispatch. It bounds how stale the consent check can be. A
+/// later effect is returned instead.
 pub const HAND_OVER_AFTER_TURN_MAX: Duration = Duration::from_secs(2);
 /// How long an effect is left alone whose claim was refused.
 pub const REFUSED_CLAIM_PAUSE: TimeSpan = TimeSpan::from_secs(1);
@@ -104,12 +104,12 @@ pub const RETURN_PAUSE_FIRST: TimeSpan = TimeSpan::from_secs(1);
 /// The longest of these pauses, before jitter: a worker that was mended meanwhile has everything
 /// within minutes, and one that is not costs next to nothing.
 pub const RETURN_PAUSE_MAX: TimeSpan = TimeSpan::from_secs(5 * 60);
-/// Panics within [`STRIKES_WINDOW`] that park a customer: DESIGN section 2.
+/// Number of panics within [`STRIKES_WINDOW`] that parks a customer.
 pub const STRIKES_MAX: usize = 3;
-/// The minute of DESIGN section 2.
+/// The window in which panics count toward [`STRIKES_MAX`].
 pub const STRIKES_WINDOW: TimeSpan = TimeSpan::from_secs(60);
-/// Bytes of dead letters of one partition: DESIGN section 6; over 16 partitions a GiB of a node's
-/// disk. At it a queue stands still, visibly, and nothing is dropped.
+/// Maximum size of one partition's dead letters, which is 1 GiB of disk for 16 partitions. At the
+/// limit, the queue stops and reports it. Nothing is dropped.
 pub const DEAD_LETTERS_SIZE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// Bytes of durable quarantines of one partition: some hundred events of the largest size,
 /// thousands of usual ones.
@@ -134,7 +134,8 @@ pub const HELD_CLOCK_LOOK: TimeSpan = TimeSpan::from_secs(1);
 /// How far the journaled stamp may lag behind the clock of an idle leader, so that a restart of an
 /// idle node is not taken for a jump of the clock either.
 pub const STAMP_LAG_MAX: TimeSpan = TimeSpan::from_hours(6);
-/// The forward step of a single node's clock above which timers are held: DESIGN section 5.
+/// A larger forward jump of a single node's clock holds the timers, because a wrong clock would
+/// fire them all at once.
 pub const CLOCK_STEP_MAX: TimeSpan = TimeSpan::from_hours(24);
 
 const _: () = assert!(

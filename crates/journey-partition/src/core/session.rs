@@ -1,4 +1,4 @@
-//! Sessions: a leader decides only inside one, and one failure ends it (DESIGN section 3).
+//! Sessions: a leader decides only inside one, and one failure ends it.
 //!
 //! ```text
 //!   Follower ──gained──► Waiting ──catalog at hand──► Opening ──own replica applied it──► Leading

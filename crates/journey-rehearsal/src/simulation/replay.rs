@@ -14,7 +14,7 @@ use super::report::{Finish, report};
 use super::{LineCounts, SimulationOptions, SimulationReport};
 use crate::error::RehearsalError;
 
-/// How long time runs on after the last event: JOURNEYS section 11.
+/// How long virtual time continues after the last event.
 const RUN_ON_MAX: TimeSpan = TimeSpan::from_days(400);
 /// Customers the partition's core keeps in memory.
 const HOSTED_CUSTOMERS_MAX: usize = 10_000;

@@ -1,5 +1,5 @@
-//! What a person sees and decides by her link (JOURNEYS section 15). What she says is an event like any
-//! other, of the source `customer`.
+//! What a person sees and decides by her link. What she says is an event like any other, of the
+//! source `customer`.
 
 mod link;
 mod messages;

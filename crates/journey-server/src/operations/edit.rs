@@ -1,5 +1,5 @@
-//! A live edit: new versions of journeys that people are inside of, planned first and published as an
-//! operation (JOURNEYS section 8).
+//! A live edit: new versions of journeys that people are inside of, planned first and published as
+//! an operation.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! An instance that ends before its time withdraws its messages (JOURNEYS section 2): those that no
-//! worker has in hand at once, the others when they come back without having gone out.
+//! An instance that ends before its time withdraws its messages: those that no worker has in hand
+//! at once, the others when they come back without having gone out.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Instances that are put elsewhere: at another step, or into a later version (JOURNEYS section 8).
+//! Instances that are put elsewhere: at another step, or into a later version.
 
 use std::collections::BTreeMap;
 use std::mem::discriminant;

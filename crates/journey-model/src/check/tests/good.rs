@@ -7,7 +7,7 @@ use super::{as_version_1, check_text};
 use crate::catalog::Catalog;
 use crate::document::DocumentKind;
 
-/// The journey of JOURNEYS section 1, without what is not delivered yet.
+/// A complete sample journey that asks for a meter reading.
 pub(super) const METER: &str = include_str!("meter.yaml");
 
 #[test]

@@ -122,7 +122,7 @@ fn int_to_double(whole: i64, fractional: f64) -> Option<Ordering> {
 
 impl<'a> Evaluation<'a> {
     /// Equality as CEL has it: values of different kinds differ, numbers are equal by value. What
-    /// comes from outside is also equal to the text that spells it (JOURNEYS section 5).
+    /// comes from outside is also equal to the text that spells it.
     pub(super) fn equal(
         &mut self,
         left: &Operand<'a>,
