@@ -102,12 +102,22 @@ groups:
           runbook_url: docs/runbooks.md#queuestopped
       - alert: NobodyDelivers
         expr: |
-          sum by (job) (journey_effects_offered) > 0
+          sum by (job) (journey_effects_ready{kind!="task"}) > 0
             and sum by (job) (rate(journey_effects_handed_over_total[10m])) == 0
         for: 10m
         labels: { severity: critical }
         annotations:
           summary: "No worker is taking effects. Pending effects: {{ $value }}"
+          runbook_url: docs/runbooks.md#nobodydelivers
+      # People can complete tasks in the console without a worker, so open tasks are only a warning.
+      - alert: NobodyDelivers
+        expr: |
+          sum by (job) (journey_effects_ready{kind="task"}) > 0
+            and sum by (job) (rate(journey_effects_handed_over_total[10m])) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "No worker is taking tasks. Pending tasks: {{ $value }}"
           runbook_url: docs/runbooks.md#nobodydelivers
       - alert: ConnectorHeldBack
         expr: journey_connector_breaker{state="closed"} == 0

@@ -25,7 +25,8 @@ tests:
       - { series: 'journey_timers_held{job="journeyd",instance="n1"}', values: '0x90' }
       - { series: 'dlq_oldest_age_seconds{job="journeyd",instance="n1"}', values: '0x90' }
       - { series: 'journey_stopped_queues{job="journeyd",instance="n1"}', values: '0x90' }
-      - { series: 'journey_effects_offered{job="journeyd",instance="n1"}', values: '5x90' }
+      - { series: 'journey_effects_ready{job="journeyd",instance="n1",kind="message"}', values: '5x90' }
+      - { series: 'journey_effects_ready{job="journeyd",instance="n1",kind="task"}', values: '5x90' }
       - { series: 'journey_effects_handed_over_total{job="journeyd",instance="n1"}', values: '0+100x90' }
       - { series: 'journey_connector_breaker{job="journeyd",instance="n1",connector="crm",state="closed"}', values: '1x90' }
       - { series: 'journey_connector_breaker{job="journeyd",instance="n1",connector="crm",state="open"}', values: '0x90' }
@@ -269,7 +270,9 @@ tests:
   - name: NobodyDelivers
     interval: 1m
     input_series:
-      - { series: 'journey_effects_offered{job="journeyd",instance="n1"}', values: '5x40' }
+      - { series: 'journey_effects_offered{job="journeyd",instance="n1"}', values: '0x40' }
+      - { series: 'journey_effects_ready{job="journeyd",instance="n1",kind="message"}', values: '3x40' }
+      - { series: 'journey_effects_ready{job="journeyd",instance="n2",kind="call"}', values: '2x40' }
       - { series: 'journey_effects_handed_over_total{job="journeyd",instance="n1"}', values: '9x40' }
     alert_rule_test:
       - alertname: NobodyDelivers
@@ -279,6 +282,29 @@ tests:
             exp_annotations:
               summary: "No worker is taking effects. Pending effects: 5"
               runbook_url: docs/runbooks.md#nobodydelivers
+  - name: tasks without a worker are a warning
+    interval: 1m
+    input_series:
+      - { series: 'journey_effects_ready{job="journeyd",instance="n1",kind="message"}', values: '0x40' }
+      - { series: 'journey_effects_ready{job="journeyd",instance="n1",kind="task"}', values: '4x40' }
+      - { series: 'journey_effects_handed_over_total{job="journeyd",instance="n1"}', values: '0x40' }
+    alert_rule_test:
+      - alertname: NobodyDelivers
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "No worker is taking tasks. Pending tasks: 4"
+              runbook_url: docs/runbooks.md#nobodydelivers
+  - name: messages held by quiet hours or a pause fire no alert
+    interval: 1m
+    input_series:
+      - { series: 'journey_messages{job="journeyd",instance="n1",definition="news",status="queued"}', values: '500x40' }
+      - { series: 'journey_effects_offered{job="journeyd",instance="n1"}', values: '500x40' }
+      - { series: 'journey_effects_ready{job="journeyd",instance="n1",kind="message"}', values: '0x40' }
+      - { series: 'journey_effects_handed_over_total{job="journeyd",instance="n1"}', values: '9x40' }
+    alert_rule_test:
+      - { alertname: NobodyDelivers, eval_time: 30m }
   - name: ConnectorHeldBack
     interval: 1m
     input_series:

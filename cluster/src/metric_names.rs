@@ -376,6 +376,16 @@ pub(crate) const EFFECTS_OFFERED: MetricName = MetricName::gauge(
     "journey_effects_offered",
     "Effects in memory that wait for a worker.",
 );
+/// Label `kind`: `message`, `call` or `task`.
+pub(crate) const EFFECTS_READY: MetricName = MetricName::gauge(
+    "journey_effects_ready",
+    "Effects that a worker could take now, with or without a connected worker. Excludes held and paused effects. A lower bound for a deep backlog.",
+);
+/// Labels `definition`, as for instances, and `status`.
+pub(crate) const MESSAGES: MetricName = MetricName::gauge(
+    "journey_messages",
+    "Messages by journey and current status. Sum over all nodes; one node's value can be negative after a merge.",
+);
 pub(crate) const LEADER_PARTITIONS: MetricName =
     MetricName::gauge("raft_leader_partitions", "Partitions that this node leads.");
 pub(crate) const VOTING_REPLICAS: MetricName = MetricName::gauge(

@@ -9,6 +9,7 @@
 
 mod api;
 mod archiving;
+mod backlog;
 mod backups;
 mod checkpointing;
 mod cluster_clock;

@@ -84,6 +84,7 @@ mod simulate;
 mod sources;
 mod sre;
 mod stalls;
+mod statuses;
 mod stop;
 mod stories;
 mod surface;

@@ -167,6 +167,7 @@ variants: [ { channel: push, body: Hi } ]
         "journey_obstacles",
         "journey_definition_held",
         "journey_instances",
+        "journey_messages",
         "journey_connector_attempts_total",
     ];
     let seen = || async {

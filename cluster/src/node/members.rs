@@ -353,6 +353,10 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
     let partitions = own.partitions.get().and_then(Weak::upgrade);
     let locals = partitions.map(|partitions| partitions.all());
     let locals = locals.iter().flat_map(|all| all.values());
+    let ready = locals
+        .clone()
+        .flat_map(|it| it.probe.backlog.ready().into_values());
+    let n_ready: u64 = ready.sum();
     let statuses: Vec<PartitionStatus> = locals.filter_map(|it| it.probe.latest()).collect();
     let sum = |read: fn(&PartitionStatus) -> usize| statuses.iter().map(read).sum::<usize>() as u64;
     wire::NodeReport {
@@ -371,7 +375,8 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         clock_skew_ms: own.health.clock_skew_ms(),
         newest_format: own.newest_format.get(),
         holds_unsealed: log_holds_unsealed || own.holds_unsealed.load(Ordering::Acquire),
-        effects_waiting: sum(|status| status.n_effects_offered),
+        // Offers exist only for destinations that have a worker.
+        effects_waiting: sum(|status| status.n_effects_offered).max(n_ready),
         timers_due: sum(|status| status.n_timers_overdue),
         drains_leaders: *own.drains_leaders.borrow(),
         document_kinds: DocumentKind::STORED

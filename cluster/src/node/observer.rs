@@ -201,6 +201,9 @@ impl Rounds {
             let status = local.probe.latest();
             clock_held = clock_held.or(status.and_then(|status| status.clock_held));
             ask(local, is_thorough);
+            if is_thorough {
+                measure_backlog(local, watched);
+            }
             samples.extend(group_samples(&name, &local.group));
             samples.extend(actor_samples(&name, &local.handle, &local.probe));
             if let Some(reason) = local.handle.stopped_if_free() {
@@ -279,6 +282,26 @@ fn ask(local: &Arc<LocalPartition>, is_thorough: bool) {
             local.probe.set_oldest_dead_letter(None);
         }
         local.probe.end(status);
+    });
+}
+
+/// Starts a sample of the backlog on another thread, because this one must not wait for a disk.
+fn measure_backlog(local: &Arc<LocalPartition>, watched: &ObservedNode) {
+    local.probe.backlog.count_messages(&local.replica);
+    if !local.group.leadership().borrow().is_leader {
+        local.probe.backlog.clear_ready();
+        return;
+    }
+    let (local, catalog, now) = (
+        Arc::clone(local),
+        watched.node.catalog(),
+        watched.node.now(),
+    );
+    tokio::task::spawn_blocking(move || {
+        // A failing disk stops the partition, which reports it.
+        if let Err(error) = local.probe.backlog.sample(&local.handle, &catalog, now) {
+            tracing::debug!(%error, "the backlog was not sampled");
+        }
     });
 }
 

@@ -9,10 +9,12 @@ use journey_types::{JourneyId, Timestamp};
 use parking_lot::Mutex;
 
 use crate::metric_names::PARTITION_FIGURES;
+use crate::node::backlog::Backlog;
 
 /// The last that was heard of a partition.
 #[derive(Debug, Default)]
 pub(crate) struct PartitionProbe {
+    pub(crate) backlog: Backlog,
     is_asked: AtomicBool,
     said: Mutex<Answers>,
 }

@@ -29,6 +29,9 @@ use old_events::OldEvents;
 const READ_AHEAD_MAX: usize = 16;
 /// Faults printed; the rest is counted.
 const FAULTS_PRINTED_MAX: u64 = 20;
+/// Warnings that are printed. One wrong spelling can repeat on every line of a file.
+const WARNINGS_PRINTED_MAX: u64 = 20;
+
 #[derive(Debug, Default)]
 struct Totals {
     n_accepted: u64,
@@ -36,12 +39,25 @@ struct Totals {
     n_rejected: u64,
     /// Of the accepted: they say that two ids are one customer.
     n_not_merged: u64,
+    n_warnings: u64,
     reasons: BTreeMap<String, u64>,
 }
 
 impl Totals {
     const fn n_read(&self) -> u64 {
         self.n_accepted + self.n_duplicate + self.n_rejected
+    }
+
+    fn warn(&mut self, event: &ReadEvent, warning: &wire::EventWarning) {
+        self.n_warnings += 1;
+        if self.n_warnings <= WARNINGS_PRINTED_MAX {
+            let ReadEvent { file, line, event } = event;
+            let wire::EventWarning { code, message } = warning;
+            remark(format_args!(
+                "warning: {file}:{line}: {code}: {message} (event {})",
+                event.id
+            ));
+        }
     }
 
     fn reject(&mut self, reason: &str, what: &str) {
@@ -120,6 +136,9 @@ pub(crate) async fn run(
     sending.await.context("the sender of the events failed")?;
     reader.await.context("the reader of the files failed")??;
     bar.finish_and_clear();
+    if let n_more @ 1.. = totals.n_warnings.saturating_sub(WARNINGS_PRINTED_MAX) {
+        remark(format_args!("warning: {n_more} more not shown"));
+    }
     report(&totals, started.elapsed(), *output)?;
     Ok(if totals.n_rejected == 0 {
         ExitCode::SUCCESS
@@ -196,6 +215,9 @@ fn settle(
         Status::Accepted => {
             totals.n_accepted += 1;
             totals.n_not_merged += u64::from(result.reason == "not_merged_yet");
+            for warning in &result.warnings {
+                totals.warn(event, warning);
+            }
         }
         Status::Duplicate => totals.n_duplicate += 1,
         Status::Rejected | Status::Unspecified if result.retry => anyhow::bail!(

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use journey_client::wire;
+use journey_client::wire::MessageStatus;
 use journey_model::{DirectiveText, Verb, read_change_set};
 use journey_wire::{add_effect, directive_from_wire, directive_to_wire};
 
@@ -254,10 +255,20 @@ async fn tell_what_stays(reverted: u32, nodes: &Nodes) -> anyhow::Result<()> {
             client.get_journey_counts(request.clone()).await
         });
         let (counts, id) = (counts.await?.counts.unwrap_or_default(), &request.id);
-        for (content, n) in counts.messages.iter().filter(|(_, n)| **n > 0) {
+        for line in &counts.message_statuses {
+            let fate = match line.status() {
+                MessageStatus::Sent | MessageStatus::Delivered => "stays sent",
+                MessageStatus::Dispatched | MessageStatus::Unspecified => "may have been sent",
+                MessageStatus::Queued
+                | MessageStatus::Bounced
+                | MessageStatus::Failed
+                | MessageStatus::Suppressed
+                | MessageStatus::Withdrawn => continue,
+            };
             remark(format!(
-                "stays sent: {} `{content}` of {id} version {version}",
-                counted(*n, "message")
+                "{fate}: {} `{}` of {id} version {version}",
+                counted(line.count, "message"),
+                line.content
             ));
         }
         if let n @ 1.. = counts.active + counts.parked {

@@ -1,5 +1,7 @@
 //! Numbers, instants and durations as people read them.
 
+use journey_client::message_status_name;
+use journey_client::wire::MessageStatus;
 use journey_client::wire_to_timestamp;
 use maud::{Markup, html};
 
@@ -70,4 +72,13 @@ pub(crate) fn instant(at: Option<&pbjson_types::Timestamp>) -> Markup {
             time datetime=(at) { (at) }
         }
     }
+}
+
+/// The status of a message, as a colored tag.
+pub(crate) fn message_status(status: MessageStatus) -> Markup {
+    let is_good = matches!(status, MessageStatus::Sent | MessageStatus::Delivered);
+    let is_bad = matches!(status, MessageStatus::Bounced | MessageStatus::Failed);
+    let hint = (status == MessageStatus::Unspecified)
+        .then_some("Statuses are recorded from stored format 4 on.");
+    html! { span.tag.good[is_good].bad[is_bad] title=[hint] { (message_status_name(status)) } }
 }

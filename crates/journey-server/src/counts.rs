@@ -1,6 +1,7 @@
 //! Adds up what the partitions count.
 
 mod obstacles;
+mod statuses;
 
 use crate::care::emotion_to_wire;
 
@@ -17,6 +18,7 @@ use journey_types::{JourneyId, Timestamp};
 pub(crate) use self::obstacles::{
     add_entries_of, merge as merge_obstacles, to_wire as obstacles_to_wire,
 };
+pub(crate) use self::statuses::total as total_statuses;
 
 /// The counts of one journey in some partitions of this node; `version` 0 means all versions.
 pub(crate) fn sum_here(
@@ -67,6 +69,7 @@ pub(crate) fn merge_counts(sum: &mut wire::JourneyCounts, other: wire::JourneyCo
     sum.events_not_kept += other.events_not_kept;
     obstacles::merge_entries(&mut sum.entries, other.entries);
     obstacles::merge(&mut sum.obstacles, other.obstacles);
+    sum.message_statuses.extend(other.message_statuses);
     let maps = [
         (&mut sum.exited, other.exited),
         (&mut sum.messages, other.messages),
@@ -172,6 +175,7 @@ pub(crate) fn counts_to_wire(sum: &JourneyCounts, now: Timestamp) -> wire::Journ
             .map(|content| (content.to_string(), sum.sent(content)))
             .collect(),
         withdrawn: by_name(&sum.withdrawn),
+        message_statuses: statuses::to_wire(&sum.statuses),
         entries: obstacles::entries_to_wire(sum),
         obstacles: obstacles::to_wire(sum, now),
         refused,

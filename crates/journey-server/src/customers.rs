@@ -331,7 +331,7 @@ impl CustomerService for CustomerApi {
             let remembered = self.remembered(state)?;
             let catalog = self.node.catalog();
             let catalog = catalog.within(&remembered.state.key.workspace);
-            explain::answer(&remembered, catalog, &request.journey)
+            explain::answer(&remembered, catalog, &request.journey, self.node.now())
         };
         let ask =
             |mut service: Service, request| async move { service.explain_customer(request).await };

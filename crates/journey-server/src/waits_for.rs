@@ -4,6 +4,7 @@ use journey_customer::{
     CustomerState, EffectStatus, Instance, OutboxRow, TimerKind, words_of_refusal,
 };
 use journey_model::{Catalog, Instruction, StepKind, WaitTrigger};
+use journey_proto::v1::customer_message::Wait;
 
 /// The reasons, joined by ` or `.
 pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Catalog) -> String {
@@ -58,7 +59,11 @@ pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Ca
             Some(StepKind::Task(task)) => format!("task {effect} of queue {}", task.queue),
             _ => format!("outcome of effect {effect}"),
         };
-        reason.extend(state.outbox.get(&effect).and_then(|row| pause_of(row)));
+        if let Some(row) = state.outbox.get(&effect) {
+            let blocker = blocker_of(row, state, catalog);
+            let blocker = blocker.map(|(_, words)| format!(", which waits for {words}"));
+            reason.extend(blocker.or_else(|| pause_of(row)));
+        }
         reasons.push(reason);
     }
     let timers = instance.wait.timers.iter();
@@ -83,7 +88,10 @@ pub(crate) fn held_by_operation(
     catalog: &Catalog,
 ) -> Option<String> {
     if let Some(pause) = state.steering.pauses.get(&instance.number) {
-        if pause.is_suspension() && !state.contact.has_paused() {
+        let plan = catalog.plan(&instance.journey, instance.version);
+        let is_by_customer =
+            plan.is_some_and(|it| state.contact.has_paused_purpose(&it.policy.purpose));
+        if pause.is_suspension() && !is_by_customer {
             let (struggles, catalog) =
                 (&state.care.struggles, catalog.within(&state.key.workspace));
             let words = struggles.words_of_hold(&instance.journey, catalog, state.stamp);
@@ -122,6 +130,31 @@ fn pause_text(instance: &Instance, pause: &Instruction) -> String {
         "the journey, paused since {}{by}, to be resumed{kept}",
         pause.at
     )
+}
+
+/// The condition that keeps an outbox row from being offered to workers, with its description.
+pub(crate) fn blocker_of(
+    row: &OutboxRow,
+    state: &CustomerState,
+    catalog: &Catalog,
+) -> Option<(Wait, &'static str)> {
+    let address = row.message().and_then(|it| it.address_id);
+    if state.incidents.parked.is_some() {
+        Some((
+            Wait::CustomerParked,
+            "an operator to release the parked customer",
+        ))
+    } else if row.message().is_some() && state.contact.has_paused_purpose(&row.purpose) {
+        Some((Wait::CustomerPause, "the end of the customer's pause"))
+    } else if catalog.is_paused(&row.journey)
+        || state.steering.pauses.contains_key(&row.position.instance)
+    {
+        Some((Wait::JourneyPause, "the end of the journey's pause"))
+    } else if address.is_some_and(|id| state.awaits_lookup(id)) {
+        Some((Wait::AddressLookup, "the suppression lookup of the address"))
+    } else {
+        None
+    }
 }
 
 /// Why an effect is with no worker now, and until when.

@@ -1,13 +1,13 @@
 //! Figures of what instances came to and of what is set aside. Only of partitions that this node
 //! leads, so that the sum over nodes counts everything once.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_customer::Obstacle;
 use journey_partition::InstanceFigures;
 use journey_server::metric_names::MetricSink as _;
-use journey_types::{JourneyId, Timestamp};
+use journey_types::{JourneyId, MessageStatus, Timestamp};
 
 use super::gauge;
 use crate::metric_names as names;
@@ -27,12 +27,15 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode) {
     let led: Vec<&Arc<LocalPartition>> = led.collect();
     set_aside(text, &led, watched.node.now());
     let mut figures: BTreeMap<JourneyId, InstanceFigures> = BTreeMap::new();
-    for local in led {
+    for local in &led {
         for (journey, more) in local.probe.instances() {
             figures.entry(journey).or_default().add(&more);
         }
     }
-    for (definition, figures) in bounded(figures, DEFINITIONS_MAX) {
+    let named = bounded(figures, DEFINITIONS_MAX);
+    messages(text, &led, &named);
+    ready_effects(text, &led);
+    for (definition, figures) in named {
         let states = [
             ("active", figures.active),
             ("parked", figures.parked),
@@ -52,6 +55,44 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode) {
         }
     }
     held(text, watched);
+}
+
+/// Messages by status, under the same `definition` labels as instances.
+fn messages(
+    text: &mut Exposition,
+    led: &[&Arc<LocalPartition>],
+    named: &[(String, InstanceFigures)],
+) {
+    let names: BTreeSet<&str> = named.iter().map(|(name, _)| name.as_str()).collect();
+    let mut sums: BTreeMap<&str, BTreeMap<MessageStatus, i64>> = BTreeMap::new();
+    for (journey, counts) in led.iter().flat_map(|local| local.probe.backlog.messages()) {
+        let definition = names.get(journey.as_str()).copied().unwrap_or("other");
+        for (status, n) in counts {
+            *sums
+                .entry(definition)
+                .or_default()
+                .entry(status)
+                .or_default() += n;
+        }
+    }
+    for (definition, counts) in sums {
+        for status in MessageStatus::ALL {
+            let n = counts.get(&status).copied().unwrap_or(0);
+            let size = as_f64(n.unsigned_abs());
+            let labels = [("definition", definition), ("status", status.as_str())];
+            text.value(&names::MESSAGES, &labels, if n < 0 { -size } else { size });
+        }
+    }
+}
+
+fn ready_effects(text: &mut Exposition, led: &[&Arc<LocalPartition>]) {
+    let mut sums = BTreeMap::from([("call", 0), ("message", 0), ("task", 0)]);
+    for (kind, n) in led.iter().flat_map(|local| local.probe.backlog.ready()) {
+        *sums.entry(kind).or_default() += n;
+    }
+    for (kind, n) in sums {
+        text.value(&names::EFFECTS_READY, &[("kind", kind)], as_f64(n));
+    }
 }
 
 /// Journeys that operators have paused or stopped.

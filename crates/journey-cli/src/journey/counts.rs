@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use journey_client::wire;
+use journey_client::{message_status_name, wire};
 use journey_model::EMOTIONS;
 
 use super::control;
@@ -54,11 +54,37 @@ fn print(counts: &wire::JourneyCounts, steps: &[String], output: Output) -> anyh
         &["step", "entered", "left", "now", "of entered"],
         in_order.chain(gone).map(row).collect(),
     )?;
+    print_statuses(counts, output)?;
     let findings = findings_of_node(counts);
     if findings.is_quiet() {
         return Ok(());
     }
     output.text(&format!("\n{}", findings_text(&findings)))
+}
+
+fn print_statuses(counts: &wire::JourneyCounts, output: Output) -> anyhow::Result<()> {
+    if counts.message_statuses.is_empty() {
+        return Ok(());
+    }
+    let rows = counts.message_statuses.iter().map(|line| {
+        let channel = if line.channel.is_empty() {
+            "-"
+        } else {
+            &line.channel
+        };
+        let status = message_status_name(line.status());
+        let cells = [
+            line.content.as_str(),
+            channel,
+            status,
+            &line.count.to_string(),
+        ];
+        cells.map(str::to_owned).into()
+    });
+    output.table(
+        &["content", "channel", "status", "messages"],
+        rows.collect(),
+    )
 }
 
 fn totals(counts: &wire::JourneyCounts) -> Vec<Vec<String>> {

@@ -147,6 +147,7 @@ fn counts_by_name(report: &JourneyReport) -> Vec<(String, String)> {
         counts("goals", &report.goals),
         counts("goal_values", &report.goal_values),
         counts("messages", &report.messages),
+        counts("messages_not_sent", &report.messages_not_sent),
         counts("refused", &report.refused),
         counts("emitted", &report.emitted),
     ]

@@ -1,8 +1,10 @@
 //! What two looks come to: how the cluster is, what goes on in a second, node by node, and which
 //! partitions are busiest.
 
+use std::collections::BTreeMap;
+
 use journey_client::wire;
-use journey_types::size_text;
+use journey_types::{MessageStatus, size_text};
 use serde::Serialize;
 
 use super::Look;
@@ -31,6 +33,8 @@ pub(super) struct Figured {
     timers_due: u64,
     handed_over_per_second: f64,
     effects_waiting: u64,
+    /// Messages by status.
+    messages: BTreeMap<&'static str, u64>,
     dead_letters: f64,
     instances_active: f64,
     instances_parked: f64,
@@ -82,6 +86,11 @@ impl Figured {
         let rate = |metric| grown.sum(metric, "") / seconds;
         let took = |share| grown.quantile("journey_request_duration_seconds", INGEST, share);
         let status = &now.status;
+        let n_messages = |of| whole(all.sum("journey_messages", &format!("status=\"{of}\"")));
+        let n_ready = |kind| whole(all.sum("journey_effects_ready", &format!("kind=\"{kind}\"")));
+        // Nodes report a lower bound, which the exact number of queued messages can raise.
+        let n_reported: u64 = status.nodes.iter().map(|node| node.effects_waiting).sum();
+        let n_queued = n_messages(MessageStatus::Queued) + n_ready("call") + n_ready("task");
         Self {
             health: word(status.health()),
             findings: status.findings.clone(),
@@ -94,7 +103,10 @@ impl Figured {
             timers_late_p99_seconds: grown.quantile("journey_timer_lateness_seconds", "", 0.99),
             timers_due: status.nodes.iter().map(|node| node.timers_due).sum(),
             handed_over_per_second: rate("journey_effects_handed_over_total"),
-            effects_waiting: status.nodes.iter().map(|node| node.effects_waiting).sum(),
+            effects_waiting: n_reported.max(n_queued),
+            messages: MessageStatus::ALL
+                .map(|it| (it.as_str(), n_messages(it)))
+                .into(),
             dead_letters: all.sum("dlq_messages", ""),
             instances_active: all.sum("journey_instances", "state=\"active\""),
             instances_parked: all.sum("journey_instances", "state=\"parked\""),
@@ -108,6 +120,7 @@ impl Figured {
     }
 
     pub(super) fn text(&self) -> String {
+        let messages = MessageStatus::ALL.map(|it| format!("{} {it}", self.messages[it.as_str()]));
         let lines = [
             format!(
                 "cluster     {}{}",
@@ -134,6 +147,7 @@ impl Figured {
                 self.effects_waiting,
                 figure(self.dead_letters)
             ),
+            format!("messages    {}", messages.join(", ")),
             format!(
                 "instances   {} active, {} parked",
                 figure(self.instances_active),
@@ -269,13 +283,17 @@ fn span(seconds: Option<f64>) -> String {
     }
 }
 
+fn size(bytes: f64) -> String {
+    size_text(whole(bytes))
+}
+
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
-    reason = "no figure of a machine is near 2^53, and none below 0"
+    reason = "no metric is near 2^53, and a sum that lacks a node's share is clamped at 0"
 )]
-fn size(bytes: f64) -> String {
-    size_text(bytes as u64)
+const fn whole(value: f64) -> u64 {
+    value as u64
 }
 
 #[cfg(test)]

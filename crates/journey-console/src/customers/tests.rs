@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use journey_client::wire::{
-    CapUse, Consent, Customer, ExplainCustomerResponse, GetTimelineResponse, HistoryAggregate,
-    Instance, JourneyExplanation, ListCustomersResponse, ListInstancesResponse, ParkedCustomer,
-    Suppression, TimelineEntry,
+    CapUse, Consent, Customer, CustomerMessage, ExplainCustomerResponse, GetTimelineResponse,
+    HistoryAggregate, Instance, JourneyExplanation, ListCustomersResponse, ListInstancesResponse,
+    MessageStatus, ParkedCustomer, Suppression, TimelineEntry,
 };
 use journey_client::{struct_from_map, timestamp_to_wire};
 use journey_types::{Timestamp, Value};
@@ -33,6 +33,16 @@ fn entry(sequence: u64, kind: &str, fields: &[(&str, &str)]) -> TimelineEntry {
         fields: fields
             .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
             .collect(),
+    }
+}
+
+fn message(status: MessageStatus, text: &str) -> CustomerMessage {
+    CustomerMessage {
+        content: text.to_owned(),
+        channel: text.to_owned(),
+        status: status.into(),
+        detail: text.to_owned(),
+        ..Default::default()
     }
 }
 
@@ -89,6 +99,7 @@ fn known() -> Known {
         state: "inside".to_owned(),
         sentences: (0..12).map(|n| format!("Sentence {n} {TYPED}")).collect(),
         entries: vec![entry(7, "sent", &[("content", TYPED), ("channel", TYPED)])],
+        messages: vec![message(MessageStatus::Failed, TYPED)],
     };
     Known {
         emotion: None,
@@ -194,39 +205,53 @@ fn what_happened_names_messages_and_says_reasons_in_words() {
     assert!(html.contains("the customer has not agreed"), "{html}");
 }
 
-/// What waits according to such entries, as the words of its row.
-fn waits(entries: Vec<TimelineEntry>) -> Vec<String> {
-    let journey = JourneyExplanation {
-        entries,
-        ..Default::default()
-    };
+fn messages_html(journey: JourneyExplanation) -> String {
     let explained = ExplainCustomerResponse {
         journeys: vec![journey],
         complete_since: None,
     };
-    let html = waiting::section(&customer(), &explained).into_string();
-    let reasons = html.split("data-label=\"Why\">").skip(1);
+    waiting::section(&customer(), &explained).into_string()
+}
+
+/// The reasons of the deferrals that these entries leave in effect.
+fn waits(entries: Vec<TimelineEntry>) -> Vec<String> {
+    let html = messages_html(JourneyExplanation {
+        entries,
+        ..Default::default()
+    });
+    let reasons = html.split("data-label=\"Reason\">").skip(1);
     let reasons = reasons.filter_map(|rest| rest.split_once("</td>"));
     reasons.map(|(reason, _)| reason.to_owned()).collect()
 }
 
 #[test]
-fn a_message_waits_until_it_is_out_or_refused() {
-    let sent = || entry(7, "sent", &[("content", "offer"), ("channel", "email")]);
-    assert_eq!(waits(vec![sent()]), ["no worker of email has taken it yet"]);
-    let held = [
-        ("effect", "7"),
-        ("until", "2026-12-21T08:00:00Z"),
-        ("reason", "quiet_hours"),
+fn messages_are_listed_with_status_and_reason_newest_first() {
+    let messages = vec![
+        message(MessageStatus::Failed, "no such user"),
+        message(MessageStatus::Queued, "waiting for a worker"),
     ];
-    let held = waits(vec![sent(), entry(9, "delivery", &held)]);
-    assert!(
-        held.len() == 1 && held[0] != "no worker of email has taken it yet",
-        "{held:?}"
-    );
-    assert!(waits(vec![sent(), entry(9, "delivery", &[("effect", "7")])]).is_empty());
-    assert!(waits(vec![sent(), entry(9, "withdrawn", &[("effect", "7")])]).is_empty());
+    let html = messages_html(JourneyExplanation {
+        messages,
+        ..Default::default()
+    });
+    let parts = [
+        ">queued<",
+        "\">waiting for a worker</td>",
+        ">failed<",
+        "\">no such user</td>",
+    ];
+    let places = parts.map(|part| html.find(part));
+    assert!(places[0].is_some() && places.is_sorted(), "{html}");
+}
 
+#[test]
+fn a_deferred_message_waits_until_it_is_granted_or_refused() {
+    let sent = || entry(7, "sent", &[("content", "offer"), ("channel", "email")]);
+    let gathered = entry(5, "deferred", &[("step", "tell"), ("cap", "news")]);
+    assert_eq!(
+        waits(vec![gathered]),
+        ["waiting for the digest of cap news"]
+    );
     let until = |until| {
         [
             ("content", "offer"),
@@ -240,7 +265,7 @@ fn a_message_waits_until_it_is_out_or_refused() {
         words.len() == 1 && words[0].contains("as this cap allows: news"),
         "{words:?}"
     );
-    assert_eq!(waits(vec![deferred.clone(), sent()]).len(), 1);
+    assert!(waits(vec![deferred.clone(), sent()]).is_empty());
     assert!(waits(vec![deferred, entry(9, "refused", &[])]).is_empty());
     // The customer has changed since then, so it was decided anew.
     assert!(waits(vec![entry(5, "deferred", &until("2026-12-20T11:00:00Z"))]).is_empty());

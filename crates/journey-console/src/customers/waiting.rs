@@ -1,68 +1,82 @@
-//! Messages that were decided and are not out yet, and those that a rule holds back: found in what
-//! happened.
+//! The status of a customer's messages, and the messages that a policy has deferred.
 
 use std::collections::BTreeMap;
 
-use journey_client::wire::{Customer, ExplainCustomerResponse, TimelineEntry};
+use journey_client::wire::{Customer, CustomerMessage, ExplainCustomerResponse, TimelineEntry};
 use journey_client::wire_to_timestamp;
 use journey_customer::words_of_refusal;
 use journey_types::Timestamp;
 use maud::{Markup, html};
 
-use crate::format::{count, instant};
+use crate::format::{counted, instant, message_status};
 use crate::links;
 use crate::prose::with_instants;
 
-/// A message that has not gone out.
-#[derive(Debug, Clone)]
-struct Waiting<'e> {
-    /// What decided on it.
-    entry: &'e TimelineEntry,
-    why: String,
-    until: &'e str,
-}
-
 pub(super) fn section(customer: &Customer, explained: &ExplainCustomerResponse) -> Markup {
-    let entries = explained
-        .journeys
-        .iter()
-        .flat_map(|journey| &journey.entries);
-    let mut waiting = waiting(entries);
-    // What a rule held back is decided afresh then, and what became of it may be forgotten.
-    let seen_until = customer.updated_at.as_ref().map(wire_to_timestamp);
-    waiting.retain(|message| {
-        let until = Timestamp::parse(message.until);
-        message.entry.kind != "deferred" || until.is_none() || until > seen_until
-    });
+    let mut messages: Vec<(&str, &CustomerMessage)> = Vec::new();
+    for journey in &explained.journeys {
+        messages.extend(journey.messages.iter().map(|it| (&*journey.journey, it)));
+    }
+    messages.sort_by_key(|(_, it)| it.since.as_ref().map(wire_to_timestamp));
+    let deferred = deferred(customer, explained);
     html! {
-        @if !waiting.is_empty() || customer.open_effects > 0 {
-            h2 { "Messages that wait" }
-            @if waiting.is_empty() {
-                p {
-                    (count(customer.open_effects.into()))
-                    " messages, calls or tasks have been decided and are not answered yet."
-                }
-            } @else {
-                div.scroll { table.stacked {
-                    thead { tr { th { "Message" } th { "Why it waits" } th { "Until" } } }
-                    tbody { @for message in &waiting { (row(message)) } }
-                } }
+        @if !messages.is_empty() {
+            h2 { "Messages" }
+            div.scroll { table.stacked {
+                thead { tr { th { "Message" } th { "Status" } th { "Reason" } } }
+                tbody { @for (journey, it) in messages.iter().rev() { (message_row(journey, it)) } }
+            } }
+        }
+        @if customer.open_effects > 0 {
+            p.quiet {
+                (counted(customer.open_effects, "open effect")) " (messages, calls and tasks)."
             }
+        }
+        @if !deferred.is_empty() {
+            h2 { "Deferred messages" }
+            div.scroll { table.stacked {
+                thead { tr { th { "Message" } th { "Reason" } th { "Until" } } }
+                tbody { @for entry in deferred { (deferred_row(entry)) } }
+            } }
         }
     }
 }
 
-fn row(message: &Waiting<'_>) -> Markup {
-    let entry = message.entry;
+fn message_row(journey: &str, message: &CustomerMessage) -> Markup {
     html! { tr {
         th scope="row" {
-            (field(entry, "content"))
-            @if !field(entry, "channel").is_empty() { " by " (field(entry, "channel")) }
+            (message.content)
+            @if !message.channel.is_empty() { " by " (message.channel) }
+            br; span.quiet { (links::journey(journey)) }
+        }
+        td data-label="Status" {
+            (message_status(message.status()))
+            span.quiet {
+                " " (instant(message.since.as_ref()))
+                @if message.until.is_some() { ", until " (instant(message.until.as_ref())) }
+            }
+        }
+        @if message.detail.is_empty() { td {} }
+        @else { td data-label="Reason" { (message.detail) } }
+    } }
+}
+
+fn deferred_row(entry: &TimelineEntry) -> Markup {
+    let reason = match ["reason", "cap", "struggle"].map(|name| field(entry, name)) {
+        ["", "", ""] => "waiting for the end of a pause".to_owned(),
+        ["", "", struggle] => format!("waiting for the end of a struggle: {struggle}"),
+        ["", cap, _] => format!("waiting for the digest of cap {cap}"),
+        [reason, ..] => words_of_refusal(reason),
+    };
+    let until = field(entry, "until");
+    html! { tr {
+        th scope="row" {
+            // A digest item is named by its step.
+            (field(entry, "content")) (field(entry, "step"))
             br; span.quiet { (links::journey(&entry.journey)) ", " (instant(entry.at.as_ref())) }
         }
-        td data-label="Why" { (message.why) }
-        @if message.until.is_empty() { td {} }
-        @else { td data-label="Until" { (with_instants(message.until)) } }
+        td data-label="Reason" { (reason) }
+        @if until.is_empty() { td {} } @else { td data-label="Until" { (with_instants(until)) } }
     } }
 }
 
@@ -70,53 +84,27 @@ fn field<'e>(entry: &'e TimelineEntry, name: &str) -> &'e str {
     entry.fields.get(name).map_or("", String::as_str)
 }
 
-/// The messages that wait, by what was said of each last.
-fn waiting<'e>(entries: impl Iterator<Item = &'e TimelineEntry>) -> Vec<Waiting<'e>> {
-    // By the fact that decided on it, which numbers its effect.
-    let mut sent: BTreeMap<String, Waiting<'e>> = BTreeMap::new();
-    // By the instance that rests with it.
-    let mut held: BTreeMap<u64, Waiting<'e>> = BTreeMap::new();
-    for entry in entries {
-        let ends = ["until", "retry_at", "at"].map(|name| field(entry, name));
-        let until = ends.into_iter().find(|end| !end.is_empty());
-        let until = until.unwrap_or_default();
-        let why = match field(entry, "reason") {
-            "" => entry
-                .text
-                .split_once(" waits ")
-                .map_or("", |(_, why)| why)
-                .to_owned(),
-            reason => words_of_refusal(reason),
-        };
+/// The deferrals that are still in effect. A deferred message is not granted yet, so it has no
+/// status.
+fn deferred<'e>(
+    customer: &Customer,
+    explained: &'e ExplainCustomerResponse,
+) -> Vec<&'e TimelineEntry> {
+    let mut by_instance: BTreeMap<u64, &TimelineEntry> = BTreeMap::new();
+    for entry in explained.journeys.iter().flat_map(|it| &it.entries) {
         match entry.kind.as_str() {
-            "deferred" => {
-                held.insert(entry.instance, Waiting { entry, why, until });
-            }
-            "sent" => {
-                held.remove(&entry.instance);
-                let why = format!("no worker of {} has taken it yet", field(entry, "channel"));
-                sent.insert(entry.sequence.to_string(), Waiting { entry, why, until });
-            }
-            "delivery" | "withdrawn" => {
-                let effect = field(entry, "effect");
-                match sent.get_mut(effect) {
-                    Some(message) if !until.is_empty() => {
-                        (message.why, message.until) = (why, until)
-                    }
-                    // Returned by a worker: another one is to take it.
-                    Some(_) if entry.text.ends_with(" returned") => {}
-                    _ => {
-                        sent.remove(effect);
-                    }
-                }
-            }
-            "refused" | "ended" => {
-                held.remove(&entry.instance);
-            }
-            _ => {}
-        }
+            "deferred" => by_instance.insert(entry.instance, entry),
+            "sent" | "refused" | "ended" => by_instance.remove(&entry.instance),
+            _ => None,
+        };
     }
-    let mut waiting: Vec<_> = held.into_values().chain(sent.into_values()).collect();
-    waiting.sort_by_key(|message| message.entry.at.as_ref().map(wire_to_timestamp));
-    waiting
+    // At its end a deferral is decided again, and the timeline may have dropped the result.
+    let seen_until = customer.updated_at.as_ref().map(wire_to_timestamp);
+    let mut deferred: Vec<_> = by_instance.into_values().collect();
+    deferred.retain(|entry| {
+        let until = Timestamp::parse(field(entry, "until"));
+        until.is_none() || until > seen_until
+    });
+    deferred.sort_by_key(|entry| entry.at.as_ref().map(wire_to_timestamp));
+    deferred
 }

@@ -1,12 +1,12 @@
 //! What was counted of a journey, beside its picture: who came in, what stood in the way, goals,
 //! messages and ends.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use journey_client::wire::{EntryCounts, JourneyCounts, ObstacleCount};
 use maud::{Markup, html};
 
-use crate::format::{count, instant, share};
+use crate::format::{count, instant, message_status, share};
 use crate::links::customer;
 use crate::prose::prose;
 
@@ -141,25 +141,26 @@ fn goals(counts: &JourneyCounts) -> Markup {
 }
 
 fn messages(counts: &JourneyCounts) -> Markup {
-    let ids = counts.messages.keys().chain(counts.withdrawn.keys());
-    let ids: BTreeSet<&String> = ids.collect();
-    let of = |counts: &BTreeMap<String, u64>, id| count(counts.get(id).copied().unwrap_or(0));
+    let lines = &counts.message_statuses;
+    let messages = lines.chunk_by(|a, b| (&a.content, &a.channel) == (&b.content, &b.channel));
     let kept_back = counts.obstacles.iter().filter(|met| is_of_messages(met));
     html! {
-        @if ids.is_empty() {
-            p.quiet { "None was sent yet." }
+        @if lines.is_empty() {
+            p.quiet { "No messages yet." }
         } @else {
             table {
                 thead { tr {
                     th scope="col" { "Message" }
-                    th.n scope="col" { "Sent" }
-                    th.n scope="col" { "Withdrawn" }
+                    th scope="col" { "Status" }
+                    th.n scope="col" { "Count" }
                 } }
-                tbody { @for id in ids { tr {
-                    td { (id) }
-                    td.n { (of(&counts.messages, id)) }
-                    td.n { (of(&counts.withdrawn, id)) }
-                } } }
+                tbody { @for lines in messages { @for (idx, line) in lines.iter().enumerate() { tr {
+                    @if idx == 0 {
+                        td rowspan=(lines.len()) { (line.content) " " span.quiet { (line.channel) } }
+                    }
+                    td { (message_status(line.status())) }
+                    td.n { (count(line.count.unsigned_abs())) }
+                } } } }
             }
         }
         @if kept_back.clone().next().is_some() {

@@ -58,6 +58,7 @@ fn one_journey(journey: &str, steps: &[String], report: &JourneyReport) -> Marku
             } }
         } }
         (by_name("Messages", &report.messages))
+        (by_name("Messages not sent", &report.messages_not_sent))
         (by_name("Goals", &report.goals))
         (by_name("Exits", &report.exited))
         (by_name("Arms of experiments", &report.arms))

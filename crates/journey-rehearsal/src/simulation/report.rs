@@ -90,8 +90,11 @@ pub struct JourneyReport {
     pub exited: BTreeMap<String, u64>,
     /// Every step by its id.
     pub steps: BTreeMap<String, StepReport>,
-    /// Messages that went out, by content.
+    /// Messages that were granted and not withdrawn, by content.
     pub messages: BTreeMap<String, u64>,
+    /// How many of `messages` were not sent, by status.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub messages_not_sent: BTreeMap<String, u64>,
     /// Entries and messages that were refused, by reason.
     pub refused: BTreeMap<String, u64>,
     /// Events that the journey raised, by name.
@@ -237,6 +240,7 @@ impl JourneyReport {
             exited: counts.exited.clone(),
             steps: steps.collect(),
             messages: sent.collect(),
+            messages_not_sent: messages_not_sent(counts),
             refused,
             emitted: by_name(&counts.emitted),
             goals: counts.goals.clone(),
@@ -250,6 +254,18 @@ impl JourneyReport {
             why: findings.filter(|findings| !findings.is_quiet()),
         }
     }
+}
+
+fn messages_not_sent(counts: &JourneyCounts) -> BTreeMap<String, u64> {
+    use journey_types::MessageStatus::{Bounced, Dispatched, Failed, Queued};
+    let mut by_status = BTreeMap::new();
+    for (key, n) in &counts.statuses {
+        // Only a granted message has a channel.
+        if key.channel.is_some() && matches!(key.status, Queued | Dispatched | Bounced | Failed) {
+            *by_status.entry(key.status.to_string()).or_default() += u64::try_from(*n).unwrap_or(0);
+        }
+    }
+    by_status
 }
 
 impl CompletedDurations {

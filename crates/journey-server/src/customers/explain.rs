@@ -6,6 +6,7 @@
 //! ```
 
 mod entries;
+mod messages;
 mod waits;
 
 use std::collections::BTreeSet;
@@ -30,6 +31,7 @@ struct Explained<'a> {
     journey: &'a JourneyId,
     /// The version that lets people in.
     newest: &'a Plan,
+    now: Timestamp,
 }
 
 /// Answers for one journey, or for all that have had to do with the customer.
@@ -37,6 +39,7 @@ pub(super) fn answer(
     remembered: &Remembered,
     catalog: &Catalog,
     journey: &str,
+    now: Timestamp,
 ) -> Result<wire::ExplainCustomerResponse, ServerError> {
     let state = remembered.state.as_ref();
     let happenings = remembered.happenings();
@@ -54,7 +57,7 @@ pub(super) fn answer(
         vec![id.ok_or_else(|| no_journey(journey))?]
     };
     let explained = journeys.iter();
-    let explained = explained.filter_map(|id| explain(state, &happenings, catalog, id));
+    let explained = explained.filter_map(|id| explain(state, &happenings, catalog, id, now));
     Ok(wire::ExplainCustomerResponse {
         journeys: explained.collect(),
         complete_since: Some(timestamp_to_wire(remembered.complete_since())),
@@ -82,6 +85,7 @@ fn explain(
     happenings: &[Happening],
     catalog: &Catalog,
     journey: &JourneyId,
+    now: Timestamp,
 ) -> Option<wire::JourneyExplanation> {
     let explained = Explained {
         state,
@@ -89,6 +93,7 @@ fn explain(
         catalog,
         journey,
         newest: catalog.newest_plan(journey)?,
+        now,
     };
     Some(explained.to_wire())
 }
@@ -104,7 +109,11 @@ impl Explained<'_> {
         for instance in &instances {
             sentences.extend(waits::sentences(self, instance));
         }
-        sentences.extend(self.told().filter_map(sentence_of));
+        let messages = messages::list(self);
+        let sentence = |it| sentence_of(it).or_else(|| messages::failure_sentence(it, &messages));
+        sentences.extend(self.told().filter_map(sentence));
+        sentences.extend(messages.iter().map(messages::sentence));
+        sentences.extend(messages::digest_sentences(self));
         wire::JourneyExplanation {
             journey: self.journey.to_string(),
             title: self.newest.title.clone().unwrap_or_default(),
@@ -118,6 +127,7 @@ impl Explained<'_> {
             .to_owned(),
             sentences,
             entries: self.told().map(timeline::to_wire).collect(),
+            messages,
         }
     }
 

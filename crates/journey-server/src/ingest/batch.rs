@@ -17,7 +17,7 @@ use tonic::Status;
 
 use super::forward::{ForwardedEvents, forward};
 use super::lanes::StreamLanes;
-use super::results::{event_result, failed_as, rejected};
+use super::results::{event_result, failed_as, rejected, warnings_of};
 use super::route::{Route, current_route};
 use crate::access::Workspaces;
 use crate::convert::{event_from_wire, workspace_id};
@@ -173,7 +173,11 @@ pub(super) fn answer_event(
     if let Some(leader) = leader {
         result.leader_address = leader.address;
     }
-    if result.status() == EventStatus::Accepted && noted.reason == NOT_MERGED_YET {
+    if result.status() != EventStatus::Accepted {
+        return;
+    }
+    result.warnings = noted.warnings;
+    if noted.reason == NOT_MERGED_YET {
         result.reason = noted.reason;
         result.message = "accepted, not merged yet".to_owned();
     }
@@ -224,6 +228,7 @@ fn sort(
                     // Joined with the answer, if that is `accepted`.
                     results[position].reason = NOT_MERGED_YET.to_owned();
                 }
+                results[position].warnings = warnings_of(&event, &catalog);
                 let partition = node.partition_of(&event.customer);
                 let share = sorted.here.entry(partition).or_default();
                 share.0.push(position);

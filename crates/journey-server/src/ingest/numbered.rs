@@ -13,7 +13,7 @@ use tonic::Status;
 
 use super::batch::{answer_event, checked};
 use super::mode_of;
-use super::results::{failed_as, rejected};
+use super::results::{failed_as, rejected, warnings_of};
 use super::route::{Route, current_route};
 use crate::error::ServerError;
 use crate::limits::EVENTS_PER_BATCH_MAX;
@@ -143,6 +143,7 @@ fn sort(
         }
         match checked(numbered.event.unwrap_or_default(), received_at, &catalog) {
             Ok(event) => {
+                results[position].warnings = warnings_of(&event, &catalog);
                 let customer = event.customer.clone();
                 let share = sorted.here.entry(node.partition_of(&customer)).or_default();
                 share.0.push(position);

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use journey_customer::Reply;
+use journey_customer::{ConsentStatement, ConsentWarning, Reply};
+use journey_model::Catalog;
 use journey_partition::{Answer, Refusal};
 use journey_proto::v1 as wire;
 use journey_proto::v1::event_result::Status as EventStatus;
-use journey_types::{EffectOrigin, PartitionId};
+use journey_types::{CustomerEvent, EffectOrigin, PartitionId};
 use tonic::Status;
 
 use crate::refusals::{CallFailure, rejection_code, retry_after};
@@ -56,6 +57,26 @@ pub(super) fn event_result(
             result
         }
     }
+}
+
+/// The warnings that the sender gets if the event is accepted. An event that is not about consent
+/// costs three comparisons of its name and no allocation.
+pub(super) fn warnings_of(event: &CustomerEvent, catalog: &Catalog) -> Vec<wire::EventWarning> {
+    let catalog = catalog.within(&event.customer.workspace);
+    let Some(statement) = ConsentStatement::of(event, catalog) else {
+        return Vec::new();
+    };
+    let to_wire = |warning: &ConsentWarning| wire::EventWarning {
+        code: match warning {
+            ConsentWarning::UnreadableAnswer(_) => "unreadable_consent_answer",
+            ConsentWarning::UnknownPurpose(_) => "unknown_purpose",
+            ConsentWarning::UnknownChannel(_) => "unknown_channel",
+            ConsentWarning::IncompleteGrant => "incomplete_consent",
+        }
+        .to_owned(),
+        message: warning.to_string(),
+    };
+    statement.warnings.iter().map(to_wire).collect()
 }
 
 pub(super) fn rejected(code: &str, message: String, retry: bool) -> wire::EventResult {

@@ -11,7 +11,9 @@ use tonic::{Code, Response, Status};
 use super::{no_journey, service};
 use crate::control::instruction_to_wire;
 use crate::convert::timestamp_to_wire;
-use crate::counts::{add_entries_of, counts_to_wire, goal_values_here, merge_counts, sum_here};
+use crate::counts::{
+    add_entries_of, counts_to_wire, goal_values_here, merge_counts, sum_here, total_statuses,
+};
 use crate::documents::workspace_of;
 use crate::error::ServerError;
 use crate::graph::graph_to_wire;
@@ -48,6 +50,9 @@ async fn counts_of(
     let elsewhere: Vec<wire::GetJourneyCountsResponse> = spread.ask(node, &request, call).await?;
     for counts in elsewhere.into_iter().filter_map(|answer| answer.counts) {
         merge_counts(&mut sum, counts);
+    }
+    if !hop.is_hop {
+        total_statuses(&mut sum);
     }
     Ok(sum)
 }

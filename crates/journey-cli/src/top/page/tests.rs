@@ -69,6 +69,26 @@ fn two_looks_make_rates_and_who_is_silent_is_told() {
 }
 
 #[test]
+fn message_statuses_are_summed_over_nodes_before_they_are_clamped() {
+    let begun = Instant::now();
+    let (earlier, mut now) = (
+        look(begun, 0, 0),
+        look(begun + Duration::from_secs(2), 0, 0),
+    );
+    let metrics = |n_queued: i32, n_sent: i32| {
+        Figures::read(&format!(
+            "journey_messages{{definition=\"a\",status=\"queued\"}} {n_queued}\n\
+             journey_messages{{definition=\"a\",status=\"sent\"}} {n_sent}\n\
+             journey_effects_ready{{kind=\"call\"}} 1\n"
+        ))
+    };
+    now.figures = BTreeMap::from([(1, metrics(-2, -1)), (3, metrics(5, 0))]);
+    let text = Figured::between(&earlier, &now).text();
+    assert!(text.contains("3 queued, 0 dispatched, 0 sent,"), "{text}");
+    assert!(text.contains("; 5 wait,"), "{text}");
+}
+
+#[test]
 fn numbers_have_the_digits_that_say_something() {
     assert_eq!(
         [0.0, 0.25, 3.0, 9.96, 1234.5].map(figure),

@@ -1,0 +1,173 @@
+//! The status of a customer's open and recent messages, and the reason for it.
+
+use journey_customer::{
+    Digest, EffectStatus, Happening, OutboxRow, TrackedMessage, words_of_refusal,
+};
+use journey_proto::v1 as wire;
+use journey_proto::v1::customer_message::Wait;
+use journey_types::{EffectKey, MessageStatus, Timestamp};
+use journey_wire::{message_status_name, message_status_to_wire, timestamp_from_wire};
+
+use super::{Explained, instant};
+use crate::convert::timestamp_to_wire;
+use crate::waits_for::blocker_of;
+
+/// The messages of the journey, oldest status first.
+pub(super) fn list(explained: &Explained<'_>) -> Vec<wire::CustomerMessage> {
+    let (outbox, tracked) = (&explained.state.outbox, &explained.state.contact.messages);
+    let known = tracked
+        .iter()
+        .filter(|(_, it)| it.journey == *explained.journey);
+    let known = known.map(|(effect, it)| (it.since, to_wire(explained, *effect, it)));
+    let rows = outbox
+        .values()
+        .filter(|row| row.journey == *explained.journey);
+    let rows = rows.filter(|row| !tracked.contains_key(&row.effect));
+    let older = rows.filter_map(|row| {
+        let message = to_wire(explained, row.effect, &untracked(row)?);
+        Some((row.created_at, message))
+    });
+    let mut all: Vec<_> = known.chain(older).collect();
+    all.sort_by_key(|(since, _)| *since);
+    all.into_iter().map(|(_, message)| message).collect()
+}
+
+/// The status of an open message from before stored format 4, which recorded none.
+fn untracked(row: &OutboxRow) -> Option<TrackedMessage> {
+    let is_claimed = matches!(row.status, EffectStatus::Claimed { .. });
+    Some(TrackedMessage {
+        status: if is_claimed {
+            MessageStatus::Dispatched
+        } else {
+            MessageStatus::Queued
+        },
+        since: row.created_at,
+        reason: String::new(),
+        instance: row.position.instance,
+        journey: row.journey.clone(),
+        version: row.version,
+        content: row.message()?.content.clone(),
+        channel: row.destination.channel().cloned(),
+        address: None,
+        fallback: None,
+    })
+}
+
+fn to_wire(
+    explained: &Explained<'_>,
+    effect: EffectKey,
+    message: &TrackedMessage,
+) -> wire::CustomerMessage {
+    let row = explained.state.outbox.get(&effect);
+    let waiting = row.and_then(|row| wait_of(explained, row));
+    let finished = || (Wait::Unspecified, None, words_of_refusal(&message.reason));
+    let (wait, until, detail) = waiting.unwrap_or_else(finished);
+    wire::CustomerMessage {
+        effect: effect.to_string(),
+        instance: message.instance.get(),
+        content: message.content.to_string(),
+        channel: message
+            .channel
+            .as_ref()
+            .map_or_else(String::new, ToString::to_string),
+        status: message_status_to_wire(message.status).into(),
+        since: Some(timestamp_to_wire(message.since)),
+        reason: message.reason.clone(),
+        wait: wait.into(),
+        until: until.map(timestamp_to_wire),
+        detail,
+    }
+}
+
+/// The wait of an outbox row, its end and its description; `None` while a worker has the row.
+fn wait_of(
+    explained: &Explained<'_>,
+    row: &OutboxRow,
+) -> Option<(Wait, Option<Timestamp>, String)> {
+    let from = row.claimable_from();
+    let is_due = from <= explained.now;
+    if matches!(row.status, EffectStatus::Claimed { .. }) && !is_due {
+        return None;
+    }
+    if let Some((wait, words)) = blocker_of(row, explained.state, explained.catalog) {
+        return Some((wait, None, format!("waiting for {words}")));
+    }
+    Some(match &row.status {
+        EffectStatus::Retrying { reason, .. } if !is_due => {
+            let detail = format!("waiting for a retry; attempt {}: {reason}", row.attempt);
+            (Wait::Retry, Some(from), detail)
+        }
+        EffectStatus::Held { reason, .. } if !is_due => {
+            (Wait::Hold, Some(from), words_of_refusal(reason))
+        }
+        EffectStatus::Retrying { reason, .. } if !reason.is_empty() => {
+            let detail = format!("waiting for a worker; attempt {}: {reason}", row.attempt);
+            (Wait::Worker, None, detail)
+        }
+        EffectStatus::Open
+        | EffectStatus::Claimed { .. }
+        | EffectStatus::Retrying { .. }
+        | EffectStatus::Held { .. } => (Wait::Worker, None, "waiting for a worker".to_owned()),
+    })
+}
+
+/// The status of one message as a sentence.
+pub(super) fn sentence(message: &wire::CustomerMessage) -> String {
+    let mut text = format!("Message `{}`", message.content);
+    if !message.channel.is_empty() {
+        text.push_str(&format!(" on {}", message.channel));
+    }
+    text.push_str(&format!(
+        " has the status {}",
+        message_status_name(message.status())
+    ));
+    for (word, at) in [("since", &message.since), ("until", &message.until)] {
+        text.extend(
+            at.iter()
+                .map(|at| format!(" {word} {}", instant(timestamp_from_wire(at)))),
+        );
+    }
+    match message.detail.trim_end_matches('.') {
+        "" => format!("{text}."),
+        detail => format!("{text}: {detail}."),
+    }
+}
+
+/// One sentence for each message that waits for a digest.
+pub(super) fn digest_sentences(explained: &Explained<'_>) -> Vec<String> {
+    let mut sentences = Vec::new();
+    for (cap, digest) in &explained.state.contact.digests {
+        let due = match digest.due_at == Digest::PAUSED {
+            true => "when the pause ends".to_owned(),
+            false => format!("on {}", instant(digest.due_at)),
+        };
+        let items = digest
+            .messages
+            .iter()
+            .filter(|it| it.instance.journey == *explained.journey);
+        sentences.extend(items.map(|it| {
+            format!(
+                "The message of step `{}` waits for the digest of cap `{cap}`, due {due}.",
+                it.step
+            )
+        }));
+    }
+    sentences
+}
+
+/// The final failure of a call, a task, or a message that is too old to be listed.
+pub(super) fn failure_sentence(
+    happening: &Happening,
+    listed: &[wire::CustomerMessage],
+) -> Option<String> {
+    let (effect, reason) = (happening.field("effect"), happening.field("reason"));
+    let is_final = happening.field("retry_at").is_empty() && happening.field("until").is_empty();
+    let is_failure = happening.kind == "delivery" && !reason.is_empty() && is_final;
+    (is_failure && listed.iter().all(|it| it.effect != effect)).then(|| {
+        let (when, reason) = (instant(happening.stamp), words_of_refusal(reason));
+        format!(
+            "On {when} effect {effect} failed: {}.",
+            reason.trim_end_matches('.')
+        )
+    })
+}
