@@ -19,6 +19,10 @@ pub(super) fn decide(
     request: &AddressRequest,
 ) -> Result<(), Rejection> {
     let before = record_of(turn, request);
+    // A report can quote the token of another workspace's message.
+    if before.workspace != request.workspace {
+        return Ok(());
+    }
     let mut record = before.clone();
     record.address = record.address.or_else(|| request.address.clone());
     match &request.change {

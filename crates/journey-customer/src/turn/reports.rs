@@ -2,7 +2,7 @@
 //! `suppression_lifted`.
 
 use journey_model::SuppressionCause;
-use journey_types::{AddressId, Channel, CustomerEvent, MessageStatus, Value};
+use journey_types::{AddressId, Channel, CustomerEvent, MessageStatus, MessageToken, Value};
 
 use super::Turn;
 use crate::address::{Address, AddressSuppression, SuppressionReason};
@@ -144,7 +144,8 @@ impl Turn<'_> {
         let is_own = |id: &AddressId| {
             former.contains(id) || self.state.addresses.book.current.contains_key(id)
         };
-        if let Some(id) = of_token.filter(is_own).or_else(|| tracked?.address) {
+        let of_token = self.address_of_token(event).or(of_token.filter(is_own));
+        if let Some(id) = of_token.or_else(|| tracked?.address) {
             let with_text = own.into_iter().chain(named).find(|(it, _)| *it == id);
             return with_text.or(Some((id, None)));
         }
@@ -153,6 +154,16 @@ impl Turn<'_> {
             Some(named) if !names_message || is_own(&named.0) || own.is_none() => Some(named),
             Some(_) | None => own,
         }
+    }
+
+    /// The address in the report's token, if the token was issued for this customer or for a merged
+    /// identifier, whose addresses are not in this customer's address book.
+    fn address_of_token(&self, event: &CustomerEvent) -> Option<AddressId> {
+        let key = self.context.cluster_key;
+        let token = MessageToken::decode(key, text(event, "message_token")?)?;
+        let mut ids = self.state.identifiers().chain([&self.state.key.customer]);
+        ids.any(|id| token.is_of(key, &self.state.key.beside(id)))
+            .then_some(token.address)
     }
 
     fn lift_suppression(&mut self, event: &CustomerEvent, channel: Channel) {
