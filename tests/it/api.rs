@@ -77,6 +77,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
             "v1.ProducerService",
             "v1.QuarantineService",
             "v1.SourceService",
+            "v1.SuppressionService",
             "v1.WorkerService",
             "v1.WorkspaceService",
         ];

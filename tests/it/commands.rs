@@ -940,6 +940,38 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "dead_letters::a_poison_event_is_quarantined_and_survives_a_crash",
     ),
     (
+        "journeyctl suppression add",
+        "suppressions::addresses_are_added_looked_up_and_removed",
+    ),
+    (
+        "journeyctl suppression list",
+        "suppressions::addresses_are_added_looked_up_and_removed",
+    ),
+    (
+        "journeyctl suppression remove",
+        "suppressions::addresses_are_added_looked_up_and_removed",
+    ),
+    (
+        "journeyctl suppression import",
+        "suppressions::an_import_is_listed_in_pages_and_its_bounces_are_removed_in_bulk",
+    ),
+    (
+        "SuppressionService/AddSuppressions",
+        "suppressions::addresses_are_added_looked_up_and_removed",
+    ),
+    (
+        "SuppressionService/ListSuppressions",
+        "suppressions::an_import_is_listed_in_pages_and_its_bounces_are_removed_in_bulk",
+    ),
+    (
+        "SuppressionService/RemoveSuppressions",
+        "suppressions::an_import_is_listed_in_pages_and_its_bounces_are_removed_in_bulk",
+    ),
+    (
+        "SuppressionService/ResolveMessageToken",
+        "suppressions/tokens::a_token_resolves_until_its_customer_is_erased",
+    ),
+    (
         "grpc.health.v1.Health/Check",
         "api::health_and_reflection_answer",
     ),

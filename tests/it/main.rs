@@ -87,6 +87,7 @@ mod stalls;
 mod statuses;
 mod stop;
 mod stories;
+mod suppressions;
 mod surface;
 mod traces;
 mod unreadable;

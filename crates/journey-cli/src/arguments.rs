@@ -19,6 +19,7 @@ mod schema;
 mod segment;
 mod set_aside;
 mod source;
+mod suppression;
 mod token;
 mod workspace;
 
@@ -62,6 +63,9 @@ pub(crate) use self::set_aside::{
     DeadLetterCommand, DeadLetterFilter, QuarantineCommand, SetAsideArguments,
 };
 pub(crate) use self::source::{ResumeFrom, SourceCommand};
+pub(crate) use self::suppression::{
+    SuppressionCommand, SuppressionDefaults, SuppressionFilter, SuppressionReason,
+};
 pub(crate) use self::token::{RoleName, TokenCommand};
 pub(crate) use self::workspace::WorkspaceCommand;
 use crate::node::NodeChoice;
@@ -231,6 +235,9 @@ pub enum Command {
     /// Take in what comes back of e-mails.
     #[command(subcommand)]
     Mail(MailCommand),
+    /// Manage the suppression list: addresses that receive no messages.
+    #[command(subcommand)]
+    Suppression(SuppressionCommand),
     /// Look at effects that failed too often, try them again or give them up.
     #[command(subcommand)]
     Deadletter(DeadLetterCommand),

@@ -52,6 +52,7 @@ mod queue;
 mod seen_events;
 mod simulate;
 mod source;
+mod suppression;
 mod target;
 mod token;
 mod top;

@@ -9,8 +9,8 @@ use anyhow::Context as _;
 use journey_client::wire::event_result::Status;
 use journey_client::{event_to_wire, wire};
 use journey_delivery::limits::REPORT_SIZE_BYTES_MAX;
-use journey_delivery::{MailReferences, ReadReport, read_mail_report};
-use journey_types::{CustomerEvent, EffectId, Timestamp, Value};
+use journey_delivery::{MailReferences, ReadReport, ReportedMessage, read_mail_report};
+use journey_types::{CustomerEvent, CustomerKey, EffectId, Timestamp, Value};
 use serde_json::json;
 
 use crate::arguments::MailCommand;
@@ -45,17 +45,16 @@ pub(crate) async fn run(
             );
         }
     };
-    let Some(effect) = resolve(references) else {
-        return ignored(output, NOT_OURS);
+    let message = match resolve(references, nodes).await {
+        Ok(Some(message)) => message,
+        Ok(None) => return ignored(output, NOT_OURS),
+        Err(error) => return Ok(try_again(&error)),
     };
     let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
-    let event = report.event(&effect, now)?;
+    let event = report.event(message, now)?;
     let result = match send(&event, nodes).await {
         Ok(result) => result,
-        Err(error) => {
-            remark(format_args!("journeyctl: {error:#}"));
-            return Ok(ExitCode::from(TRY_AGAIN));
-        }
+        Err(error) => return Ok(try_again(&error)),
     };
     match result.status() {
         Status::Accepted => told(output, &event, "accepted"),
@@ -74,9 +73,45 @@ pub(crate) async fn run(
     }
 }
 
-/// The effect that a report refers to; `None` if the report has only a message token.
-fn resolve(references: MailReferences) -> Option<EffectId> {
-    references.effect
+/// Finds the reported message by its token, which also identifies the address. Falls back to the
+/// effect id if the report has no token or the node rejects it.
+async fn resolve(
+    references: MailReferences,
+    nodes: &Nodes,
+) -> anyhow::Result<Option<ReportedMessage>> {
+    let by_effect = references.effect.as_ref().map(ReportedMessage::from);
+    let Some(token) = references.message_token else {
+        return Ok(by_effect);
+    };
+    let request = wire::ResolveMessageTokenRequest {
+        message_token: token.clone(),
+    };
+    let resolved = match nodes.connect().await?.resolve_message_token(request).await {
+        Ok(resolved) => resolved,
+        Err(error) if error.is_not_found() || (by_effect.is_some() && !error.is_retryable()) => {
+            return Ok(by_effect);
+        }
+        Err(error) => return Err(error.into()),
+    };
+    let holder = CustomerKey {
+        workspace: resolved.workspace.parse()?,
+        customer: resolved.customer_id.parse()?,
+    };
+    let effect = resolved.effect_id.parse::<EffectId>().ok();
+    let effect = effect.or(references.effect);
+    Ok(Some(ReportedMessage {
+        // Taken from the report alone, so that a repeated report has the same event id.
+        reference: by_effect.map_or_else(|| token.clone(), |it| it.reference),
+        customer: effect.as_ref().map_or(holder, |it| it.customer.clone()),
+        effect,
+        address_id: Some(resolved.address_id),
+        message_token: Some(token),
+    }))
+}
+
+fn try_again(error: &anyhow::Error) -> ExitCode {
+    remark(format_args!("journeyctl: {error:#}"));
+    ExitCode::from(TRY_AGAIN)
 }
 
 /// The beginning of the mail, where the report stands; the rest is read too, or the mail server

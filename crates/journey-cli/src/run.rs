@@ -12,7 +12,8 @@ use crate::target::Target;
 use crate::{
     atlas, audit, backup, cluster, config, console, context, customer, deadletter, debug, decision,
     discover, document, event, ingest, journey, log_level, mail, node, operation, partition,
-    quarantine, queue, schema, segment, simulate, source, token, top, upgrade, worker, workspace,
+    quarantine, queue, schema, segment, simulate, source, suppression, token, top, upgrade, worker,
+    workspace,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
@@ -85,6 +86,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Quarantine(command) => quarantine::run(command, nodes, workspace, &output).await,
         Command::Worker(command) => worker::run(command, nodes, workspace, &output).await,
         Command::Mail(command) => mail::run(command, nodes, &output).await,
+        Command::Suppression(command) => suppression::run(command, nodes, workspace, output).await,
         Command::Op(command) => operation::run(command, nodes, output).await,
         Command::Workspace(command) => workspace::run(command, nodes, &output).await,
         Command::Backup(command) => backup::run(command, nodes, &output).await,

@@ -60,6 +60,7 @@ mod decisions;
 mod discovery;
 mod identity;
 mod sources;
+mod suppressions;
 
 impl Client {
     /// Connects to a node at an address such as `http://127.0.0.1:7701` (`http://` may be left

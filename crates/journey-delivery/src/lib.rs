@@ -45,7 +45,9 @@ pub use endpoint::Endpoint;
 pub use error::EndpointError;
 pub use flow::{Flow, FlowOptions};
 pub use journey_types::Rate;
-pub use mail::{BounceCause, MailReferences, MailReport, ReadReport, read_mail_report};
+pub use mail::{
+    BounceCause, MailReferences, MailReport, ReadReport, ReportedMessage, read_mail_report,
+};
 pub use rate_limit::RateLimit;
 pub use retry_after::parse_retry_after;
 pub use signature::{SIGNATURE_HEADER, Secret, sign};

@@ -26,7 +26,7 @@ pub(crate) use cause::{Failure, FailureStage};
 pub(crate) use pattern::{ReturnPath, UnsubscribeLink};
 pub use reader::{ReadReport, read_mail_report};
 pub use references::MailReferences;
-pub use report::MailReport;
+pub use report::{MailReport, ReportedMessage};
 pub(crate) use status::MailStatus;
 #[cfg(test)]
 pub(crate) use writer::tests::message;

@@ -25,6 +25,7 @@ use journey_proto::v1::own_view_service_server::OwnViewServiceServer;
 use journey_proto::v1::producer_service_server::ProducerServiceServer;
 use journey_proto::v1::quarantine_service_server::QuarantineServiceServer;
 use journey_proto::v1::source_service_server::SourceServiceServer;
+use journey_proto::v1::suppression_service_server::SuppressionServiceServer;
 use journey_proto::v1::worker_service_server::WorkerServiceServer;
 use journey_proto::v1::workspace_service_server::WorkspaceServiceServer;
 use tokio::net::TcpListener;
@@ -58,6 +59,7 @@ use crate::operations::OperationApi;
 use crate::producers::ProducerApi;
 use crate::set_aside::{DeadLetterApi, QuarantineApi};
 use crate::sources::SourceApi;
+use crate::suppressions::SuppressionApi;
 use crate::workers::WorkerApi;
 use crate::workspaces::WorkspaceApi;
 
@@ -216,6 +218,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         OwnViewServiceServer::<OwnViewApi>::NAME,
         ProducerServiceServer::<ProducerApi>::NAME,
         SourceServiceServer::<SourceApi>::NAME,
+        SuppressionServiceServer::<SuppressionApi>::NAME,
     ];
     for service in services {
         reporter.set_service_status(service, status).await;
@@ -232,6 +235,7 @@ fn services(node: &Arc<Node>) -> Routes {
                 .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),
         )
         .add_service(SourceServiceServer::new(SourceApi(node())))
+        .add_service(SuppressionServiceServer::new(SuppressionApi(node())))
         .add_service(
             IngestServiceServer::new(IngestApi::new(node()))
                 .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),

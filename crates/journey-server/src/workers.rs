@@ -372,8 +372,7 @@ impl WorkerStream {
             return None;
         }
         self.ledger.handed_over(&hand_over, now);
-        let origin = self.node.origin_at(hand_over.row.created_at);
-        let effect = effect_to_wire(origin, hand_over);
+        let effect = effect_to_wire(&self.node, hand_over);
         let (effect_id, attempt) = (&effect.effect_id, effect.attempt);
         tracing::debug_span!("deliver", effect_id, attempt, worker_id = self.worker.0)
             .in_scope(|| tracing::debug!(channel = effect.channel, "effect handed over"));

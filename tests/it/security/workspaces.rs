@@ -12,6 +12,9 @@ use crate::world::{event, publish};
 
 const OTHER: &str = "other";
 const JOURNEY: &str = "
+policy: house
+channels: { push: { address: customer.id } }
+---
 journey: hello
 entry: [ { event: signed_up } ]
 steps:
@@ -128,6 +131,9 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         "CareService/ListQueues" list_queues ListQueuesRequest
         "CustomerService/ListCustomers" list_customers ListCustomersRequest
         "DecisionService/GetLearned" get_learned GetLearnedRequest
+        "SuppressionService/AddSuppressions" add_suppressions AddSuppressionsRequest
+        "SuppressionService/ListSuppressions" list_suppressions ListSuppressionsRequest
+        "SuppressionService/RemoveSuppressions" remove_suppressions RemoveSuppressionsRequest
     }
     let request = wire::ListChangesRequest {
         workspace: workspace.clone(),
@@ -195,6 +201,11 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
     };
     let answer = shop.confirm(request).await;
     refused.expect("WorkerService/Confirm", answer);
+    let request = wire::ResolveMessageTokenRequest {
+        message_token: effect.message_token.clone(),
+    };
+    let answer = shop.resolve_message_token(request).await;
+    refused.expect("SuppressionService/ResolveMessageToken", answer);
     let ids = vec![effect_id.clone()];
     let request = wire::SetAsideRequest {
         ids,

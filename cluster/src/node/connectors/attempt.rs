@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_customer::{Command, EffectStatus};
-use journey_delivery::{AttemptClass, Endpoint, Health};
+use journey_delivery::{AttemptClass, Endpoint, Health, ReportedMessage};
 use journey_partition::HandOver;
 use journey_server::{Node, SettledOne};
 use journey_types::{CustomerKey, Timestamp};
@@ -35,7 +35,7 @@ pub(super) async fn carry_out(
 ) -> FinishedAttempt {
     let origin = node.origin_at(hand_over.row.created_at);
     let effect = effect_id_of(origin, &hand_over);
-    let delivery = delivery_of(&effect, &hand_over);
+    let delivery = delivery_of(&effect, node.message_token(&hand_over), &hand_over);
     let attempt = endpoint
         .deliver(&delivery, try_of(&hand_over.row), node.now())
         .await;
@@ -67,10 +67,16 @@ pub(super) async fn carry_out(
         }
     };
     // Before the outcome: after a crash between the two the attempt is repeated, and so is this.
-    if let Some(bounce) = attempt.bounce
-        && !tell(&node, (&effect, &bounce), until).await
-    {
-        return unsettled;
+    if let Some(bounce) = attempt.bounce {
+        let address_id = hand_over.row.message().and_then(|it| it.address_id);
+        let message = ReportedMessage {
+            address_id: address_id.map(|it| it.to_string()),
+            message_token: delivery.message_token,
+            ..ReportedMessage::from(&effect)
+        };
+        if !tell(&node, (message, &bounce), until).await {
+            return unsettled;
+        }
     }
     let command = settle_command(&hand_over.row, attempt.verdict, node.now());
     let is_settled = settle(&node, &hand_over.customer, command, until).await;

@@ -4,10 +4,10 @@
 use std::sync::Arc;
 
 use journey_client::{event_to_wire, wire};
-use journey_delivery::MailReport;
+use journey_delivery::{MailReport, ReportedMessage};
 use journey_proto::v1::ingest_service_server::IngestService as _;
 use journey_server::{IngestApi, Node};
-use journey_types::{EffectId, Timestamp};
+use journey_types::Timestamp;
 use tonic::Request;
 
 use super::attempt::{SETTLE_PAUSE_FIRST, SETTLE_PAUSE_MAX};
@@ -16,10 +16,10 @@ use super::attempt::{SETTLE_PAUSE_FIRST, SETTLE_PAUSE_MAX};
 /// or the claim has run out: then the effect comes again. Returns whether it was answered.
 pub(super) async fn tell(
     node: &Arc<Node>,
-    (effect, report): (&EffectId, &MailReport),
+    (message, report): (ReportedMessage, &MailReport),
     until: Timestamp,
 ) -> bool {
-    let event = match report.event(effect, node.now()) {
+    let event = match report.event(message, node.now()) {
         Ok(event) => event_to_wire(&event),
         Err(error) => {
             tracing::error!("a refused message cannot be told of");

@@ -24,11 +24,15 @@ pub(super) fn effect_id_of(origin: EffectOrigin, hand_over: &HandOver) -> Effect
 }
 
 /// What is delivered: nothing in it depends on the attempt.
-pub(super) fn delivery_of(effect_id: &EffectId, hand_over: &HandOver) -> Delivery {
+pub(super) fn delivery_of(
+    effect_id: &EffectId,
+    message_token: Option<String>,
+    hand_over: &HandOver,
+) -> Delivery {
     let HandOver { customer, row, .. } = hand_over;
     let delivery = Delivery {
         effect_id: effect_id.to_string(),
-        message_token: None,
+        message_token,
         attempt: 1,
         kind: row.kind(),
         channel: row.destination.channel().map(ToString::to_string),

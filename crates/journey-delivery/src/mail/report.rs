@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use journey_types::{
-    CustomerEvent, EffectId, EventId, EventName, InvalidId, SourceName, Timestamp, Value,
+    CustomerEvent, CustomerKey, EffectId, EventId, EventName, InvalidId, SourceName, Timestamp,
+    Value,
 };
 
 use crate::idempotency_key::idempotency_key;
@@ -44,18 +45,54 @@ pub enum MailReport {
     },
 }
 
+/// The message that a report is about.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ReportedMessage {
+    /// The effect id or the token by which the report names the message. It determines the event id.
+    pub reference: String,
+    /// The customer who receives the event.
+    pub customer: CustomerKey,
+    /// The effect, if it is known.
+    pub effect: Option<EffectId>,
+    /// The id of the address that the message went to.
+    pub address_id: Option<String>,
+    /// The message's token.
+    pub message_token: Option<String>,
+}
+
+impl From<&EffectId> for ReportedMessage {
+    fn from(effect: &EffectId) -> Self {
+        Self {
+            reference: effect.to_string(),
+            customer: effect.customer.clone(),
+            effect: Some(effect.clone()),
+            address_id: None,
+            message_token: None,
+        }
+    }
+}
+
 impl MailReport {
-    /// The event of the effect's customer. Repeats of it have one id, so that they do nothing.
+    /// The event for the message's customer. Repeats of it have one id, so that they do nothing.
     ///
     /// # Errors
     /// None that can happen: ids made of an effect's id fit.
-    pub fn event(&self, effect: &EffectId, at: Timestamp) -> Result<CustomerEvent, InvalidId> {
+    pub fn event(
+        &self,
+        message: impl Into<ReportedMessage>,
+        at: Timestamp,
+    ) -> Result<CustomerEvent, InvalidId> {
+        let message: ReportedMessage = message.into();
         let text = |text: &str| Value::text(text);
-        let mut properties = BTreeMap::from([
-            ("effect_id", text(&effect.to_string())),
-            // Policies suppress an address by it.
-            ("channel", text(CHANNEL)),
-        ]);
+        // Policies suppress an address by its channel.
+        let mut properties = BTreeMap::from([("channel", text(CHANNEL))]);
+        for (name, id) in [
+            ("effect_id", message.effect.map(|it| it.to_string())),
+            ("address_id", message.address_id),
+            ("message_token", message.message_token),
+        ] {
+            properties.extend(id.map(|id| (name, text(&id))));
+        }
         let (name, address, reason) = match self {
             Self::Bounced {
                 address,
@@ -84,9 +121,9 @@ impl MailReport {
         properties.extend(reason.map(|reason| ("reason", text(reason))));
         let properties = properties.into_iter();
         Ok(CustomerEvent {
-            customer: effect.customer.clone(),
+            customer: message.customer,
             source: SourceName::new(SOURCE)?,
-            id: EventId::new(idempotency_key(&format!("{effect}~{name}")))?,
+            id: EventId::new(idempotency_key(&format!("{}~{name}", message.reference)))?,
             name: EventName::new(name)?,
             occurred_at: at,
             channel: Some(CHANNEL.to_owned()),

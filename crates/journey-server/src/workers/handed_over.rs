@@ -3,12 +3,24 @@
 use journey_customer::{EffectBody, EffectStatus};
 use journey_partition::HandOver;
 use journey_proto::v1 as wire;
-use journey_types::{Destination, EffectOrigin};
+use journey_types::Destination;
 
 use crate::convert::{exact_text, struct_from_map, timestamp_to_wire};
+use crate::node::Node;
+
+impl Node {
+    /// The token by which bounces and receipts find a message. A message without an address has none.
+    #[must_use]
+    pub fn message_token(&self, hand_over: &HandOver) -> Option<String> {
+        let HandOver { customer, row, .. } = hand_over;
+        row.token(self.cluster_key(), self.origin_at(row.created_at), customer)
+    }
+}
 
 /// The effect as its worker gets it.
-pub(super) fn effect_to_wire(origin: EffectOrigin, hand_over: HandOver) -> wire::Effect {
+pub(super) fn effect_to_wire(node: &Node, hand_over: HandOver) -> wire::Effect {
+    let origin = node.origin_at(hand_over.row.created_at);
+    let message_token = node.message_token(&hand_over).unwrap_or_default();
     let HandOver { customer, row, .. } = hand_over;
     let until = match row.status {
         EffectStatus::Claimed { until } => Some(timestamp_to_wire(until)),
@@ -57,6 +69,7 @@ pub(super) fn effect_to_wire(origin: EffectOrigin, hand_over: HandOver) -> wire:
                 exact_text(&message.traits)
             },
             why: message.why,
+            message_token,
             ..effect
         },
         EffectBody::Work(work) => wire::Effect {

@@ -1,0 +1,85 @@
+//! Lists as providers and spreadsheets save them.
+
+use super::text::decode;
+use super::{parse, values};
+
+/// One line for each entry, warning and error.
+fn check(bytes: impl Into<Vec<u8>>) -> Vec<String> {
+    let list = parse(&decode(bytes.into()).unwrap());
+    let entries = list.entries.into_iter().map(|it| {
+        let reason = it.reason.map(|it| format!("{it:?}"));
+        let since = it.since.map(|it| it.to_string());
+        let values = [Some(it.address), it.channel, reason, since];
+        let values: Vec<String> = values.into_iter().flatten().collect();
+        (it.line, values.join(" "))
+    });
+    let lines = entries.chain(list.warnings).chain(list.errors);
+    lines
+        .map(|(line, text)| format!("{line}: {text}"))
+        .collect()
+}
+
+#[test]
+fn a_plain_list_has_one_address_per_line() {
+    let text =
+        "# do not contact\r\na@x.example,,\r\n\r\n\"+1 415 555 0123\"\r\nLee, Ann <b@x.example>";
+    let expected = [
+        "2: a@x.example",
+        "4: +1 415 555 0123",
+        "5: Lee, Ann <b@x.example>",
+    ];
+    assert_eq!(check(text), expected);
+    assert_eq!(check("E-Mail\na@x.example\n"), ["2: a@x.example"]);
+}
+
+#[test]
+fn addresses_above_a_header_are_not_skipped() {
+    let expected = ["1: a@x.example", "2: email", "3: b@x.example"];
+    assert_eq!(check("a@x.example\nemail\nb@x.example\n"), expected);
+}
+
+#[test]
+fn a_table_is_read_in_any_encoding_and_with_any_delimiter() {
+    let text = "Export\n\nNote;Email Address;Reason;Channel\n\"two\nlines; \"\"ü\"\"\";a@bü.example;HardBounce;email\n;;;\n;b@x.example;Spam Complaint";
+    let expected = ["4: a@bü.example email Bounced", "7: b@x.example Complained"];
+    let utf_16 = format!("\u{feff}{}", text.replace(';', "\t"));
+    let utf_16: Vec<u8> = utf_16.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    assert_eq!(check(text), expected);
+    assert_eq!(check(utf_16), expected);
+    assert_eq!(check(encoding_rs::WINDOWS_1252.encode(text).0), expected);
+}
+
+#[test]
+fn an_unreadable_reason_or_time_does_not_lose_the_address() {
+    let lines =
+        check("email,reason,created\na@x.example,\"550 no,01/02/2026\nb@x.example,gone\n,spam\n");
+    assert_eq!(lines[..2], ["2: a@x.example", "3: b@x.example"]);
+    assert!(
+        lines[2].ends_with("--reason is used (2 lines in total)"),
+        "{lines:?}"
+    );
+    assert!(
+        lines[3].starts_with("2: warning: `01/02/2026` is not"),
+        "{lines:?}"
+    );
+    assert_eq!(lines[4..], ["4: the address column is empty"]);
+}
+
+#[test]
+fn usual_time_formats_are_read() {
+    for text in [
+        "2026-01-25T09:30:00Z",
+        "2026-01-25T10:30:00.000+01:00",
+        "2026-01-25 09:30:00 UTC",
+        "2026-01-25 09:30",
+        "Sun, 25 Jan 2026 09:30:00 UTC",
+        "1769333400",
+        "1769333400000",
+        "25.01.2026 09:30",
+        "25/01/2026 09:30:00",
+        "1/25/2026 9:30 AM",
+    ] {
+        let unix_ms = values::time(text).map(|it| it.unix_ms());
+        assert_eq!(unix_ms, Some(1_769_333_400_000), "{text}");
+    }
+}

@@ -1,0 +1,131 @@
+//! The suppression list and message tokens. Any node serves a call: it reads or changes the address
+//! records wherever they are led.
+
+mod add;
+mod filter;
+mod limits;
+mod list;
+mod records;
+mod remove;
+mod token;
+
+use std::sync::Arc;
+
+use journey_proto::v1 as wire;
+use journey_proto::v1::suppression_service_server::SuppressionService;
+use journey_types::{StoredFormat, WorkspaceId};
+use tonic::{Request, Response, Status};
+
+use self::filter::Filter;
+use self::limits::ADDRESSES_PER_CALL_MAX;
+use crate::audit::Audited;
+use crate::convert::workspace_id;
+use crate::error::ServerError;
+use crate::node::Node;
+use crate::router::Hop;
+
+pub(crate) struct SuppressionApi(pub(crate) Arc<Node>);
+
+type Answer<T> = Result<Response<T>, Status>;
+
+impl SuppressionApi {
+    /// The requested workspace, if the caller has access to it.
+    fn admit(&self, hop: &Hop, workspace: &str) -> Result<WorkspaceId, ServerError> {
+        let workspace = workspace_id(workspace)
+            .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
+        hop.workspaces.admit(&workspace)?;
+        self.0.must_store(StoredFormat::MESSAGING)?;
+        Ok(workspace)
+    }
+}
+
+#[tonic::async_trait]
+impl SuppressionService for SuppressionApi {
+    async fn list_suppressions(
+        &self,
+        request: Request<wire::ListSuppressionsRequest>,
+    ) -> Answer<wire::ListSuppressionsResponse> {
+        let (hop, asked) = (Hop::of(request.metadata())?, request.get_ref());
+        let workspace = self.admit(&hop, &asked.workspace)?;
+        let filter = Filter::new(workspace, asked.filter.as_ref())?;
+        let listed = if asked.address.is_empty() {
+            let page = || list::page(&self.0, &hop, &filter, asked);
+            self.0.read(&hop, page).await
+        } else {
+            list::look_up(&self.0, &filter, &asked.address).await
+        };
+        listed.map(Response::new)
+    }
+
+    async fn add_suppressions(
+        &self,
+        request: Request<wire::AddSuppressionsRequest>,
+    ) -> Answer<wire::AddSuppressionsResponse> {
+        let asked = request.get_ref();
+        let workspace = self.admit(&Hop::of(request.metadata())?, &asked.workspace)?;
+        check_count("suppressions", asked.suppressions.len())?;
+        self.0.audit("AddSuppressions", &request).await?;
+        let added = add::add(&self.0, &workspace, &asked.suppressions);
+        added.await.map(Response::new)
+    }
+
+    async fn remove_suppressions(
+        &self,
+        request: Request<wire::RemoveSuppressionsRequest>,
+    ) -> Answer<wire::RemoveSuppressionsResponse> {
+        let asked = request.get_ref();
+        let workspace = self.admit(&Hop::of(request.metadata())?, &asked.workspace)?;
+        check_count("addresses", asked.addresses.len())?;
+        let filter = Filter::new(workspace, asked.filter.as_ref())?;
+        self.0.audit("RemoveSuppressions", &request).await?;
+        let results = remove::remove(&self.0, &filter, &asked.addresses).await?;
+        Ok(Response::new(wire::RemoveSuppressionsResponse { results }))
+    }
+
+    async fn resolve_message_token(
+        &self,
+        request: Request<wire::ResolveMessageTokenRequest>,
+    ) -> Answer<wire::ResolveMessageTokenResponse> {
+        let workspaces = Hop::of(request.metadata())?.workspaces;
+        let resolved = token::resolve(&self.0, &workspaces, &request.get_ref().message_token);
+        resolved.await.map(Response::new)
+    }
+}
+
+fn check_count(field: &str, count: usize) -> Result<(), ServerError> {
+    if (1..=ADDRESSES_PER_CALL_MAX).contains(&count) {
+        return Ok(());
+    }
+    let description = format!("has {count} items; send 1 to {ADDRESSES_PER_CALL_MAX} in one call");
+    Err(ServerError::invalid(field, description))
+}
+
+impl Audited for wire::AddSuppressionsRequest {
+    fn subject(&self) -> Option<String> {
+        Some(audit_subject(self.suppressions.len(), &self.workspace))
+    }
+}
+
+impl Audited for wire::RemoveSuppressionsRequest {
+    fn subject(&self) -> Option<String> {
+        let subject = audit_subject(self.addresses.len(), &self.workspace);
+        let reason = self.filter.as_ref().map(|it| it.reason());
+        Some(match reason.and_then(records::reason_from_wire) {
+            Some(reason) => format!("{subject}, reason {}", reason.as_str()),
+            None => subject,
+        })
+    }
+}
+
+/// The audit chain cannot be erased, so it records no address.
+fn audit_subject(n_addresses: usize, workspace: &str) -> String {
+    let noun = match n_addresses {
+        1 => "address",
+        _ => "addresses",
+    };
+    let workspace = match workspace {
+        "" => "default",
+        named => named,
+    };
+    format!("{n_addresses} {noun} of workspace {workspace}")
+}
