@@ -69,6 +69,7 @@ mod shared_audiences;
 mod shares;
 mod sources;
 mod status;
+mod suppressions;
 mod survey_source;
 mod unready;
 mod usage;
