@@ -370,6 +370,7 @@ fn compose(
         dialer: security.to_others,
         access: security.access,
         surroundings: connectors::surroundings(&config.connectors)?,
+        smtp_channels: connectors::smtp_channels(&config.connectors),
         tasks: tasks.clone(),
         rates: rates_of(config),
         ingest_limits: IngestLimits {

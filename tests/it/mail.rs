@@ -319,6 +319,23 @@ async fn a_plain_text_bounce_is_matched_after_the_message_id_was_replaced() -> a
     wait_shown(&world, customer, "gone").await
 }
 
+#[tokio::test]
+async fn the_online_check_warns_of_awaiting_delivery_over_smtp() -> anyhow::Result<()> {
+    let server = MailServer::start()?;
+    let world = world(&server.address(), "tls = \"none\"").await?;
+    let awaiting = HELLO.replace("await: sent", "await: delivered");
+    let push_only = awaiting.replace("[email, push]", "[push]");
+    for (journey, is_warned) in [(&*awaiting, true), (&push_only, false), (HELLO, false)] {
+        let file = world.file("hello.yaml", journey)?;
+        let checked = world.ctl.run(&["journey", "check", "--online", &file])?;
+        let output = format!("{}{}", checked.stdout, checked.stderr);
+        for text in ["an SMTP connector serves `email`", "use `await: sent`"] {
+            assert_eq!(output.contains(text), is_warned, "{output}");
+        }
+    }
+    Ok(())
+}
+
 #[test]
 fn the_demo_sends_its_mails_to_a_catcher() -> anyhow::Result<()> {
     let server = MailServer::start()?;

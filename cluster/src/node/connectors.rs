@@ -23,7 +23,7 @@ use std::time::Duration;
 use journey_model::Surroundings;
 use journey_partition::{DeliverySettings, RetryBudget};
 use journey_server::Node;
-use journey_types::{Channel, ConnectorId, Destination, InvalidId, TimeSpan};
+use journey_types::{Channel, ConnectorId, Destination, InvalidId, TimeSpan, WorkspaceId};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -145,6 +145,24 @@ pub(crate) fn surroundings(configs: &ConnectorConfigs) -> Result<Surroundings, N
     Ok(Surroundings {
         connectors: Some(connectors),
     })
+}
+
+/// The channels that SMTP connectors serve, by workspace. [`Connectors::start`] rejects invalid
+/// names.
+pub(crate) fn smtp_channels(configs: &ConnectorConfigs) -> BTreeSet<(WorkspaceId, Channel)> {
+    let mut served = BTreeSet::new();
+    for config in configs.values() {
+        if let EndpointConfig::Smtp(_) = config.endpoint
+            && let Ok(workspace) = WorkspaceId::new(&config.workspace)
+        {
+            let channels = config
+                .channels
+                .iter()
+                .flat_map(|name| Channel::new(name.as_str()));
+            served.extend(channels.map(|channel| (workspace.clone(), channel)));
+        }
+    }
+    served
 }
 
 /// The retry budgets of channels and connectors, for the partitions; a connector's own counts for

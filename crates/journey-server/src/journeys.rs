@@ -19,6 +19,7 @@ pub(crate) use self::publish::{publish, refuse_canaries, sources_of};
 use crate::absent_traits;
 use crate::access::{Workspaces, caller_of};
 use crate::approval;
+use crate::awaited_delivery;
 use crate::catalogs;
 use crate::check_findings::{diagnostics_to_wire, refuse_errors};
 use crate::context;
@@ -63,6 +64,7 @@ impl JourneyService for JourneyApi {
         workspaces.admit_documents(&report)?;
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
+        awaited_delivery::warn(self.node.smtp_channels(), &sources, &mut report);
         Ok(Response::new(wire::CheckJourneysResponse {
             diagnostics: diagnostics_to_wire(&report.diagnostics),
             documents: checked(&report.documents),
@@ -87,6 +89,7 @@ impl JourneyService for JourneyApi {
         approval::require(&self.node, &caller, &report)?;
         absent_traits::count(&self.node, &workspaces, &mut report.diagnostics).await;
         shared_audiences::warn(&self.node, &workspaces, &sources, &mut report).await;
+        awaited_delivery::warn(self.node.smtp_channels(), &sources, &mut report);
         let response = publish(&self.node, &catalog, report, None).await?;
         Ok(Response::new(response))
     }

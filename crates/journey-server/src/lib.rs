@@ -17,6 +17,7 @@ mod approval;
 mod archive;
 mod atlas;
 mod audit;
+mod awaited_delivery;
 mod backup_source;
 mod backups;
 mod catalogs;

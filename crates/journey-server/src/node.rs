@@ -1,6 +1,6 @@
 //! The node as its services see it: partitions, documents, clock.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::future::Future;
 use std::sync::Arc;
@@ -16,8 +16,8 @@ use journey_partition::{
 };
 use journey_transport::Dialer;
 use journey_types::{
-    ClusterKey, ClusterLives, ConnectorId, CustomerKey, EffectOrigin, N_SLOTS, PartitionId,
-    StoredFormat, Timestamp, WorkspaceId, slot_of,
+    Channel, ClusterKey, ClusterLives, ConnectorId, CustomerKey, EffectOrigin, N_SLOTS,
+    PartitionId, StoredFormat, Timestamp, WorkspaceId, slot_of,
 };
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -62,6 +62,8 @@ pub struct NodeParts {
     pub dialer: Dialer,
     /// What journeys may name of this node.
     pub surroundings: Surroundings,
+    /// The channels that SMTP connectors serve, by workspace.
+    pub smtp_channels: BTreeSet<(WorkspaceId, Channel)>,
     /// Where the services' tasks run.
     pub tasks: TaskTracker,
     /// What each workspace may send.
@@ -188,6 +190,11 @@ impl Node {
     /// What journeys may name of this node.
     pub(crate) const fn surroundings(&self) -> &Surroundings {
         &self.parts.surroundings
+    }
+
+    /// The channels that SMTP connectors serve, by workspace.
+    pub(crate) const fn smtp_channels(&self) -> &BTreeSet<(WorkspaceId, Channel)> {
+        &self.parts.smtp_channels
     }
 
     /// Connectors that published journeys call and this node does not have, with the journeys:

@@ -146,7 +146,11 @@ const CALLS: &[Call] = &[
     call("SuppressionService/AddSuppressions", MENDERS, Workspaces),
     call("SuppressionService/ListSuppressions", MENDERS, Workspaces),
     call("SuppressionService/RemoveSuppressions", MENDERS, Workspaces),
-    call("SuppressionService/ResolveMessageToken", SENDERS, Workspaces),
+    call(
+        "SuppressionService/ResolveMessageToken",
+        SENDERS,
+        Workspaces,
+    ),
     call("WorkerService/Confirm", WORKER, Workspaces),
     call("WorkerService/Settle", WORKER, Workspaces),
     call("WorkerService/Work", WORKER, Workspaces),
