@@ -126,6 +126,14 @@ groups:
         annotations:
           summary: "The circuit breaker of connector {{ $labels.connector }} is open because its endpoint keeps failing"
           runbook_url: docs/runbooks.md#connectorheldback
+      - alert: SenderRejected
+        expr: |
+          sum by (job, connector, class)
+            (increase(journey_connector_attempts_total{class=~"unauthorized|forbidden|blocked"}[30m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The endpoint of connector {{ $labels.connector }} rejects the sender ({{ $labels.class }})"
+          runbook_url: docs/runbooks.md#senderrejected
       - alert: InstancesParked
         expr: sum by (job) (increase(journey_parked_total[15m])) > 10
         labels: { severity: warning }

@@ -75,6 +75,7 @@ tests:
       - { alertname: QueueStopped, eval_time: 85m }
       - { alertname: NobodyDelivers, eval_time: 85m }
       - { alertname: ConnectorHeldBack, eval_time: 85m }
+      - { alertname: SenderRejected, eval_time: 85m }
       - { alertname: InstancesParked, eval_time: 85m }
       - { alertname: CommandsQuarantined, eval_time: 85m }
       - { alertname: UnderReplicated, eval_time: 85m }
@@ -317,6 +318,19 @@ tests:
             exp_annotations:
               summary: "The circuit breaker of connector crm is open because its endpoint keeps failing"
               runbook_url: docs/runbooks.md#connectorheldback
+  - name: SenderRejected
+    interval: 1m
+    input_series:
+      - { series: 'journey_connector_attempts_total{job="journeyd",instance="n1",connector="mail",class="blocked"}', values: '1+1x10' }
+      - { series: 'journey_connector_attempts_total{job="journeyd",instance="n1",connector="mail",class="refused"}', values: '1+1x10' }
+    alert_rule_test:
+      - alertname: SenderRejected
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { class: blocked, connector: mail, job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "The endpoint of connector mail rejects the sender (blocked)"
+              runbook_url: docs/runbooks.md#senderrejected
   - name: InstancesParked
     interval: 1m
     input_series:
