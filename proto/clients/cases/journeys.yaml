@@ -13,6 +13,12 @@ policy: { purpose: service }
 steps:
   tell: { message: { content: note, channels: [push, sms] } }
 ---
+journey: text
+entry: [ { event: text } ]
+policy: { purpose: service }
+steps:
+  tell: { message: { content: note, channels: [sms] } }
+---
 journey: parcel
 entry: [ { event: parcel } ]
 policy: { purpose: service }

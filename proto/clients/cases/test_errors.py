@@ -70,3 +70,9 @@ def test_streams_of_the_api_answer_and_refuse(library, workspace):
     assert [response["results"][0]["status"] for response in responses] == ["STATUS_ACCEPTED", "STATUS_DUPLICATE"]
     error = library.refused("stream", service="BackupService", method="CreateBackup", request={})
     assert error.reason in ("FAILED_PRECONDITION", "INVALID_ARGUMENT") and "backup" in error.message
+
+
+def test_an_opt_out_that_was_widened_has_a_warning(library):
+    result = library.do("track", customer_id="ann", name="unsubscribed", properties={"channel": "pigeon"})
+    assert (result["status"], result["warnings"]) == ("accepted", ["unknown_channel"])
+    assert library.do("track", customer_id="ann", name="unsubscribed")["warnings"] == []

@@ -124,3 +124,13 @@ def test_what_waits_beyond_its_send_by_is_not_begun(library, workspace):
     wait_until("nothing to be open", lambda: open_effects(library, workspace) == 0)
     library.stop(working)
     assert library.effects.empty()
+
+
+def test_a_message_with_an_address_has_a_token(library):
+    library.do("track", customer_id="ann", name="identify", properties={"phone": "+14155550100"})
+    library.do("track", customer_id="ann", name="text")
+    working = library.begin("work", channels=["sms"])
+    effect = library.effect()
+    assert len(effect["message_token"]) == 48
+    library.answer(effect)
+    library.stop(working)

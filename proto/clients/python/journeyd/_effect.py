@@ -84,6 +84,11 @@ class Effect:
         """Where the customer is reached on the channel, where a policy says so."""
         return self.wire.address
 
+    @property
+    def message_token(self) -> str:
+        """An opaque token that finds this message again after a bounce. Empty without an address."""
+        return self.wire.message_token
+
     @cached_property
     def rendered(self) -> dict[str, str]:
         """Of a message: `subject`, `body` and what else its content has."""

@@ -48,6 +48,8 @@ class EventResult:
     error: JourneydError | None = None
     #: Where it was journaled, for a read that is to see it.
     index: int = 0
+    #: The parts of an accepted event that were not applied as written, each with `code` and `message`.
+    warnings: tuple[api.EventWarning, ...] = ()
 
 
 def id_text(id: Id | None, field: str) -> str:

@@ -72,7 +72,8 @@ class Ingest:
             return
         for (at, _), result in zip(batch, response.results, strict=True):
             if result.status == api.EventResult.STATUS_ACCEPTED:
-                self._results[at] = EventResult(self._events[at], "accepted", result.reason, None, result.index)
+                event, warnings = self._events[at], tuple(result.warnings)
+                self._results[at] = EventResult(event, "accepted", result.reason, None, result.index, warnings)
             elif result.status == api.EventResult.STATUS_DUPLICATE:
                 self._results[at] = EventResult(self._events[at], "duplicate", result.reason, None, result.index)
             else:

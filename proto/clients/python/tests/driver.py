@@ -17,7 +17,9 @@ import journeyd
 from journeyd import api
 
 IS_ASYNC = sys.argv[1] == "async"
-EFFECT_FIELDS = "id attempt kind customer_id journey step channel queue rendered traits input until send_by".split()
+EFFECT_FIELDS = (
+    "id attempt kind customer_id journey step channel queue rendered traits input until send_by message_token"
+).split()
 
 
 @dataclasses.dataclass
@@ -53,7 +55,8 @@ def marked(value: object) -> object:
     if isinstance(value, Message):
         return MessageToDict(value)
     if isinstance(value, journeyd.EventResult):
-        return {"status": value.status, "id": value.event.id, "error": value.error}
+        warnings = [warning.code for warning in value.warnings]
+        return {"status": value.status, "id": value.event.id, "error": value.error, "warnings": warnings}
     if isinstance(value, journeyd.JourneydError):
         told = {name: getattr(value, name) for name in ("reason", "message", "fields", "retry", "retry_after")}
         return told | {"kind": type(value).__name__, "ids": [event.id for event in value.events[:1]]}

@@ -83,6 +83,10 @@ export class Effect {
   get address(): string {
     return this.wire.address;
   }
+  /** An opaque token that finds this message again after a bounce. Empty without an address. */
+  get messageToken(): string {
+    return this.wire.messageToken;
+  }
   /** Of a message: `subject`, `body` and what else its content has. */
   get rendered(): Record<string, string> {
     return this.wire.rendered;

@@ -40,6 +40,8 @@ export interface EventResult {
   error?: JourneydError;
   /** Where it was journaled, for a read that is to see it. */
   index: bigint;
+  /** The parts of an accepted event that were not applied as written. Absent if there are none. */
+  warnings?: { code: string; message: string }[];
 }
 
 const FIELDS = [

@@ -86,6 +86,7 @@ export class Ingest {
           told.status === Status.ACCEPTED ? 'accepted' : told.status === Status.DUPLICATE ? 'duplicate' : undefined;
         if (!status) return this.#reject(result, ofResult(told, told.retry));
         Object.assign(result, { status, reason: told.reason, index: told.index });
+        if (told.warnings.length > 0) result.warnings = told.warnings;
         delete result.error;
       });
     } catch (error) {

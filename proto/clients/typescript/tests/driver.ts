@@ -41,7 +41,12 @@ function marked(this: any, name: string, value: any): unknown {
 
 const say = (told: object) => console.log(JSON.stringify(told, marked));
 const ms = (seconds?: number) => (seconds === undefined ? undefined : seconds * 1_000);
-const told = ({ status, event, error }: journeyd.EventResult) => ({ status, id: event.id, error });
+const told = ({ status, event, error, warnings = [] }: journeyd.EventResult) => ({
+  status,
+  id: event.id,
+  error,
+  warnings: warnings.map(({ code }) => code),
+});
 const methodOf = ({ service, method }: any) => (api as any)[service].methods.find(({ name }: any) => name === method);
 
 let client: journeyd.Client;
@@ -50,7 +55,12 @@ const inHand: [journeyd.Effect, (how: any) => void][] = [];
 
 async function handle(effect: journeyd.Effect): Promise<unknown> {
   const { id, attempt, kind, journey, step, channel, queue, rendered, traits, input, until } = effect;
-  const more = { customer_id: effect.customerId, send_by: effect.sendBy, ticket: inHand.length };
+  const more = {
+    customer_id: effect.customerId,
+    send_by: effect.sendBy,
+    ticket: inHand.length,
+    message_token: effect.messageToken,
+  };
   say({ effect: { id, attempt, kind, journey, step, channel, queue, rendered, traits, input, until, ...more } });
   const how = await new Promise<any>((answer) => inHand.push([effect, answer]));
   if (how.raises === 'FailForNow') throw new journeyd.FailForNow(how.reason, ms(how.retry_after));
