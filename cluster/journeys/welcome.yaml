@@ -3,6 +3,7 @@
 # Demo timing: real journeys would wait days, this one waits seconds so that you can watch it.
 journey: welcome
 title: Welcome new customers
+public_title: Getting started
 owner: growth
 entry:
   - event: signed_up
@@ -12,6 +13,7 @@ goals:
 policy: { purpose: service }
 steps:
   hello:
+    public_title: Welcome message
     message: { content: welcome_hello, channels: [email, push] }
     next: wait
   wait:
@@ -19,6 +21,7 @@ steps:
       - { event: profile_completed, next: thanks }
       - { after: 20s, next: remind }
   remind:
+    public_title: Profile reminder
     message: { content: welcome_reminder, channels: [push, email] }
     next: last_chance
   last_chance:
