@@ -7,12 +7,12 @@ use clap::Subcommand;
 /// `journeyctl mail …`
 #[derive(Debug, Subcommand)]
 pub enum MailCommand {
-    /// Tell a customer's journeys that an e-mail came back, or was called spam.
+    /// Report a bounce, a spam complaint or a delivery receipt for an e-mail.
     ///
-    /// Reads the report as a mail server hands it over: a delivery status notification (RFC 3464)
-    /// or a feedback report (RFC 5965). It becomes the event `message_bounced` or
-    /// `message_complained`; a repeat changes nothing, and any other mail is left alone. The exit
-    /// code is 75 where no node takes it now: mail servers try such a mail again.
+    /// Reads a delivery status notification (RFC 3464), a plain-text bounce or a feedback report
+    /// (RFC 5965), and sends the event `message_bounced`, `message_complained` or
+    /// `message_delivered`. Duplicates and other mail, such as automatic replies, are ignored. If no
+    /// node accepts the event, the exit code is 75, which makes mail servers retry.
     Bounce {
         /// The mail with the report; standard input unless given.
         file: Option<PathBuf>,
