@@ -15,7 +15,10 @@ async fn a_person_sees_switches_pauses_corrects_exports_and_erases() -> anyhow::
             "{ marketing:",
             "{ reminders: { default: granted }, marketing:",
         )
-        .replace("journey: cart\n", "journey: cart\npurpose: reminders\n");
+        .replace(
+            "journey: cart\n",
+            "journey: cart\npolicy: { purpose: reminders }\n",
+        );
     let world = World::with_journeys(&shop).await?;
     let (client, http) = (&world.client, world.node.http());
     tell(client, "anonymous:1", "cart", "").await?;
