@@ -21,7 +21,7 @@ use crate::at_rest::expect_silent_rows;
 use crate::world::{accept, counts, event, programs, send};
 
 /// Releases whose folders are kept, by commit.
-const RELEASES: [&str; 1] = ["a50e71b"];
+const RELEASES: [&str; 2] = ["a50e71b", "e7bdea4"];
 /// Before anything of what customers wait for is due.
 const AT_ONCE: Duration = Duration::from_secs(1);
 /// After the timers that were near, with claims run out, and ids remembered still.
@@ -231,5 +231,50 @@ async fn first_start_on_a_released_folder_may_be_killed_at_any_moment() -> anyho
         let node = ReleaseFolder::start(&programs, data.path())?;
         expect_whole(&folder, &node).await?;
     }
+    Ok(())
+}
+
+/// The situations are listed in `tests/src/release/contacts.rs`.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn consent_and_suppressions_of_format_3_hold_after_the_upgrade() -> anyhow::Result<()> {
+    let folder = ReleaseFolder::of("e7bdea4");
+    let data = folder.unpack_contacts()?;
+    let mut node = ReleaseFolder::start(&folder.programs(&programs(), AT_ONCE)?, data.path())?;
+    let ctl = Ctl::new(&programs(), node.address());
+    let cause = |id: &str| {
+        let consent = ctl.json(&["customer", "consent", id]).ok()?;
+        consent["suppressed"][0]["cause"]
+            .as_str()
+            .map(str::to_owned)
+    };
+    assert_eq!(cause("ann").as_deref(), Some("complained"));
+    assert_eq!(cause("bob"), None);
+    let finalized = ctl.run(&["upgrade", "finalize"])?;
+    assert_eq!(finalized.code, 0, "{finalized:?}");
+    let backfilled = wait_until("the backfill", || async {
+        let explained = ctl.run(&["customer", "show", "fay"]).ok()?.stdout;
+        cause("bob").filter(|_| explained.contains("timer at"))
+    });
+    assert_eq!(backfilled.await?, "complained");
+    node.kill()?;
+
+    let node = ReleaseFolder::start(&folder.programs(&programs(), LATER)?, data.path())?;
+    let client = Client::connect(node.address()).await?;
+    for customer in ["ann", "bob", "cy"] {
+        accept(&client, event(customer, "new", "published")).await?;
+    }
+    let refused = counts(&client, "news").await?.refused;
+    assert_eq!(
+        (refused["unreachable"], refused["no_consent"]),
+        (2, 1),
+        "{refused:?}"
+    );
+    let erased = send(&client, event("gus", "new", "published")).await?;
+    assert_eq!(erased.reason, "ERASED");
+    let taken = effects(node.address(), 3).await?;
+    assert_eq!(taken.keys().collect::<Vec<_>>(), ["dee", "eve", "fay"]);
+    assert_eq!(taken["dee"].rendered["body"], "2 items");
+    assert_eq!(taken["eve"].address, "eve@home.example");
+    assert_eq!(taken["fay"].kind, "call");
     Ok(())
 }

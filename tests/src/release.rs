@@ -8,6 +8,7 @@
 //!
 //! Start at [`record_release`] and [`ReleaseFolder`].
 
+mod contacts;
 mod folder;
 mod journal;
 mod record;

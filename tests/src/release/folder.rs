@@ -59,6 +59,15 @@ impl ReleaseFolder {
         unpack(&self.path.join("node.tar.gz"))
     }
 
+    /// A copy of the data with consent, suppressions, digests, a merge and an erasure. Releases from
+    /// `e7bdea4` on have it.
+    ///
+    /// # Errors
+    /// When it cannot be unpacked.
+    pub fn unpack_contacts(&self) -> anyhow::Result<tempfile::TempDir> {
+        unpack(&self.path.join(super::contacts::ARCHIVE))
+    }
+
     /// Programs by whose clock the folder was left so long ago: what a customer waits for does not
     /// depend on the day on which a test runs.
     ///

@@ -53,6 +53,7 @@ pub fn record_release(arguments: impl Iterator<Item = OsString>) -> ExitCode {
 
 async fn record(kept: &ReleaseFolder, programs: &Programs) -> anyhow::Result<()> {
     std::fs::create_dir_all(kept.path())?;
+    super::contacts::record(kept, programs)?;
     let folder = tempfile::tempdir()?;
     let data = folder.path().join("data");
     let arguments = arguments(folder.path())?;
