@@ -5,11 +5,12 @@ mod tokens;
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use journey_client::{Client, wire};
 use serde_json::{Value, json};
 use tests::{ClusterProcess, Ctl, groups_at_rest, wait_until};
+use tokio::time::Instant;
 
 use crate::cluster_world::{client_of, customers_of};
 use crate::identities::{said, tell};

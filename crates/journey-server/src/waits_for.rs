@@ -26,17 +26,11 @@ pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Ca
     let plan = catalog.plan(&instance.journey, instance.version);
     let step = plan.and_then(|plan| Some(plan.step(plan.step_idx(&instance.step)?)));
     if let Some(StepKind::WaitUntil(branches)) = step.map(|step| &step.kind) {
-        for branch in branches {
-            match &branch.trigger {
-                WaitTrigger::Event { matching, .. } => {
-                    reasons.push(format!("event {}", matching.event))
-                }
-                WaitTrigger::When { condition, .. } => {
-                    reasons.push(format!("when {}", condition.source()))
-                }
-                WaitTrigger::After { .. } | WaitTrigger::At { .. } => {}
-            }
-        }
+        reasons.extend(branches.iter().filter_map(|branch| match &branch.trigger {
+            WaitTrigger::Event { matching, .. } => Some(format!("event {}", matching.event)),
+            WaitTrigger::When { condition, .. } => Some(format!("when {}", condition.source())),
+            WaitTrigger::After { .. } | WaitTrigger::At { .. } => None,
+        }));
     }
     let branches = state
         .instances

@@ -233,21 +233,6 @@ fn of_state(state: &CustomerState, catalog: &Catalog) -> Vec<(&'static str, Valu
             ("implicit", Value::Bool(scope.is_implicit)),
         ])
     });
-    let suppressed = state.suppressions().into_iter().map(|(channel, it)| {
-        // Every release imports a suppression only with a channel.
-        let address = it.address.as_deref().and_then(Address::new);
-        let usual = if address.is_some_and(|it| it.is_phone()) {
-            "sms"
-        } else {
-            "email"
-        };
-        object([
-            ("channel", channel.map_or_else(|| text(usual), text)),
-            ("address", optional(it.address.as_ref())),
-            ("cause", text(&it.cause)),
-            ("since", text(it.since)),
-        ])
-    });
     let specs = catalog.aggregates.values().flatten();
     let history = specs.filter_map(|spec| Some(of_aggregate(spec, state.history.get(&spec.id)?)));
     let journeys = state.instances.values().map(|it| {
@@ -279,10 +264,29 @@ fn of_state(state: &CustomerState, catalog: &Catalog) -> Vec<(&'static str, Valu
         ("interests", Value::List(interests.collect())),
         ("segments", Value::List(state.segments(&catalog.conditions))),
         ("consents", Value::List(consents.collect())),
-        ("suppressed", Value::List(suppressed.collect())),
+        ("suppressed", suppressions(state)),
         ("history", Value::List(history.collect())),
         ("journeys", Value::List(journeys.collect())),
     ]
+}
+
+fn suppressions(state: &CustomerState) -> Value {
+    let suppressed = state.suppressions().into_iter().map(|(channel, it)| {
+        // Every release imports a suppression only with a channel.
+        let address = it.address.as_deref().and_then(Address::new);
+        let usual = if address.is_some_and(|it| it.is_phone()) {
+            "sms"
+        } else {
+            "email"
+        };
+        object([
+            ("channel", channel.map_or_else(|| text(usual), text)),
+            ("address", optional(it.address.as_ref())),
+            ("cause", text(&it.cause)),
+            ("since", text(it.since)),
+        ])
+    });
+    Value::List(suppressed.collect())
 }
 
 /// The events that the customer keeps for a later merge. They are stored even without an archive.

@@ -332,20 +332,7 @@ impl<E: Engine + Clone> World<E> {
                 self.session = SessionId::new(self.journal.len() as u64);
                 self.next_batch = BatchNumber::new(1);
             }
-            Act::AdoptCatalog { revision } => {
-                let record = Record::CatalogAdopted(CatalogAdopted {
-                    n_sweeps: 0,
-                    stored_format: StoredFormat::BASE,
-                    stamp: self.stamp,
-                    revision: CatalogRevision::new(revision),
-                    digest: [u8::try_from(revision % 256).unwrap(); 32],
-                    retired: self.some_counted(revision),
-                    waves: BTreeMap::new(),
-                    has_backfilled: false,
-                });
-                let batch = self.numbered(vec![record]);
-                self.append(Some(JournalEntry::Batch(batch)));
-            }
+            Act::AdoptCatalog { revision } => self.adopt_catalog(revision),
             Act::Mark { mark } => {
                 let mark = BackupMark::new(mark);
                 let batch = self.numbered(vec![Record::BackupMarked(BackupMarked { mark })]);
@@ -385,6 +372,21 @@ impl<E: Engine + Clone> World<E> {
             }
             Act::Crash { .. } | Act::Fault { .. } => unreachable!("only memory engines lose power"),
         }
+    }
+
+    fn adopt_catalog(&mut self, revision: u64) {
+        let record = Record::CatalogAdopted(CatalogAdopted {
+            n_sweeps: 0,
+            stored_format: StoredFormat::BASE,
+            stamp: self.stamp,
+            revision: CatalogRevision::new(revision),
+            digest: [u8::try_from(revision % 256).unwrap(); 32],
+            retired: self.some_counted(revision),
+            waves: BTreeMap::new(),
+            has_backfilled: false,
+        });
+        let batch = self.numbered(vec![record]);
+        self.append(Some(JournalEntry::Batch(batch)));
     }
 
     /// Some of the versions that are counted, mostly none. Others may be counted for them again
