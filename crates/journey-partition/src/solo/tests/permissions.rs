@@ -28,6 +28,9 @@ use crate::solo::{AnsweredEffects, SoloOptions, SoloPartition};
 const N_SEEDS: usize = 150;
 const N_SEEDS_SLOW: usize = 1_500;
 const N_STEPS: usize = 60;
+/// Random steps seldom fill a digest, so half as many scripts again begin with a burst of requests.
+const FIRST_BURST_SEED: usize = 1_000_000;
+const N_BURST_REQUESTS: usize = 7;
 
 const IDS: [&str; 3] = ["ann", "bob", "anonymous:1"];
 
@@ -460,6 +463,13 @@ impl Run {
             self.set_address(id, channel);
             self.answer_implicitly(id);
         }
+        if self.seed >= FIRST_BURST_SEED {
+            for _ in 0..N_BURST_REQUESTS {
+                self.advance(TimeSpan::from_secs(5));
+                self.ask(IDS[0]);
+                self.model.note_obstacles();
+            }
+        }
         for _ in 0..N_STEPS {
             self.step()?;
             statuses::check(&self.solo, &IDS)?;
@@ -485,7 +495,8 @@ fn customers_get_exactly_the_messages_that_the_model_allows() {
     let (mut logs, mut n_digests) = (String::new(), 0);
     let is_slow = std::env::var_os("RUN_SLOW_TESTS").is_some();
     let n_seeds = if is_slow { N_SEEDS_SLOW } else { N_SEEDS };
-    for seed in 0..n_seeds {
+    let bursts = FIRST_BURST_SEED..FIRST_BURST_SEED + n_seeds / 2;
+    for seed in (0..n_seeds).chain(bursts) {
         let mut run = Run::new(&catalog, seed);
         let played = run.play();
         n_digests += run
