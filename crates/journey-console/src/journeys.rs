@@ -57,7 +57,7 @@ fn standing(paused: Option<&wire::Instruction>, stopped: Option<&wire::Instructi
     };
     html! {
         @if let Some(paused) = paused { (said("paused", paused)) }
-        @if let Some(stopped) = stopped { (said("closed", stopped)) }
+        @if let Some(stopped) = stopped { (said("stopped", stopped)) }
         @if paused.is_none() && stopped.is_none() { span.tag.good { "running" } }
     }
 }
@@ -65,8 +65,8 @@ fn standing(paused: Option<&wire::Instruction>, stopped: Option<&wire::Instructi
 /// `1 person`, `3 people`.
 fn people(n: u64) -> String {
     match n {
-        1 => "1 person".to_owned(),
-        n => format!("{} people", crate::format::count(n)),
+        1 => "1 customer".to_owned(),
+        n => format!("{} customers", crate::format::count(n)),
     }
 }
 

@@ -55,7 +55,7 @@ async fn ten_tabs_go_on_when_nodes_are_killed() -> anyhow::Result<()> {
     accept_in_time(&client, event("eve", "1", "signed_up")).await?;
     expect_entered(&tabs, 3).await?;
     // Whoever could change things still can.
-    tabs[0].wait_for_text("Pause, close or go on").await
+    tabs[0].wait_for_text("Pause · Stop · Resume").await
 }
 
 #[tokio::test]

@@ -63,7 +63,7 @@ async fn publish_a_corrected_text() -> anyhow::Result<()> {
     };
     let world = World::with_journeys(HELLO).await?;
     let tab = open(&browser, &world).await?;
-    follow(&tab, "Say hello", "Steps, in the order of the file").await?;
+    follow(&tab, "Say hello", "Step details").await?;
     follow(&tab, "Edit", "No mistakes").await?;
     tab.focus_on(YAML)?;
     tab.press("Control+a")?;
@@ -89,7 +89,7 @@ async fn write_a_journey_with_a_mistake_and_mend_it() -> anyhow::Result<()> {
     };
     let world = World::start().await?;
     let tab = open(&browser, &world).await?;
-    follow(&tab, "Write a journey", "Findings").await?;
+    follow(&tab, "Create journey", "Findings").await?;
     tab.focus_on(YAML)?;
     tab.press("Control+a")?;
     let first = "journey: first\nentry: [{ event: signed_up }]\nsteps: { wait: { delay: 1d, next: ennd } }\n";
@@ -115,8 +115,8 @@ async fn see_which_step_fails_and_for_whom() -> anyhow::Result<()> {
     let world = World::with_journeys(&HELLO.replace("Good to hav you", greeting)).await?;
     accept(&world.client, event("bob", "1", "signed_up")).await?;
     let tab = open(&browser, &world).await?;
-    tab.wait_for_text("steps fail").await?;
-    follow(&tab, "Say hello", "What stood in the way").await?;
+    tab.wait_for_text("Steps failing").await?;
+    follow(&tab, "Say hello", "Skip reasons").await?;
     tab.wait_for_text("step greet").await?;
     follow(&tab, "bob", "What runs now").await
 }
@@ -129,8 +129,8 @@ async fn find_who_waits_at_a_step() -> anyhow::Result<()> {
     let world = World::with_journeys(HELLO).await?;
     accept(&world.client, event("ann", "1", "signed_up")).await?;
     let tab = open(&browser, &world).await?;
-    follow(&tab, "Say hello", "Steps, in the order of the file").await?;
-    follow(&tab, "rest", "1 person here now").await?;
+    follow(&tab, "Say hello", "Step details").await?;
+    follow(&tab, "rest", "1 customer at this step").await?;
     follow(&tab, "ann", "What runs now").await
 }
 
@@ -148,17 +148,17 @@ async fn pause_a_journey_and_let_it_go_on() -> anyhow::Result<()> {
         world.client.get_journey_control(request).await
     };
     let tab = open(&browser, &world).await?;
-    follow(&tab, "Say hello", "People inside now").await?;
-    let choices = "Pause, close or go on";
-    follow(&tab, choices, "1 person inside").await?;
+    follow(&tab, "Say hello", "Active customers").await?;
+    let choices = "Pause · Stop · Resume";
+    follow(&tab, choices, "1 customer in the journey").await?;
     tab.focus_on("Your name")?;
     tab.type_text("Eve")?;
-    follow(&tab, "Pause for 1 person", "The journey is paused").await?;
+    follow(&tab, "Pause for 1 customer", "The journey is paused").await?;
     assert_eq!(control().await?.paused.unwrap().by, "Eve");
-    follow(&tab, choices, "Waits have moved by the length of the pause").await?;
+    follow(&tab, choices, "Timers are shifted by the length").await?;
     tab.focus_on("Your name")?;
     tab.type_text("Eve")?;
-    follow(&tab, "Go on for 1 person", "The journey goes on").await?;
+    follow(&tab, "Resume for 1 customer", "The journey is running").await?;
     assert_eq!(control().await?.paused, None);
     Ok(())
 }
@@ -289,7 +289,7 @@ steps:
         world.client.ingest(request).await?;
     }
     let tab = open(&browser, &world).await?;
-    follow(&tab, "offer", "Experiment greet").await?;
+    follow(&tab, "offer", "A/B test greet").await?;
     tab.wait_for_text("b is better than a").await
 }
 

@@ -34,10 +34,8 @@ impl Layouts {
             Some(obstacle) => no_picture(obstacle),
             None => match timeout(LAYOUT_WAIT_MAX, self.layout_of(sketch.shape())).await {
                 Ok(Some(layout)) => picture::svg(&sketch, &layout, marks),
-                Ok(None) => {
-                    no_picture("These steps cannot be drawn: the table lists them in order.")
-                }
-                Err(_) => no_picture("The picture is being drawn. Look again in a moment."),
+                Ok(None) => no_picture("The diagram cannot be drawn. The table lists the steps."),
+                Err(_) => no_picture("The diagram is still being drawn. Reload in a moment."),
             },
         };
         with_table(graph, marks, &picture)

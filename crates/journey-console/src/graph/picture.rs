@@ -107,7 +107,7 @@ fn inside(step: &JourneyStep, mark: Option<&Mark>) -> Markup {
         span.title { b { (name_of(step)) } span { (step.kind) } }
         span.text { (step.text) }
         @if let Some(mark) = mark {
-            span.counts { b { (count(mark.now)) " here" } span { (count(mark.entered)) " came" } }
+            span.counts { b { (count(mark.now)) " active" } span { (count(mark.entered)) " entered" } }
         }
     }
 }

@@ -87,7 +87,7 @@ impl<'g> Sketch<'g> {
         }
         let is_large = steps.count() > STEPS_DRAWN_MAX
             || self.places.len() + labels.count() > PLACES_DRAWN_MAX;
-        is_large.then_some("There are too many steps for a picture: the table lists them in order.")
+        is_large.then_some("There are too many steps for a diagram. The table lists them.")
     }
 
     /// What the layout has to know of it.

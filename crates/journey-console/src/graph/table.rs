@@ -11,30 +11,30 @@ pub(super) fn steps(graph: &JourneyGraph, marks: &Marks) -> Markup {
     let has_counts = marks.has_counts();
     html! {
         div.scroll { table.steps.stacked {
-            caption { "Steps, in the order of the file" }
+            caption { "Step details" }
             thead { tr {
                 th scope="col" { "Step" }
-                th scope="col" { "What it does" }
+                th scope="col" { "Action" }
                 @if has_counts {
-                    th.n scope="col" { "Here now" }
-                    th.n scope="col" { "Came" }
+                    th.n scope="col" { "Active" }
+                    th.n scope="col" { "Entered" }
                 }
-                th scope="col" { "What comes next" }
+                th scope="col" { "Next" }
             } }
             tbody { @for step in &graph.steps { tr {
                 th scope="row" { (name(step, marks)) }
                 td { span.tag { (step.kind) } " " (step.text) }
                 @if has_counts {
                     @let mark = marks.of(&step.id).cloned().unwrap_or_default();
-                    td.n data-label="Here now" { (count(mark.now)) }
-                    td.n data-label="Came" { (count(mark.entered)) }
+                    td.n data-label="Active" { (count(mark.now)) }
+                    td.n data-label="Entered" { (count(mark.entered)) }
                 }
                 td { ul.ways { @for transition in &step.transitions {
                     li.quiet[transition.is_fallback] { (way(step, transition, marks)) }
                 } } }
             } } }
         } }
-        (all_along("Ends the journey from any step", &graph.exits))
+        (all_along("Exit rules", &graph.exits))
         (all_along("Goals", &graph.goals))
     }
 }
@@ -61,7 +61,7 @@ fn way(step: &JourneyStep, transition: &JourneyTransition, marks: &Marks) -> Mar
         } @else {
             b { (transition.to) }
             @if let Some(share) = marks.share(&step.id, &transition.to) {
-                " " span.share title="Of those who left this step" { (share) }
+                " " span.share title="Share of the customers who left this step" { (share) }
             }
         }
     }

@@ -100,7 +100,7 @@ fn a_draft_has_no_counts_and_links_nowhere() {
     let drawn = draw(&survey(), &Marks::default()).into_string();
     assert!(drawn.contains("wait for what comes first"));
     assert!(
-        !drawn.contains("came") && !drawn.contains("href"),
+        !drawn.contains("entered") && !drawn.contains("href"),
         "{drawn}"
     );
 }

@@ -36,13 +36,13 @@ pub(super) async fn versions(app: App, id: String, numbers: [u32; 2]) -> Result<
         false => (&other, &one),
     };
     let main = html! {
-        p { a href=(address_of(&id)) { "Back to the journey" } }
+        p { a href=(address_of(&id)) { "Back to journey" } }
         h1 { (title) }
         h2 { "Goals" }
         (goals([&one, &other]))
         h2 {
-            "What version " (newer.journey.version)
-            " writes otherwise than version " (older.journey.version)
+            "Changes in version " (newer.journey.version)
+            " since version " (older.journey.version)
         }
         (difference(&older.source, &newer.source))
         div.columns {
@@ -100,7 +100,7 @@ pub(super) fn goals(versions: [&Version; 2]) -> Markup {
     let goals: BTreeSet<&String> = goals.collect();
     html! {
         @if goals.is_empty() {
-            p.quiet { "Nobody has reached a goal in either of them yet." }
+            p.quiet { "No conversions in either version yet." }
         } @else {
             div.scroll { table {
                 thead { tr {
@@ -140,7 +140,7 @@ pub(super) fn difference(old: &str, new: &str) -> Markup {
     let line =
         |sign: &str, text: &str| html! { (sign) " " (text.trim_end_matches(['\r', '\n'])) "\n" };
     html! {
-        @if groups.len() == 0 { p { "Nothing: the two are written alike." } }
+        @if groups.len() == 0 { p { "The two versions are identical." } }
         @for changes in groups {
             pre.diff { @for change in changes {
                 @match change.tag() {

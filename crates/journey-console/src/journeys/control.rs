@@ -48,10 +48,10 @@ impl Choice {
 
     const fn title(self) -> &'static str {
         match self {
-            Self::GoOn => "Go on",
+            Self::GoOn => "Resume",
             Self::Pause => "Pause",
-            Self::Close => "Close",
-            Self::End => "End",
+            Self::Close => "Stop",
+            Self::End => "Stop and end",
         }
     }
 
@@ -59,19 +59,21 @@ impl Choice {
     fn consequence(self, control: &JourneyControl) -> String {
         let inside = people(control.people);
         match self {
-            Self::GoOn if control.paused.is_none() => "People get in again.".to_owned(),
+            Self::GoOn if control.paused.is_none() => "Customers can enter again.".to_owned(),
             Self::GoOn => format!(
-                "It goes on for the {inside} inside, and people get in again. \
-                 Waits have moved by the length of the pause."
+                "Resumes the journey for the {inside} in it and accepts new entries. Timers are \
+                 shifted by the length of the pause."
             ),
             Self::Pause => format!(
-                "Nothing moves or is sent for the {inside} inside, and nobody gets in. \
-                 Exits and goals still count."
+                "Holds all steps and messages for the {inside} in the journey and rejects new \
+                 entries. Exit rules and goals still apply."
             ),
-            Self::Close => format!("Nobody gets in any more. The {inside} inside stay."),
+            Self::Close => {
+                format!("Rejects new entries. The journey continues for the {inside} in it.")
+            }
             Self::End => format!(
-                "Nobody gets in any more, and it ends at once for the {inside} inside: \
-                 what they wait for is not sent. This cannot be undone."
+                "Rejects new entries and ends the journey immediately for the {inside} in it. \
+                 Their pending messages are not sent. This cannot be undone."
             ),
         }
     }
@@ -79,10 +81,10 @@ impl Choice {
     /// What is said when it is done.
     const fn done(self) -> &'static str {
         match self {
-            Self::GoOn => "The journey goes on, and people get in.",
-            Self::Pause => "The journey is paused: nothing of it moves or is sent.",
-            Self::Close => "The journey is closed: nobody gets in any more.",
-            Self::End => "The journey is closed, and ends for those inside, one after another.",
+            Self::GoOn => "The journey is running and accepts new entries.",
+            Self::Pause => "The journey is paused. No steps run and no messages are sent.",
+            Self::Close => "The journey is stopped. New entries are rejected.",
+            Self::End => "The journey is stopped. Its running instances are being ended.",
         }
     }
 }
@@ -94,21 +96,21 @@ pub(super) async fn choices(app: App, visit: Visit) -> Result<Page, Fault> {
     let id = visit.part("id").to_owned();
     let request = GetJourneyControlRequest { id };
     let control = app.client.get_journey_control(request).await?;
-    let title = format!("{}: pause or close", control.journey);
+    let title = format!("{}: pause or stop", control.journey);
     Ok(Page::new(Section::Journeys, title, forms(&control)))
 }
 
 pub(super) fn forms(control: &JourneyControl) -> Markup {
     let open = Choice::ALL.iter().filter(|choice| choice.is_open(control));
     html! {
-        p { a href=(address_of(&control.journey)) { "Back to the journey" } }
-        h1 { "Pause or close " (control.journey) }
+        p { a href=(address_of(&control.journey)) { "Back to journey" } }
+        h1 { "Pause or stop " (control.journey) }
         p {
             (standing(control.paused.as_ref(), control.stopped.as_ref())) " "
-            b { (people(control.people)) " inside" }
+            b { (people(control.people)) " in the journey" }
         }
         @if control.partitions_behind > 0 {
-            p.quiet { "What was said last is still being carried out, one customer after another." }
+            p.quiet { "The last change is still being applied to customers." }
         }
         @for choice in open { (form(*choice, control)) }
     }
@@ -124,7 +126,7 @@ fn form(choice: Choice, control: &JourneyControl) -> Markup {
             p.inline {
                 label { "Your name" input name="by" maxlength="128" autocomplete="name" required; }
                 @if is_final {
-                    label { input type="checkbox" required; "Yes, end it" }
+                    label { input type="checkbox" required; "End all instances" }
                 }
                 button.danger[is_final] { (choice.title()) " for " (people(control.people)) }
             }
@@ -137,7 +139,8 @@ pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
     let id = sent.visit.part("id").to_owned();
     let name = sent.field("choice");
     let choice = Choice::ALL.into_iter().find(|choice| choice.name() == name);
-    let choice = choice.ok_or_else(|| Fault::unusable("The form does not say what to do."))?;
+    let choice =
+        choice.ok_or_else(|| Fault::unusable("The form has no valid action. Reload the page."))?;
     let (next, by) = (address_of(&id), sent.field("by").trim().to_owned());
     let stop = |end_running| StopJourneyRequest {
         id: id.clone(),
@@ -158,12 +161,12 @@ pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
     };
     let mut text = choice.done().to_owned();
     if !answer.changed {
-        text.push_str(" It was so already.");
+        text.push_str(" It was already in this state.");
     }
     let held = answer.control.map_or(0, |control| control.unanswered);
     if held > 0 {
         text.push_str(&format!(
-            " Workers still hold {} actions that they got before.",
+            " Workers still hold {} effects that were dispatched earlier.",
             count(held)
         ));
     }

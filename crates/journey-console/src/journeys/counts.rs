@@ -24,10 +24,10 @@ pub(super) fn cards(counts: &JourneyCounts) -> Markup {
     html! {
         div.cards {
             (card("Entered", *entered))
-            (card("People inside now", *people))
+            (card("Active customers", *people))
             @if *parked > 0 { div.card.bad { "Parked" b { (count(*parked)) } } }
-            (card("Went to the end", *completed))
-            @if *held_out > 0 { (card("Held out", *held_out)) }
+            (card("Completed", *completed))
+            @if *held_out > 0 { (card("Holdout", *held_out)) }
         }
     }
 }
@@ -35,12 +35,12 @@ pub(super) fn cards(counts: &JourneyCounts) -> Markup {
 /// Everything else that was counted.
 pub(super) fn details(counts: &JourneyCounts) -> Markup {
     html! {
-        section { h2 { "How people get in" } (entries(&counts.entries)) }
-        section { h2 { "What stood in the way" } (obstacles(&counts.obstacles)) }
+        section { h2 { "Triggers" } (entries(&counts.entries)) }
+        section { h2 { "Skip reasons" } (obstacles(&counts.obstacles)) }
         section { h2 { "Goals" } (goals(counts)) }
         section { h2 { "Messages" } (messages(counts)) }
         @if !counts.exited.is_empty() {
-            section { h2 { "Left before the end" } (exits(counts)) }
+            section { h2 { "Early exits" } (exits(counts)) }
         }
     }
 }
@@ -49,7 +49,7 @@ fn entries(entries: &[EntryCounts]) -> Markup {
     html! {
         table {
             thead { tr {
-                th scope="col" { "By" } th.n scope="col" { "Came" } th.n scope="col" { "Got in" }
+                th scope="col" { "Trigger" } th.n scope="col" { "Triggered" } th.n scope="col" { "Entered" }
             } }
             tbody { @for entry in entries { tr {
                 td { (entry_name(&entry.kind, &entry.event)) }
@@ -69,7 +69,7 @@ fn part_of(part: u64, whole: u64) -> Markup {
 fn entry_name(kind: &str, name: &str) -> String {
     match kind {
         "enroll" => "enroll call".to_owned(),
-        "qualify" => "meeting a condition".to_owned(),
+        "qualify" => "condition met".to_owned(),
         "schedule" => "schedule".to_owned(),
         "journey" => format!("end of journey {name}"),
         kind => format!("{kind} {name}"),
@@ -80,7 +80,7 @@ fn obstacles(obstacles: &[ObstacleCount]) -> Markup {
     let met = obstacles.iter().filter(|met| !is_of_messages(met));
     html! {
         @if met.clone().next().is_none() {
-            p.quiet { "Nothing so far." }
+            p.quiet { "No skips or failures yet." }
         } @else {
             ul.plain { @for met in met { li { (obstacle(met)) } } }
         }
@@ -103,7 +103,7 @@ fn obstacle(met: &ObstacleCount) -> Markup {
             (place)
             @if met.today > 0 { " · " (count(met.today)) " today" }
             @if !met.customer_id.is_empty() {
-                " · last " (customer(&met.workspace, &met.customer_id))
+                " · latest " (customer(&met.workspace, &met.customer_id))
                 " " (instant(met.last_at.as_ref()))
             }
         }
@@ -115,13 +115,13 @@ fn goals(counts: &JourneyCounts) -> Markup {
     let ids: BTreeSet<&String> = ids.collect();
     html! {
         @if ids.is_empty() {
-            p.quiet { "Nobody has reached a goal yet." }
+            p.quiet { "No conversions yet." }
         } @else {
             table {
                 thead { tr {
                     th scope="col" { "Goal" }
-                    th.n scope="col" { "Reached" }
-                    th.n scope="col" { "Worth" }
+                    th.n scope="col" { "Conversions" }
+                    th.n scope="col" { "Value" }
                 } }
                 tbody { @for id in ids {
                     @let reached = counts.goals.get(id).copied().unwrap_or(0);
@@ -164,7 +164,7 @@ fn messages(counts: &JourneyCounts) -> Markup {
             }
         }
         @if kept_back.clone().next().is_some() {
-            h3 { "Refused or kept waiting" }
+            h3 { "Skipped or deferred" }
             ul.plain { @for met in kept_back { li { (obstacle(met)) } } }
         }
     }
@@ -173,7 +173,7 @@ fn messages(counts: &JourneyCounts) -> Markup {
 fn exits(counts: &JourneyCounts) -> Markup {
     html! {
         table {
-            thead { tr { th scope="col" { "Reason" } th.n scope="col" { "Times" } } }
+            thead { tr { th scope="col" { "Reason" } th.n scope="col" { "Count" } } }
             tbody { @for (reason, n) in &counts.exited { tr {
                 td { (reason) }
                 td.n { (part_of(*n, counts.entered)) }

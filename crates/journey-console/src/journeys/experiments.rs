@@ -14,8 +14,8 @@ pub(super) fn section(experiments: &[ExperimentResults]) -> Markup {
         @for experiment in experiments {
             section.experiment {
                 h2 {
-                    @match &*experiment.step { "" => "Holdout", step => { "Experiment " (step) } }
-                    @if experiment.is_over { " " span.tag { "over" } }
+                    @match &*experiment.step { "" => "Holdout", step => { "A/B test " (step) } }
+                    @if experiment.is_over { " " span.tag { "ended" } }
                 }
                 (arms(&experiment.arms))
                 @for comparison in &experiment.comparisons {
@@ -32,11 +32,11 @@ fn arms(arms: &[ArmResults]) -> Markup {
     html! {
         div.scroll { table {
             thead { tr {
-                th scope="col" { "Arm" }
-                th.n scope="col" { "People" }
+                th scope="col" { "Variant" }
+                th.n scope="col" { "Customers" }
                 th.n scope="col" { "Messages" }
-                @for goal in &goals { th scope="col" { "Reached " (goal) } }
-                @if has_value { th.n scope="col" { "Worth" } }
+                @for goal in &goals { th scope="col" { "Goal: " (goal) } }
+                @if has_value { th.n scope="col" { "Value" } }
             } }
             tbody { @for arm in arms { tr {
                 th scope="row" { (arm.arm.replace('_', " ")) }
@@ -102,7 +102,7 @@ fn interval(comparison: &ArmComparison, extent: f64) -> Markup {
                 }
             }
             p {
-                b { @match &*comparison.goal { "" => "Worth", goal => (goal) } ": " }
+                b { @match &*comparison.goal { "" => "Value", goal => (goal) } ": " }
                 (comparison.text)
             }
         }

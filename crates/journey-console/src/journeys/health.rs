@@ -30,11 +30,11 @@ pub(super) struct Health {
 impl Condition {
     pub(super) const fn word(self) -> &'static str {
         match self {
-            Self::Stuck => "people are stuck",
-            Self::Failing => "steps fail",
-            Self::Closed => "nobody gets in",
-            Self::Well => "well",
-            Self::Unused => "nobody came yet",
+            Self::Stuck => "Customers parked",
+            Self::Failing => "Steps failing",
+            Self::Closed => "Entries rejected",
+            Self::Well => "OK",
+            Self::Unused => "No entries",
         }
     }
 
@@ -62,7 +62,7 @@ impl Health {
         };
         let (condition, reason) = if parked > 0 {
             let cause = worst(|it| it.code == PARKED).map(at);
-            let cause = cause.unwrap_or_else(|| "until somebody helps".to_owned());
+            let cause = cause.unwrap_or_else(|| "waiting for an operator".to_owned());
             (Condition::Stuck, format!("{} {cause}", count(parked)))
         } else if let Some(met) = worst(|it| is_failure(it) && it.today > 0) {
             let reason = format!("{} today {}", count(met.today), at(met));

@@ -46,7 +46,7 @@ pub(super) async fn journey(app: App, visit: Visit) -> Result<Page, Fault> {
         (counts::cards(&counts))
         div.beside {
             div {
-                h2 { "Steps" }
+                h2 { "Funnel" }
                 (picture)
                 (at_other_steps(&id, &graph, &counts))
                 (experiments::section(&results.experiments))
@@ -74,9 +74,9 @@ pub(super) fn head(journey: &wire::Journey, version: u32, may_change: bool) -> M
             @if !journey.owner.is_empty() { " · " (journey.owner) }
             " · version " (journey.version) " published " (instant(journey.published_at.as_ref()))
         }
-        nav.tools aria-label="What can be done with this journey" {
+        nav.tools aria-label="Journey actions" {
             a href=(with_query("/console/write", &[("journey", &journey.id)])) { "Edit" }
-            @if may_change { a href=(format!("{address}/control")) { "Pause, close or go on" } }
+            @if may_change { a href=(format!("{address}/control")) { "Pause · Stop · Resume" } }
         }
         @if journey.versions.len() > 1 { (versions(journey, version)) }
     }
@@ -95,12 +95,12 @@ fn versions(journey: &wire::Journey, version: u32) -> Markup {
         .filter(|it| **it != journey.version);
     html! {
         nav.tools aria-label="Versions" {
-            span.quiet { "Counts of" }
+            span.quiet { "Metrics for" }
             a href=(address) aria-current=[is_current(0)] { "all versions" }
             @for version in journey.versions.iter().rev() {
                 a href=(one(version)) aria-current=[is_current(*version)] { "version " (version) }
             }
-            span.quiet { "Version " (journey.version) " beside" }
+            span.quiet { "Compare version " (journey.version) " with" }
             @for other in others {
                 a href=(beside(other)) { (other) }
             }
@@ -120,7 +120,7 @@ pub(super) fn at_other_steps(
     html! {
         @if others.clone().next().is_some() {
             p {
-                "At steps of earlier versions: "
+                "In earlier versions: "
                 @for (i, (id, step)) in others.enumerate() {
                     @if i > 0 { ", " }
                     (people(step.now)) " at " (links::step(journey, id))

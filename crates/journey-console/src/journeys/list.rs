@@ -52,9 +52,9 @@ pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
         (tools(find))
         @if is_empty {
             p {
-                "No journey is published yet. A journey says what happens for a customer after an "
+                "No journeys yet. A journey defines the steps that a customer takes after an "
                 "event, such as a purchase. "
-                a href="/console/write" { "Write the first one" } "."
+                a href="/console/write" { "Create a journey" } "."
             }
         } @else if rows.is_empty() {
             p {
@@ -162,10 +162,10 @@ pub(super) fn tools(find: &str) -> Markup {
         div.tools {
             form.inline role="search" {
                 input type="search" name="find" value=(find)
-                    aria-label="Title, id or owner of a journey" placeholder="Title, id or owner";
+                    aria-label="Filter journeys" placeholder="Title, id or owner";
                 button { "Filter" }
             }
-            a href="/console/write" { "Write a journey" }
+            a href="/console/write" { "Create journey" }
         }
     }
 }
@@ -175,12 +175,12 @@ pub(super) fn table(rows: &[Row]) -> Markup {
         div.scroll { table.stacked {
             thead { tr {
                 th scope="col" { "Journey" }
-                th scope="col" { "How it is" }
+                th scope="col" { "Health" }
                 th.n scope="col" { "Entered" }
-                th.n scope="col" { "Inside now" }
+                th.n scope="col" { "Active" }
                 th.n scope="col" { "Parked" }
-                th.n scope="col" { "Goals reached" }
-                th scope="col" { "State" }
+                th.n scope="col" { "Conversions" }
+                th scope="col" { "Status" }
             } }
             tbody { @for row in rows { (line(row)) } }
         } }
@@ -206,9 +206,9 @@ fn line(row: &Row) -> Markup {
             @if !health.reason.is_empty() { br; span.quiet { (prose(&health.reason)) } }
         }
         td.n data-label="Entered" { (count(journey.entered)) }
-        td.n data-label="Inside now" { (count(*people)) }
+        td.n data-label="Active" { (count(*people)) }
         td.n.bad[*parked > 0] data-label="Parked" { (count(*parked)) }
-        td.n data-label="Goals reached" { (count(*goals)) }
+        td.n data-label="Conversions" { (count(*goals)) }
         td { (standing(journey.paused.as_ref(), journey.stopped.as_ref())) }
     } }
 }
@@ -217,7 +217,7 @@ pub(super) fn pages(page: usize, n_pages: usize, find: &str) -> Markup {
     let address = |page: usize| with_query(HOME, &[("find", find), ("page", &page.to_string())]);
     html! {
         nav.pages aria-label="Pages" {
-            @if page > 1 { a href=(address(page - 1)) rel="prev" { "Before" } }
+            @if page > 1 { a href=(address(page - 1)) rel="prev" { "Previous" } }
             span { "Page " (page) " of " (n_pages) }
             @if page < n_pages { a href=(address(page + 1)) rel="next" { "Next" } }
         }

@@ -51,7 +51,7 @@ fn trouble_at(step: &str, now: u64, counts: &JourneyCounts) -> Option<String> {
     let was_parked = met.iter().any(|met| met.code == PARKED);
     let failed_today: u64 = met.iter().map(|met| met.today).sum();
     if was_parked && counts.parked > 0 && now > 0 {
-        Some("people are stuck here".to_owned())
+        Some("customers parked".to_owned())
     } else if failed_today > 0 {
         Some(format!("failed {} × today", count(failed_today)))
     } else {

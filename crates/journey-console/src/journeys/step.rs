@@ -61,12 +61,12 @@ pub(super) async fn customers(app: App, visit: Visit) -> Result<Page, Fault> {
     let counts = counts.counts.unwrap_or_default();
     let now = counts.steps.get(&place.step).map_or(0, |step| step.now);
     let main = html! {
-        p { a href=(address_of(&place.journey)) { "Back to the journey" } }
+        p { a href=(address_of(&place.journey)) { "Back to journey" } }
         h1 { (place.journey) ": " (place.step) }
-        p { (people(now)) " here now, in all workspaces." }
+        p { (people(now)) " at this step, across all workspaces." }
         @if visit.may_change() && counts.parked > 0 {
             p {
-                a href=(place.retry_address()) { "Let those who are parked try again" }
+                a href=(place.retry_address()) { "Retry parked customers" }
             }
         }
         form.inline {
@@ -97,19 +97,19 @@ pub(super) fn listed(
             div.scroll { table.stacked {
                 thead { tr {
                     th scope="col" { "Customer" }
-                    th scope="col" { "Here since" }
-                    th scope="col" { "Waits for" }
-                    th scope="col" { "At the latest until" }
+                    th scope="col" { "Since" }
+                    th scope="col" { "Waiting for" }
+                    th scope="col" { "Until" }
                 } }
                 tbody { @for (of, instance) in rows { (line(of, instance)) } }
             } }
         } @else if is_last {
-            p { "Nobody of workspace " (workspace) " is at this step." }
+            p { "No customer in workspace " (workspace) " is at this step." }
         } @else {
-            p { "None so far among the customers that were looked at." }
+            p { "No matches among the customers scanned so far." }
         }
         @if !is_last {
-            p { a href=(with_query(place.address(), &more)) rel="next" { "Look further" } }
+            p { a href=(with_query(place.address(), &more)) rel="next" { "Load more" } }
         }
     }
 }
@@ -145,20 +145,20 @@ pub(super) async fn parked(app: App, visit: Visit) -> Result<Page, Fault> {
         "at least "
     };
     let main = html! {
-        p { a href=(place.address()) { "Back to the step" } }
-        h1 { "Try again: " (place.journey) ", " (place.step) }
+        p { a href=(place.address()) { "Back to step" } }
+        h1 { "Retry: " (place.journey) ", " (place.step) }
         @if parked.instances == 0 {
-            p { "Nobody is parked at this step." }
+            p { "No customers are parked at this step." }
         } @else {
             @let parked = format!("{at_least}{}", people(parked.people));
             p {
-                "Parked here: " (parked) ". They run the step anew; whoever fails again is parked "
-                "again. Mend the cause first."
+                "Parked at this step: " (parked) ". A retry runs the step again, and parks "
+                "the customers for whom it still fails. Fix the cause first."
             }
-            form method="post" { button.first { "Let " (parked) " try again" } }
+            form method="post" { button.first { "Retry " (parked) } }
         }
     };
-    let title = format!("Try again: {}", place.step);
+    let title = format!("Retry: {}", place.step);
     Ok(Page::new(Section::Journeys, title, main))
 }
 
@@ -166,11 +166,11 @@ pub(super) async fn parked(app: App, visit: Visit) -> Result<Page, Fault> {
 pub(super) async fn retry(app: App, sent: Sent) -> Result<Done, Fault> {
     let place = Place::of(&sent.visit);
     let done = run_anew(&app.client, &place, false).await?;
-    let told = format!("{} ran the step anew.", people(done.people));
+    let told = format!("Retried the step for {}.", people(done.people));
     if done.next_page_token.is_empty() {
         return Ok(Done::well(place.address(), told));
     }
-    let told = format!("{told} There are more: let them try again too.");
+    let told = format!("{told} More customers are parked. Retry again.");
     Ok(Done::badly(place.retry_address(), told))
 }
 

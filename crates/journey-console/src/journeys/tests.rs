@@ -151,7 +151,7 @@ fn a_step_is_marked_while_people_are_stuck_there() {
         ..Default::default()
     };
     counts.steps.insert("b".to_owned(), here);
-    assert_eq!(trouble(&counts).as_deref(), Some("people are stuck here"));
+    assert_eq!(trouble(&counts).as_deref(), Some("customers parked"));
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn people_at_steps_that_are_gone_are_not_forgotten() {
     };
     let told = journey::at_other_steps("j", &graph(), &counts).into_string();
     assert!(
-        told.contains("2 people at <a href=\"/console/journeys/j/steps/gone\""),
+        told.contains("2 customers at <a href=\"/console/journeys/j/steps/gone\""),
         "{told}"
     );
     assert!(!told.contains("steps/b"), "{told}");
@@ -251,7 +251,7 @@ fn a_difference_shows_changed_lines_with_their_neighbours() {
     assert!(
         comparison::difference(&old, &old)
             .into_string()
-            .contains("written alike")
+            .contains("are identical")
     );
 }
 
@@ -263,8 +263,8 @@ fn a_choice_says_how_many_people_it_touches() {
         ..Default::default()
     };
     let forms = control::forms(&control).into_string();
-    assert!(forms.contains("Pause for 1,234 people"), "{forms}");
-    assert!(!forms.contains("Go on"), "it goes on already: {forms}");
+    assert!(forms.contains("Pause for 1,234 customers"), "{forms}");
+    assert!(!forms.contains("Resume"), "already running: {forms}");
 }
 
 #[test]
