@@ -33,5 +33,5 @@ async fn find(tab: &Tab<'_>, customer: &str) -> anyhow::Result<()> {
     tab.focus_on("Customer id")?;
     tab.type_text(customer)?;
     tab.press("Enter")?;
-    tab.wait_for_text("What runs now").await
+    tab.wait_for_text("Active journeys").await
 }

@@ -118,7 +118,7 @@ async fn see_which_step_fails_and_for_whom() -> anyhow::Result<()> {
     tab.wait_for_text("Steps failing").await?;
     follow(&tab, "Say hello", "Skip reasons").await?;
     tab.wait_for_text("step greet").await?;
-    follow(&tab, "bob", "What runs now").await
+    follow(&tab, "bob", "Active journeys").await
 }
 
 #[tokio::test]
@@ -131,7 +131,7 @@ async fn find_who_waits_at_a_step() -> anyhow::Result<()> {
     let tab = open(&browser, &world).await?;
     follow(&tab, "Say hello", "Step details").await?;
     follow(&tab, "rest", "1 customer at this step").await?;
-    follow(&tab, "ann", "What runs now").await
+    follow(&tab, "ann", "Active journeys").await
 }
 
 #[tokio::test]
@@ -176,7 +176,7 @@ async fn see_what_policies_held_back_today() -> anyhow::Result<()> {
     follow(&tab, "Policies", NO_CONSENT).await?;
     tab.wait_for("document.querySelectorAll('.card b')[1].innerText === '2'")
         .await?;
-    follow(&tab, "bob", "What runs now").await
+    follow(&tab, "bob", "Active journeys").await
 }
 
 #[tokio::test]
@@ -188,9 +188,9 @@ async fn take_down_that_a_customer_agrees() -> anyhow::Result<()> {
     accept(&world.client, event("ann", "1", "seen")).await?;
     let tab = open(&browser, &world).await?;
     find(&tab, "ann").await?;
-    tab.focus_on("Messages for")?;
+    tab.focus_on("Purpose")?;
     tab.type_text("marketing")?;
-    follow(&tab, "The customer agrees", "Noted: the customer agrees").await?;
+    follow(&tab, "Opt in", "Saved: the customer opted in").await?;
     let request = wire::GetCustomerRequest {
         customer_id: "ann".to_owned(),
         ..Default::default()

@@ -45,7 +45,7 @@ pub(super) async fn answer_consent(app: App, sent: Sent) -> Result<Done, Fault> 
         None => Done::well(next, noted),
         Some(refused) => {
             let why = format!("{} ({})", refused.message, refused.reason);
-            Done::badly(next, format!("The answer was not taken: {why}"))
+            Done::badly(next, format!("The consent change was rejected: {why}"))
         }
     })
 }
@@ -55,7 +55,7 @@ pub(super) async fn answer_consent(app: App, sent: Sent) -> Result<Done, Fault> 
 pub(super) fn read_answer([purpose, channel, granted]: [&str; 3]) -> Result<ConsentAnswer, Fault> {
     let (purpose, channel) = (purpose.trim(), channel.trim());
     if purpose.is_empty() || purpose.len() > PURPOSE_SIZE_BYTES_MAX {
-        let text = "Say in a word what the messages are for, such as `marketing`.";
+        let text = "Enter a short purpose name, such as `marketing`.";
         return Err(Fault::unusable(text));
     }
     if !channel.is_empty() {
@@ -70,7 +70,7 @@ pub(super) fn read_answer([purpose, channel, granted]: [&str; 3]) -> Result<Cons
             "no" => false,
             _ => {
                 return Err(Fault::unusable(
-                    "Say whether the customer agrees or refuses.",
+                    "Choose whether the customer opts in or out.",
                 ));
             }
         },
@@ -79,13 +79,13 @@ pub(super) fn read_answer([purpose, channel, granted]: [&str; 3]) -> Result<Cons
 
 fn noted(answer: &ConsentAnswer) -> String {
     let what = match answer.is_granted {
-        true => "agrees to",
-        false => "refuses",
+        true => "opted in to",
+        false => "opted out of",
     };
     let channel = answer.channel.as_ref();
     let on = channel.map_or_else(String::new, |channel| format!(" by {channel}"));
     format!(
-        "Noted: the customer {what} messages for {}{on}.",
+        "Saved: the customer {what} {} messages{on}.",
         answer.purpose
     )
 }
@@ -99,8 +99,8 @@ pub(super) async fn release(app: App, sent: Sent) -> Result<Done, Fault> {
     };
     let answer = app.client.release_customer(request).await?;
     let text = match answer.was_parked {
-        true => "The customer goes on.",
-        false => "The customer was going on already.",
+        true => "The customer was released.",
+        false => "The customer was not parked.",
     };
     Ok(Done::well(links::customer_address(workspace, id), text))
 }

@@ -17,15 +17,15 @@ pub(super) fn section(
     may_change: bool,
 ) -> Markup {
     html! {
-        h2 { "What may be said" }
+        h2 { "Consent" }
         (consents(customer, policies))
         @if may_change { (form(customer, policies)) }
         @if !customer.suppressed.is_empty() {
-            h3 { "Addresses that are not used any more" }
+            h3 { "Suppressed addresses" }
             ul { @for address in &customer.suppressed { li { (suppressed(address)) } } }
         }
         @if !customer.caps.is_empty() {
-            h3 { "Caps" }
+            h3 { "Frequency caps" }
             ul { @for cap in &customer.caps { li { (cap_use(cap)) } } }
         }
     }
@@ -40,16 +40,16 @@ fn consents(customer: &Customer, policies: Option<&Policies>) -> Markup {
         .collect();
     html! {
         @if customer.consents.is_empty() && unanswered.is_empty() {
-            p { "No answer yet: what the policies say of each purpose holds." }
+            p { "No consent recorded. The policy default of each purpose applies." }
         } @else {
             div.scroll { table {
-                thead { tr { th { "Messages for" } th { "May be sent" } th { "Who says so" } } }
+                thead { tr { th { "Purpose" } th { "Allowed" } th { "Set by" } } }
                 tbody {
                     @for consent in &customer.consents { (answered(consent)) }
                     @for (purpose, rule) in unanswered { tr {
                         td { (purpose) }
                         td { (yes_or_no(rule.is_granted)) }
-                        td.quiet { "the policy, until the customer answers" }
+                        td.quiet { "policy default" }
                     } }
                 }
             } }
@@ -60,11 +60,11 @@ fn consents(customer: &Customer, policies: Option<&Policies>) -> Markup {
 fn answered(consent: &Consent) -> Markup {
     html! { tr {
         td {
-            @if consent.purpose.is_empty() { "everything but service" } @else { (consent.purpose) }
+            @if consent.purpose.is_empty() { "all except service" } @else { (consent.purpose) }
             @if !consent.channel.is_empty() { " by " (consent.channel) }
         }
         td { (yes_or_no(consent.granted)) }
-        td { "the customer, " (instant(consent.answered_at.as_ref())) }
+        td { "customer, " (instant(consent.answered_at.as_ref())) }
     } }
 }
 
@@ -86,10 +86,10 @@ fn form(customer: &Customer, policies: Option<&Policies>) -> Markup {
     let whom = [&*customer.workspace, &customer.customer_id];
     html! {
         form.answer method="post" action=(changes::address(whom, "consent")) data-keep {
-            label { "Messages for " input name="purpose" list="purposes" required; }
-            label { "by " input name="channel" list="channels" placeholder="every channel"; }
-            button name="granted" value="yes" { "The customer agrees" }
-            button name="granted" value="no" { "The customer refuses" }
+            label { "Purpose " input name="purpose" list="purposes" required; }
+            label { "Channel " input name="channel" list="channels" placeholder="all channels"; }
+            button name="granted" value="yes" { "Opt in" }
+            button name="granted" value="no" { "Opt out" }
             datalist #purposes { @for purpose in purposes { option value=(purpose) {} } }
             datalist #channels { @for channel in channels { option value=(channel) {} } }
         }
@@ -98,8 +98,8 @@ fn form(customer: &Customer, policies: Option<&Policies>) -> Markup {
 
 fn suppressed(address: &Suppression) -> Markup {
     let why = match address.cause.as_str() {
-        "bounced" => "it does not exist or takes nothing",
-        "complained" => "its owner called a message unwanted",
+        "bounced" => "hard bounce",
+        "complained" => "spam complaint",
         other => other,
     };
     html! {
@@ -116,9 +116,9 @@ fn cap_use(cap: &CapUse) -> Markup {
         @if !cap.scope.is_empty() { " (" (cap.scope) ")" }
         ": " span.warn[is_full] { (cap.used) " of " (counted(cap.max, "message")) } " in " (per)
         @if let Some(free_at) = &cap.free_at {
-            "; the next may go out " (instant(Some(free_at)))
+            "; next message allowed " (instant(Some(free_at)))
         } @else if is_full {
-            "; the next may go out some time after the last was handed over"
+            "; next message allowed some time after the last one is dispatched"
         }
     }
 }

@@ -21,8 +21,8 @@ pub(super) fn section(care: Option<&CustomerEmotion>) -> Markup {
         section {
             h2 { "Emotion" }
             p {
-                "Feels " b { (care.feels) } "."
-                @if !care.struggle.is_empty() { " " span.tag.warn { "struggles" } " " (care.struggle) "." }
+                "Current state: " b { (care.feels) } "."
+                @if !care.struggle.is_empty() { " " span.tag.warn { "struggling" } " " (care.struggle) "." }
             }
             (curve(care))
             ol { @for point in &care.curve { li {
@@ -32,7 +32,7 @@ pub(super) fn section(care: Option<&CustomerEmotion>) -> Markup {
                     @for (name, change) in point.change.iter().filter(|(_, it)| **it != 0.0) { (format!(", {name} {change:+.2}")) }
                 }
             } } }
-            @for it in &care.intents { p { "Intent " b { (it.name) } (format!(" {:.2}, by ", it.score)) (it.evidence.join(", ")) } }
+            @for it in &care.intents { p { "Intent " b { (it.name) } (format!(" {:.2}, evidence: ", it.score)) (it.evidence.join(", ")) } }
         }
     }
 }
@@ -57,7 +57,7 @@ fn curve(care: &CustomerEmotion) -> Markup {
         places.collect::<Vec<_>>().join(" ")
     };
     html! {
-        svg viewBox="0 0 320 145" width="100%" role="img" aria-label="The emotions after each signal of the list below" font-size="10" fill="currentColor" {
+        svg viewBox="0 0 320 145" width="100%" role="img" aria-label="Emotion scores after each signal in the list below" font-size="10" fill="currentColor" {
             @for (y, label) in [(10, "1"), (60, "0"), (110, "−1")] {
                 line x1="24" x2="304" y1=(y) y2=(y) stroke="var(--line)" {}
                 text x="16" y=(y + 3) text-anchor="end" { (label) }

@@ -13,7 +13,7 @@ use crate::prose::prose;
 pub(super) fn section(known: &Known) -> Markup {
     let explained = &known.explained;
     html! {
-        h2 #why { "Why, journey by journey" }
+        h2 #why { "Journey history" }
         @match &known.why {
             None => {}
             Some(Ok(answer)) => {
@@ -23,8 +23,8 @@ pub(super) fn section(known: &Known) -> Markup {
         }
         @if explained.journeys.is_empty() {
             p {
-                "No journey has had to do with this customer yet. "
-                "Choose one to see what it asks for."
+                "This customer has no journey history yet. "
+                "Select a journey to see its entry conditions."
             }
         }
         @for journey in &explained.journeys {
@@ -32,7 +32,7 @@ pub(super) fn section(known: &Known) -> Markup {
         }
         (form(&known.customer, known.journeys.as_deref()))
         p.quiet {
-            "Everything since " (instant(explained.complete_since.as_ref())) " was looked at."
+            "Covers all activity since " (instant(explained.complete_since.as_ref())) "."
         }
     }
 }
@@ -42,7 +42,7 @@ fn form(customer: &Customer, journeys: Option<&[String]>) -> Markup {
     let address = links::customer_address(&customer.workspace, &customer.customer_id);
     html! {
         form.inline action=(address) data-keep {
-            label { "Why not in " (journey_choice(("why", ""), "choose a journey", journeys)) }
+            label { "Check journey " (journey_choice(("why", ""), "select a journey", journeys)) }
             button { "Explain" }
         }
     }
@@ -77,7 +77,7 @@ fn sentences(sentences: &[String]) -> Markup {
     }
     let (first, others) = sentences.split_at(n_first);
     let (between, last) = others.split_at(others.len() - n_last);
-    let title = format!("{} between", counted(between.len() as u64, "sentence"));
+    let title = format!("Show {}", counted(between.len() as u64, "more line"));
     html! {
         (list(first))
         details { summary { (title) } (list(between)) }
@@ -88,10 +88,10 @@ fn sentences(sentences: &[String]) -> Markup {
 /// How a customer stands in a journey.
 fn state(state: &str) -> Markup {
     match state {
-        "inside" => html! { span.tag.good { "inside" } },
-        "parked" => html! { span.tag.bad { "stands still" } },
-        "held_out" => html! { span.tag { "held out" } },
-        "ended" => html! { span.tag { "over" } },
+        "inside" => html! { span.tag.good { "active" } },
+        "parked" => html! { span.tag.bad { "parked" } },
+        "held_out" => html! { span.tag { "holdout" } },
+        "ended" => html! { span.tag { "ended" } },
         "not_entered" => html! { span.tag.warn { "not entered" } },
         other => html! { span.tag { (other) } },
     }

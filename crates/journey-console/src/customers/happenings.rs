@@ -14,7 +14,7 @@ use crate::prose::with_instants;
 pub(super) fn table(entries: &[TimelineEntry]) -> Markup {
     html! {
         div.scroll { table.stacked.happenings {
-            thead { tr { th { "When" } th { "What" } th { "Journey" } } }
+            thead { tr { th { "Time" } th { "Activity" } th { "Journey" } } }
             tbody { @for entry in entries.iter().rev() { tr {
                 td.quiet { (instant(entry.at.as_ref())) }
                 td {

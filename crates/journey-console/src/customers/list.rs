@@ -131,21 +131,21 @@ pub(crate) fn table(page: &ListCustomersResponse, address: &str) -> Markup {
     let next = with_query(address, &[("from", &page.next_page_token)]);
     html! {
         @if page.customers.is_empty() && page.next_page_token.is_empty() {
-            p { "Nobody is here. Customers come into being with the first event that names them." }
+            p { "No customers found. A customer is created by the first event with their id." }
         } @else if page.customers.is_empty() {
             p {
-                "Nobody among those looked at so far. " a href=(next) { "Look further" }
-                ", which may take some seconds."
+                "No matches among the customers scanned so far. " a href=(next) { "Load more" }
+                " (may take a few seconds)."
             }
         } @else {
             div.scroll { table.stacked {
                 thead { tr {
                     th { "Customer" } th { "Lifecycle" } th { "Segments" } th.n { "Journeys" }
-                    th { "Last change" }
+                    th { "Last updated" }
                 } }
                 tbody { @for customer in &page.customers { (row(customer)) } }
             } }
-            @if !page.next_page_token.is_empty() { p { a href=(next) { "More" } } }
+            @if !page.next_page_token.is_empty() { p { a href=(next) { "Next page" } } }
         }
     }
 }
@@ -156,7 +156,7 @@ fn row(customer: &Customer) -> Markup {
         td { (customer.lifecycle) }
         td { @for segment in &customer.segments { (links::segment(segment)) " " } }
         td.n data-label="Journeys" { (count(customer.instances.into())) }
-        td data-label="Last change" { (instant(customer.updated_at.as_ref())) }
+        td data-label="Last updated" { (instant(customer.updated_at.as_ref())) }
     } }
 }
 

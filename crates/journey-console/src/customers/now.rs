@@ -19,17 +19,17 @@ pub(super) fn section(
         found.map_or("", |journey| &*journey.title)
     };
     html! {
-        h2 { "What runs now" }
+        h2 { "Active journeys" }
         @if running.instances.is_empty() {
-            p { "No journey runs for this customer. Below stands what each has decided." }
+            p { "This customer is not in any journey. See the journey history below." }
         } @else {
             div.scroll { table.stacked {
-                thead { tr { th { "Journey" } th { "At step" } th { "Waits for" } th { "Until" } } }
+                thead { tr { th { "Journey" } th { "Step" } th { "Waiting for" } th { "Until" } } }
                 tbody { @for instance in &running.instances {
                     (row(instance, title_of(instance)))
                 } }
             } }
-            @if !running.next_page_token.is_empty() { p.quiet { "There are more." } }
+            @if !running.next_page_token.is_empty() { p.quiet { "More instances are not shown." } }
         }
     }
 }
@@ -41,14 +41,14 @@ fn row(instance: &Instance, title: &str) -> Markup {
             (links::titled_journey(&instance.journey, title))
             @if !instance.key.is_empty() { br; span.quiet { "for " (instance.key) } }
         }
-        td data-label="At" {
+        td data-label="Step" {
             (links::step(step.0, step.1))
             span.quiet { " since " (instant(instance.step_entered_at.as_ref())) }
         }
-        td data-label="Waits for" {
+        td data-label="Waiting for" {
             @if instance.state == "parked" {
-                span.bad { "Stands still: " } (prose(&instance.parked_reason))
-                br; span.quiet { "Its journey lets it go on." }
+                span.bad { "Parked: " } (prose(&instance.parked_reason))
+                br; span.quiet { "Retry it from the step's page." }
             } @else {
                 (prose(&reason(&instance.waits_for)))
             }
@@ -67,12 +67,12 @@ fn reason(waits_for: &str) -> String {
     let reasons = waits_for.split(" or ");
     let reasons = reasons.filter(|reason| !reason.starts_with("timer at "));
     let reasons = reasons.map(|reason| match reason.strip_suffix(HELD) {
-        Some(_) => "the time when its message may go out",
+        Some(_) => "the send time of its message",
         None => reason,
     });
     let reasons: Vec<&str> = reasons.collect();
     match reasons.as_slice() {
-        [] => "time to pass".to_owned(),
+        [] => "a timer".to_owned(),
         reasons => reasons.join(" or "),
     }
 }
@@ -83,12 +83,12 @@ pub(super) fn standstill(parked: &ParkedCustomer, may_change: bool) -> Markup {
     html! {
         div.standstill {
             p {
-                b.bad { "Nothing moves for this customer" } " since " (instant(parked.since.as_ref()))
-                ": deciding failed three times within a minute. The last failure: " (parked.reason)
+                b.bad { "This customer is parked" } " since " (instant(parked.since.as_ref()))
+                ": processing failed three times within a minute. Last error: " (parked.reason)
             }
             @if may_change {
                 form method="post" action=(super::changes::address(whom, "release")) {
-                    button.first { "Let this customer go on" }
+                    button.first { "Release customer" }
                 }
             }
         }

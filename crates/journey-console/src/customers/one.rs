@@ -165,10 +165,10 @@ fn summary(customer: &Customer) -> Markup {
         p.quiet {
             "Workspace " (customer.workspace)
             @if !customer.lifecycle.is_empty() { " · lifecycle " b { (customer.lifecycle) } }
-            @if !customer.identifiers.is_empty() { " · also " (customer.identifiers.join(", ")) }
-            " · last change " (instant(customer.updated_at.as_ref()))
+            @if !customer.identifiers.is_empty() { " · identifiers " (customer.identifiers.join(", ")) }
+            " · last updated " (instant(customer.updated_at.as_ref()))
             @if !customer.segments.is_empty() {
-                " · in "
+                " · segments "
                 @for segment in &customer.segments { (links::segment(segment)) " " }
             }
         }

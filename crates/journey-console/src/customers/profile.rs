@@ -14,17 +14,17 @@ pub(super) fn section(customer: &Customer) -> Markup {
         html! { dl.facts { @for (name, value) in traits { dt { (name) } dd { (plain(value)) } } } }
     };
     html! {
-        h2 { "Who this is" }
+        h2 { "Profile" }
         @if first.is_empty() {
-            p { "Nothing is known yet. An event " code { "identify" } " tells traits such as a name." }
+            p { "No traits yet. Send an " code { "identify" } " event to set traits such as a name." }
         } @else { (list(first)) }
         @if !others.is_empty() {
             details { summary { (others.len()) " more" } (list(others)) }
         }
         @if !customer.history.is_empty() {
-            h3 { "Counted for conditions" }
+            h3 { "Event aggregates" }
             div.scroll { table {
-                thead { tr { th { "What" } th.n { "Events" } th.n { "Sum" } th { "Last" } } }
+                thead { tr { th { "Aggregate" } th.n { "Events" } th.n { "Sum" } th { "Last event" } } }
                 tbody { @for counted in &customer.history { (row(counted)) } }
             } }
         }

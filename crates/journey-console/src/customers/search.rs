@@ -24,7 +24,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         }
     }
     let main = html! {
-        h1 { "Nobody has this id" }
+        h1 { "Customer not found" }
         (advice(id, choice.workspace_name()))
         (form(id, &choice))
     };
@@ -35,10 +35,10 @@ fn advice(id: &str, workspace: &str) -> Markup {
     html! {
         p { "There is no customer " code { (id) } " in the workspace " code { (workspace) } "." }
         ul {
-            li { "Ids are exact: every letter counts, and whether it is a capital one." }
-            li { "The customer may be in another workspace: name it below." }
-            li { "Who was never logged in has an id that begins with " code { "anonymous:" } "." }
-            li { "A customer is there from the first event on that comes with the id." }
+            li { "Ids must match exactly and are case-sensitive." }
+            li { "The customer may be in another workspace. Enter it below." }
+            li { "The id of a visitor who never signed in begins with " code { "anonymous:" } "." }
+            li { "A customer is created by the first event with their id." }
         }
     }
 }
@@ -49,7 +49,7 @@ pub(super) fn form(id: &str, choice: &Choice) -> Markup {
         form.inline action="/console/customers" role="search" {
             label { "Id " input type="search" name="id" value=(id); }
             label { "Workspace " input name="workspace" value=(choice.workspace_name()); }
-            button { "Find" }
+            button { "Search" }
         }
     }
 }

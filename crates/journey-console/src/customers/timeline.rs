@@ -28,7 +28,7 @@ const KINDS: [(&str, &str, &[&str]); 5] = [
     ),
     (
         "journeys",
-        "Journeys entered, refused, left",
+        "Entries and exits",
         &[
             "entered",
             "not_entered",
@@ -42,19 +42,15 @@ const KINDS: [(&str, &str, &[&str]); 5] = [
     ),
     (
         "customer",
-        "What the customer did",
+        "Customer activity",
         &["event", "trait", "consent"],
     ),
     (
         "steps",
-        "Steps, timers and work",
+        "Steps and timers",
         &["step", "timer", "condition", "work", "delivery"],
     ),
-    (
-        "trouble",
-        "What went wrong",
-        &["parked", "incident", "refused"],
-    ),
+    ("trouble", "Failures", &["parked", "incident", "refused"]),
 ];
 
 /// What of it is asked for.
@@ -155,22 +151,18 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let customer = choice.whom.1;
     let main = html! {
         p { a href=(links::customer_address(choice.whom.0, customer)) { (customer) } }
-        h1 { "What happened" }
+        h1 { "Timeline" }
         (filter(&choice, journeys.as_deref()))
-        @if page.is_empty() { p { "Nothing of this is kept." } }
+        @if page.is_empty() { p { "No matching timeline entries are stored." } }
         @else { (table(page)) }
         @if let Some(earlier) = earlier {
             @let before = earlier.sequence.to_string();
-            p { a href=(with_query(choice.address(""), &[("before", &before)])) { "Earlier" } }
+            p { a href=(with_query(choice.address(""), &[("before", &before)])) { "Older" } }
         }
         (complete(&kept))
         (download::links(&choice.address("/download")))
     };
-    let page = Page::new(
-        Section::Customers,
-        format!("What happened to {customer}"),
-        main,
-    );
+    let page = Page::new(Section::Customers, format!("Timeline of {customer}"), main);
     Ok(if choice.before.is_none() {
         page.live()
     } else {
@@ -191,16 +183,16 @@ fn filter(choice: &Choice<'_>, journeys: Option<&[String]>) -> Markup {
     let address = links::customer_address(choice.whom.0, choice.whom.1);
     html! {
         form.inline action={ (address) "/timeline" } data-keep {
-            label { "Of " (journey_choice(("journey", choice.journey), "any journey", journeys)) }
-            label { "Only "
+            label { "Journey " (journey_choice(("journey", choice.journey), "all journeys", journeys)) }
+            label { "Type "
                 select name="kinds" {
-                    option value="" { "everything" }
+                    option value="" { "All types" }
                     @for (name, label, _) in KINDS {
                         option value=(name) selected[name == choice.kinds] { (label) }
                     }
                 }
             }
-            button { "Show" }
+            button { "Filter" }
         }
     }
 }
@@ -218,18 +210,18 @@ pub(super) fn latest(
         before: None,
     };
     html! {
-        h2 { "What happened last" }
+        h2 { "Recent activity" }
         (filter(&choice, journeys))
         (table(&latest.entries))
-        p { a href=(choice.address("")) { "Everything that happened" } }
+        p { a href=(choice.address("")) { "Full timeline" } }
         (complete(latest))
     }
 }
 
 fn complete(timeline: &GetTimelineResponse) -> Markup {
     html! { p.quiet {
-        "Every decision since " (instant(timeline.complete_since.as_ref()))
-        " is there; what the customer did and the steps of journeys only lately."
+        "Includes every decision since " (instant(timeline.complete_since.as_ref()))
+        ". Only recent customer events and journey steps are kept."
     } }
 }
 
