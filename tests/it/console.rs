@@ -10,7 +10,7 @@ use tests::{Browser, Tab};
 use crate::world::World;
 
 /// The name of the text that journeys are written in.
-const YAML: &str = "Journeys, messages and what belongs to them, as YAML";
+const YAML: &str = "YAML documents";
 
 /// Opens the console by an address that lets its reader change things.
 async fn open<'b>(browser: &'b Browser, world: &World) -> anyhow::Result<Tab<'b>> {

@@ -139,7 +139,7 @@ async fn publish(state: &WriteState, app: &App, visit: &Visit, mut draft: Draft)
 async fn simulate(state: &WriteState, app: &App, visit: &Visit, mut draft: Draft) -> Response {
     let simulated = match draft.events.take() {
         Some(events) => simulation::simulated(state, &app.client, &draft, events).await,
-        None => trouble("Choose a file of events first."),
+        None => trouble("Choose an event file first."),
     };
     let written = Written {
         simulated: Some(simulated),

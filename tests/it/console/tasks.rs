@@ -64,13 +64,13 @@ async fn publish_a_corrected_text() -> anyhow::Result<()> {
     let world = World::with_journeys(HELLO).await?;
     let tab = open(&browser, &world).await?;
     follow(&tab, "Say hello", "Step details").await?;
-    follow(&tab, "Edit", "No mistakes").await?;
+    follow(&tab, "Edit", "No errors").await?;
     tab.focus_on(YAML)?;
     tab.press("Control+a")?;
     tab.type_text(&HELLO.replace("hav you", "have you"))?;
     tab.wait_for("document.querySelector('#messages').innerText.includes('Good to have you')")
         .await?;
-    follow(&tab, "Publish", "it is live everywhere").await?;
+    follow(&tab, "Publish", "Published and live").await?;
     let request = wire::GetDocumentRequest {
         kind: "content".to_owned(),
         id: "hi".to_owned(),
@@ -89,7 +89,7 @@ async fn write_a_journey_with_a_mistake_and_mend_it() -> anyhow::Result<()> {
     };
     let world = World::start().await?;
     let tab = open(&browser, &world).await?;
-    follow(&tab, "Create journey", "Findings").await?;
+    follow(&tab, "Create journey", "Problems").await?;
     tab.focus_on(YAML)?;
     tab.press("Control+a")?;
     let first = "journey: first\nentry: [{ event: signed_up }]\nsteps: { wait: { delay: 1d, next: ennd } }\n";
@@ -97,8 +97,8 @@ async fn write_a_journey_with_a_mistake_and_mend_it() -> anyhow::Result<()> {
     tab.wait_for_text("there is no step ennd").await?;
     tab.press("Control+a")?;
     tab.type_text(&first.replace("ennd", "end"))?;
-    tab.wait_for_text("No mistakes in 1 document").await?;
-    follow(&tab, "Publish", "it is live everywhere").await?;
+    tab.wait_for_text("No errors in 1 document").await?;
+    follow(&tab, "Publish", "Published and live").await?;
     let request = wire::ListJourneysRequest::default();
     let journeys = world.client.list_journeys(request).await?.journeys;
     assert_eq!(journeys[0].id, "first");

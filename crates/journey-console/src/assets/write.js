@@ -28,7 +28,7 @@ function colourful() {
   editor.setAttribute("aria-describedby", "keys");
   const keys = document.createElement("p");
   Object.assign(keys, { id: "keys", className: "quiet" });
-  keys.textContent = "Enter keeps the indentation, Ctrl+] and Ctrl+[ change that of lines, Tab leaves the text.";
+  keys.textContent = "Enter keeps the indentation. Ctrl+] indents, Ctrl+[ outdents, and Tab leaves the editor.";
   area.hidden = true;
   area.after(editor, keys);
   editor.addEventListener("keydown", press);
@@ -125,7 +125,7 @@ function tell(text, isTrouble = false) {
   state.className = isTrouble ? "bad" : "quiet";
   state.textContent = text;
   if (!isChanged()) return;
-  const button = Object.assign(document.createElement("button"), { type: "button", textContent: "Drop my changes" });
+  const button = Object.assign(document.createElement("button"), { type: "button", textContent: "Discard changes" });
   button.onclick = () => {
     seen.value = published.seen;
     if (editor) { select(0, editor.textContent.length); return insert(published.text); }
@@ -139,9 +139,9 @@ function keep() {
   try {
     if (isChanged()) localStorage.setItem(KEY, JSON.stringify({ text: area.value, seen: seen.value }));
     else localStorage.removeItem(KEY);
-    tell(isChanged() ? "Your text is kept in this browser until it is published." : "");
+    tell(isChanged() ? "Your draft is saved in this browser until you publish it." : "");
   } catch {
-    tell("This browser keeps no copy of your text.", true);
+    tell("Your draft cannot be saved in this browser.", true);
   }
 }
 
@@ -198,7 +198,7 @@ async function ask(button) {
     if (!isOld) underline();
   } catch (error) {
     if (signal?.aborted) return;
-    fail(address, "No answer from the node. Your text is kept in this browser.");
+    fail(address, "The node is not responding. Your draft is saved in this browser.");
     if (!address) typing = setTimeout(ask, PAUSE_MS);
   } finally {
     button?.removeAttribute("aria-busy");

@@ -70,8 +70,8 @@ impl Example {
 
 /// Finds out what is known of a customer.
 async fn look_up(client: &Client, id: &str, reader: &mut PreviewReader) -> Result<(), String> {
-    reader.id =
-        CustomerId::new(id).map_err(|fault| format!("`{id}` is no customer id: {fault}"))?;
+    reader.id = CustomerId::new(id)
+        .map_err(|fault| format!("`{id}` is not a valid customer id: {fault}"))?;
     let request = wire::GetCustomerRequest {
         customer_id: id.to_owned(),
         ..wire::GetCustomerRequest::default()

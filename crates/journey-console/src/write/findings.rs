@@ -32,14 +32,14 @@ pub(super) fn list(text: &str, checked: &CheckJourneysResponse) -> Markup {
     html! {
         p role="status" {
             @if n_mistakes > 0 {
-                strong.bad { (counted(n_mistakes as u64, "mistake")) }
-                ": nothing can be published before it is mended. "
+                strong.bad { (counted(n_mistakes as u64, "error")) }
+                " to fix before you can publish. "
             } @else {
-                strong.good { "No mistakes" }
+                strong.good { "No errors" }
                 " in " (counted(checked.documents.len() as u64, "document")) ". "
             }
             @if n_doubts > 0 {
-                strong.warn { (counted(n_doubts as u64, "doubt")) } ": look whether it is meant so."
+                strong.warn { (counted(n_doubts as u64, "warning")) } " to review."
             }
         }
         @if !findings.is_empty() {
@@ -49,7 +49,7 @@ pub(super) fn list(text: &str, checked: &CheckJourneysResponse) -> Markup {
         }
         @if findings.len() > FINDINGS_SHOWN_MAX {
             p.quiet {
-                (findings.len() - FINDINGS_SHOWN_MAX) " more are shown when some of these are mended."
+                (findings.len() - FINDINGS_SHOWN_MAX) " more will appear after you fix some of these."
             }
         }
     }

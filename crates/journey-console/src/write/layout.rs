@@ -19,8 +19,8 @@ pub(super) struct WriteLayout<'s> {
     pub(super) may_change: bool,
 }
 
-const AFTER_MENDING: &str = "Stands here when there are no mistakes.";
-const AFTER_READING: &str = "A journey that can be read is drawn here.";
+const AFTER_MENDING: &str = "Shown when there are no errors.";
+const AFTER_READING: &str = "Shown when a journey can be parsed.";
 
 impl WriteLayout<'_> {
     pub(super) fn page(self) -> Page {
@@ -30,13 +30,13 @@ impl WriteLayout<'_> {
             simulated,
         } = self.written;
         let main = html! {
-            h1 { "Write" }
+            h1 { "Editor" }
             form #write method="post" action=(WRITE) enctype="multipart/form-data"
                 data-draft=(self.name) {
                 div.text {
                     (part("publishing", Some(&self.buttons()), ""))
                     (part("said", said.as_ref(), ""))
-                    label for="text" { "Journeys, messages and what belongs to them, as YAML" }
+                    label for="text" { "YAML documents" }
                     // Browsers drop a line end that follows the tag.
                     textarea #text name="text" spellcheck="false" autocapitalize="off" rows="32" {
                         "\n" (draft.text)
@@ -44,14 +44,14 @@ impl WriteLayout<'_> {
                     input type="hidden" name="seen" value=(draft.seen);
                 }
                 div.meaning {
-                    h2 { "Findings" }
+                    h2 { "Problems" }
                     (part("findings", Some(&self.meaning.findings), ""))
-                    h2 { "Messages" }
+                    h2 { "Message previews" }
                     (self.example())
                     (part("messages", self.meaning.messages.as_ref(), AFTER_MENDING))
                     h2 { "Tests" }
                     (part("tests", self.meaning.tests.as_ref(), AFTER_MENDING))
-                    h2 { "Picture" }
+                    h2 { "Diagram" }
                     (part("pictures", self.meaning.pictures.as_ref(), AFTER_READING))
                     h2 { "Simulation" }
                     (events())
@@ -60,18 +60,18 @@ impl WriteLayout<'_> {
             }
             script src=(assets::EDITOR.address()) type="module" {}
         };
-        Page::new(Section::Journeys, "Write", main)
+        Page::new(Section::Journeys, "Editor", main)
     }
 
     fn buttons(self) -> Markup {
         html! {
-            button { "Check" } " "
+            button { "Validate" } " "
             @if self.may_change {
                 button.first formaction=(PUBLISH) { "Publish" }
             } @else {
                 span.quiet {
                     "To publish, run " code { "journeyctl console" }
-                    " and open the address that it prints in this browser."
+                    " and open its sign-in link in this browser."
                 }
             }
         }
@@ -82,11 +82,11 @@ impl WriteLayout<'_> {
         let example = &self.written.draft.example;
         html! {
             details.example open[!example.customer.is_empty() || !example.traits.is_empty()] {
-                summary { "For whom?" }
+                summary { "Preview as customer" }
                 p { label { "Customer id "
                     input name="customer" value=(example.customer) autocomplete="off";
                 } }
-                p { label for="traits" { "What is known of them, line by line" } }
+                p { label for="traits" { "Traits (one per line)" } }
                 textarea #traits name="traits" rows="4" spellcheck="false"
                     placeholder="first_name: Ada\nlocale: de\nentry.properties.order: 17" {
                     "\n" (example.traits)
@@ -99,12 +99,12 @@ impl WriteLayout<'_> {
 fn events() -> Markup {
     html! {
         p {
-            "What would have happened to your customers? Play recorded events to the journeys "
-            "of the text: JSON lines, a JSON array, or a table with a document " code { "map" }
-            " in the text; up to 16 MiB, also packed with gzip."
+            "Replay recorded events through the journeys in the editor. Upload JSON Lines, "
+            "a JSON array, or a table with a " code { "map" }
+            " document in the editor. The file can be up to 16 MiB and gzip-compressed."
         }
         p {
-            label { "Events " input type="file" name="events"; } " "
+            label { "Event file " input type="file" name="events"; } " "
             button formaction=(SIMULATE) { "Simulate" }
         }
     }

@@ -11,7 +11,7 @@ pub(super) fn cards(previews: &[Preview]) -> Markup {
     html! {
         @if previews.is_empty() {
             p.quiet {
-                "Nothing is sent. A step " code { "message: { content: hi, channels: [email] }" }
+                "No messages to preview. The step " code { "message: { content: hi, channels: [email] }" }
                 " sends the document " code { "content: hi" } "."
             }
         }
@@ -34,14 +34,14 @@ fn card(preview: &Preview, of_content: &[Preview]) -> Markup {
                 span.tag { (preview.channel) } " "
                 @match &preview.locale {
                     Some(locale) => span.tag { (locale) },
-                    None if has_others => span.tag { "everybody else" },
+                    None if has_others => span.tag { "default" },
                     None => {},
                 }
                 @if preview.is_chosen && has_others { " " span.good { "for this customer" } }
             }
             @if let Some(rendered) = &preview.rendered { (fields(rendered.iter())) }
             @if let Some(error) = &preview.error {
-                p.bad { "It would not go out to this customer: " (error) }
+                p.bad { "Cannot be sent to this customer: " (error) }
             }
         }
     }

@@ -26,12 +26,12 @@ pub(super) async fn open(client: &Client, visit: &Visit) -> Result<(String, Draf
             return Ok((String::new(), draft));
         }
         ("", None) => {
-            let text = "Write a kind and an id, such as `?document=content:welcome`.";
+            let text = "Specify a kind and an id, such as `?document=content:welcome`.";
             return Err(Fault::unusable(text));
         }
         ("", Some((kind, id))) => match read(client, kind, id).await {
             Err(error) if error.is_not_found() => {
-                draft.text = format!("# To be written: it is not published yet.\n{kind}: {id}\n");
+                draft.text = format!("# New document, not published yet.\n{kind}: {id}\n");
                 return Ok((document.to_owned(), draft));
             }
             read => (document.to_owned(), vec![read?]),

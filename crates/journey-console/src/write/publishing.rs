@@ -21,8 +21,8 @@ pub(super) async fn publish(client: &Client, draft: &mut Draft) -> Markup {
     match attempt(client, draft).await {
         Ok(answer) => answer,
         Err(error) if error.is_retryable() => html! {
-            p.bad { strong { "It was not finished." } " " (prose(&error.to_string())) }
-            p { "Publish again: what is live already stays as it is." }
+            p.bad { strong { "Publishing did not finish." } " " (prose(&error.to_string())) }
+            p { "Publish again. Documents that are already live stay unchanged." }
         },
         Err(error) => {
             html! { p.bad { strong { "Nothing was published." } " " (prose(&error.to_string())) } }
@@ -38,7 +38,7 @@ async fn attempt(client: &Client, draft: &mut Draft) -> Result<Markup, ClientErr
     if findings::are_mistakes(&checked.diagnostics) {
         return Ok(html! {
             p.bad {
-                strong { "Nothing was published." } " First mend the mistakes that are listed."
+                strong { "Nothing was published." } " Fix the listed errors first."
             }
         });
     }
@@ -80,16 +80,16 @@ fn ask_about(unseen: &[&Document]) -> Markup {
     let seen: Seen = unseen.iter().copied().collect();
     html! {
         p.bad {
-            strong { "Nothing was published." } " Your text would replace what you have not seen:"
+            strong { "Nothing was published." } " Your draft would overwrite versions that you have not seen:"
         }
         ul { @for document in unseen { li {
             (document.kind) " " strong { (document.id) } ", version " (document.version)
             ", published " (instant(document.published_at.as_ref()))
             @if !document.file.is_empty() { " from " (document.file) }
             " — "
-            a href=(address_of(&document.kind, &document.id)) target="_blank" { "look at it" }
+            a href=(address_of(&document.kind, &document.id)) target="_blank" { "view" }
         } } }
-        button formaction=(PUBLISH) name="over" value=(seen) { "Replace it with mine" }
+        button formaction=(PUBLISH) name="over" value=(seen) { "Overwrite" }
     }
 }
 
@@ -100,8 +100,8 @@ fn live(published: &PublishJourneysResponse) -> Markup {
         .any(|document| !document.unchanged);
     html! {
         p data-published { strong.good {
-            @if is_new { "Published: it is live everywhere." }
-            @else { "All of this was live already." }
+            @if is_new { "Published and live on all nodes." }
+            @else { "No changes to publish." }
         } }
         ul { @for document in &published.documents { li {
             (document.kind) " "

@@ -38,7 +38,7 @@ impl Runner {
     ) -> Result<T, String> {
         let seat = timeout(self.patience, Arc::clone(&self.seats).acquire_owned()).await;
         let Ok(Ok(seat)) = seat else {
-            return Err("Somebody else's journeys are being tried out just now. Try again.".into());
+            return Err("The node is busy with other tests or simulations. Try again.".into());
         };
         let waiting = Waiting::default();
         let is_over = waiting.is_over();
@@ -53,16 +53,13 @@ impl Runner {
         drop(waiting);
         match timeout(REHEARSAL_STOP_MAX, work).await {
             Ok(done) => done.map_err(failed),
-            Err(_) => Err(format!(
-                "It took longer than {} s.",
-                self.patience.as_secs()
-            )),
+            Err(_) => Err(format!("Timed out after {} s.", self.patience.as_secs())),
         }
     }
 }
 
 fn failed(error: JoinError) -> String {
-    format!("It failed by a fault of this program: {error}")
+    format!("Internal error: {error}")
 }
 
 /// Somebody waits, until this is dropped.

@@ -15,12 +15,12 @@ pub(super) fn report(simulated: &Simulated) -> Markup {
     let report = &simulated.report;
     html! {
         p role="status" {
-            strong { (simulated.file) } ": " (counted(report.lines.accepted, "event")) " played"
-            @if report.lines.duplicate > 0 { ", " (count(report.lines.duplicate)) " came twice" }
+            strong { (simulated.file) } ": " (counted(report.lines.accepted, "event")) " replayed"
+            @if report.lines.duplicate > 0 { ", " (count(report.lines.duplicate)) " duplicated" }
             @if report.lines.rejected > 0 {
-                ", " strong.bad { (counted(report.lines.rejected, "line")) " not taken" }
+                ", " strong.bad { (counted(report.lines.rejected, "line")) " rejected" }
             }
-            ". Time went on until " time datetime=(report.virtual_end) { (report.virtual_end) } "."
+            ". Simulated until " time datetime=(report.virtual_end) { (report.virtual_end) } "."
         }
         @if !simulated.remarks.is_empty() {
             ul { @for remark in &simulated.remarks { li { (prose(remark)) } } }
@@ -41,9 +41,9 @@ fn one_journey(journey: &str, steps: &[String], report: &JourneyReport) -> Marku
         ("entered", report.entered),
         ("completed", report.completed),
         ("exited", exited),
-        ("still inside", report.active),
+        ("active", report.active),
         ("parked", report.parked),
-        ("held out", report.held_out),
+        ("holdout", report.held_out),
     ];
     html! {
         h3 { (journey) }
@@ -52,7 +52,7 @@ fn one_journey(journey: &str, steps: &[String], report: &JourneyReport) -> Marku
         } }
         @if let Some(why) = &report.why { (in_the_way(why)) }
         div.scroll { table {
-            thead { tr { th { "Step" } th.n { "Came" } th.n { "Went on" } th.n { "Still there" } } }
+            thead { tr { th { "Step" } th.n { "Entered" } th.n { "Left" } th.n { "Active" } } }
             tbody { @for step in steps {
                 @if let Some(counts) = report.steps.get(step) { (one_step(step, *counts)) }
             } }
@@ -61,7 +61,7 @@ fn one_journey(journey: &str, steps: &[String], report: &JourneyReport) -> Marku
         (by_name("Messages not sent", &report.messages_not_sent))
         (by_name("Goals", &report.goals))
         (by_name("Exits", &report.exited))
-        (by_name("Arms of experiments", &report.arms))
+        (by_name("A/B test variants", &report.arms))
     }
 }
 
@@ -85,7 +85,7 @@ fn in_the_way(why: &Findings) -> Markup {
                     strong.warn { (count(met.count)) " ×" } " "
                     (met.place) " " (met.name) ": " (prose(&met.text))
                     @if !met.customer_id.is_empty() {
-                        span.quiet { ", such as " (met.customer_id) }
+                        span.quiet { ", for example " (met.customer_id) }
                     }
                 }
             }
@@ -96,9 +96,9 @@ fn in_the_way(why: &Findings) -> Markup {
 fn came(entry: &Entry) -> String {
     let n = count(entry.came);
     match entry.kind.as_str() {
-        "event" => format!("Events `{}` came: {n}", entry.event),
-        "journey" => format!("Ends of `{}` came: {n}", entry.event),
-        kind => format!("Customers came by {kind}: {n}"),
+        "event" => format!("`{}` events: {n}", entry.event),
+        "journey" => format!("Ended instances of `{}`: {n}", entry.event),
+        kind => format!("Triggered by {kind}: {n}"),
     }
 }
 
@@ -115,7 +115,7 @@ fn by_name(what: &str, counts: &BTreeMap<String, u64>) -> Markup {
 /// A name that is written otherwise than in the journey is seen at once.
 fn event_names(names: &BTreeMap<String, u64>) -> Markup {
     html! {
-        p { "An entry waited for events that did not come. These came:" }
+        p { "A trigger's event never occurred. The file contains these events:" }
         ul { @for (name, n) in names { li { code { (name) } " " (count(*n)) } } }
     }
 }
@@ -123,9 +123,9 @@ fn event_names(names: &BTreeMap<String, u64>) -> Markup {
 fn sent(report: &SimulationReport) -> Markup {
     html! {
         @if !report.sent.is_empty() {
-            h3 { "Messages as they would have read" }
+            h3 { "Simulated messages" }
             div.scroll { table {
-                thead { tr { th { "When" } th { "To" } th { "What" } } }
+                thead { tr { th { "Time" } th { "Customer" } th { "Message" } } }
                 tbody { @for sent in &report.sent { tr {
                     td { time datetime=(sent.message.at) { (sent.message.at) } }
                     td { (sent.customer_id) }
@@ -138,7 +138,7 @@ fn sent(report: &SimulationReport) -> Markup {
             } }
         }
         @if report.sent_not_shown > 0 {
-            p.quiet { (count(report.sent_not_shown)) " more messages are counted, not shown." }
+            p.quiet { (count(report.sent_not_shown)) " more messages are counted but not shown." }
         }
     }
 }

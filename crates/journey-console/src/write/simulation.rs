@@ -43,7 +43,7 @@ pub(super) async fn simulated(
         };
         let checked = client.check_journeys(request).await.map_err(told)?;
         if are_mistakes(&checked.diagnostics) {
-            return Err("First mend the mistakes that are listed.".to_owned());
+            return Err("Fix the listed errors first.".to_owned());
         }
         let around = state
             .library
@@ -72,7 +72,7 @@ pub(super) fn play(
 ) -> Result<Simulated, String> {
     let runnable = Runnable::new(text, around)?;
     if runnable.journeys.is_empty() {
-        return Err("No journey stands in the text: there is nobody to play the events to.".into());
+        return Err("The editor contains no journey. Add one to simulate.".into());
     }
     let mut remarks = Vec::new();
     let files = [InputFile::in_memory(&events.name, events.bytes)];
@@ -91,7 +91,7 @@ pub(super) fn play(
             remarks.push(match notice {
                 Notice::File(remark) => remark.to_string(),
                 Notice::BadLine(line) if line.needs_map => {
-                    format!("{line}; a table is read as a document `map` in the text says")
+                    format!("{line}; to read a table, add a `map` document in the editor")
                 }
                 Notice::BadLine(line) => line.to_string(),
             });
@@ -116,7 +116,7 @@ fn format_of(runnable: &Runnable) -> Result<LineFormat, String> {
                 .map(|(format, _)| format)
                 .map_err(|error| error.to_string())
         }
-        _ => Err("Several documents `map` stand in the text: leave the one for this file.".into()),
+        _ => Err("The editor has several `map` documents. Keep the one for this file.".into()),
     }
 }
 

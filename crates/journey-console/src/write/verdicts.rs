@@ -15,8 +15,8 @@ pub(super) fn list(verdicts: &[Verdict]) -> Markup {
     html! {
         @if verdicts.is_empty() {
             p.quiet {
-                "The text has no tests. Under " code { "tests:" }
-                " a journey says what is to come of what happens, and is held to it here, in virtual "
+                "No tests. Under " code { "tests:" }
+                " in a journey, list events and the expected results. They run here in virtual "
                 "time."
             }
         } @else if n_failed > 0 {
@@ -41,7 +41,7 @@ fn one(verdict: &Verdict) -> Markup {
                 ul { @for difference in &verdict.differences { li { (difference) } } }
             }
             details {
-                summary { "What happened" }
+                summary { "Timeline" }
                 pre {
                     @for line in lines { (line) "\n" }
                     @if n_hidden > 0 { "… " (n_hidden) " more lines" }

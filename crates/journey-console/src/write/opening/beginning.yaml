@@ -1,4 +1,4 @@
-# Greets whoever signs up, and again when nothing was heard for two days.
+# Greets new customers, and again if their profile is incomplete after two days.
 journey: hello
 title: Say hello
 entry: [{ event: signed_up }]
@@ -15,7 +15,7 @@ steps:
     message: { content: hello, channels: [email] }
     next: end
 tests:
-  - name: whoever completes the profile is greeted once
+  - name: a customer who completes the profile is greeted once
     given:
       - { at: 0s, event: signed_up }
       - { at: 1d, event: profile_completed }
@@ -30,4 +30,4 @@ variants:
     subject: Welcome
     body: |
       Good to have you, {{ customer.traits.first_name | default('friend') }}.
-      Complete your profile, and we show you what fits.
+      Complete your profile, and we will send you recommendations.

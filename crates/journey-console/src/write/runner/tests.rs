@@ -49,5 +49,5 @@ async fn a_panic_is_told() {
     let runner = Runner::new(1, Duration::from_secs(60));
     let told = runner.run(|_| panic!("oh")).await;
     let told: Result<(), String> = told;
-    assert!(told.unwrap_err().contains("fault of this program"));
+    assert!(told.unwrap_err().contains("Internal error"));
 }
