@@ -145,13 +145,13 @@ where
 
 /// Where to get a list as a file.
 pub(crate) fn links(address: &str) -> Markup {
-    let most = format!("At most {} rows", count(DOWNLOAD_ROWS_MAX as u64));
+    let most = format!("Up to {} rows", count(DOWNLOAD_ROWS_MAX as u64));
     html! {
         p.quiet {
-            "Take it with you: "
+            "Export: "
             a href=(address) download { "spreadsheet" } ", "
-            a href=(with_query(address, &[("as", "jsonl")])) download { "JSON lines" }
-            ". " (most) "; the name of a file says when there are more."
+            a href=(with_query(address, &[("as", "jsonl")])) download { "JSON Lines" }
+            ". " (most) ". The file name shows whether the export was truncated."
         }
     }
 }

@@ -29,7 +29,7 @@ impl Fault {
     pub(crate) fn unusable(text: impl Into<String>) -> Self {
         Self {
             status: StatusCode::BAD_REQUEST,
-            title: "That cannot be done",
+            title: "Request failed",
             text: text.into(),
         }
     }
@@ -38,9 +38,8 @@ impl Fault {
     pub(crate) fn not_allowed() -> Self {
         Self {
             status: StatusCode::FORBIDDEN,
-            title: "You may look, not change",
-            text: "To change things, run `journeyctl console` and open the address that it prints."
-                .to_owned(),
+            title: "Read-only access",
+            text: "To make changes, run `journeyctl console` and open its sign-in link.".to_owned(),
         }
     }
 
@@ -57,7 +56,7 @@ impl From<ClientError> for Fault {
             true => Self::not_found(text),
             false if error.is_retryable() => Self {
                 status: StatusCode::SERVICE_UNAVAILABLE,
-                title: "Not now",
+                title: "Temporarily unavailable",
                 text,
             },
             false => Self::unusable(text),

@@ -80,7 +80,7 @@ fn refusal_of(method: &Method, headers: &HeaderMap, asks_for_token: bool) -> Opt
         authority.filter(|authority| asks_for_token || is_own_name(authority.host()))
     else {
         return Some(
-            "The console answers to `localhost` and to addresses in numbers, so that no page elsewhere can use it.\n",
+            "Host name rejected to prevent DNS rebinding. Use `localhost` or an IP address.\n",
         );
     };
     if matches!(*method, Method::GET | Method::HEAD) {
@@ -92,7 +92,7 @@ fn refusal_of(method: &Method, headers: &HeaderMap, asks_for_token: bool) -> Opt
         let from = origin.split_once("://").map(|(_, from)| from);
         from == Some(authority.as_str())
     });
-    (!is_own).then_some("This was sent by a page that is not the console's.\n")
+    (!is_own).then_some("Cross-origin request rejected. Use the console's own pages.\n")
 }
 
 fn is_own_name(host: &str) -> bool {

@@ -82,7 +82,7 @@ impl Page {
                     script src=(assets::SCRIPT.address()) type="module" {}
                 }
                 body {
-                    a.skip href="#main" { "Skip to the page" }
+                    a.skip href="#main" { "Skip to content" }
                     (header(self.section, may_change))
                     @if let Some(notice) = notice {
                         p.notice.trouble[notice.is_trouble] role="status" { (notice.text) }
@@ -107,11 +107,11 @@ fn header(current: Section, may_change: bool) -> Markup {
             }
             form.search action="/console/customers" role="search" {
                 input type="search" name="id" placeholder="Customer id" aria-label="Customer id" accesskey="s";
-                button { "Find" }
+                button { "Search" }
             }
             @if !may_change {
-                span.reading title="Run `journeyctl console` for an address that lets you change things" {
-                    "read only"
+                span.reading title="To make changes, run `journeyctl console` and open its sign-in link" {
+                    "read-only"
                 }
             }
         }

@@ -47,13 +47,13 @@ pub(crate) fn is_open_to_all(request: &Request) -> bool {
 /// Asks who is there.
 pub(crate) fn page(status: StatusCode, trouble: Option<&str>) -> Response {
     let main = html! {
-        h1 { "Who are you?" }
+        h1 { "Sign in" }
         @if let Some(trouble) = trouble {
             p.trouble role="alert" { (trouble) }
         }
         p {
-            "This node shows itself to whoever has a token for it. " code { "journeyctl console" }
-            " prints an address that needs none."
+            "This node requires an access token. Enter one, or run " code { "journeyctl console" }
+            " to get a sign-in link."
         }
         form method="post" action=(OPEN) {
             label { "Token " input type="password" name="token" autocomplete="current-password" required autofocus; }
@@ -76,7 +76,8 @@ async fn open(
             return Redirect::to(journeys::HOME).into_response();
         }
         return Fault::unusable(
-            "This address was opened before, or is older than ten minutes. `journeyctl console` prints another one.",
+            "This sign-in link was already used or is more than ten minutes old. Run `journeyctl \
+             console` to get a new one.",
         )
         .into_response();
     };

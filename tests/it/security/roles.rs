@@ -180,7 +180,7 @@ async fn the_console_asks_who_is_there() -> anyhow::Result<()> {
     let http = closed.node.http();
     let shown = http_get(http, "/console/journeys")?;
     assert_eq!(shown.code, 401);
-    assert!(shown.body.contains("Who are you?"), "{}", shown.body);
+    assert!(shown.body.contains("<h1>Sign in</h1>"), "{}", shown.body);
     let link = closed
         .admin
         .open_console(wire::OpenConsoleRequest {})

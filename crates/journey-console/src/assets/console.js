@@ -74,7 +74,7 @@ function follow() {
     const stop = () => { stream.close(); end(); };
     stream.addEventListener("page", (event) => { told(""); show(main, event.data); });
     stream.addEventListener("trouble", (event) => told(event.data));
-    stream.onerror = () => { told("No answer from the node. Trying again."); stop(); };
+    stream.onerror = () => { told("The node is not responding. Reconnecting…"); stop(); };
     document.addEventListener("visibilitychange", stop, { once: true });
   });
 }
@@ -88,7 +88,7 @@ async function look(id = "main") {
     told("");
     show(document.getElementById(id), (page.getElementById(id) ?? page.querySelector("main .trouble"))?.innerHTML ?? "");
   } catch {
-    told("No answer from the node. Trying again.");
+    told("The node is not responding. Reconnecting…");
   }
 }
 
