@@ -35,12 +35,12 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     );
     let main = html! {
         h1 { "Policies" }
-        h2 { "Held back" }
+        h2 { "Held messages" }
         @match &held_back {
             Ok(obstacles) => (held_back::section(obstacles)),
             Err(error) => p.trouble { (error) }
         }
-        h2 { "Facts of the world" }
+        h2 { "Global variables" }
         @match &facts {
             Ok(facts) => (world::section(facts, visit.may_change())),
             Err(error) => p.trouble { (error) }

@@ -41,20 +41,20 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         .await?;
     let main = html! {
         h1 { "Queues" }
-        form.inline action=(QUEUES) { input name="workspace" value=(workspace) aria-label="Workspace"; button { "Show workspace" } }
-        @if listed.queues.is_empty() { p { "No published journey has a " code { "task" } "." } } @else {
+        form.inline action=(QUEUES) { input name="workspace" value=(workspace) aria-label="Workspace"; button { "Show" } }
+        @if listed.queues.is_empty() { p { "No published journey has a " code { "task" } " step." } } @else {
             div.scroll { table {
-                thead { tr { th { "Queue" } @for name in ["Open", "Overdue", "Escalated", "With a worker"] { th.n { (name) } } } }
+                thead { tr { th { "Queue" } @for name in ["Open", "Overdue", "Escalated", "Claimed"] { th.n { (name) } } } }
                 tbody { @for (name, it) in &listed.queues { tr {
                     th scope="row" { a href=(address(workspace, name)) { (name) } }
                     @for n in [it.open, it.overdue, it.escalated, it.taken] { td.n { (count(n)) } }
                 } } }
             } }
         }
-        @if listed.is_partial { p { "There may be more: too many effects wait for workers to look through them all." } }
+        @if listed.is_partial { p { "The list may be incomplete: too many effects are pending to scan them all." } }
         @if !queue.is_empty() {
-            h2 { "Tasks of " (queue) }
-            @if listed.tasks.is_empty() { p.quiet { "Nothing to do." } }
+            h2 { "Tasks in " (queue) }
+            @if listed.tasks.is_empty() { p.quiet { "No open tasks." } }
             @for it in &listed.tasks { (task(it, (workspace, queue), visit.may_change())) }
         }
     };
@@ -67,7 +67,7 @@ fn task(task: &Task, (workspace, queue): (&str, &str), may_change: bool) -> Mark
         p.quiet {
             (links::journey(&task.journey)) " · since " (instant(task.created_at.as_ref()))
             @if task.due_at.is_some() { " · due " (instant(task.due_at.as_ref())) }
-            @for (is_so, mark) in [(task.overdue, "overdue"), (task.escalated, "escalated"), (task.taken, "with a worker")] {
+            @for (is_so, mark) in [(task.overdue, "overdue"), (task.escalated, "escalated"), (task.taken, "claimed")] {
                 @if is_so { " " span.tag.warn { (mark) } }
             }
         }
@@ -77,8 +77,8 @@ fn task(task: &Task, (workspace, queue): (&str, &str), may_change: bool) -> Mark
                 @for (name, value) in [("id", task.id.as_str()), ("workspace", workspace), ("queue", queue)] {
                     input type="hidden" name=(name) value=(value);
                 }
-                input name="note" placeholder="what came of it" aria-label={ "What came of it for " (task.customer_id) };
-                button { "Done" }
+                input name="note" placeholder="outcome note" aria-label={ "Outcome note for " (task.customer_id) };
+                button { "Complete" }
             }
         }
     }
@@ -94,6 +94,6 @@ async fn complete(app: App, sent: Sent) -> Result<Done, Fault> {
         .await?;
     Ok(Done::well(
         address(sent.field("workspace"), sent.field("queue")),
-        "The task is done, and its journey goes on.",
+        "Task completed. Its journey continues.",
     ))
 }

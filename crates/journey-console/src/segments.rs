@@ -35,7 +35,7 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let main = html! {
         h1 { "Segments" }
         (table(&answer.segments))
-        @if !answer.next_page_token.is_empty() { p { a href=(next) { "More" } } }
+        @if !answer.next_page_token.is_empty() { p { a href=(next) { "Next page" } } }
     };
     Ok(Page::new(Section::Segments, "Segments", main).live())
 }
@@ -43,11 +43,11 @@ async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
 fn table(segments: &[Segment]) -> Markup {
     html! {
         p.quiet {
-            "A segment is a condition with a name. Journeys read it, and who comes to meet it or "
-            "meets it no longer raises an event."
+            "A segment is a named audience, defined by a condition. Journeys can check membership, "
+            "and entering or leaving a segment raises an event."
         }
         @if segments.is_empty() {
-            p { "None is published yet. " a href="/console/write" { "Write one" } ", such as:" }
+            p { "No segments yet. " a href="/console/write" { "Create a segment" } ", such as:" }
             pre { "segment: vip\nwhen: history.sum(\"purchase\", \"value\", \"365d\") > 1000" }
         } @else {
             div.scroll { table.stacked {
@@ -65,7 +65,7 @@ fn table(segments: &[Segment]) -> Markup {
 
 fn still_counting(segment: &Segment) -> Markup {
     html! {
-        @if segment.partitions_behind > 0 { br; span.warn { "still counting" } }
+        @if segment.partitions_behind > 0 { br; span.warn { "backfilling" } }
     }
 }
 
@@ -79,7 +79,7 @@ async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
     let (segment, members) = try_join!(find(&app.client, id), members)?;
     let segment = segment.ok_or_else(|| {
         Fault::not_found(format!(
-            "There is no segment `{id}`. The list of segments names all."
+            "Segment `{id}` was not found. The Segments page lists all segments."
         ))
     })?;
     let address = path(&["console", "segments", id]);
@@ -87,9 +87,9 @@ async fn one(app: App, visit: Visit) -> Result<Page, Fault> {
     let main = html! {
         h1 { (id) }
         (facts(&segment))
-        h2 { "Who is in it" }
+        h2 { "Members" }
         form.inline {
-            label { "In workspace " input name="workspace" value=(choice.workspace_name()); }
+            label { "Workspace " input name="workspace" value=(choice.workspace_name()); }
             button { "Show" }
         }
         (customers::table(&members, &address))
@@ -119,16 +119,16 @@ fn facts(segment: &Segment) -> Markup {
         dl.facts {
             dt { "Customers" }
             dd {
-                b { (count(segment.members)) } " over all workspaces"
+                b { (count(segment.members)) } " across all workspaces"
                 @if segment.partitions_behind > 0 {
-                    span.warn { ", still counting: there may be more" }
+                    span.warn { ", backfilling: the count may be incomplete" }
                 }
             }
             dt { "Condition" } dd { code { (segment.when) } }
             dt { "Published" }
             dd {
                 "version " (segment.version) ", " (instant(segment.published_at.as_ref())) " "
-                a href=(write::address_of("segment", &segment.id)) { "Change it" }
+                a href=(write::address_of("segment", &segment.id)) { "Edit" }
             }
         }
     }

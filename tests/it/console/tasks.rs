@@ -252,10 +252,10 @@ async fn say_that_the_call_centre_is_busy() -> anyhow::Result<()> {
     let declared = "context: { call_centre_wait: { type: text, default: short } }\n";
     let world = World::with_journeys(declared).await?;
     let tab = open(&browser, &world).await?;
-    follow(&tab, "Policies", "Facts of the world").await?;
+    follow(&tab, "Policies", "Global variables").await?;
     tab.focus_on("call_centre_wait: value")?;
     tab.type_text("long")?;
-    follow(&tab, "Say so", "call_centre_wait is \"long\" now").await?;
+    follow(&tab, "Set", "call_centre_wait is now \"long\"").await?;
     let request = wire::ListContextRequest::default();
     let facts = world.client.list_context(request).await?.facts;
     assert_eq!(facts[0].value_json, "\"long\"");
@@ -303,7 +303,7 @@ async fn work_off_a_queue_and_see_how_she_feels() -> anyhow::Result<()> {
     let tab = open(&browser, &world).await?;
     follow(&tab, "Queues", "managers").await?;
     follow(&tab, "care", "the same thing failed again").await?;
-    follow(&tab, "Done", "Nothing to do").await?;
+    follow(&tab, "Complete", "No open tasks").await?;
     find(&tab, "ann").await?;
     tab.wait_for_text("having a hard time").await
 }

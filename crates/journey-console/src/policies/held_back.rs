@@ -35,15 +35,16 @@ pub(super) fn section(obstacles: &[JourneyObstacle]) -> Markup {
     };
     html! {
         div.cards {
-            div.card { b { (sum(DEFERRED)) } "messages had to wait today" }
-            div.card { b { (sum(REFUSED)) } "were not sent today" }
+            div.card { b { (sum(DEFERRED)) } "deferred today" }
+            div.card { b { (sum(REFUSED)) } "skipped today" }
         }
         @if today.is_empty() {
-            p { "No policy has held a message back today (UTC)." }
+            p { "No messages were deferred or skipped today (UTC)." }
         } @else {
             (table(&today))
             p.quiet {
-                "A step leads to those who wait at it; a customer's page says until when. "
+                "Select a step to list its customers, and a customer to see until when a message \
+                 waits. "
                 "Days are counted in UTC."
             }
         }
@@ -62,8 +63,8 @@ fn table(obstacles: &[&JourneyObstacle]) -> Markup {
     html! {
         div.scroll { table.stacked {
             thead { tr {
-                th { "Journey" } th { "Step" } th { "Why" } th.n { "Today" } th.n { "In all" }
-                th { "Last of them" }
+                th { "Journey" } th { "Step" } th { "Reason" } th.n { "Today" } th.n { "Total" }
+                th { "Latest" }
             } }
             tbody { @for obstacle in obstacles { (row(&obstacle.journey, &of(obstacle))) } }
         } }
@@ -76,8 +77,8 @@ fn row(journey: &str, obstacle: &ObstacleCount) -> Markup {
         td data-label="Step" { (links::step(journey, &obstacle.name)) }
         td { (prose(&obstacle.text)) }
         td.n data-label="Today" { (count(obstacle.today)) }
-        td.n data-label="In all" { (count(obstacle.count)) }
-        td data-label="Last of them" {
+        td.n data-label="Total" { (count(obstacle.count)) }
+        td data-label="Latest" {
             @if !obstacle.customer_id.is_empty() {
                 (links::customer(&obstacle.workspace, &obstacle.customer_id)) br;
             }

@@ -74,9 +74,9 @@ pub(super) fn section(published: &Published) -> Markup {
     html! {
         @if published.documents.is_empty() {
             p {
-                "No policy is published: messages for " code { "service" } " go out at any time, "
-                "all others only to customers who agree. "
-                a href="/console/write" { "Write a policy" }
+                "No policy is published. Messages with the purpose " code { "service" } " are sent at any time. "
+                "All others require an opt-in. "
+                a href="/console/write" { "Create policy" }
             }
         }
         @match &published.catalog {
@@ -91,11 +91,11 @@ pub(super) fn section(published: &Published) -> Markup {
 fn written(document: &Document) -> Markup {
     html! {
         details {
-            summary { "Policy " (document.id) " as written" }
+            summary { "Policy " (document.id) " (YAML)" }
             p.quiet { "Version " (document.version) ", " (instant(document.published_at.as_ref())) }
             pre { (document.source) }
         }
-        p { a href=(write::address_of("policy", &document.id)) { "Change policy " (document.id) } }
+        p { a href=(write::address_of("policy", &document.id)) { "Edit policy " (document.id) } }
     }
 }
 
@@ -106,15 +106,15 @@ fn rules(policies: &Policies) -> Markup {
         }
         div.columns {
             @if !policies.caps.is_empty() { div {
-                h3 { "How much a customer gets" }
+                h3 { "Frequency caps" }
                 ul { @for (name, cap) in &policies.caps { li { b { (name) } ": " (cap_in_words(cap)) } } }
             } }
             @if !policies.quiet_hours.is_empty() { div {
-                h3 { "When customers are left alone" }
+                h3 { "Quiet hours" }
                 ul { @for hours in &policies.quiet_hours { li { (hours_in_words(hours)) } } }
             } }
             @if !policies.purposes.is_empty() { div {
-                h3 { "What messages are for" }
+                h3 { "Purposes" }
                 ul { @for (name, rule) in &policies.purposes { li { b { (name) } ": " (purpose_in_words(rule)) } } }
             } }
             @if !policies.channels.is_empty() { div {
@@ -122,7 +122,7 @@ fn rules(policies: &Policies) -> Markup {
                 ul { @for (name, rule) in &policies.channels { li { b { (name) } ": " (channel_in_words(rule)) } } }
             } }
             @if !policies.exclusive.is_empty() { div {
-                h3 { "Only one speaks at a time" }
+                h3 { "Exclusive groups" }
                 ul { @for (name, group) in &policies.exclusive { li { b { (name) } ": " (group_in_words(group)) } } }
             } }
         }
@@ -139,40 +139,40 @@ fn cap_in_words(cap: &Cap) -> String {
     let mut text = format!("at most {} {window}", counted(cap.max, "message"));
     let each = match cap.scope {
         CapScope::Customer => "",
-        CapScope::Purpose => ", for each purpose",
-        CapScope::Journey => ", from each journey",
-        CapScope::Channel => ", on each channel",
+        CapScope::Purpose => ", per purpose",
+        CapScope::Journey => ", per journey",
+        CapScope::Channel => ", per channel",
     };
     text.push_str(each);
     for (word, names) in [
         ("for", cap.coverage.purposes.as_deref().map(list)),
         ("by", cap.coverage.channels.as_deref().map(list)),
-        ("of", cap.coverage.journeys.as_deref().map(list)),
+        ("from", cap.coverage.journeys.as_deref().map(list)),
     ] {
         if let Some(names) = names {
-            text.push_str(&format!(", counting those {word} {names}"));
+            text.push_str(&format!(", counting messages {word} {names}"));
         }
     }
     if let Some(least) = cap.shrinks_to {
-        text.push_str(&format!(", down to {least} for who is unhappy"));
+        text.push_str(&format!(", down to {least} for unhappy customers"));
     }
     if cap.opt_in {
-        text.push_str(", where a journey names it");
+        text.push_str(", only in journeys that list this cap");
     }
-    text + ". One more " + &action_in_words(cap.action)
+    text + ". A message over the cap " + &action_in_words(cap.action)
 }
 
 fn action_in_words(action: HoldAction) -> String {
     match action {
-        HoldAction::Defer(at_most) => format!("waits until it may go out, at most {at_most}."),
-        HoldAction::Skip => "is not sent.".to_owned(),
-        HoldAction::Digest => "waits for others, and one message says them all.".to_owned(),
+        HoldAction::Defer(at_most) => format!("is deferred for up to {at_most}."),
+        HoldAction::Skip => "is skipped.".to_owned(),
+        HoldAction::Digest => "is combined with others into a digest.".to_owned(),
     }
 }
 
 fn hours_in_words(hours: &QuietHours) -> String {
     let zone = match &hours.zone {
-        ZoneChoice::Customer => "on the customer's clock",
+        ZoneChoice::Customer => "in the customer's time zone",
         ZoneChoice::Named(zone) => zone,
     };
     let except = match hours.except.as_slice() {
@@ -188,29 +188,29 @@ fn hours_in_words(hours: &QuietHours) -> String {
 
 fn purpose_in_words(rule: &PurposeRule) -> String {
     let mut text = match rule.is_granted {
-        true => "sent unless the customer refuses",
-        false => "sent only if the customer agrees",
+        true => "sent unless the customer opts out",
+        false => "sent only if the customer opts in",
     }
     .to_owned();
     if !rule.channels.is_empty() {
-        text.push_str(&format!("; chosen one by one for {}", list(&rule.channels)));
+        text.push_str(&format!("; separate consent for {}", list(&rule.channels)));
     }
     text
 }
 
 fn channel_in_words(rule: &ChannelRule) -> Markup {
     let causes = rule.suppress_on.iter().map(|cause| match cause {
-        SuppressionCause::Bounced => "it takes nothing",
-        SuppressionCause::Complained => "its owner complains",
+        SuppressionCause::Bounced => "a hard bounce",
+        SuppressionCause::Complained => "a spam complaint",
     });
     let causes: Vec<&str> = causes.collect();
     html! {
         @match &rule.address {
             Some(address) => { "to " code { (address.source()) } }
-            None => "to an address that whoever delivers knows"
+            None => "the worker or connector resolves the address"
         }
         @if let Some(rate) = rule.rate { ", at most " (rate) }
-        @if !causes.is_empty() { "; an address is not used any more when " (causes.join(" or ")) }
+        @if !causes.is_empty() { "; an address is suppressed after " (causes.join(" or ")) }
     }
 }
 
@@ -218,7 +218,8 @@ fn group_in_words(group: &ExclusiveGroup) -> String {
     let journeys = list(&group.journeys);
     let action = action_in_words(group.action);
     format!(
-        "of {journeys} the one with the highest priority speaks while it runs. A message of another {action}"
+        "among {journeys}, only the running journey with the highest priority sends. A message \
+         from another journey {action}"
     )
 }
 

@@ -32,12 +32,14 @@ fn document(source: &str) -> Document {
 fn rules_read_as_sentences() {
     let html = rules::section(&rules::read(vec![document(HOUSE)])).into_string();
     for sentence in [
-        "<b>news</b>: at most 2 messages in 1w, counting those for marketing. One more waits until",
-        "<b>all</b>: at most 9 messages in 1d, on each channel. One more is not sent.",
-        "from 21:00 to 08:00 on the customer's clock, except for service. A message waits until",
-        "<b>marketing</b>: sent only if the customer agrees; chosen one by one for email",
-        "<code>customer.traits.email</code>, at most 500/s; an address is not used any more",
-        "of promo/* the one with the highest priority speaks",
+        "<b>news</b>: at most 2 messages in 1w, counting messages for marketing. A message over \
+         the cap is deferred",
+        "<b>all</b>: at most 9 messages in 1d, per channel. A message over the cap is skipped.",
+        "from 21:00 to 08:00 in the customer's time zone, except for service. A message is \
+         deferred",
+        "<b>marketing</b>: sent only if the customer opts in; separate consent for email",
+        "<code>customer.traits.email</code>, at most 500/s; an address is suppressed after",
+        "among promo/*, only the running journey with the highest priority sends",
         "/console/write?document=policy%3Ahouse",
     ] {
         assert!(html.contains(sentence), "{sentence} in {html}");
@@ -76,10 +78,7 @@ fn what_was_held_back_leads_to_those_who_wait() {
         obstacle("message_refused", 0),
     ];
     let html = held_back::section(&obstacles).into_string();
-    assert!(
-        html.contains("<b>20</b>messages had to wait today"),
-        "{html}"
-    );
+    assert!(html.contains("<b>20</b>deferred today"), "{html}");
     assert!(
         html.contains("/console/journeys/promo%2Fspring/steps/offer"),
         "{html}"

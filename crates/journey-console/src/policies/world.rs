@@ -23,21 +23,21 @@ pub(super) async fn facts(client: &Client) -> Result<Vec<ContextFact>, ClientErr
 pub(super) fn section(facts: &[ContextFact], may_change: bool) -> Markup {
     html! {
         p.quiet {
-            "What journeys ask of the world, such as " code { "context.call_centre_wait" }
-            ". It is in force everywhere as soon as it is said."
+            "Values that all journeys can read, such as " code { "context.call_centre_wait" }
+            ". Changes take effect immediately on all nodes."
         }
         @if facts.is_empty() {
-            p { "None is declared. " a href="/console/write" { "Write a document" } " such as:" }
+            p { "No global variables yet. " a href="/console/write" { "Create a document" } " such as:" }
             pre { "context: { call_centre_wait: { type: text, default: short } }" }
         } @else {
             div.scroll { table.stacked {
                 thead { tr {
-                    th { "Fact" } th { "Holds now" } th { "Until" } th { "Who said so" }
-                    @if may_change { th { "Say something else" } }
+                    th { "Variable" } th { "Value" } th { "Until" } th { "Set by" }
+                    @if may_change { th { "New value" } }
                 } }
                 tbody { @for fact in facts { (row(fact, may_change)) } }
             } }
-            p { a href=(write::address_of("context", "context")) { "Declare others" } }
+            p { a href=(write::address_of("context", "context")) { "Edit variables" } }
         }
     }
 }
@@ -46,19 +46,19 @@ fn row(fact: &ContextFact, may_change: bool) -> Markup {
     let until = fact.until.as_ref();
     html! { tr {
         th scope="row" { (fact.name) }
-        td data-label="Now" {
+        td data-label="Value" {
             b { (fact.value_json) }
-            @if fact.said.is_some() { br; span.quiet { "else " (fact.default_json) } }
+            @if fact.said.is_some() { br; span.quiet { "default " (fact.default_json) } }
         }
         @if let Some(said) = &fact.said {
-            td data-label="Until" { @if until.is_some() { (instant(until)) } @else { "somebody says otherwise" } }
-            td data-label="Said by" {
+            td data-label="Until" { @if until.is_some() { (instant(until)) } @else { "changed" } }
+            td data-label="Set by" {
                 @if !said.by.is_empty() { (said.by) ", " }
                 (instant(said.at.as_ref()))
             }
         } @else {
-            td.quiet data-label="Until" { "somebody says otherwise" }
-            td.quiet data-label="Said by" { "its document" }
+            td.quiet data-label="Until" { "changed" }
+            td.quiet data-label="Set by" { "default" }
         }
         @if may_change { td { (form(fact)) } }
     } }
@@ -77,10 +77,10 @@ fn form(fact: &ContextFact) -> Markup {
             } @else {
                 input name="value" size="8" placeholder=(fact.r#type) aria-label=(label("value"));
             }
-            input name="for" size="6" placeholder="for 4h" aria-label=(label("for how long, such as 4h"));
-            input name="by" size="8" placeholder="your name" aria-label=(label("who says so"));
-            button { "Say so" }
-            @if fact.said.is_some() { button name="default" value="yes" { "Back to " (fact.default_json) } }
+            input name="for" size="6" placeholder="for 4h" aria-label=(label("duration, such as 4h"));
+            input name="by" size="8" placeholder="your name" aria-label=(label("your name"));
+            button { "Set" }
+            @if fact.said.is_some() { button name="default" value="yes" { "Reset to " (fact.default_json) } }
         }
     }
 }
@@ -92,7 +92,7 @@ pub(super) async fn set(app: App, sent: Sent) -> Result<Done, Fault> {
         text => {
             let text = text.strip_prefix("for ").unwrap_or(text);
             TimeSpan::parse(text)
-                .map_err(|problem| Fault::unusable(format!("For how long: {problem}")))?
+                .map_err(|problem| Fault::unusable(format!("Invalid duration: {problem}")))?
         }
     };
     let is_default = sent.field("default") == "yes";
@@ -109,7 +109,7 @@ pub(super) async fn set(app: App, sent: Sent) -> Result<Done, Fault> {
     let fact = app.client.set_context(request).await?;
     Ok(Done::well(
         POLICIES,
-        format!("{} is {} now.", fact.name, fact.value_json),
+        format!("{} is now {}.", fact.name, fact.value_json),
     ))
 }
 

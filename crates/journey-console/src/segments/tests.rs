@@ -19,11 +19,11 @@ fn a_segment_says_whether_it_is_still_counting() {
         "{html}"
     );
     assert!(
-        html.contains("1,400") && html.contains("still counting"),
+        html.contains("1,400") && html.contains("backfilling"),
         "{html}"
     );
     assert!(html.contains("plan == &quot;&lt;gold&gt;&quot;"), "{html}");
-    assert!(facts(&segment).into_string().contains("there may be more"));
+    assert!(facts(&segment).into_string().contains("may be incomplete"));
     segment.partitions_behind = 0;
-    assert!(!table(&[segment]).into_string().contains("still counting"));
+    assert!(!table(&[segment]).into_string().contains("backfilling"));
 }
