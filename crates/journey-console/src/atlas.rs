@@ -36,27 +36,27 @@ fn whole(atlas: &Atlas, is_first_page: bool) -> Markup {
     html! {
         h1 { "Atlas" }
         @if is_first_page {
-            p.quiet { "What concerns most people comes first. As they stand here, the commands change nothing." }
+            p.quiet { "Recommendations, by number of customers affected. The commands shown change nothing." }
             div.rankings {
-                (ranking("What to pause or restart", &atlas.pause_or_restart))
-                (ranking("What to accelerate", &atlas.accelerate))
-                (ranking("What to launch", &atlas.launch))
+                (ranking("Pause or restart", &atlas.pause_or_restart))
+                (ranking("Accelerate", &atlas.accelerate))
+                (ranking("Launch", &atlas.launch))
             }
         }
         h2 { "All journeys" }
         @if atlas.journeys.is_empty() {
-            p { "None is published yet. " a href="/console/write" { "Write one" } "." }
+            p { "No journeys yet. " a href="/console/write" { "Create a journey" } "." }
         } @else {
             div.scroll { table.stacked.atlas {
                 thead { tr {
-                    th { "Journey" } th { "Owner" } th.n { "Entered" } th.n { "Inside" } th { "Goal" }
-                    th { "Where people are" } th { "Overlaps and dependencies" }
+                    th { "Journey" } th { "Owner" } th.n { "Entered" } th.n { "Active" } th { "Goal" }
+                    th { "Busiest step" } th { "Overlaps and dependencies" }
                 } }
                 tbody { @for journey in &atlas.journeys { (row(journey)) } }
             } }
         }
         @if !atlas.next_page_token.is_empty() {
-            p { a href=(with_query(ADDRESS, &[("from", &atlas.next_page_token)])) { "More" } }
+            p { a href=(with_query(ADDRESS, &[("from", &atlas.next_page_token)])) { "Next page" } }
         }
     }
 }
@@ -64,7 +64,7 @@ fn whole(atlas: &Atlas, is_first_page: bool) -> Markup {
 fn ranking(question: &str, lines: &[AtlasAdvice]) -> Markup {
     html! { section {
         h2 { (question) }
-        @if lines.is_empty() { p.quiet { "Nothing." } } @else {
+        @if lines.is_empty() { p.quiet { "No recommendations." } } @else {
             ol { @for line in lines { li {
                 div.sentence { b {
                     (line.action) " "
@@ -91,7 +91,7 @@ fn row(journey: &AtlasJourney) -> Markup {
         }
         td data-label=[label("Owner", &journey.owner)] { (journey.owner) }
         td.n data-label="Entered" { (count(journey.entered)) }
-        td.n data-label="Inside" { (count(journey.people)) }
+        td.n data-label="Active" { (count(journey.people)) }
         td data-label=[label("Goal", &journey.goal)] {
             @if !journey.goal.is_empty() {
                 (journey.goal) " " span.share.quiet { (share(journey.goal_reached, journey.entered)) }

@@ -58,7 +58,7 @@ fn heading(current: &str, workspace: &str) -> Markup {
     html! {
         h1 { "Discovery" }
         nav.tools aria-label="Discovery" {
-            @for (address, name) in [(MAP, "Map"), (ZONES, "Heat maps"), (CHANGES, "Changes")] {
+            @for (address, name) in [(MAP, "Process map"), (ZONES, "Heat maps"), (CHANGES, "Anomalies")] {
                 a href=(with_query(address, &[("workspace", workspace)]))
                     aria-current=[(address == current).then_some("page")] { (name) }
             }

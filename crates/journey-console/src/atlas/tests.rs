@@ -20,5 +20,6 @@ fn rankings_lead_to_what_they_name_and_stand_on_the_first_page() {
     let first = whole(&atlas, true).into_string();
     assert!(first.contains("/console/segments/shop%2Fvip"), "{first}");
     assert!(first.contains("&lt;care&gt;"), "{first}");
-    assert!(!whole(&atlas, false).into_string().contains("What to"));
+    assert!(first.contains("<h2>Launch"), "{first}");
+    assert!(!whole(&atlas, false).into_string().contains("<h2>Launch"));
 }

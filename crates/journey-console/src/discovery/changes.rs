@@ -25,31 +25,31 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         }
         p.quiet {
             @if listed.looked_at.is_none() {
-                "The node has not looked yet."
+                "Anomaly detection has not run yet."
             } @else if listed.is_learning {
-                "It is still learning what is usual, which takes a day of events."
+                "The baseline is still being learned. This takes one day of events."
             } @else {
-                "The last hour beside the events since " (instant(listed.usual_since.as_ref())) "."
+                "Compares the last hour with the events since " (instant(listed.usual_since.as_ref())) "."
             }
             @if listed.looked_at.is_some() && listed.partitions_missing > 0 {
-                " Without " (counted(listed.partitions_missing, "partition")) " that could not tell yet."
+                " Excludes " (counted(listed.partitions_missing, "partition")) " with no results yet."
             }
         }
-        @if listed.changes.is_empty() { p { "No changes." } } @else {
+        @if listed.changes.is_empty() { p { "No anomalies." } } @else {
             div.scroll { table.stacked {
-                thead { tr { th { "What" } th.n { "People" } th { "Since" } th { "Until" } } }
+                thead { tr { th { "Anomaly" } th.n { "Customers" } th { "Since" } th { "Until" } } }
                 tbody { @for change in &listed.changes { (row(change)) } }
             } }
         }
     };
-    Ok(Page::new(Section::Discovery, "Changes", main).live())
+    Ok(Page::new(Section::Discovery, "Anomalies", main).live())
 }
 
 fn row(change: &Change) -> Markup {
     html! { tr {
         th scope="row" { span.tag.bad[!change.is_over] { (change.kind) } " " (prose(&change.text)) }
-        td.n data-label="People" { (count(change.people)) }
+        td.n data-label="Customers" { (count(change.people)) }
         td data-label="Since" { (instant(change.since.as_ref())) }
-        td data-label="Until" { @if change.is_over { (instant(change.last_seen.as_ref())) } @else { "now" } }
+        td data-label="Until" { @if change.is_over { (instant(change.last_seen.as_ref())) } @else { "ongoing" } }
     } }
 }

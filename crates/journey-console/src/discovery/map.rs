@@ -26,9 +26,9 @@ use crate::write::library::Library;
 
 const FIELDS: [Field; 4] = [
     ("goal", "Goal", "purchase"),
-    ("case", "A case for each", "session_id"),
-    ("gap", "New case after", "30m"),
-    ("detail", "Tell apart by", "page"),
+    ("case", "Case property", "session_id"),
+    ("gap", "Inactivity gap", "30m"),
+    ("detail", "Split events by", "page"),
 ];
 /// Paths and loops.
 const WALKS_SHOWN: usize = 10;
@@ -92,13 +92,13 @@ async fn page(state: &State, app: &App, visit: &Visit, question: &Question) -> R
         (heading(MAP, workspace))
         (question.form())
         (answer.caveat())
-        @if map.cases == 0 { p { "The archive has no such events." } } @else {
+        @if map.cases == 0 { p { "No archived events match." } } @else {
             (summary(map))
             form.sliders {
                 (question.hidden())
                 (slider("events", "Rare events", (1, detail.n_events, n_events_max)))
                 (slider("paths", "Rare paths", (0, detail.n_further, MAP_DRAWN_MAX.1)))
-                button { "Draw" }
+                button { "Update" }
             }
             div #picture { (picture) }
             (steps(map, &heard, workspace))
@@ -126,10 +126,10 @@ fn summary(map: &Map) -> Markup {
             @if let Some(goal) = &map.goal {
                 div.card { b { (share(map.reached, map.cases)) } "reached " (goal) }
             }
-            div.card { b { (count(map.open)) } "may still go on" }
+            div.card { b { (count(map.open)) } "still open" }
         }
         @if map.events_without_case > 0 {
-            p.warn { (count(map.events_without_case)) " events lack the property of a case: those of a customer are one." }
+            p.warn { (count(map.events_without_case)) " events lack the case property. They form one case per customer." }
         }
         @if let Some(moment) = &map.moment_of_truth {
             p { b { "Moment of truth" } " at " (prose(&moment.to_string())) "." }
@@ -149,13 +149,13 @@ fn cases(tally: &Tally, label: &str, workspace: &str) -> Markup {
 
 fn caption(n_rows: usize) -> Markup {
     html! { @if n_rows > DISCOVERED_ROWS_MAX {
-        caption { "The " (DISCOVERED_ROWS_MAX) " most frequent of " (n_rows) }
+        caption { "Top " (DISCOVERED_ROWS_MAX) " of " (n_rows) }
     } }
 }
 
 fn steps(map: &Map, heard: &Touchpoints, workspace: &str) -> Markup {
     let ended = if map.goal.is_some() {
-        "Gave up"
+        "Drop-offs"
     } else {
         "Ended"
     };
@@ -165,19 +165,19 @@ fn steps(map: &Map, heard: &Touchpoints, workspace: &str) -> Markup {
             (caption(map.steps.len()))
             thead { tr {
                 th { "Event" } th.n { "Cases" } th.n { "Events" }
-                @if map.goal.is_some() { th.n { "Reached the goal" } }
-                th.n { (ended) } th.n { "Failure next" } th.n { "Stay" } th { "Heard by" }
+                @if map.goal.is_some() { th.n { "Conversion rate" } }
+                th.n { (ended) } th.n { "Failed next" } th.n { "Median time" } th { "Used by" }
             } }
             tbody { @for step in map.steps.iter().take(DISCOVERED_ROWS_MAX) { tr {
                 th scope="row" { (step.name) }
                 (cases(&step.tally, "Cases", workspace))
                 td.n data-label="Events" { (count(step.events)) }
                 @if map.goal.is_some() {
-                    td.n data-label="Reached the goal" { (share(step.reached, step.tally.cases)) }
+                    td.n data-label="Conversion rate" { (share(step.reached, step.tally.cases)) }
                 }
                 (cases(&step.gave_up, ended, workspace))
-                (cases(&step.failed, "Failure next", workspace))
-                td.n data-label="Stay" { (span(step.stay.median_ms)) }
+                (cases(&step.failed, "Failed next", workspace))
+                td.n data-label="Median time" { (span(step.stay.median_ms)) }
                 td { @for it in heard.get(&step.name).into_iter().flatten().take(CASES_NAMED_MAX) { div {
                     (links::journey(&it.journey))
                     @if let Some(step) = &it.step { " at " (links::step(&it.journey, step)) }
@@ -189,18 +189,18 @@ fn steps(map: &Map, heard: &Touchpoints, workspace: &str) -> Markup {
 
 fn transitions(map: &Map, workspace: &str) -> Markup {
     html! {
-        h2 { "What follows what" }
+        h2 { "Transitions" }
         div.scroll { table.stacked {
             (caption(map.transitions.len()))
             thead { tr {
-                th { "Transition" } th.n { "Count" } th.n { "Cases" } th.n { "Median" } th.n { "Nine of ten" }
+                th { "Transition" } th.n { "Count" } th.n { "Cases" } th.n { "Median" } th.n { "90th percentile" }
             } }
             tbody { @for it in map.transitions.iter().take(DISCOVERED_ROWS_MAX) { tr {
                 th scope="row" { (it.from) " → " (it.to) }
                 td.n data-label="Count" { (count(it.count)) }
                 (cases(&it.tally, "Cases", workspace))
                 td.n data-label="Median" { (span(it.wait.median_ms)) }
-                td.n data-label="Nine of ten" { (span(it.wait.p90_ms)) }
+                td.n data-label="90th percentile" { (span(it.wait.p90_ms)) }
             } } }
         } }
     }
@@ -211,22 +211,21 @@ fn walks(map: &Map, workspace: &str) -> Markup {
         html! { tr {
             th scope="row" { (steps) }
             (cases(&it.tally, "Cases", workspace))
-            td.n data-label="Mean" { (span(it.mean_ms)) }
+            td.n data-label="Mean duration" { (span(it.mean_ms)) }
         } }
     };
     let lists = [
-        ("Paths without their loops, and variants", &map.paths),
-        ("Paths to the goal", &map.paths_to_goal),
+        ("Paths and variants", &map.paths),
+        ("Converting paths", &map.paths_to_goal),
     ];
-    let head =
-        |what: &str| html! { thead { tr { th { (what) } th.n { "Cases" } th.n { "Mean" } } } };
+    let head = |what: &str| html! { thead { tr { th { (what) } th.n { "Cases" } th.n { "Mean duration" } } } };
     html! {
         @for (title, paths) in lists.into_iter().filter(|(_, it)| !it.is_empty()) {
             h2 { (title) }
             div.scroll { table.stacked { (head("Path")) tbody { @for path in paths {
                 (row(&path.walk, html! { (walk(&path.walk.steps)) }))
                 @for it in path.variants.iter().filter(|it| it.steps != path.walk.steps) {
-                    (row(it, html! { span.quiet { "as " (walk(&it.steps)) } }))
+                    (row(it, html! { span.quiet { "variant: " (walk(&it.steps)) } }))
                 }
             } } } }
         }
@@ -237,20 +236,20 @@ fn walks(map: &Map, workspace: &str) -> Markup {
             } } } }
         }
         @if map.shortfall > 0 {
-            p.quiet { "Rare paths and loops were forgotten: a count may be lower by " (count(map.shortfall)) "." }
+            p.quiet { "Rare paths and loops were dropped. A count may be too low by up to " (count(map.shortfall)) "." }
         }
     }
 }
 
 fn draft(map: &Map) -> Markup {
     html! { @if let Some(draft) = &map.draft {
-        h2 { "A draft" }
+        h2 { "Draft journey" }
         @match draft {
             Ok(yaml) => {
-                p { "It follows the common path. Copy it to " a href="/console/write" { "Write" } " to try and publish it." }
+                p { "The draft follows the common path. Copy it to the " a href="/console/write" { "editor" } " to test and publish it." }
                 pre { (yaml) }
             }
-            Err(reason) => p { "There is none: " (prose(reason)) "." },
+            Err(reason) => p { "No draft: " (prose(reason)) "." },
         }
     } }
 }

@@ -16,9 +16,9 @@ pub(super) type Field = (&'static str, &'static str, &'static str);
 /// Those that say which events are read.
 const EVENTS: [Field; 4] = [
     ("workspace", "Workspace", "default"),
-    ("since", "Of the last", "all, or 7d"),
-    ("segment", "Segment", "everybody"),
-    ("where", "Only where", "channel=web"),
+    ("since", "Time range", "all, or 7d"),
+    ("segment", "Segment", "all customers"),
+    ("where", "Filter", "channel=web"),
 ];
 
 /// The fields of a form, as they were filled in.
@@ -61,8 +61,7 @@ impl Question {
             .into_iter()
             .flat_map(|it| it.split(','))
         {
-            let unusable =
-                |form| Fault::unusable(format!("`{condition}` is no condition: {form}."));
+            let unusable = |form| Fault::unusable(format!("Invalid filter `{condition}`: {form}."));
             selection.require(condition.parse().map_err(unusable)?);
         }
         if let Some(segment) = self.values.get("segment") {
@@ -81,7 +80,7 @@ impl Question {
             @for (name, label, example) in self.own.iter().chain(&EVENTS) {
                 label { (label) input name=(name) value=[self.values.get(name)] placeholder=(example); }
             }
-            button.first { "Look" }
+            button.first { "Analyze" }
         } }
     }
 

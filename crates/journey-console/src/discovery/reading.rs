@@ -54,7 +54,7 @@ impl<R: Send + Sync + 'static> Kept<R> {
         let seat = timeout(SURVEY_PATIENCE, Arc::clone(&app.surveys).acquire_owned()).await;
         let Ok(Ok(seat)) = seat else {
             return Err(Fault::unusable(
-                "The archive is being read for somebody else. Try again.",
+                "Another analysis is reading the archive. Try again.",
             ));
         };
         let mut survey = Survey::new(study, usize::MAX);
@@ -83,9 +83,9 @@ impl<R> Answer<R> {
     /// Says so where it is of a part of the events.
     pub(super) fn caveat(&self) -> Markup {
         html! { @if let Some((n_events, n_begun, n_partitions)) = self.cut { p.warn {
-            "This is a sample: the first " (count(n_events)) " events, of " (n_begun) " of "
-            (n_partitions) " partitions. Choose a shorter time, or ask " code { "journeyctl discover" }
-            ", which reads all."
+            "This is a sample: the first " (count(n_events)) " events, from " (n_begun) " of "
+            (n_partitions) " partitions. Choose a shorter time range, or run " code { "journeyctl discover" }
+            ", which reads all events."
         } } }
     }
 }

@@ -29,13 +29,13 @@ pub(super) async fn show(kept: Arc<State>, app: App, visit: Visit) -> Result<Pag
         (question.form())
         (answer.caveat())
         @if pages.is_empty() {
-            p { "No exposure and no click has the property " code { "zone" } "." }
+            p { "No exposure or click events have the property " code { "zone" } "." }
         } @else {
-            p.quiet { "Of the people who saw a zone, how many clicked it. The stronger the colour, the more." }
+            p.quiet { "Click-through rate per zone, among the customers who saw it. A stronger color means a higher rate." }
         }
         @for page in pages.iter().take(DISCOVERED_ROWS_MAX) { (heat_map(page)) }
         @if pages.len() > DISCOVERED_ROWS_MAX || pages.iter().any(|it| it.zones.len() > DISCOVERED_ROWS_MAX) {
-            p.quiet { code { "journeyctl discover zones" } " has the rarer pages and zones too." }
+            p.quiet { code { "journeyctl discover zones" } " also lists the less frequent pages and zones." }
         }
     };
     Ok(Page::new(Section::Discovery, "Heat maps", main))
@@ -43,7 +43,7 @@ pub(super) async fn show(kept: Arc<State>, app: App, visit: Visit) -> Result<Pag
 
 fn heat_map(map: &HeatMap) -> Markup {
     html! {
-        h2 { @if map.page.is_empty() { "Without a page" } @else { (map.page) } }
+        h2 { @if map.page.is_empty() { "No page" } @else { (map.page) } }
         div.scroll { table.heat {
             thead { tr {
                 th { "Zone" }
@@ -56,7 +56,7 @@ fn heat_map(map: &HeatMap) -> Markup {
                 @for (cell, n_visitors) in zone.cells.iter().zip(&map.visitors) {
                     td class={ "n heat" (map.heat(cell)) } { @if cell.saw > 0 {
                         b { (share(cell.clicked, cell.saw)) " clicked" }
-                        small { (share(cell.saw, *n_visitors)) " saw it" }
+                        small { (share(cell.saw, *n_visitors)) " viewed" }
                     } }
                 }
             } } }

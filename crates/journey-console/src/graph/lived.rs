@@ -67,7 +67,9 @@ impl Layouts {
         };
         match timeout(MAP_LAYOUT_WAIT_MAX, self.layout_of(shape)).await {
             Ok(Some(layout)) => svg(map, &steps, &flows, &layout),
-            Ok(None) | Err(_) => no_picture("So much cannot be drawn: move a slider to the left."),
+            Ok(None) | Err(_) => {
+                no_picture("The map is too large to draw. Move a slider to the left.")
+            }
         }
     }
 }
@@ -151,12 +153,12 @@ fn place(map: &Map, step: &Step) -> Markup {
     let mut transitions = map.transitions.iter();
     let again = transitions.find(|it| it.from == step.name && it.to == step.name);
     html! { div.place.step.goal[map.goal.as_ref() == Some(&step.name)] title=(step.name) {
-        span.title { b { (step.name) } @if let Some(again) = again { span { (count(again.count)) " again" } } }
+        span.title { b { (step.name) } @if let Some(again) = again { span { (count(again.count)) " repeats" } } }
         span.counts {
             b { (count(step.tally.cases)) " cases" }
             @if step.gave_up.cases > 0 {
                 span.bad[map.goal.is_some()] {
-                    (count(step.gave_up.cases)) @if map.goal.is_some() { " gave up" } @else { " ended" }
+                    (count(step.gave_up.cases)) @if map.goal.is_some() { " dropped off" } @else { " ended" }
                 }
             }
         }
