@@ -32,12 +32,12 @@ fn render(listed: &ListSourcesResponse, chosen: &str) -> Markup {
         h1 { "Sources" }
         @for gap in &listed.gaps { p.trouble { (gap) } }
         @if listed.sources.is_empty() {
-            p { "No node has a source. They stand in its configuration, " code { "[sources.<name>]" } "." }
+            p { "No sources are configured. Add one to a node's configuration under " code { "[sources.<name>]" } "." }
         } @else {
             div.scroll { table.stacked {
                 thead { tr {
-                    th { "Source" } th { "Reads" } th { "State" }
-                    th.n { "Lag" } th.n { "Errors" } th.n { "Set aside" }
+                    th { "Source" } th { "Input" } th { "State" }
+                    th.n { "Lag" } th.n { "Errors" } th.n { "Dead-lettered" }
                 } }
                 tbody { @for source in &listed.sources { (row(source)) } }
             } }
@@ -53,11 +53,11 @@ fn row(source: &Source) -> Markup {
     let n_set_aside = source.producer.as_ref().map_or(0, |it| it.set_aside_total);
     html! { tr {
         th scope="row" { a href=(with_query(SOURCES, &[("source", &source.name)])) { (source.name) } }
-        td data-label="Reads" { (source.nodes.first().map_or("–", |on| &on.reads)) }
+        td data-label="Input" { (source.nodes.first().map_or("–", |on| &on.reads)) }
         td data-label="State" { (state(source.state())) }
         td.n data-label="Lag" { (count(source.lag)) }
         td.n data-label="Errors" { (count(source.errors)) }
-        td.n data-label="Set aside" { (count(n_set_aside)) }
+        td.n data-label="Dead-lettered" { (count(n_set_aside)) }
     } }
 }
 
@@ -88,16 +88,16 @@ fn details(source: &Source) -> Markup {
                 } } }
             } }
         }
-        h3 { "Stands at" }
+        h3 { "Watermarks" }
         ul { @for watermark in &producer.watermarks { li { (watermark_words(kind, watermark)) } } }
-        h3 { "Set aside" }
-        @if producer.set_aside.is_empty() { p.quiet { "Nothing." } } @else {
+        h3 { "Dead-lettered" }
+        @if producer.set_aside.is_empty() { p.quiet { "No dead-lettered records." } } @else {
             p {
-                "The latest first. " code { "journeyctl source record " (source.name) " PLACE" }
-                " prints one, with all that is wrong with it."
+                "Newest first. " code { "journeyctl source record " (source.name) " PLACE" }
+                " prints a record with all its errors."
             }
             div.scroll { table {
-                thead { tr { th { "When" } th { "Place" } th { "Reason" } } }
+                thead { tr { th { "Time" } th { "Place" } th { "Reason" } } }
                 tbody { @for record in producer.set_aside.iter().rev() { tr {
                     td { (instant(record.at.as_ref())) } td { code { (record.place) } } td { (record.reason) }
                 } } }

@@ -15,20 +15,22 @@ pub(super) fn form(partition: &Partition) -> Markup {
     let others = replicas.filter(|it| it.votes && it.answers && it.follows && !it.leads);
     let others: Vec<u64> = others.map(|replica| replica.node).collect();
     html! {
-        h2 { "Let another node lead" }
+        h2 { "Transfer leadership" }
         @if others.is_empty() {
-            p { "No other node has a replica that is in order." }
+            p { "No other node has a healthy replica." }
         } @else {
             form.choice method="post" {
                 p {
-                    "It takes over within about a second; events of these customers wait for so long, and none is lost. "
-                    "Leaders are kept even over the nodes, so another partition may go the other way."
+                    "The transfer takes about a second. Events for this partition wait \
+                     meanwhile, and none is lost. "
+                    "Leaders are balanced across nodes, so another partition may move in the \
+                     opposite direction."
                 }
                 p.inline {
                     label { "Node" select name="node" {
                         @for node in others { option value=(node) { (node) } }
                     } }
-                    button { "Let it lead" }
+                    button { "Transfer" }
                 }
             }
         }
@@ -39,15 +41,15 @@ pub(super) fn form(partition: &Partition) -> Markup {
 pub(super) async fn hand_over(app: App, sent: Sent) -> Result<Done, Fault> {
     let partition = asked(&sent.visit)?;
     let to_node = sent.field("node").parse();
-    let to_node = to_node.map_err(|_| Fault::unusable("The form names no node."))?;
+    let to_node = to_node.map_err(|_| Fault::unusable("Select a node."))?;
     let request = TransferLeaderRequest { partition, to_node };
     let handed = app.client.transfer_leader(request).await?;
     let text = match handed.changed {
         true => format!(
-            "Node {} leads partition {partition} now, node {} did before.",
+            "Node {} now leads partition {partition}. The previous leader was node {}.",
             handed.to_node, handed.from_node
         ),
-        false => format!("Node {to_node} leads partition {partition} already."),
+        false => format!("Node {to_node} already leads partition {partition}."),
     };
     Ok(Done::well(partition_address(partition), text))
 }

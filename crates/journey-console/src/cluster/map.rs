@@ -36,10 +36,10 @@ enum Mark {
 
 impl Mark {
     const ALL: [(Self, &'static str); 4] = [
-        (Self::Leads, "leads"),
-        (Self::Follows, "has a replica"),
-        (Self::Moves, "gets or gives up a replica"),
-        (Self::Fails, "has one that is not in order"),
+        (Self::Leads, "leader"),
+        (Self::Follows, "follower"),
+        (Self::Moves, "joining or leaving"),
+        (Self::Fails, "unhealthy replica"),
     ];
 
     fn of(replica: &PartitionReplica) -> Self {

@@ -19,7 +19,7 @@ use crate::visit::Visit;
 pub(super) fn asked(visit: &Visit) -> Result<u64, Fault> {
     let node = visit.part("node");
     node.parse()
-        .map_err(|_| Fault::not_found(format!("`{node}` is no number of a node.")))
+        .map_err(|_| Fault::not_found(format!("`{node}` is not a valid node number.")))
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -39,7 +39,8 @@ pub(super) fn render(
 ) -> Result<Markup, Fault> {
     let found = status.nodes.iter().find(|it| it.node == node);
     let Some(node) = found else {
-        let text = format!("Node {node} is no member of this cluster, or no more.");
+        let text =
+            format!("Node {node} is not a member of this cluster. It may have been removed.");
         return Err(Fault::not_found(text));
     };
     let subject = format!("node {}", node.node);
@@ -47,7 +48,7 @@ pub(super) fn render(
     let leads = partitions.iter().filter(|it| it.leader_node == node.node);
     let leads: Vec<_> = leads.map(|it| it.partition).collect();
     Ok(html! {
-        p { a href=(CLUSTER) { "Back to the cluster" } }
+        p { a href=(CLUSTER) { "Back to cluster" } }
         h1 { "Node " (node.node) }
         p { span.tag { (state_word(node.state())) } " " (state_meaning(node.state())) }
         @for finding in findings {
@@ -57,9 +58,9 @@ pub(super) fn render(
             }
         }
         (facts(node))
-        h2 { "Partitions that it leads" }
+        h2 { "Partitions led" }
         p {
-            @if leads.is_empty() { "None at the moment." }
+            @if leads.is_empty() { "None." }
             @for partition in leads { (partition_link(partition)) " " }
         }
         @if may_change { (node_change::forms(status, node)) }
@@ -70,11 +71,11 @@ fn facts(node: &ClusterNode) -> Markup {
     let facts = [
         ("Zone", node.zone.clone()),
         ("Release", node.release.clone()),
-        ("Up for", nodes::up_for(node)),
-        ("Disk left", nodes::disk_left(node)),
+        ("Uptime", nodes::up_for(node)),
+        ("Free disk", nodes::disk_left(node)),
         ("Replicas", node.replicas.to_string()),
-        ("API", node.api_address.clone()),
-        ("For other nodes", node.peer_address.clone()),
+        ("API address", node.api_address.clone()),
+        ("Peer address", node.peer_address.clone()),
     ];
     html! {
         dl.facts { @for (name, fact) in facts.iter().filter(|(_, fact)| !fact.is_empty()) {

@@ -53,9 +53,9 @@ impl Choice {
     fn button(self, node: u64) -> String {
         match self {
             Self::Drain => format!("Drain node {node}"),
-            Self::Undrain => format!("Let node {node} take replicas again"),
-            Self::AcceptClock => "Its clock is right".to_owned(),
-            Self::Remove => format!("Remove node {node} for ever"),
+            Self::Undrain => format!("Undrain node {node}"),
+            Self::AcceptClock => "Accept clock".to_owned(),
+            Self::Remove => format!("Remove node {node}"),
         }
     }
 
@@ -63,12 +63,13 @@ impl Choice {
     fn consequence(self, status: &GetStatusResponse, node: &ClusterNode) -> String {
         match self {
             Self::Drain => drained(status, node),
-            Self::Undrain => "It keeps what it has, and gets its share of replicas again.".to_owned(),
-            Self::AcceptClock => "After its clock went ahead by more than a day, or after it was down for so long, a node \
-                lets no timer fire until somebody says that its clock is right. All that are due fire then."
+            Self::Undrain => "The node keeps its replicas and receives its share again.".to_owned(),
+            Self::AcceptClock => "If a node's clock jumps ahead by more than a day, or the node \
+                was down for that long, it holds its timers until you accept the clock. All due \
+                timers then fire."
                 .to_owned(),
-            Self::Remove => "It cannot come back: its data folder is of no use any more, and a node that is started with \
-                an empty one joins as a new one."
+            Self::Remove => "A removed node cannot rejoin, and its data directory becomes \
+                unusable. Started with an empty directory, it joins as a new node."
                 .to_owned(),
         }
     }
@@ -98,11 +99,13 @@ fn drained(status: &GetStatusResponse, node: &ClusterNode) -> String {
         n => format!("Its {n} replicas move"),
     };
     let mut text = format!(
-        "{replicas} to other nodes, one after another. It serves until they are there, and takes no new ones."
+        "{replicas} to other nodes, one at a time. The node keeps serving until the moves \
+         finish, and receives no new replicas."
     );
     if n_others < wanted {
         text.push_str(&format!(
-            " Only {} can take them, so partitions have fewer replicas then, and less may be lost.",
+            " Only {} can take them, so partitions will have fewer replicas and tolerate fewer \
+             failures.",
             counted(n_others as u64, "node")
         ));
     }
@@ -114,18 +117,19 @@ pub(super) fn forms(status: &GetStatusResponse, node: &ClusterNode) -> Markup {
         .iter()
         .filter(|choice| choice.is_open(status, node));
     html! {
-        h2 { "Change" }
+        h2 { "Actions" }
         @for choice in open { (form(*choice, status, node)) }
         @if let Some(silent) = silent_other(status, node) {
             p {
-                "No node can be drained while " (node_link(silent)) " does not answer: partitions could lose their "
-                "majority. Start it again, or wait until its replicas are rebuilt elsewhere."
+                "No node can be drained while " (node_link(silent)) " is unreachable: partitions could lose their "
+                "quorum. Restart it, or wait until its replicas are rebuilt on other nodes."
             }
         }
         @if !Choice::Remove.is_open(status, node) {
             p.quiet {
-                "To take a node out for ever, drain it, wait until it has no replicas, and stop it: "
-                "it can be removed then."
+                "To remove a node permanently, drain it, wait until it has no replicas, and stop \
+                 it. "
+                "You can then remove it here."
             }
         }
     }
@@ -138,7 +142,7 @@ fn form(choice: Choice, status: &GetStatusResponse, node: &ClusterNode) -> Marku
             input type="hidden" name="choice" value=(choice.name());
             p { (choice.consequence(status, node)) }
             p.inline {
-                @if is_final { label { input type="checkbox" required; "Yes, for ever" } }
+                @if is_final { label { input type="checkbox" required; "Confirm permanent removal" } }
                 button.danger[is_final] { (choice.button(node.node)) }
             }
         }
@@ -150,7 +154,8 @@ pub(super) async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
     let node = asked(&sent.visit)?;
     let name = sent.field("choice");
     let choice = Choice::ALL.into_iter().find(|choice| choice.name() == name);
-    let choice = choice.ok_or_else(|| Fault::unusable("The form does not say what to do."))?;
+    let choice =
+        choice.ok_or_else(|| Fault::unusable("The form has no valid action. Reload the page."))?;
     let request = ChangeNodeRequest { node };
     let client = &app.client;
     let changed = match choice {
@@ -158,20 +163,20 @@ pub(super) async fn carry_out(app: App, sent: Sent) -> Result<Done, Fault> {
         Choice::Undrain => client.undrain_node(request).await?,
         Choice::Remove => {
             client.remove_node(request).await?;
-            return Ok(Done::well(CLUSTER, format!("Node {node} is removed.")));
+            return Ok(Done::well(CLUSTER, format!("Node {node} was removed.")));
         }
         Choice::AcceptClock => {
             let accepted = client.accept_clock(AcceptClockRequest {}).await?;
             let text = match accepted.partitions {
-                0 => "No timer waited for that.".to_owned(),
-                n => format!("The timers of {} go on.", counted(n, "partition")),
+                0 => "No timers were on hold.".to_owned(),
+                n => format!("Timers resumed on {}.", counted(n, "partition")),
             };
             return Ok(Done::well(node_address(node), text));
         }
     };
     let now = if changed.changed { "now" } else { "already" };
     let text = format!(
-        "Node {node} is {} {now}, with {}.",
+        "Node {node} is {now} {}, with {}.",
         state_word(changed.state()),
         counted(changed.replicas, "replica")
     );

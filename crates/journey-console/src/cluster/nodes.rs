@@ -11,9 +11,9 @@ pub(super) fn table(nodes: &[ClusterNode]) -> Markup {
     html! {
         div.scroll { table.stacked {
             thead { tr {
-                th { "Node" } th { "State" } th { "Zone" } th { "Release" } th { "Up for" }
-                th.n { "Disk left" } th.n { "Leads" } th.n { "Replicas" }
-                th.n { "To deliver" } th.n { "Timers due" }
+                th { "Node" } th { "State" } th { "Zone" } th { "Release" } th { "Uptime" }
+                th.n { "Free disk" } th.n { "Leaders" } th.n { "Replicas" }
+                th.n { "Pending effects" } th.n { "Timers due" }
             } }
             tbody { @for node in nodes { (row(node)) } }
         } }
@@ -29,11 +29,11 @@ fn row(node: &ClusterNode) -> Markup {
         }
         td data-label="Zone" { (or_dash(&node.zone)) }
         td data-label="Release" { (or_dash(&node.release)) }
-        td data-label="Up for" { (or_dash(&up_for(node))) }
-        td.n data-label="Disk left" { (or_dash(&disk_left(node))) }
-        td.n data-label="Leads" { (node.leads) }
+        td data-label="Uptime" { (or_dash(&up_for(node))) }
+        td.n data-label="Free disk" { (or_dash(&disk_left(node))) }
+        td.n data-label="Leaders" { (node.leads) }
         td.n data-label="Replicas" { (node.replicas) }
-        td.n data-label="To deliver" { (count(node.effects_waiting)) }
+        td.n data-label="Pending effects" { (count(node.effects_waiting)) }
         td.n data-label="Timers due" { (count(node.timers_due)) }
     } }
 }

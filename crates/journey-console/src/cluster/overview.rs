@@ -43,16 +43,17 @@ pub(super) fn render(
         (nodes::table(&status.nodes))
         h2 { "Partitions" }
         p.quiet {
-            "Each customer lies in one partition. It has replicas on several nodes, and one of them leads: "
-            "it decides, the others write what it sends and take over when it fails."
+            "Each customer is stored in one partition, with replicas on several nodes. The \
+             leader processes "
+            "events. Followers replicate its log and take over if it fails."
         }
         (map::map(&status.nodes, partitions))
         (partitions::moves(partitions))
         details {
-            summary { "Every partition in a table" }
+            summary { "All partitions" }
             (partitions::table(partitions))
         }
-        h2 { "As a whole" }
+        h2 { "Details" }
         (facts(status, upgrade))
     }
 }
@@ -61,17 +62,17 @@ pub(super) fn render(
 fn summary(status: &GetStatusResponse) -> String {
     let sums = status.partitions.unwrap_or_default();
     let meaning = match status.health() {
-        ClusterHealth::Unspecified => "Nothing is known of it yet",
-        ClusterHealth::Healthy => "Everything is served, and every replica is there",
-        ClusterHealth::Degraded => "Everything is served, and less may be lost than should be",
-        ClusterHealth::Unhealthy => "Something is not served",
+        ClusterHealth::Unspecified => "The status is not known yet",
+        ClusterHealth::Healthy => "Fully available and fully replicated",
+        ClusterHealth::Degraded => "Fully available, with reduced fault tolerance",
+        ClusterHealth::Unhealthy => "Not fully available",
     };
     let led = match sums.led {
         led if led == sums.total => "all with a leader".to_owned(),
         led => format!("{led} with a leader"),
     };
     format!(
-        "{meaning}: {} on {}, {led}, {} wanted of each.",
+        "{meaning}: {} on {}, {led}, target of {} each.",
         counted(sums.total, "partition"),
         counted(status.nodes.len() as u64, "node"),
         counted(sums.replicas_wanted, "replica"),
@@ -82,7 +83,7 @@ fn summary(status: &GetStatusResponse) -> String {
 fn findings(findings: &[Finding]) -> Markup {
     html! {
         @if !findings.is_empty() {
-            h2 { "What to do" }
+            h2 { "Problems" }
             ul.plain { @for finding in findings { li {
                 (health_tag(finding.severity())) " "
                 b { (subject(&finding.subject)) } ": " (reasons(&finding.text, REASONS_SHOWN))
@@ -103,9 +104,11 @@ fn subject(subject: &str) -> Markup {
 
 fn zones(status: &GetStatusResponse) -> String {
     match status.zones {
-        zones if status.zone_safe => format!("{zones}: any one of them may be lost"),
-        0 | 1 => "all nodes are in one, and may fail together".to_owned(),
-        zones => format!("{zones}: replicas of some partitions share one, and may fail together"),
+        zones if status.zone_safe => format!("{zones}: tolerates the loss of any one zone"),
+        0 | 1 => "all nodes share one zone and can fail together".to_owned(),
+        zones => format!(
+            "{zones}: some partitions have replicas that share a zone and can fail together"
+        ),
     }
 }
 
@@ -117,10 +120,10 @@ fn facts(status: &GetStatusResponse, upgrade: &Upgrade) -> Markup {
             dt { "Zones" } dd { (zones(status)) }
             dt { "Metadata" } dd {
                 @if metadata.leader_node == 0 { "no leader" } @else { "led by " (node_link(metadata.leader_node)) }
-                "; nodes, placement and journeys are written there"
+                "; stores the node list, placement and journeys"
             }
-            dt { "Cluster" } dd { (status.cluster_id) ", founded " (instant(status.founded_at.as_ref())) }
-            dt { "Answered by" } dd { (node_link(status.asked_node)) }
+            dt { "Cluster" } dd { (status.cluster_id) ", created " (instant(status.founded_at.as_ref())) }
+            dt { "Reported by" } dd { (node_link(status.asked_node)) }
         }
     }
 }

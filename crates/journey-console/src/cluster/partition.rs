@@ -17,7 +17,7 @@ pub(super) fn asked(visit: &Visit) -> Result<u32, Fault> {
     let partition = visit.part("partition");
     partition
         .parse()
-        .map_err(|_| Fault::not_found(format!("`{partition}` is no number of a partition.")))
+        .map_err(|_| Fault::not_found(format!("`{partition}` is not a valid partition number.")))
 }
 
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
@@ -31,16 +31,16 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 
 pub(super) fn render(partition: &Partition, may_change: bool) -> Markup {
     html! {
-        p { a href=(CLUSTER) { "Back to the cluster" } }
+        p { a href=(CLUSTER) { "Back to cluster" } }
         h1 { "Partition " (partition.partition) }
         p {
             (health_tag(partition.health())) " "
             @if partition.leader_node == 0 {
-                "Nobody leads it with a majority behind it, so events of its customers are refused."
+                "No leader has a quorum, so events for this partition's customers are rejected."
             } @else {
                 "Led by " (node_link(partition.leader_node)) "."
                 @if partition.preferred_node != partition.leader_node {
-                    " It goes back to " (node_link(partition.preferred_node)) " by itself."
+                    " Leadership returns to " (node_link(partition.preferred_node)) " automatically."
                 }
             }
         }
@@ -50,13 +50,13 @@ pub(super) fn render(partition: &Partition, may_change: bool) -> Markup {
         h2 { "Replicas" }
         div.scroll { table.stacked {
             thead { tr {
-                th { "Node" } th { "State" } th { "Votes" } th.n { "Has applied" } th.n { "Behind by" }
+                th { "Node" } th { "State" } th { "Voter" } th.n { "Applied index" } th.n { "Lag" }
             } }
             tbody { @for replica in &partition.replicas { (row(replica)) } }
         } }
         p.quiet {
-            "The leader's log ends with entry " (count(partition.last_index)) ", of term " (partition.term)
-            ". Slots " (partition.first_slot) " to " (partition.last_slot) " lie here."
+            "The leader's last log index is " (count(partition.last_index)) ", in term " (partition.term)
+            ". The partition holds slots " (partition.first_slot) " to " (partition.last_slot) "."
         }
         @if may_change { (leadership::form(partition)) }
     }
@@ -73,8 +73,8 @@ fn row(replica: &PartitionReplica) -> Markup {
             (role_word(replica.role())) ", " (activity_word(replica))
             @if !replica.problem.is_empty() { br; span.bad { (replica.problem) } }
         }
-        td data-label="Votes" { @if replica.votes { "yes" } @else { "no" } }
-        td.n data-label="Has applied" { (entries(replica.applied_index)) }
-        td.n data-label="Behind by" { (entries(replica.lag)) }
+        td data-label="Voter" { @if replica.votes { "yes" } @else { "no" } }
+        td.n data-label="Applied index" { (entries(replica.applied_index)) }
+        td.n data-label="Lag" { (entries(replica.lag)) }
     } }
 }

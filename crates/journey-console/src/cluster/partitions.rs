@@ -16,8 +16,8 @@ pub(super) fn table(partitions: &[Partition]) -> Markup {
     html! {
         div.scroll { table.stacked {
             thead { tr {
-                th { "Partition" } th { "Health" } th { "Leader" } th { "Replicas on nodes" }
-                th.n { "Furthest behind" }
+                th { "Partition" } th { "Health" } th { "Leader" } th { "Replica nodes" }
+                th.n { "Max lag" }
             } }
             tbody { @for partition in partitions { (row(partition)) } }
         } }
@@ -35,10 +35,10 @@ fn row(partition: &Partition) -> Markup {
         td data-label="Leader" {
             @if partition.leader_node == 0 { span.bad { "none" } } @else { (node_link(partition.leader_node)) }
         }
-        td data-label="Replicas on nodes" {
+        td data-label="Replica nodes" {
             (partition.replicas.iter().map(placed).collect::<Vec<_>>().join(", "))
         }
-        td.n data-label="Furthest behind" { (behind(lag)) }
+        td.n data-label="Max lag" { (behind(lag)) }
     } }
 }
 
@@ -78,13 +78,13 @@ pub(super) fn moves(partitions: &[Partition]) -> Markup {
         .collect();
     html! {
         @if !moves.is_empty() {
-            h3 { "On the move: " (counted(moves.len() as u64, "partition")) }
+            h3 { "Replica moves: " (counted(moves.len() as u64, "partition")) }
             ul { @for (partition, joining, leaving) in moves.iter().take(MOVES_SHOWN_MAX) { li {
                 (partition_link(*partition)) ":"
                 @for replica in joining {
-                    " " (node_link(replica.node)) " gets a replica, " (behind(replica.lag)) ";"
+                    " " (node_link(replica.node)) " is joining, lag: " (behind(replica.lag)) ";"
                 }
-                @for replica in leaving { " " (node_link(replica.node)) " gives its one up;" }
+                @for replica in leaving { " " (node_link(replica.node)) " is leaving;" }
             } } }
             @if moves.len() > MOVES_SHOWN_MAX {
                 p.quiet { "and " (moves.len() - MOVES_SHOWN_MAX) " more" }

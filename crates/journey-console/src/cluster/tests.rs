@@ -71,7 +71,7 @@ fn a_finding_says_what_to_do_and_leads_to_its_node() {
         advice: "start it again, or `journeyctl node remove` it".to_owned(),
     }];
     let page = overview::render(&status, &[], &Upgrade::default()).into_string();
-    assert!(page.contains("less may be lost than should be: 16 partitions on 2 nodes"));
+    assert!(page.contains("with reduced fault tolerance: 16 partitions on 2 nodes"));
     assert!(page.contains(r#"<a href="/console/cluster/nodes/3">node 3</a></b>: does not answer"#));
     assert!(page.contains("<code>journeyctl node remove</code>"));
 }
@@ -101,14 +101,14 @@ fn replicas_on_the_move_and_out_of_order_are_told_apart() {
     let moves = partitions::moves(&partitions).into_string();
     for told in [
         "partition 4",
-        "gets a replica, 12,000 entries",
-        "gives its one up",
+        "is joining, lag: 12,000 entries",
+        "is leaving",
     ] {
         assert!(moves.contains(told), "{told}: {moves}");
     }
     let table = partitions::table(&partitions).into_string();
     assert!(
-        table.contains("1, 2 (leaving), 3 (silent), 5 (joining)"),
+        table.contains("1, 2 (leaving), 3 (unreachable), 5 (joining)"),
         "{table}"
     );
     let nodes = [1, 2, 3, 5].map(node_of);
@@ -141,7 +141,7 @@ fn nobody_is_drained_while_another_node_is_silent() {
 #[test]
 fn a_node_can_be_removed_once_it_is_empty_and_stopped() {
     let mut status = status_of(vec![node_of(1), node_of(2)]);
-    let button = "Remove node 2 for ever";
+    let button = "Remove node 2";
     let page = |status: &GetStatusResponse| {
         let page = node::render(status, (2, &[]), true);
         page.expect("node 2 is a member").into_string()
@@ -184,7 +184,7 @@ fn an_upgrade_can_be_finalized_when_every_node_reads_the_next_format() {
     assert!(
         upgrade::render(&upgrade, true)
             .into_string()
-            .contains("Finalize the upgrade")
+            .contains("Finalize upgrade")
     );
     assert!(
         !upgrade::render(&upgrade, false)

@@ -30,9 +30,9 @@ pub(super) fn line(upgrade: &Upgrade) -> Markup {
     html! {
         (releases) ": "
         a href=(UPGRADE) {
-            @if is_ready(upgrade) { "the upgrade can be finalized" }
-            @else if upgrade.newest_format > upgrade.format { "an upgrade is under way" }
-            @else { "no upgrade is under way" }
+            @if is_ready(upgrade) { "ready to finalize" }
+            @else if upgrade.newest_format > upgrade.format { "upgrade in progress" }
+            @else { "no upgrade in progress" }
         }
     }
 }
@@ -45,26 +45,27 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 
 pub(super) fn render(upgrade: &Upgrade, may_change: bool) -> Markup {
     html! {
-        p { a href=(CLUSTER) { "Back to the cluster" } }
+        p { a href=(CLUSTER) { "Back to cluster" } }
         h1 { "Upgrade" }
         p.sentence { (prose(&upgrade.note)) "." }
         @if upgrade.partitions_behind > 0 {
             p { (counted(upgrade.partitions_behind, "partition")) " did not adopt format " (upgrade.format) " yet." }
         }
         div.scroll { table.stacked {
-            thead { tr { th { "Node" } th { "Release" } th { "Reads formats up to" } th { "Data sealed" } } }
+            thead { tr { th { "Node" } th { "Release" } th { "Newest supported format" } th { "Data encrypted" } } }
             tbody { @for node in &upgrade.nodes { (row(node)) } }
         } }
         @if may_change && is_ready(upgrade) {
             h2 { "Finalize" }
             form.choice method="post" {
                 p {
-                    "Every partition writes format " (upgrade.newest_format) " then. "
-                    "No node can go back to a release that does not read it. This cannot be undone."
+                    "All partitions will write format " (upgrade.newest_format) ". "
+                    "Nodes can no longer be downgraded to a release that does not support it. \
+                     This cannot be undone."
                 }
                 p.inline {
-                    label { input type="checkbox" required; "Yes, there is no way back" }
-                    button.danger { "Finalize the upgrade" }
+                    label { input type="checkbox" required; "Confirm permanent upgrade" }
+                    button.danger { "Finalize upgrade" }
                 }
             }
         }
@@ -75,11 +76,11 @@ fn row(node: &NodeRelease) -> Markup {
     html! { tr {
         th scope="row" { (node_link(node.node)) }
         @if node.newest_format == 0 {
-            td colspan="3" { "does not answer" }
+            td colspan="3" { "unreachable" }
         } @else {
             td data-label="Release" { (node.release) }
-            td data-label="Reads formats up to" { (node.newest_format) }
-            td data-label="Data sealed" { @if node.holds_unsealed { "not yet" } @else { "yes" } }
+            td data-label="Newest supported format" { (node.newest_format) }
+            td data-label="Data encrypted" { @if node.holds_unsealed { "not yet" } @else { "yes" } }
         }
     } }
 }
@@ -88,6 +89,6 @@ fn row(node: &NodeRelease) -> Markup {
 pub(super) async fn finalize(app: App, _: Sent) -> Result<Done, Fault> {
     let request = FinalizeUpgradeRequest {};
     let upgrade = app.client.finalize_upgrade(request).await?;
-    let text = format!("Format {} is in force.", upgrade.format);
+    let text = format!("Format {} is now active.", upgrade.format);
     Ok(Done::well(UPGRADE, text))
 }

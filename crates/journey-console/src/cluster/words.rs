@@ -38,19 +38,21 @@ pub(super) const fn state_word(state: State) -> &'static str {
 pub(super) const fn state_meaning(state: State) -> &'static str {
     match state {
         State::Unspecified => "",
-        State::Joining => "It gets its copy of the metadata; replicas follow.",
-        State::Active => "It has its share of replicas.",
-        State::Draining => "It gives its replicas away, and serves until they are elsewhere.",
-        State::Down => "It has not answered for long: its replicas are rebuilt elsewhere.",
-        State::Removed => "It is out for ever.",
+        State::Joining => "The node is copying the metadata. It receives replicas next.",
+        State::Active => "The node holds its share of replicas.",
+        State::Draining => "The node keeps serving until its replicas have moved to other nodes.",
+        State::Down => {
+            "The node has been unreachable too long. Its replicas are rebuilt on other nodes."
+        }
+        State::Removed => "The node was removed permanently.",
     }
 }
 
 /// What keeps a node from serving, in short; a finding says why.
 pub(super) const fn trouble_word(node: &ClusterNode) -> Option<&'static str> {
     match (node.answers, node.serving) {
-        (false, _) => Some("does not answer"),
-        (true, false) => Some("does not serve"),
+        (false, _) => Some("unreachable"),
+        (true, false) => Some("not serving"),
         (true, true) => None,
     }
 }
@@ -77,10 +79,10 @@ pub(super) const fn role_word(role: Role) -> &'static str {
 
 pub(super) const fn activity_word(replica: &PartitionReplica) -> &'static str {
     match (replica.answers, replica.leads, replica.follows) {
-        (false, _, _) => "silent",
-        (true, true, _) => "leads",
-        (true, false, true) => "follows",
-        (true, false, false) => "follows nobody",
+        (false, _, _) => "unreachable",
+        (true, true, _) => "leader",
+        (true, false, true) => "follower",
+        (true, false, false) => "no leader",
     }
 }
 
