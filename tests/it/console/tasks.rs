@@ -236,9 +236,9 @@ async fn replay_a_dead_letter() -> anyhow::Result<()> {
 
     let tab = open(&browser, &world).await?;
     follow(&tab, "Dead letters", "the provider is down").await?;
-    tab.focus_on("Choose that of ann")?;
+    tab.focus_on("Select row for ann")?;
     tab.press("Space")?;
-    follow(&tab, "Replay chosen…", "Replay 1 dead letter?").await?;
+    follow(&tab, "Replay selected…", "Replay 1 dead letter?").await?;
     follow(&tab, "Yes, replay", "1 dead letter replayed").await?;
     assert_eq!(held().await, Some(0));
     Ok(())

@@ -34,18 +34,18 @@ async fn fate(client: &Client, id: EffectId) -> Result<Fate, ClientError> {
 
 fn parsed(id: &str) -> Result<EffectId, Fault> {
     id.parse()
-        .map_err(|_| Fault::not_found(format!("`{id}` is no id of a dead letter.")))
+        .map_err(|_| Fault::not_found(format!("`{id}` is not a valid dead letter id.")))
 }
 
 /// Instead of a dead letter that is none any more.
 pub(super) async fn of_one(client: &Client, id: &str) -> Result<Markup, Fault> {
     let (id, happened) = fate(client, parsed(id)?).await?;
     Ok(html! {
-        p { a href=(LETTERS) { "Back to the list" } }
-        h1 { "No dead letter any more" }
-        p { "It was replayed, discarded, or is older than 14 days. It was for " (customer(&id)) "." }
+        p { a href=(LETTERS) { "Back to list" } }
+        h1 { "Dead letter removed" }
+        p { "It was replayed, was discarded or expired after 14 days. Customer: " (customer(&id)) "." }
         @if !happened.is_empty() {
-            h2 { "What happened to it" }
+            h2 { "Timeline" }
             ul { @for entry in &happened { li { (instant(entry.at.as_ref())) ": " (in_short(entry)) } } }
         }
     })
@@ -61,21 +61,21 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 
 pub(super) fn render(fates: &[Fate]) -> Markup {
     html! {
-        p { a href=(LETTERS) { "Back to the list" } }
+        p { a href=(LETTERS) { "Back to list" } }
         h1 { "Replayed" }
-        p { "What becomes of them, as it happens. Where there were many, these are the first." }
+        p { "Live status of the replayed dead letters. A large replay shows only the first ones." }
         div.scroll { table.stacked {
-            thead { tr { th { "Customer" } th { "What happened last" } th { "At" } th { "Letter" } } }
+            thead { tr { th { "Customer" } th { "Latest status" } th { "Time" } th { "Dead letter" } } }
             tbody { @for (id, happened) in fates { tr {
                 th scope="row" { (customer(id)) }
                 @if let Some(last) = happened.last() {
                     td { (in_short(last)) (standing(last)) }
                     td { (instant(last.at.as_ref())) }
                 } @else {
-                    td { "more has happened since than is shown here" }
+                    td { "no longer in the recent timeline" }
                     td {}
                 }
-                td { a href=(address_of(&id.to_string())) { "All of it" } }
+                td { a href=(address_of(&id.to_string())) { "Details" } }
             } } }
         } }
     }
@@ -98,7 +98,7 @@ fn in_short(entry: &TimelineEntry) -> Markup {
 /// What the latest of all means where it does not say so itself.
 fn standing(last: &TimelineEntry) -> &'static str {
     match last.text.strip_suffix("replayed") {
-        Some(_) => ", and waits for a worker to take it",
+        Some(_) => ", waiting for a worker",
         None => "",
     }
 }

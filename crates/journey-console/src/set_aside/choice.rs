@@ -58,9 +58,9 @@ pub(super) fn words(filter: &SetAsideFilter) -> String {
     ] = pairs(filter);
     let parts = [
         ("for", destination),
-        ("of journey", journey),
+        ("in journey", journey),
         ("of customer", customer),
-        ("of workspace", workspace),
+        ("in workspace", workspace),
     ];
     let parts = parts.iter().filter(|(_, value)| !value.is_empty());
     let parts = parts.map(|(word, value)| format!(" {word} {value}"));
@@ -73,7 +73,7 @@ pub(super) fn sent(sent: &Sent) -> Result<SetAsideRequest, Fault> {
     let is_all = sent.field("all") == "yes";
     if ids.is_empty() && !is_all {
         return Err(Fault::unusable(
-            "Nothing is chosen: go back and tick what is meant.",
+            "Nothing is selected. Go back and select at least one row.",
         ));
     }
     Ok(SetAsideRequest {

@@ -55,17 +55,17 @@ pub(super) fn render(command: &QuarantinedCommand, may_change: bool) -> Markup {
         false => &[SetAsideOperation::DiscardCommands],
     };
     html! {
-        p { a href=(COMMANDS) { "Back to the list" } }
+        p { a href=(COMMANDS) { "Back to list" } }
         h1 { "Quarantined: " (what(command)) }
-        p.bad { "The node failed on it: " (command.reason) }
+        p.bad { "Processing failed: " (command.reason) }
         @if may_change { (confirmation::buttons(operations, &command.id)) }
         dl.facts {
             dt { "Customer" } dd { (links::customer(&command.workspace, &command.customer_id)) }
-            dt { "Since" } dd { (instant(command.since.as_ref())) }
+            dt { "Quarantined at" } dd { (instant(command.since.as_ref())) }
             @if !command.event_id.is_empty() {
                 dt { "Event id" } dd { (command.event_id) }
                 dt { "Source" } dd { (command.event_source) }
-                dt { "Occurred" } dd { (instant(command.occurred_at.as_ref())) }
+                dt { "Occurred at" } dd { (instant(command.occurred_at.as_ref())) }
             }
             @if !command.enroll_id.is_empty() {
                 dt { "Entry" } dd { (command.enroll_id) " into " (links::journey(&command.journey)) }
@@ -75,10 +75,10 @@ pub(super) fn render(command: &QuarantinedCommand, may_change: bool) -> Markup {
         @for fields in fields {
             @match fields {
                 Ok(fields) => @if !fields.is_empty() {
-                    h2 { "What it says" }
+                    h2 { "Payload" }
                     dl.facts { @for (name, value) in &fields { dt { (name) } dd { (value) } } }
                 },
-                Err(fault) => p.bad { "What it says cannot be read: " (fault) },
+                Err(fault) => p.bad { "The payload cannot be read: " (fault) },
             }
         }
     }

@@ -45,27 +45,28 @@ pub(super) fn render(
         p { a href=(LETTERS) { "Dead letters" } }
         h1 { "Quarantine" }
         p {
-            "Events and other commands on which the node itself failed. Their customers went on without them. "
-            "Each is a mistake in the program: please report it with its reason."
+            "Events and other commands that the node failed to process. Their customers \
+             continued without them. "
+            "Each one is a bug in journeyd. Please report it with its reason."
         }
         (held(page.held.unwrap_or_default(), "quarantined command"))
         (parked(&page.parked, may_change))
         form.tools action=(COMMANDS) role="search" {
             label { "Customer" input name="customer" value=(filter.customer_id); }
             label { "Workspace" input name="workspace" value=(filter.workspace) placeholder="default"; }
-            button { "Show" }
+            button { "Filter" }
         }
         @if page.commands.is_empty() {
             @if choice::is_everything(filter) {
-                p { "Nothing is quarantined: there is nothing to do here." }
+                p { "No quarantined commands. No action is needed." }
             } @else {
-                p { "Nothing is quarantined" (choice::words(filter)) ". " a href=(COMMANDS) { "Show all" } }
+                p { "No quarantined commands" (choice::words(filter)) ". " a href=(COMMANDS) { "Show all" } }
             }
         } @else {
             @let list = table(&page.commands, may_change);
             (confirmation::chooser([SetAsideOperation::ReplayCommands, SetAsideOperation::DiscardCommands], filter, may_change, list))
         }
-        @if !page.next_page_token.is_empty() { p { a href=(more) rel="next" { "More" } } }
+        @if !page.next_page_token.is_empty() { p { a href=(more) rel="next" { "Next page" } } }
     }
 }
 
@@ -74,14 +75,14 @@ fn parked(customers: &[ParkedCustomer], may_change: bool) -> Markup {
     html! {
         @if !customers.is_empty() {
             h2 { "Parked customers" }
-            p { "After three failures in a minute nothing is taken in of a customer until somebody lets it go on." }
+            p { "After three failures in a minute, a customer accepts no input until you release them." }
             ul.plain { @for parked in customers { li {
                 (links::customer(&parked.workspace, &parked.customer_id))
                 " since " (instant(parked.since.as_ref())) ": " span.bad { (parked.reason) } " "
                 @if may_change {
                     @let address = links::customer_address(&parked.workspace, &parked.customer_id);
                     form.inline method="post" action=(format!("{address}/release")) {
-                        button { "Let " (parked.customer_id) " go on" }
+                        button { "Release " (parked.customer_id) }
                     }
                 }
             } } }
@@ -93,13 +94,13 @@ fn table(commands: &[QuarantinedCommand], may_change: bool) -> Markup {
     html! {
         div.scroll { table.stacked {
             thead { tr {
-                @if may_change { th { "Chosen" } }
-                th { "Why" } th { "What" } th { "Customer" } th { "Since" }
+                @if may_change { th { "Select" } }
+                th { "Reason" } th { "Command" } th { "Customer" } th { "Since" }
             } }
             tbody { @for command in commands { tr {
                 @if may_change { (confirmation::tick(&command.id, &command.customer_id)) }
-                td data-label="Why" { a href=(address_of(&command.id)) { (command.reason) } }
-                td data-label="What" { (what(command)) }
+                td data-label="Reason" { a href=(address_of(&command.id)) { (command.reason) } }
+                td data-label="Command" { (what(command)) }
                 td data-label="Customer" { (links::customer(&command.workspace, &command.customer_id)) }
                 td data-label="Since" { (instant(command.since.as_ref())) }
             } } }

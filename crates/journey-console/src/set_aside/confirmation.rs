@@ -39,7 +39,7 @@ pub(super) fn chooser(
         form method="post" data-keep {
             (list)
             p.chosen.tools { @for operation in operations {
-                button formaction=(operation.address()) { (capital(operation.verb())) " chosen…" }
+                button formaction=(operation.address()) { (capital(operation.verb())) " selected…" }
             } }
         }
     }
@@ -48,7 +48,7 @@ pub(super) fn chooser(
 /// The cell in which one of a list is chosen.
 pub(super) fn tick(id: &str, customer: &str) -> Markup {
     html! { td.pick {
-        input type="checkbox" name="id" value=(id) aria-label=(format!("Choose that of {customer}"));
+        input type="checkbox" name="id" value=(id) aria-label=(format!("Select row for {customer}"));
     } }
 }
 
@@ -108,16 +108,16 @@ pub(super) fn render(
         request.ids = report.results.iter().map(|it| it.id.clone()).collect();
     }
     html! {
-        p { a href=(operation.list()) { "Back to the list" } }
+        p { a href=(operation.list()) { "Back to list" } }
         @if report.matched == 0 {
-            h1 { "Nothing is left" }
-            p { "There is no " (operation.noun()) " any more of those that you meant." }
+            h1 { "No matches" }
+            p { "No selected " (operation.noun()) " exists any more." }
         } @else {
             h1 { (title(operation, report)) }
             @if let Some(filter) = &filter {
                 p {
                     "All" (choice::words(filter))
-                    @if choice::is_everything(filter) { ", whatever they are" } "."
+                    @if choice::is_everything(filter) { ", without a filter" } "."
                 }
             }
             p { (customers(report)) }
@@ -127,7 +127,7 @@ pub(super) fn render(
                 @if operation == SetAsideOperation::ReplayLetters {
                     p { label {
                         input type="checkbox" name="withdrawn" value="yes";
-                        "Also messages that were withdrawn because their journey ended for the customer"
+                        "Include messages that were withdrawn because the customer's journey ended"
                     } }
                 }
                 p { button.first[!operation.is_final()].danger[operation.is_final()] { "Yes, " (operation.verb()) } }
@@ -146,7 +146,7 @@ fn customers(report: &SetAsideReport) -> Markup {
     customers.sort_unstable();
     customers.dedup();
     html! {
-        "Of " (counted(customers.len() as u64, "customer")) ": "
+        "Affects " (counted(customers.len() as u64, "customer")) ": "
         @for (idx, key) in customers.iter().take(CUSTOMERS_NAMED_MAX).enumerate() {
             @if idx > 0 { ", " }
             (links::customer(key.workspace.as_str(), key.customer.as_str()))

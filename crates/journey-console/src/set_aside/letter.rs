@@ -34,9 +34,9 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 
 pub(super) fn render(letter: &DeadLetter, may_change: bool) -> Markup {
     html! {
-        p { a href=(LETTERS) { "Back to the list" } }
+        p { a href=(LETTERS) { "Back to list" } }
         h1 { "Not delivered: " (what(letter)) }
-        p.bad { "It failed: " (letter.reason) }
+        p.bad { "Failure reason: " (letter.reason) }
         @if may_change { (confirmation::buttons(&[SetAsideOperation::ReplayLetters, SetAsideOperation::DiscardLetters], &letter.effect_id)) }
         div.columns {
             div { (facts(letter)) (attempts(letter)) }
@@ -64,11 +64,11 @@ fn facts(letter: &DeadLetter) -> Markup {
                 ", step " (links::step(&letter.journey, &letter.step))
             }
             @if !letter.purpose.is_empty() { dt { "Purpose" } dd { (letter.purpose) } }
-            @if !letter.why.is_empty() { dt { "Why it was sent" } dd { (letter.why) } }
-            dt { "Decided" } dd { (instant(letter.created_at.as_ref())) }
-            dt { "Given up" } dd { (instant(letter.since.as_ref())) }
+            @if !letter.why.is_empty() { dt { "Send reason" } dd { (letter.why) } }
+            dt { "Created at" } dd { (instant(letter.created_at.as_ref())) }
+            dt { "Dead-lettered at" } dd { (instant(letter.since.as_ref())) }
             @if letter.send_by.is_some() {
-                dt { "Worth sending until" } dd { (instant(letter.send_by.as_ref())) }
+                dt { "Send by" } dd { (instant(letter.send_by.as_ref())) }
             }
             dt { "Id" } dd { code { (letter.effect_id) } }
         }
@@ -88,7 +88,7 @@ fn content(letter: &DeadLetter) -> Markup {
             h2 { "Input" }
             @match input {
                 Ok(input) => pre { (json_of_map(&input)) },
-                Err(fault) => p.bad { "It cannot be read: " (fault) },
+                Err(fault) => p.bad { "The input cannot be read: " (fault) },
             }
         }
     }
@@ -99,11 +99,11 @@ fn attempts(letter: &DeadLetter) -> Markup {
     html! {
         h2 { "Attempts" }
         div.scroll { table {
-            thead { tr { th.n { "No." } th { "At" } th { "By" } th { "What failed" } } }
+            thead { tr { th.n { "No." } th { "Time" } th { "Worker" } th { "Error" } } }
             tbody { @for attempt in &letter.attempts { (attempt_row(attempt)) } }
         } }
         @if n_left_out > 0 {
-            p.quiet { (count(n_left_out as u64)) " more lie between the first ones and the latest." }
+            p.quiet { (count(n_left_out as u64)) " more between the first and the latest attempts are not shown." }
         }
     }
 }

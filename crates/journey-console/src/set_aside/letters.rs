@@ -56,27 +56,27 @@ pub(super) fn render(
     html! {
         h1 { "Dead letters" }
         p {
-            "Messages, calls and tasks that failed as often as they may be tried. They are kept for 14 days; "
-            "their journeys went on without them."
+            "Messages, calls and tasks that used up their retries. They are kept for 14 days. "
+            "Their journeys continued without them."
         }
         (held(page.held.unwrap_or_default(), "dead letter"))
         p {
             a href=(COMMANDS) { "Quarantine: " (counted(n_commands, "command")) }
-            " that failed in the node itself"
+            " that the node failed to process"
         }
         (stopped(&page.stopped_queues))
         (search(filter))
         @if page.dead_letters.is_empty() {
             @if choice::is_everything(filter) {
-                p { "Everything was delivered, or is still being tried: there is nothing to do here." }
+                p { "No dead letters. Everything was delivered or is still being attempted." }
             } @else {
-                p { "There is none" (choice::words(filter)) ". " a href=(LETTERS) { "Show all" } }
+                p { "No dead letters" (choice::words(filter)) ". " a href=(LETTERS) { "Show all" } }
             }
         } @else {
             @let list = table(&page.dead_letters, may_change);
             (confirmation::chooser([SetAsideOperation::ReplayLetters, SetAsideOperation::DiscardLetters], filter, may_change, list))
         }
-        @if !page.next_page_token.is_empty() { p { a href=(more) rel="next" { "More" } } }
+        @if !page.next_page_token.is_empty() { p { a href=(more) rel="next" { "Next page" } } }
     }
 }
 
@@ -84,7 +84,7 @@ pub(super) fn render(
 fn stopped(queues: &[StoppedQueue]) -> Markup {
     html! {
         @if !queues.is_empty() {
-            h2 { "Queues that stand still" }
+            h2 { "Blocked queues" }
             ul.plain { @for queue in queues { li {
                 span.bad { b { (queue.destination) } }
                 @if !queue.customer_id.is_empty() { " of " (links::customer(&queue.workspace, &queue.customer_id)) }
@@ -102,7 +102,7 @@ fn search(filter: &SetAsideFilter) -> Markup {
             label { "Journey" input name="journey" value=(filter.journey); }
             label { "Customer" input name="customer" value=(filter.customer_id); }
             label { "Workspace" input name="workspace" value=(filter.workspace) placeholder="default"; }
-            button { "Show" }
+            button { "Filter" }
         }
     }
 }
@@ -111,8 +111,8 @@ fn table(letters: &[DeadLetter], may_change: bool) -> Markup {
     html! {
         div.scroll { table.stacked {
             thead { tr {
-                @if may_change { th { "Chosen" } }
-                th { "Why" } th { "To" } th { "Customer" } th { "Journey, step" } th.n { "Attempts" } th { "Since" }
+                @if may_change { th { "Select" } }
+                th { "Reason" } th { "Destination" } th { "Customer" } th { "Journey, step" } th.n { "Attempts" } th { "Since" }
             } }
             tbody { @for letter in letters { (row(letter, may_change)) } }
         } }
@@ -121,13 +121,13 @@ fn table(letters: &[DeadLetter], may_change: bool) -> Markup {
 
 fn row(letter: &DeadLetter, may_change: bool) -> Markup {
     let reason = match letter.reason.as_str() {
-        "" => "no reason was given",
+        "" => "no reason given",
         reason => reason,
     };
     html! { tr {
         @if may_change { (confirmation::tick(&letter.effect_id, &letter.customer_id)) }
-        td data-label="Why" { a href=(address_of(&letter.effect_id)) { (reason) } }
-        td data-label="To" { (letter.destination) }
+        td data-label="Reason" { a href=(address_of(&letter.effect_id)) { (reason) } }
+        td data-label="Destination" { (letter.destination) }
         td data-label="Customer" { (links::customer(&letter.workspace, &letter.customer_id)) }
         td data-label="Journey" { (links::journey(&letter.journey)) ", " (links::step(&letter.journey, &letter.step)) }
         td.n data-label="Attempts" { (letter.attempt_count) }

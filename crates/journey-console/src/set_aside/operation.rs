@@ -62,19 +62,19 @@ impl SetAsideOperation {
     pub(super) const fn consequence(self) -> &'static str {
         match self {
             Self::ReplayLetters => {
-                "Each is handed over again, with as many attempts as a new one. Mend first what is wrong at the other end, \
-                 else they come back here. Their journeys did not wait for them."
+                "Each dead letter is dispatched again with a full retry budget. Fix the problem \
+                 at the destination first, or they will return here. Their journeys did not wait \
+                 for them."
             }
             Self::DiscardLetters => {
-                "They are never sent. Their journeys went on without them already. This cannot be undone."
+                "They will never be sent. Their journeys have continued without them. This \
+                 cannot be undone."
             }
             Self::ReplayCommands => {
-                "The events are taken in again, each once, as if they came now. Where the node still fails on one, it \
-                 comes back here."
+                "Each event is ingested again, once, as if it arrived now. An event that still \
+                 fails returns to the quarantine."
             }
-            Self::DiscardCommands => {
-                "These events never count, as if the customers had not done it. This cannot be undone."
-            }
+            Self::DiscardCommands => "These events will never be processed. This cannot be undone.",
         }
     }
 
@@ -171,7 +171,7 @@ impl SetAsideOperation {
         }
         if report.more {
             text.push_str(&format!(
-                "\nThere are more: {} them in another go.",
+                "\nMore remain. Repeat the action to {} them.",
                 self.verb()
             ));
         }

@@ -91,13 +91,13 @@ fn an_empty_list_says_whether_that_is_good() {
     let list = |filter: &SetAsideFilter| {
         letters::render(&ListDeadLettersResponse::default(), (filter, 0), true).into_string()
     };
-    assert!(list(&SetAsideFilter::default()).contains("there is nothing to do here"));
+    assert!(list(&SetAsideFilter::default()).contains("No dead letters. Everything was delivered"));
     let filter = SetAsideFilter {
         destination: "email".to_owned(),
         customer_id: "ann".to_owned(),
         ..Default::default()
     };
-    assert!(list(&filter).contains("There is none for email of customer ann."));
+    assert!(list(&filter).contains("No dead letters for email of customer ann."));
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn what_is_shown_before_is_what_is_done() {
     let asked =
         confirmation::render(SetAsideOperation::DiscardLetters, all.clone(), &dry).into_string();
     assert!(asked.contains("Discard 2 dead letters?"), "{asked}");
-    assert!(asked.contains("Of 1 customer: "), "{asked}");
+    assert!(asked.contains("Affects 1 customer: "), "{asked}");
     assert!(
         asked.contains("/console/customers/default/a%2Fb"),
         "{asked}"
