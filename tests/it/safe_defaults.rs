@@ -128,7 +128,7 @@ async fn the_privacy_page_shows_only_public_titles() -> anyhow::Result<()> {
     for shown in ["Your order", "Club member", "<dt>push</dt>", "about 1."] {
         assert!(page.contains(shown), "{shown}: {page}");
     }
-    for hidden in ["secret", "look after it", "Expected"] {
+    for hidden in ["secret", "may follow up", "Expected"] {
         assert!(!page.contains(hidden), "{hidden}: {page}");
     }
     let export = http_post(http, path, "wish=export")?.body;
@@ -137,6 +137,10 @@ async fn the_privacy_page_shows_only_public_titles() -> anyhow::Result<()> {
     // A new title also applies to the customers on the previous version.
     let titled = RISK.replace("secret_wait: {", "secret_wait: { public_title: Payment,");
     publish(&world.client, &titled).await?;
-    assert!(http_get(http, path)?.body.contains("You are at “Payment”"));
+    assert!(
+        http_get(http, path)?
+            .body
+            .contains("Current step: “Payment”")
+    );
     Ok(())
 }

@@ -53,15 +53,15 @@ async fn a_person_sees_switches_pauses_corrects_exports_and_erases() -> anyhow::
         200,
         &[
             "Your cart",
-            "Next we may write to you",
+            "Next, we may send you a message",
             "Expected: ",
             " CE",
             "&lt;b&gt;Ann",
             "From app",
-            "marketing: not allowed",
+            "marketing: not subscribed",
         ],
     );
-    expect("wish=grant&name=marketing", 200, &["marketing: allowed"]);
+    expect("wish=grant&name=marketing", 200, &["marketing: subscribed"]);
     expect(
         "wish=correct&name=tier&value=platinum",
         400,
@@ -75,15 +75,15 @@ async fn a_person_sees_switches_pauses_corrects_exports_and_erases() -> anyhow::
     expect(
         "wish=pause",
         200,
-        &["You have paused messages", "This is paused"],
+        &["You have paused messages", "Currently paused"],
     );
     tell(client, "ann", "left", "").await?;
-    expect("", 200, &["Why we wrote to you</h2><p>Nothing"]);
-    expect("wish=resume", 200, &["Why we wrote to you</h2><p>Nothing"]);
+    expect("", 200, &["Message history</h2><p>Nothing"]);
+    expect("wish=resume", 200, &["Message history</h2><p>Nothing"]);
     // The journey begins otherwise by now, which is not why she was written to.
     publish(client, &shop.replace("{ event: cart }", "{ event: wish }")).await?;
     said(&world.ctl, &["worker", "--limit", "1"]).await?;
-    expect("", 200, &["Cart reminder (push)", "That began with: cart"]);
+    expect("", 200, &["Cart reminder (push)", "Triggered by: cart"]);
     expect(
         "wish=correct&name=locale&value=de-AT",
         200,
@@ -105,7 +105,7 @@ async fn a_person_sees_switches_pauses_corrects_exports_and_erases() -> anyhow::
         &["Ihre Daten wurden gelöscht"],
     );
     said(&world.ctl, &["customer", "readmit", "ann"]).await?;
-    expect("", 404, &["not valid any more"]);
+    expect("", 404, &["no longer valid"]);
     Ok(())
 }
 
