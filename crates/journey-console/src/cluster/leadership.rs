@@ -21,10 +21,9 @@ pub(super) fn form(partition: &Partition) -> Markup {
         } @else {
             form.choice method="post" {
                 p {
-                    "The transfer takes about a second. Events for this partition wait \
-                     meanwhile, and none is lost. "
-                    "Leaders are balanced across nodes, so another partition may move in the \
-                     opposite direction."
+                    "The transfer takes about a second. Events for this partition wait meanwhile, "
+                    "and none is lost. Leaders are balanced across nodes, so another partition "
+                    "may move in the opposite direction."
                 }
                 p.inline {
                     label { "Node" select name="node" {

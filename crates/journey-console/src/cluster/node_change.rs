@@ -127,9 +127,8 @@ pub(super) fn forms(status: &GetStatusResponse, node: &ClusterNode) -> Markup {
         }
         @if !Choice::Remove.is_open(status, node) {
             p.quiet {
-                "To remove a node permanently, drain it, wait until it has no replicas, and stop \
-                 it. "
-                "You can then remove it here."
+                "To remove a node permanently, drain it, wait until it has no replicas, and stop "
+                "it. You can then remove it here."
             }
         }
     }

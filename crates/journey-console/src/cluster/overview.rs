@@ -43,9 +43,8 @@ pub(super) fn render(
         (nodes::table(&status.nodes))
         h2 { "Partitions" }
         p.quiet {
-            "Each customer is stored in one partition, with replicas on several nodes. The \
-             leader processes "
-            "events. Followers replicate its log and take over if it fails."
+            "Each customer is stored in one partition, with replicas on several nodes. The leader "
+            "processes events. Followers replicate its log and take over if it fails."
         }
         (map::map(&status.nodes, partitions))
         (partitions::moves(partitions))

@@ -60,8 +60,8 @@ pub(super) fn render(upgrade: &Upgrade, may_change: bool) -> Markup {
             form.choice method="post" {
                 p {
                     "All partitions will write format " (upgrade.newest_format) ". "
-                    "Nodes can no longer be downgraded to a release that does not support it. \
-                     This cannot be undone."
+                    "Nodes can no longer be downgraded to a release that does not support it. "
+                    "This cannot be undone."
                 }
                 p.inline {
                     label { input type="checkbox" required; "Confirm permanent upgrade" }

@@ -43,9 +43,8 @@ pub(super) fn section(obstacles: &[JourneyObstacle]) -> Markup {
         } @else {
             (table(&today))
             p.quiet {
-                "Select a step to list its customers, and a customer to see until when a message \
-                 waits. "
-                "Days are counted in UTC."
+                "Select a step to list its customers, and a customer to see until when a message "
+                "waits. Days are counted in UTC."
             }
         }
         @if !earlier.is_empty() {

@@ -45,9 +45,8 @@ pub(super) fn render(
         p { a href=(LETTERS) { "Dead letters" } }
         h1 { "Quarantine" }
         p {
-            "Events and other commands that the node failed to process. Their customers \
-             continued without them. "
-            "Each one is a bug in journeyd. Please report it with its reason."
+            "Events and other commands that the node failed to process. Their customers continued "
+            "without them. Each one is a bug in journeyd. Please report it with its reason."
         }
         (held(page.held.unwrap_or_default(), "quarantined command"))
         (parked(&page.parked, may_change))
