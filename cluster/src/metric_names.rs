@@ -1,44 +1,46 @@
-//! Names of the metrics of a node: they are part of its contract, dashboards depend on them. Every
-//! one is an aggregate over the node, so that no series vanishes when a partition moves.
+//! The metrics of a node. Their names are a public contract, because dashboards depend on them.
+//! Each metric is aggregated over the node, so that no series disappears when a partition moves.
 
 pub(crate) mod cluster;
 
 use journey_partition::PartitionCounters;
 use journey_server::metric_names::MetricName;
 
-/// A counter of the partitions, its labels, and where it is read.
+/// A partition counter: its metric, its labels and the function that reads it.
 pub(crate) type PartitionFigure = (
     MetricName,
     &'static [(&'static str, &'static str)],
     fn(&PartitionCounters) -> u64,
 );
 
-/// Label `reason`: which bound was passed, that of the `number` of customers or that of their
-/// `memory`.
+/// Label `reason`: the exceeded limit, either the `number` of customers or their `memory`.
 const PASSIVATIONS: MetricName = MetricName::counter(
     "journey_passivations_total",
-    "Customers passivated, by the bound that was passed.",
+    "Customers evicted from memory, by the limit that was exceeded.",
 );
 
-/// What is summed over the partitions' counters.
+/// The counters that are summed over all partitions.
 pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_events_accepted_total",
-            "Events accepted, once applied.",
+            "Events accepted and applied.",
         ),
         &[],
         |c| c.n_accepted,
     ),
     (
-        MetricName::counter("journey_dedupe_hits_total", "Events answered duplicate."),
+        MetricName::counter(
+            "journey_dedupe_hits_total",
+            "Events that were detected as duplicates.",
+        ),
         &[],
         |c| c.n_duplicates,
     ),
     (
         MetricName::counter(
             "journey_rejections_total",
-            "Commands rejected by the domain.",
+            "Commands rejected by the domain logic.",
         ),
         &[],
         |c| c.n_rejected,
@@ -46,7 +48,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_hot_customer_rejections_total",
-            "Commands refused because a customer's mailbox was full.",
+            "Commands rejected because the customer's mailbox was full.",
         ),
         &[],
         |c| c.n_hot_customer,
@@ -54,7 +56,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_quarantined_total",
-            "Commands quarantined because deciding them panicked.",
+            "Commands quarantined because processing them caused a panic.",
         ),
         &[],
         |c| c.n_quarantined,
@@ -62,7 +64,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_turns_total",
-            "Turns decided, also those without facts.",
+            "Turns processed, including those that produced no facts.",
         ),
         &[],
         |c| c.n_turns,
@@ -70,7 +72,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_timer_fires_total",
-            "Turns in which timers fired, once applied.",
+            "Applied turns in which timers fired.",
         ),
         &[],
         |c| c.n_fires,
@@ -78,7 +80,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_timer_idle_fires_total",
-            "Turns in which a due timer turned out stale.",
+            "Turns in which a due timer was found to be stale.",
         ),
         &[],
         |c| c.n_idle_fires,
@@ -86,7 +88,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_effects_handed_over_total",
-            "Claims applied and handed over to workers.",
+            "Effects dispatched to workers under an applied claim.",
         ),
         &[],
         |c| c.n_handed_over,
@@ -94,7 +96,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_claims_unused_total",
-            "Claims applied too late to hand over, or for a worker that had gone.",
+            "Claims that were applied too late for a dispatch, or after the worker had disconnected.",
         ),
         &[],
         |c| c.n_claims_unused,
@@ -102,7 +104,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_claims_refused_total",
-            "Claims refused by the deciding.",
+            "Claims rejected by the domain logic.",
         ),
         &[],
         |c| c.n_claims_refused,
@@ -110,7 +112,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_workers_refused_total",
-            "Worker streams refused because there were too many.",
+            "Worker streams rejected because the stream limit was reached.",
         ),
         &[],
         |c| c.n_workers_refused,
@@ -126,7 +128,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_transitions_total",
-            "Times an instance left a step, once applied.",
+            "Applied transitions in which an instance left a step.",
         ),
         &[],
         |c| c.of_facts.n_transitions,
@@ -134,7 +136,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_parked_total",
-            "Times an instance was parked, once applied.",
+            "Times that an instance was parked, counted when applied.",
         ),
         &[],
         |c| c.of_facts.n_parkings,
@@ -142,7 +144,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "journey_effects_returned_total",
-            "Times an effect came back unbegun, from a worker or from a node that could not write it, once applied.",
+            "Effects returned unstarted by a worker, or by a node that could not send them to one. Counted when applied.",
         ),
         &[],
         |c| c.of_facts.n_returns,
@@ -154,12 +156,12 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
         c.n_passivations_for_memory
     }),
     (
-        MetricName::counter("journey_sessions_total", "Sessions opened."),
+        MetricName::counter("journey_sessions_total", "Leader sessions opened."),
         &[],
         |c| c.n_sessions,
     ),
     (
-        MetricName::counter("raft_proposals_total", "Entries proposed."),
+        MetricName::counter("raft_proposals_total", "Log entries proposed."),
         &[],
         |c| c.n_proposals,
     ),
@@ -171,52 +173,53 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
     (
         MetricName::counter(
             "raft_proposals_lost_total",
-            "Own entries refused, lost or void.",
+            "Log entries proposed by this node that were rejected, lost or voided.",
         ),
         &[],
         |c| c.n_lost + c.n_superseded,
     ),
 ];
 
-/// What the event archive takes.
+/// Bytes.
 pub(crate) const ARCHIVE_SIZE: MetricName = MetricName::gauge(
     "journey_archive_size_bytes",
-    "Bytes of the event archive on this node.",
+    "Size of the event archive on this node.",
 );
 
 /// Label `kind`.
 pub(crate) const CHANGES: MetricName = MetricName::gauge(
     "journey_changes",
-    "Steps behind which people fail, turn, wait or stall otherwise than in the weeks before; every node says the same.",
+    "Steps with an anomaly in failures, transitions, waits or stalls, compared with previous weeks. Same on every node.",
 );
 
-/// When the last backup that this node took began.
+/// Unix seconds.
 pub(crate) const BACKUP_LAST_SUCCESS: MetricName = MetricName::gauge(
     "journey_backup_last_success_timestamp_seconds",
-    "When the last backup that this node took began: it holds all before. 0 before the first; the largest of all nodes counts.",
+    "Start time of this node's last successful backup, which contains all earlier data. 0 if none. Use the maximum over all nodes.",
 );
-/// How long it took.
+/// Seconds.
 pub(crate) const BACKUP_DURATION: MetricName = MetricName::gauge(
     "journey_backup_duration_seconds",
-    "How long the last backup took that this node took.",
+    "Duration of this node's last successful backup.",
 );
-/// How much it wrote.
+/// Bytes.
 pub(crate) const BACKUP_SIZE: MetricName = MetricName::gauge(
     "journey_backup_size_bytes",
-    "Bytes of the last backup that this node took.",
+    "Size of this node's last successful backup.",
 );
-/// Backups that were not taken.
 pub(crate) const BACKUP_FAILURES: MetricName = MetricName::counter(
     "journey_backup_failures_total",
-    "Backups that this node began and did not finish.",
+    "Backups that this node started but did not complete.",
 );
 
 /// Label `version`.
-pub(crate) const BUILD_INFO: MetricName =
-    MetricName::gauge("build_info", "1, with the version of the program.");
+pub(crate) const BUILD_INFO: MetricName = MetricName::gauge(
+    "build_info",
+    "Always 1. The label gives the program version.",
+);
 /// 0 or 1.
 pub(crate) const READY: MetricName =
-    MetricName::gauge("journey_ready", "Whether /readyz says ready.");
+    MetricName::gauge("journey_ready", "Whether /readyz reports ready.");
 /// Bytes.
 pub(crate) const RESIDENT_MEMORY: MetricName = MetricName::gauge(
     "process_resident_memory_bytes",
@@ -224,157 +227,157 @@ pub(crate) const RESIDENT_MEMORY: MetricName = MetricName::gauge(
 );
 pub(crate) const CPU_SECONDS: MetricName = MetricName::counter(
     "process_cpu_seconds_total",
-    "Processor time that the process has used, all its threads together.",
+    "Total CPU time used by all threads of the process.",
 );
 /// Unix seconds.
 pub(crate) const START_TIME: MetricName = MetricName::gauge(
     "process_start_time_seconds",
-    "When the process began, in seconds since 1970.",
+    "Start time of the process, in Unix seconds.",
 );
 pub(crate) const MAX_FILES: MetricName = MetricName::gauge(
     "process_max_fds",
-    "Files that the process may have open, connections among them.",
+    "Maximum number of open file descriptors, including connections.",
 );
 pub(crate) const OPEN_FILES: MetricName = MetricName::gauge(
     "process_open_fds",
-    "Files that the process has open, connections among them.",
+    "Open file descriptors, including connections.",
 );
 pub(crate) const LOG_LINES_LOST: MetricName = MetricName::counter(
     "journey_log_lines_lost_total",
-    "Lines of the log that could not be written: a full disk, a reader that is gone or stands still.",
+    "Log lines dropped because the disk was full, or the reader had exited or stalled.",
 );
-/// Only where `traces.endpoint` is set.
+/// Exported only if `traces.endpoint` is set.
 pub(crate) const SPANS_LOST: MetricName = MetricName::counter(
     "journey_spans_lost_total",
-    "Spans of traces that the collector did not take.",
+    "Trace spans that the collector did not accept.",
 );
-/// The figures of connections have the label `port`: `api`, `http`, `peers`.
+/// All connection metrics have the label `port`: `api`, `http` or `peers`.
 pub(crate) const CONNECTIONS: MetricName =
-    MetricName::gauge("journey_connections", "Connections that are open.");
+    MetricName::gauge("journey_connections", "Open connections.");
 pub(crate) const CONNECTIONS_MAX: MetricName = MetricName::gauge(
     "journey_connections_max",
-    "Connections that may be open: a share of the files that the process may have.",
+    "Maximum number of open connections, a share of the file descriptor limit.",
 );
-/// Labels `port` and `reason`: `idle` ones were closed to let others in, new ones `refused` since
-/// none was idle.
+/// Labels `port` and `reason`. With `idle`, an idle connection was closed to admit a new one. With
+/// `refused`, a new connection was rejected because none was idle.
 pub(crate) const CONNECTIONS_CLOSED: MetricName = MetricName::counter(
     "journey_connections_closed_total",
-    "Connections closed because as many were open as may be.",
+    "Connections closed because the connection limit was reached.",
 );
 pub(crate) const RUNTIME_BUSY: MetricName = MetricName::counter(
     "journey_runtime_busy_seconds_total",
-    "How long the runtime's workers were not waiting for work, all of them together.",
+    "Total time that the runtime's worker threads were busy.",
 );
 pub(crate) const RUNTIME_WORKERS: MetricName =
-    MetricName::gauge("journey_runtime_workers", "Workers of the runtime.");
+    MetricName::gauge("journey_runtime_workers", "Worker threads of the runtime.");
 pub(crate) const RUNTIME_DELAY: MetricName = MetricName::histogram(
     "journey_runtime_delay_seconds",
-    "How long a task that was ready waited for a worker of the runtime, tried twice a second.",
+    "Time that a ready task waited for a worker thread, sampled twice per second.",
 );
 pub(crate) const INFLIGHT: MetricName = MetricName::gauge(
     "journey_inflight",
-    "Requests with events that wait at the partitions.",
+    "Ingest requests queued at the partitions.",
 );
 pub(crate) const INFLIGHT_LIMIT: MetricName = MetricName::gauge(
     "journey_inflight_limit",
-    "Requests with events that may wait at the partitions.",
+    "Maximum number of ingest requests that can be queued at the partitions.",
 );
 pub(crate) const CUSTOMERS: MetricName =
-    MetricName::gauge("journey_customers", "Customers ever heard of.");
+    MetricName::gauge("journey_customers", "Customers ever seen.");
 pub(crate) const ACTORS_RESIDENT: MetricName = MetricName::gauge(
     "journey_actors_resident",
-    "Customers in the memory of the deciding.",
+    "Customers whose actors are in memory.",
 );
 pub(crate) const ACTOR_PANICS: MetricName = MetricName::counter(
     "journey_actor_panics_total",
-    "Failures of a partition's actor, after each of which it was started anew.",
+    "Failures of a partition's actor. The actor restarts after each one.",
 );
-pub(crate) const MAILBOX_COMMANDS: MetricName = MetricName::gauge(
-    "journey_mailbox_commands",
-    "Commands that wait in mailboxes.",
-);
+pub(crate) const MAILBOX_COMMANDS: MetricName =
+    MetricName::gauge("journey_mailbox_commands", "Commands queued in mailboxes.");
 pub(crate) const PARKED: MetricName =
     MetricName::gauge("journey_parked_customers", "Customers parked after panics.");
 pub(crate) const ACTIVATION_DURATION: MetricName = MetricName::histogram(
     "journey_activation_duration_seconds",
-    "Time to read a customer from rows, of those that were not in memory.",
+    "Time to load a customer from storage after a cache miss.",
 );
 pub(crate) const MAILBOX_DEPTH: MetricName = MetricName::histogram(
     "journey_mailbox_depth",
-    "Commands waiting with a customer when one came, itself included.",
+    "Commands in a customer's mailbox when a command arrived, including that command.",
 );
 pub(crate) const DLQ_MESSAGES: MetricName =
-    MetricName::gauge("dlq_messages", "Effects among the dead letters.");
+    MetricName::gauge("dlq_messages", "Effects in the dead-letter queue.");
 pub(crate) const DLQ_BYTES: MetricName = MetricName::gauge(
     "dlq_bytes",
-    "What the dead letters take of their budget of 64 MiB a partition.",
+    "Size of the dead letters. The budget is 64 MiB per partition.",
 );
 pub(crate) const DLQ_OLDEST_AGE: MetricName = MetricName::gauge(
     "dlq_oldest_age_seconds",
-    "Age of the oldest dead letter; 0 where there is none.",
+    "Age of the oldest dead letter. 0 if there is none.",
 );
 pub(crate) const STOPPED_QUEUES: MetricName = MetricName::gauge(
     "journey_stopped_queues",
-    "Queues that stand still because the dead letters take all of their budget.",
+    "Delivery queues that are stopped because the dead-letter budget is full.",
 );
 pub(crate) const QUARANTINED: MetricName = MetricName::gauge(
     "journey_quarantined_commands",
-    "Commands that lie in the quarantines.",
+    "Commands in the quarantine.",
 );
-/// Labels `definition`, the journey's id or `other` beyond the bound, and `state`.
+/// Labels `definition` and `state`. `definition` is the journey id, or `other` for journeys beyond
+/// the cardinality limit.
 pub(crate) const INSTANCES: MetricName = MetricName::gauge(
     "journey_instances",
-    "Instances by journey and state; completed, exited and held out since ever.",
+    "Instances by journey and state. The completed, exited and held-out counts are cumulative.",
 );
-/// Labels `definition` and `obstacle`, its code in the answers of the API; only of those that are.
+/// Labels `definition` and `obstacle`, the reason code that the API returns. Exported only for
+/// reasons that have occurred.
 pub(crate) const OBSTACLES: MetricName = MetricName::gauge(
     "journey_obstacles",
-    "What stood in the way of customers since ever: conditions, refusals and failures by journey.",
+    "Cumulative skip and failure reasons by journey: unmet conditions, rejections and failures.",
 );
-/// Labels `definition` and `state`, `paused` or `stopped`; only of journeys that are one of the
-/// two.
+/// Labels `definition` and `state` (`paused` or `stopped`). Exported only for paused or stopped
+/// journeys.
 pub(crate) const JOURNEY_HELD: MetricName = MetricName::gauge(
     "journey_definition_held",
-    "1 for a journey that an operator has paused or closed for entries; every node says the same.",
+    "1 for each journey that an operator has paused or stopped. Same on every node.",
 );
 pub(crate) const DIRTY_CUSTOMERS: MetricName = MetricName::gauge(
     "journey_dirty_customers",
-    "Customers whose rows are behind.",
+    "Customers with changes that are not yet checkpointed.",
 );
 pub(crate) const RESIDENT_CUSTOMERS: MetricName = MetricName::gauge(
     "journey_resident_bytes",
-    "Memory that replicas hold in customers, estimated.",
+    "Estimated memory used by the customers that replicas have cached.",
 );
 pub(crate) const UNWRITTEN_CUSTOMERS: MetricName = MetricName::gauge(
     "journey_unwritten_bytes",
-    "The part of it in customers whose rows are behind: whoever proposes waits where it is nearly all that may be.",
+    "Memory used by cached customers that are not yet checkpointed. Near the cache limit, backpressure delays proposals.",
 );
 pub(crate) const RESIDENT_CUSTOMERS_MAX: MetricName = MetricName::gauge(
     "journey_resident_bytes_max",
-    "Memory that replicas may hold in customers: their part of storage.customer-cache.",
+    "Memory limit for the customers that replicas cache: their share of storage.customer-cache.",
 );
 pub(crate) const TIMERS_ARMED: MetricName = MetricName::gauge(
     "journey_timers_armed",
-    "Timers held in memory: those due first; the rest lies in rows.",
+    "Timers in memory. Those due first are in memory, and the rest are in storage.",
 );
-/// Label `bucket`: overdue for at most so long, and longer than the bucket before.
+/// Label `bucket`: the upper bound of the delay. Buckets are not cumulative.
 pub(crate) const TIMERS_OVERDUE: MetricName = MetricName::gauge(
     "journey_timers_overdue",
-    "Timers in memory that are due and did not fire yet, by how long they have been due.",
+    "Timers in memory that are due but have not fired, by how long they are overdue.",
 );
 pub(crate) const TIMER_LATENESS: MetricName = MetricName::histogram(
     "journey_timer_lateness_seconds",
-    "How long after its instant each timer was stamped that fired, once applied.",
+    "Delay from a timer's due time to the turn in which it fired, counted when applied.",
 );
 /// 0 or 1.
 pub(crate) const TIMERS_HELD: MetricName = MetricName::gauge(
     "journey_timers_held",
-    "1 while no timer fires because the clock went ahead by more than a day; `journeyctl node clock accept` lets them go on.",
+    "1 while timers are held because the clock jumped ahead by more than a day. `journeyctl node clock accept` releases them.",
 );
-pub(crate) const WORKERS: MetricName = MetricName::gauge("journey_workers", "Worker streams.");
+pub(crate) const WORKERS: MetricName = MetricName::gauge("journey_workers", "Open worker streams.");
 pub(crate) const EFFECTS_OFFERED: MetricName = MetricName::gauge(
     "journey_effects_offered",
-    "Effects in memory that wait for a worker.",
+    "Effects in memory that are waiting for a worker.",
 );
 /// Label `kind`: `message`, `call` or `task`.
 pub(crate) const EFFECTS_READY: MetricName = MetricName::gauge(
@@ -390,11 +393,11 @@ pub(crate) const LEADER_PARTITIONS: MetricName =
     MetricName::gauge("raft_leader_partitions", "Partitions that this node leads.");
 pub(crate) const VOTING_REPLICAS: MetricName = MetricName::gauge(
     "raft_voting_replicas",
-    "Replicas of partitions on this node that vote, once the change that made them is complete.",
+    "Partition replicas on this node that are voters and whose membership change is complete.",
 );
 pub(crate) const METADATA_VOTERS: MetricName = MetricName::gauge(
     "raft_metadata_voters",
-    "1 if this node votes on the cluster's metadata, else 0; three do where there are three.",
+    "1 if this node is a voter in the metadata group, otherwise 0. The group has three voters if the cluster has three or more nodes.",
 );
 pub(crate) const LEADERLESS_PARTITIONS: MetricName = MetricName::gauge(
     "raft_leaderless_partitions",
@@ -402,127 +405,125 @@ pub(crate) const LEADERLESS_PARTITIONS: MetricName = MetricName::gauge(
 );
 pub(crate) const STALLED_PARTITIONS: MetricName = MetricName::gauge(
     "raft_stalled_partitions",
-    "Things with work that do not move; /healthz?verbose names them.",
+    "Components that have pending work but make no progress. /healthz?verbose lists them.",
 );
 pub(crate) const STOPPED_REPLICAS: MetricName = MetricName::gauge(
     "raft_stopped_replicas",
-    "Replicas on this node that have stopped for good; /healthz?verbose says why.",
+    "Replicas on this node that stopped after a fatal error. /healthz?verbose gives the reason.",
 );
 pub(crate) const LEADER_CHANGES: MetricName = MetricName::counter(
     "raft_leader_changes_total",
-    "Changes of the leader of partitions with a replica here, as far as two looks a second see them.",
+    "Leader changes of partitions with a replica on this node, sampled twice per second.",
 );
 pub(crate) const APPLY_LAG: MetricName = MetricName::gauge(
     "raft_apply_lag_entries",
-    "Entries in the log and not applied, of the partition with most.",
+    "Log entries that are not yet applied, for the partition with the most.",
 );
 pub(crate) const LOG_BYTES: MetricName = MetricName::gauge(
     "raft_log_bytes",
-    "Bytes of log entries not purged, before compression, all groups together.",
+    "Uncompressed size of the unpurged log entries of all groups.",
 );
 pub(crate) const COMMIT_LAG: MetricName = MetricName::gauge(
     "raft_commit_lag_entries",
-    "Entries that a voter lacks of a partition led here, of the one that lacks most.",
+    "Log entries that the slowest voter lacks, among the partitions that this node leads.",
 );
 pub(crate) const SNAPSHOT_AGE: MetricName = MetricName::gauge(
     "raft_snapshot_age_seconds",
-    "Since when not every replica here was written to its rows: about what a restart replays.",
+    "Time since all replicas on this node were checkpointed. Approximately the span of the log that a restart replays.",
 );
 pub(crate) const SNAPSHOT_DURATION: MetricName = MetricName::histogram(
     "raft_snapshot_duration_seconds",
-    "How long it took to write what had changed of every replica here to its rows.",
+    "Time to checkpoint the changes of all replicas on this node.",
 );
 pub(crate) const PROPOSAL_DURATION: MetricName = MetricName::histogram(
     "raft_proposal_duration_seconds",
-    "Time from a proposal to its outcome: replicated, on disk and applied.",
+    "Time from a proposal to its outcome, including replication, fsync and apply.",
 );
 pub(crate) const FLUSH_DURATION: MetricName = MetricName::histogram(
     "store_flush_duration_seconds",
-    "Time of a commit of the log: writes and the fsync they share.",
+    "Duration of a log commit: a batch of writes and their shared fsync.",
 );
-pub(crate) const BATCH_ENTRIES: MetricName = MetricName::histogram(
-    "store_batch_entries",
-    "Writes of the log that shared one fsync.",
-);
+pub(crate) const BATCH_ENTRIES: MetricName =
+    MetricName::histogram("store_batch_entries", "Log writes that shared one fsync.");
 /// Label `tree`: `log`, `state`, `other`.
 pub(crate) const DISK_BYTES: MetricName =
-    MetricName::gauge("store_disk_bytes", "What the data folder takes on disk.");
+    MetricName::gauge("store_disk_bytes", "Disk space used by the data directory.");
 pub(crate) const CERTIFICATE_EXPIRY: MetricName = MetricName::gauge(
     "journey_certificate_expiry_timestamp_seconds",
-    "When this node's certificate ends, in seconds since 1970.",
+    "Expiry time of this node's TLS certificate, in Unix seconds.",
 );
 pub(crate) const CLOCK_SKEW: MetricName = MetricName::gauge(
     "journey_clock_skew_seconds",
-    "How far this machine's clock is ahead of the median of the nodes' clocks; 0 with fewer than three.",
+    "Offset of this node's clock from the median of all nodes, positive if ahead. 0 with fewer than three nodes.",
 );
 
 pub(crate) const DISK_FREE: MetricName = MetricName::gauge(
     "store_disk_free_bytes",
-    "Room that is left for the data folder: on the disk, or of its budget.",
+    "Free space for the data directory, on the disk or within its budget.",
 );
 /// Label `state`: `ok`, `low`, `high`, `critical`.
 pub(crate) const DISK_STATE: MetricName =
-    MetricName::gauge("store_disk_state", "1 for the state that the disk is in.");
+    MetricName::gauge("store_disk_state", "1 for the current state of the disk.");
 
-/// The figures of connectors have the label `connector`, bounded by the configuration.
+/// All connector metrics have the label `connector`, with one value per configured connector.
 pub(crate) const CONNECTOR_INFLIGHT: MetricName = MetricName::gauge(
     "journey_connector_inflight",
-    "Effects that a connector delivers or settles.",
+    "Effects that a connector is delivering or recording an outcome for.",
 );
 pub(crate) const CONNECTOR_CREDIT: MetricName = MetricName::gauge(
     "journey_connector_credit",
-    "Effects that a connector would take at once.",
+    "Effects that a connector can accept immediately.",
 );
 /// Labels `connector` and `state`.
 pub(crate) const CONNECTOR_BREAKER: MetricName = MetricName::gauge(
     "journey_connector_breaker",
-    "1 for the state that the connector's circuit breaker is in.",
+    "1 for the current state of the connector's circuit breaker.",
 );
 pub(crate) const CONNECTOR_BREAKER_OPENED: MetricName = MetricName::counter(
     "journey_connector_breaker_opened_total",
-    "How often a connector's circuit breaker opened.",
+    "Times that a connector's circuit breaker opened.",
 );
 /// Labels `connector` and `class`.
 pub(crate) const CONNECTOR_ATTEMPTS: MetricName = MetricName::counter(
     "journey_connector_attempts_total",
-    "Attempts of a connector by how they ended.",
+    "Delivery attempts of a connector, by result.",
 );
 pub(crate) const CONNECTOR_LATE: MetricName = MetricName::counter(
     "journey_connector_late_hand_overs_total",
-    "Hand-overs to a connector that came too late and were left to expire.",
+    "Effects that reached a connector too late, so their claims were left to expire.",
 );
 pub(crate) const CONNECTOR_UNSETTLED: MetricName = MetricName::counter(
     "journey_connector_unsettled_total",
-    "Attempts of a connector whose outcome no partition took; their effects come again.",
+    "Delivery attempts whose outcome no partition recorded. Their effects are dispatched again.",
 );
 
-/// The figures of sources have the label `source`, bounded by the configuration. This one has
-/// `state` too.
+/// All source metrics have the label `source`, with one value per configured source. This metric
+/// also has the label `state`.
 pub(crate) const SOURCE_STATE: MetricName = MetricName::gauge(
     "journey_source_state",
-    "1 for the state that the source is in on this node.",
+    "1 for the current state of the source on this node.",
 );
 pub(crate) const SOURCE_LAG: MetricName = MetricName::gauge(
     "journey_source_lag",
-    "Records of a source that are still to be read, as last seen; of a folder, files.",
+    "Unread records of a source at the last check. For a directory, unread files.",
 );
 pub(crate) const SOURCE_HELD_BACK: MetricName = MetricName::gauge(
     "journey_source_held_back_seconds",
-    "For how long an open transaction has held rows of an outbox back.",
+    "How long an open transaction has blocked reading the rows of an outbox table.",
 );
 pub(crate) const SOURCE_ACCEPTED: MetricName = MetricName::counter(
     "journey_source_accepted_total",
-    "Events of a source that took effect.",
+    "Events from a source that were accepted.",
 );
 pub(crate) const SOURCE_DUPLICATES: MetricName = MetricName::counter(
     "journey_source_duplicates_total",
-    "Events of a source that had taken effect before.",
+    "Events from a source that were detected as duplicates.",
 );
 pub(crate) const SOURCE_SET_ASIDE: MetricName = MetricName::counter(
     "journey_source_set_aside_total",
-    "Records of a source that gave no event, and events that were refused for good.",
+    "Records from a source that produced no event, and events that were permanently rejected.",
 );
 pub(crate) const SOURCE_ERRORS: MetricName = MetricName::counter(
     "journey_source_errors_total",
-    "Attempts to read a source that failed.",
+    "Failed attempts to read a source.",
 );

@@ -1,15 +1,15 @@
-//! Names of the metrics of the API: they are part of its contract, dashboards depend on them.
+//! The metrics of the API. Their names are a public contract, because dashboards depend on them.
 
 use journey_types::HistogramCounts;
 
-/// What a metric is.
+/// The Prometheus type of a metric.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MetricKind {
-    /// Only grows.
+    /// A value that only increases.
     Counter,
-    /// Goes up and down.
+    /// A value that can increase and decrease.
     Gauge,
-    /// Counts by size.
+    /// A distribution of observations in buckets.
     Histogram,
 }
 
@@ -18,9 +18,9 @@ pub enum MetricKind {
 pub struct MetricName {
     /// The name, with its unit; counters end in `_total`.
     pub name: &'static str,
-    /// What it is.
+    /// The Prometheus type.
     pub kind: MetricKind,
-    /// One line.
+    /// The help text, on one line.
     pub help: &'static str,
 }
 
@@ -47,13 +47,13 @@ impl MetricName {
     }
 }
 
-/// Takes metrics one by one, for whichever text form.
+/// Receives metrics one at a time, to write them in a text format.
 pub trait MetricSink {
-    /// One value of a counter or gauge; labels are (name, value). Values of one metric come one
-    /// after the other.
+    /// Records one value of a counter or gauge. Labels are (name, value) pairs. All values of one
+    /// metric must be recorded consecutively.
     fn value(&mut self, metric: &MetricName, labels: &[(&'static str, &str)], value: f64);
-    /// A histogram whose values are `unit` times what is exported: 1,000,000 for microseconds told
-    /// in seconds.
+    /// Records a histogram. Its values are divided by `unit` on export, for example by 1,000,000 to
+    /// export microseconds as seconds.
     fn histogram(
         &mut self,
         metric: &MetricName,
@@ -63,21 +63,22 @@ pub trait MetricSink {
     );
 }
 
-/// Microseconds of a second: the unit of durations in histograms.
+/// Microseconds per second: the `unit` of histograms that record durations in microseconds.
 pub const MICROSECONDS: f64 = 1_000_000.0;
 
-/// Labels `op` (the RPC; `IngestStreamBatch` for each batch of a stream) and `code` (of gRPC).
+/// Labels `op` (the RPC, or `IngestStreamBatch` for each batch of a stream) and `code` (the gRPC
+/// status code).
 pub const REQUESTS: MetricName = MetricName::counter(
     "journey_requests_total",
-    "Requests answered, by operation and gRPC code; streams count when they open and once per batch.",
+    "Completed requests, by operation and gRPC status code. A stream counts when it opens and once per batch.",
 );
 /// Label `op`.
 pub const REQUEST_DURATION: MetricName = MetricName::histogram(
     "journey_request_duration_seconds",
-    "Time from a request to its answer; for streams, to the first answer and per batch.",
+    "Time from a request to its response. For a stream, measured for the first response and for each batch.",
 );
 /// Label `cause`.
 pub const SHED: MetricName = MetricName::counter(
     "journey_shed_total",
-    "Events and publishes refused because of load or disk, by cause.",
+    "Events and publishes rejected because of overload or low disk space, by cause.",
 );
