@@ -991,11 +991,12 @@ fn help(program: &str, words: &[&str]) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// Subcommands of a help text.
+/// Subcommands of a help text, under "Commands:" or a heading such as "Cluster commands:".
 fn subcommands(help: &str) -> Vec<String> {
-    help.lines()
-        .skip_while(|line| *line != "Commands:")
-        .skip(1)
+    help.split("\n\n")
+        .filter_map(|section| section.split_once('\n'))
+        .filter(|(heading, _)| heading.to_lowercase().ends_with("commands:"))
+        .flat_map(|(_, rows)| rows.lines())
         .take_while(|line| line.starts_with("  "))
         .filter_map(|line| line.split_whitespace().next())
         .filter(|word| *word != "help")

@@ -131,6 +131,10 @@ fn without_global_options(help: &str, global_help: &str) -> String {
     let mut text = String::new();
     for (idx, entry) in kept.iter().enumerate() {
         let has_options = kept.get(idx + 1).is_some_and(|next| next.starts_with(' '));
+        // The blank line before the examples belonged to an option that was removed.
+        if entry.starts_with("Examples:") && !text.ends_with("\n\n") {
+            text.push('\n');
+        }
         if has_options || !entry.to_lowercase().ends_with("options:\n") {
             text.push_str(entry);
         }

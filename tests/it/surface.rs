@@ -97,7 +97,7 @@ fn commands() -> BTreeSet<String> {
         for line in help.lines() {
             let word = line.split_whitespace().next().unwrap_or_default();
             if !line.starts_with(' ') {
-                is_command = line == "Commands:";
+                is_command = line.to_lowercase().ends_with("commands:");
             } else if is_command && line.starts_with("  ") && !line.starts_with("   ") {
                 if word != "help" {
                     open.push([&path[..], &[word.to_owned()]].concat());

@@ -1,7 +1,8 @@
-//! What can be typed: the commands with their flags, and the help that describes them.
+//! The commands and flags of `journeyctl`. Their doc comments are the `--help` text.
 
 mod audit;
 mod backup;
+mod cluster;
 mod config;
 mod context;
 mod customer;
@@ -11,6 +12,7 @@ mod discover;
 mod document;
 mod event;
 mod given;
+mod help;
 mod journey;
 mod mail;
 mod operation;
@@ -33,6 +35,9 @@ use journey_types::TimeSpan;
 
 pub(crate) use self::audit::{AuditCommand, KnownEntry};
 pub(crate) use self::backup::BackupCommand;
+pub(crate) use self::cluster::{
+    ClockCommand, ClusterCommand, NodeCommand, PartitionCommand, UpgradeCommand,
+};
 pub(crate) use self::config::ConfigCommand;
 pub(crate) use self::context::ContextCommand;
 pub(crate) use self::customer::{
@@ -68,30 +73,30 @@ pub(crate) use self::suppression::{
 };
 pub(crate) use self::token::{RoleName, TokenCommand};
 pub(crate) use self::workspace::WorkspaceCommand;
-use crate::node::NodeChoice;
 
-/// Talks to a journeyd node, and checks and simulates journeys without one.
+/// Manage journeys, customers and clusters of journeyd, the customer journey engine.
 ///
-/// Exit codes: 0 fine, 1 the command failed, found errors, or (`ingest`, `simulate`) rejected
-/// lines, 2 wrong usage, 10 (`cluster health`) not healthy.
+/// A journey is an automated campaign or workflow that is written in YAML. You can check, test and
+/// simulate journeys without a node.
 #[derive(Debug, Parser)]
 #[command(name = "journeyctl", version, max_term_width = 110)]
+#[command(next_help_heading = help::GLOBAL_OPTIONS, after_help = help::FOOTER)]
 pub struct Arguments {
-    /// Where it goes.
+    /// The connection options.
     #[command(flatten)]
     pub target: TargetArguments,
-    /// How to print results.
+    /// Output format.
     #[arg(short, long, global = true, value_enum, default_value_t = OutputFormat::Table)]
     pub output: OutputFormat,
-    /// What to do.
+    /// The command to run.
     #[command(subcommand)]
     pub command: Command,
 }
 
-/// Which cluster and which workspace a command is for.
+/// The cluster and the workspace that a command applies to.
 #[derive(Debug, Args)]
 pub struct TargetArguments {
-    /// Address of a node, or of several, divided by commas: the first that answers is asked.
+    /// Node address, or a comma-separated list; the first node that responds is used.
     #[arg(
         long,
         global = true,
@@ -99,7 +104,7 @@ pub struct TargetArguments {
         default_value = "http://127.0.0.1:7701"
     )]
     pub address: String,
-    /// The workspace of customers, and of lines of event files that name none.
+    /// Workspace (tenant) of customers, and of events that specify none.
     #[arg(
         long,
         global = true,
@@ -107,14 +112,13 @@ pub struct TargetArguments {
         default_value = "default"
     )]
     pub workspace: String,
-    /// A cluster by its name, as `journeyctl config set-context` has noted it.
+    /// Connection context to use; see `journeyctl config`.
     #[arg(long, global = true, value_name = "NAME", env = "JOURNEYCTL_CONTEXT")]
     pub context: Option<String>,
-    /// File with the authorities of the cluster's certificates, for addresses that begin with
-    /// https:// [default: those of the web].
+    /// CA certificates for https:// addresses [default: public root CAs].
     #[arg(long, global = true, value_name = "FILE", env = "JOURNEYCTL_CA_FILE")]
     pub ca_file: Option<PathBuf>,
-    /// File with the token that nodes ask for.
+    /// File that contains the API token.
     #[arg(
         long,
         global = true,
@@ -122,7 +126,7 @@ pub struct TargetArguments {
         env = "JOURNEYCTL_TOKEN_FILE"
     )]
     pub token_file: Option<PathBuf>,
-    /// The token itself; other users of this machine may see what is typed.
+    /// API token. Other users of this machine may be able to see the command line.
     #[arg(
         long,
         global = true,
@@ -131,8 +135,8 @@ pub struct TargetArguments {
         hide_short_help = true
     )]
     pub token: Option<String>,
-    /// The file of contexts [default: journeyctl/config.toml in the folder of your settings, such
-    /// as ~/.config].
+    /// File that stores the contexts [default: journeyctl/config.toml in your configuration
+    /// directory, such as ~/.config].
     #[arg(
         long,
         global = true,
@@ -143,272 +147,250 @@ pub struct TargetArguments {
     pub config: Option<PathBuf>,
 }
 
-/// How results are printed.
+/// The output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum OutputFormat {
-    /// For people.
+    /// Human-readable tables and text.
     Table,
-    /// For programs: one JSON document (or JSON Lines where a command goes on for ever).
+    /// One JSON document, or JSON Lines for commands that stream.
     Json,
 }
 
-/// The nouns and verbs.
+/// The top-level commands. Each one must also be listed in `help::GROUPS`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Check, publish, list and count journeys.
+    /// Check, publish and control journeys (campaigns, broadcasts, A/B tests).
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl journey check journeys/
+  journeyctl journey publish journeys/
+  journeyctl journey counts welcome")]
     Journey(JourneyCommand),
-    /// Send events from files to a node.
+    /// Send events from files to the cluster.
+    #[command(after_help = "Examples:
+  journeyctl ingest events.jsonl
+  # Import a CSV file of past orders without triggering journeys
+  journeyctl ingest orders.csv.gz --map orders.yaml --history")]
     Ingest(IngestArguments),
-    /// Export events from the archive, and see how far back it reaches.
+    /// Export events from the archive and show its status.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl event export --since 7d --to week.jsonl.gz
+  journeyctl event status")]
     Event(EventCommand),
-    /// See what sources send and what journeys lack, and get a schema proposed.
+    /// Inspect event fields, find missing data and infer a schema.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl schema gaps
+  journeyctl schema infer events.jsonl > schema.yaml")]
     Schema(SchemaCommand),
-    /// See and complete the tasks of people.
+    /// List and complete the tasks in human task queues.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl queue list
+  journeyctl queue show care")]
     Queue(QueueCommand),
-    /// Ask for the next best action, and see what was learned.
+    /// Request the next best action and evaluate decision policies.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl decision ask ann home
+  journeyctl decision report home")]
     Decision(DecisionCommand),
-    /// Look at customers.
+    /// Inspect customers, manage consent and handle GDPR requests.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl customer show ann
+  journeyctl customer explain ann
+  journeyctl customer export ann > ann.json")]
     Customer(CustomerCommand),
-    /// Show all journeys side by side, and what to pause or restart, to accelerate, to launch.
+    /// Compare all journeys and get recommendations.
+    ///
+    /// Shows all journeys side by side, and recommends which ones to pause, resume, accelerate or
+    /// launch.
+    #[command(after_help = "Examples:
+  journeyctl atlas
+  journeyctl atlas -o json")]
     Atlas,
-    /// Find out what people really do, where they leave a journey, and what is different today.
+    /// Analyze funnels, paths, anomalies and attribution (process mining).
+    ///
+    /// Without a subcommand, prints a process map: the transitions between events, the paths, the
+    /// loops and the drop-offs.
+    #[command(after_help = "Examples:
+  # Show the funnel to a purchase, per session
+  journeyctl discover --goal purchase --case session_id --since 7d
+  # Draft a journey from the events in a file
+  journeyctl discover sessions.csv.gz --map sessions.yaml --goal purchase --draft")]
     Discover(Box<DiscoverArguments>),
-    /// Look at segments and at who is in them.
+    /// List segments (audiences) and their members.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl segment list
+  journeyctl segment members vip")]
     Segment(SegmentCommand),
-    /// Look at everything that is published.
+    /// List and print published documents of any kind.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl document list
+  journeyctl document show segment vip")]
     Document(DocumentCommand),
-    /// Look at facts of the world that journeys ask for, and set them.
+    /// List and set the global variables that journeys read.
+    ///
+    /// Journeys read a global variable as `context.<name>`. For connection contexts, see
+    /// `journeyctl config`.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl context list
+  journeyctl context set call_center_wait long --for 4h")]
     Context(ContextCommand),
-    /// Print an address at which a browser opens the console of the node, once and within ten
-    /// minutes.
+    /// Print a sign-in link for the web console.
+    ///
+    /// The link works once, within ten minutes.
+    #[command(after_help = "Examples:
+  journeyctl console")]
     Console,
-    /// Ask how the cluster is.
+    /// Show the status and health of the cluster.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl cluster status
+  journeyctl cluster health")]
     Cluster(ClusterCommand),
-    /// Look at the nodes of the cluster, drain and remove them.
+    /// List, drain and remove nodes.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl node list
+  journeyctl node drain 3 --wait")]
     Node(NodeCommand),
-    /// Look at partitions and their replicas, and say which node leads one.
+    /// Inspect partitions and replicas, and transfer leadership.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl partition list --unhealthy
+  journeyctl partition describe 0")]
     Partition(PartitionCommand),
-    /// Show what the cluster is at and keep it up to date: events, latencies, nodes, the busiest
-    /// partitions.
+    /// Show live throughput, latency, nodes and the busiest partitions.
+    #[command(after_help = "Examples:
+  journeyctl top
+  journeyctl top --once --interval 10")]
     Top(TopArguments),
-    /// Gather what nodes tell of themselves, for whoever helps.
+    /// Collect diagnostics for a bug report.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl debug bundle")]
     Debug(DebugCommand),
-    /// Set what nodes write to their logs, while they run.
+    /// Change the log level of running nodes.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl log-level set debug --for 10m
+  journeyctl log-level reset")]
     LogLevel(LogLevelCommand),
-    /// See how far an upgrade of the nodes is, and end it.
+    /// Track and finalize a rolling upgrade.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl upgrade status
+  journeyctl upgrade finalize")]
     Upgrade(UpgradeCommand),
-    /// See who changed what, and prove that nothing of it was rewritten.
+    /// List and verify the tamper-evident audit log.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl audit list
+  journeyctl audit verify")]
     Audit(AuditCommand),
-    /// Make and revoke the tokens by which callers are known.
+    /// Create, list and revoke API tokens.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl token create shop-backend --role ingest
+  journeyctl token list")]
     Token(TokenCommand),
-    /// See what was asked of many customers at once, and take it back.
+    /// Track, cancel and revert bulk operations.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl op list
+  journeyctl op revert 12")]
     Op(OperationCommand),
-    /// See what the customers of each workspace take, and say what they may.
+    /// Show workspace usage and set quotas.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl workspace list
+  journeyctl workspace quota shop --customers 100000")]
     Workspace(WorkspaceCommand),
-    /// See how the topics, streams, tables and folders are doing that nodes read events from.
+    /// Monitor and resume event sources (Kafka, NATS, PostgreSQL, files).
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl source list
+  journeyctl source show orders")]
     Source(SourceCommand),
-    /// Back the cluster up, and look at backups.
+    /// Create, list and verify backups.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl backup create
+  journeyctl backup list")]
     Backup(BackupCommand),
-    /// Take effects, print each as a JSON line, and acknowledge it.
+    /// Run a test worker that prints and acknowledges effects.
+    ///
+    /// An effect is a message, a call or a task. The worker prints each effect as a JSON line. An
+    /// acknowledged effect is not delivered by any other worker.
+    #[command(after_help = r#"Examples:
+  journeyctl worker --channel email --limit 1
+  journeyctl worker --queue scoring --answer '{"points":7}' --wait 10s"#)]
     Worker(WorkerArguments),
-    /// Take in what comes back of e-mails.
+    /// Process e-mail bounces and spam complaints.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl mail bounce report.eml")]
     Mail(MailCommand),
     /// Manage the suppression list: addresses that receive no messages.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl suppression list
+  journeyctl suppression add ann@example.com")]
     Suppression(SuppressionCommand),
-    /// Look at effects that failed too often, try them again or give them up.
+    /// Inspect, replay and discard effects that ran out of retries.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl deadletter list
+  journeyctl deadletter replay --channel email --dry-run")]
     Deadletter(DeadLetterCommand),
-    /// Look at commands that failed in the node itself, take them in again or give them up.
+    /// Inspect, replay and discard commands that a node failed to process.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl quarantine list
+  journeyctl quarantine replay --customer ann")]
     Quarantine(QuarantineCommand),
-    /// Replay recorded events through journeys in virtual time; needs no node.
+    /// Replay recorded events through journeys in virtual time (dry run).
     ///
-    /// Messages count as delivered at once. Calls and tasks are answered at once, with null unless
-    /// --answer says otherwise, so neither `sla` nor `timeout` of such a step comes; `journey test`
-    /// answers them as each test says.
+    /// With local files, no node is needed.
+    ///
+    /// Messages count as delivered immediately. Calls and tasks are answered immediately, with null
+    /// unless you pass --answer, so their `sla` and `timeout` never fire. To test those, use
+    /// `journey test`, where each test defines the answers.
+    #[command(after_help = "Examples:
+  journeyctl simulate --journeys journeys/ --events events.jsonl --messages
+  # Compare a change with the published journeys over the last 30 days
+  journeyctl simulate --journeys cart.yaml --archive 30d --compare live")]
     Simulate(SimulateArguments),
-    /// Note clusters by name, and choose the one that is meant where none is named.
+    /// Manage connection contexts: named clusters and their credentials.
     ///
-    /// An address and a workspace are taken from the first of these that says one: the flags
-    /// --address and --workspace, --context, the variables JOURNEYCTL_ADDRESS and
-    /// JOURNEYCTL_WORKSPACE, the variable JOURNEYCTL_CONTEXT, the context in use.
+    /// The address and the workspace come from the first of these that sets them: the flags
+    /// --address and --workspace, the flag --context, the variables JOURNEYCTL_ADDRESS and
+    /// JOURNEYCTL_WORKSPACE, the variable JOURNEYCTL_CONTEXT, the current context.
     #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl config set-context shop --address http://10.0.0.1:7701 --workspace shop
+  journeyctl config use-context shop")]
     Config(ConfigCommand),
-    /// Print what lets a shell complete the commands and flags of journeyctl.
+    /// Print a shell completion script.
     ///
-    /// bash: `source <(journeyctl completion bash)` in ~/.bashrc; zsh: the same with zsh in
-    /// ~/.zshrc, behind compinit; fish: `journeyctl completion fish` into
-    /// ~/.config/fish/completions/journeyctl.fish.
+    /// For bash, add `source <(journeyctl completion bash)` to ~/.bashrc. For zsh, add
+    /// `source <(journeyctl completion zsh)` to ~/.zshrc, after compinit.
+    #[command(after_help = "Examples:
+  journeyctl completion bash > ~/.local/share/bash-completion/completions/journeyctl
+  journeyctl completion fish > ~/.config/fish/completions/journeyctl.fish")]
     Completion {
-        /// The shell.
+        /// Shell to generate the script for.
         shell: Shell,
     },
 }
 
-/// `journeyctl cluster …`
-#[derive(Debug, Subcommand)]
-pub enum ClusterCommand {
-    /// Show nodes, partitions and everything that is not as it should be, as any node sees it.
-    Status {
-        /// Again and again.
-        #[command(flatten)]
-        watch: WatchArguments,
-    },
-    /// Say whether everything is served and every replica is there: exit code 0 when it is so, 10
-    /// when not or nobody answers.
-    ///
-    /// Degraded is: everything is served, and less may be lost than should be. Before the next node
-    /// is restarted it should say healthy.
-    Health {
-        /// Wait until it is healthy.
-        #[arg(long, conflicts_with = "watch")]
-        exit_when_healthy: bool,
-        /// Again and again.
-        #[command(flatten)]
-        watch: WatchArguments,
-    },
-}
-
-/// `journeyctl node …`
-#[derive(Debug, Subcommand)]
-pub enum NodeCommand {
-    /// List the nodes with what they lead and hold, and whether they answer.
-    List {
-        /// Again and again.
-        #[command(flatten)]
-        watch: WatchArguments,
-    },
-    /// Let a node give its replicas away and take none, before it is stopped for long or removed.
-    ///
-    /// Until they are elsewhere it goes on serving them. Where too few nodes are left each
-    /// partition keeps fewer replicas.
-    Drain {
-        /// The node's id, or `this` for the one that is asked.
-        #[arg(value_parser = NodeChoice::parse)]
-        node: NodeChoice,
-        /// Wait until it has none left.
-        #[arg(long)]
-        wait: bool,
-        /// Give away only what it leads, before it is stopped for a moment, and let it lead nothing
-        /// until `undrain` or its next start; its replicas stay. A node that is told to stop does so
-        /// by itself.
-        #[arg(long, conflicts_with = "wait")]
-        leaders: bool,
-    },
-    /// Let a node that drains take replicas again, and lead.
-    Undrain {
-        /// The node's id, or `this` for the one that is asked.
-        #[arg(value_parser = NodeChoice::parse)]
-        node: NodeChoice,
-    },
-    /// Say whether a node can be stopped now without anything becoming unavailable: 0 if so, 10 if
-    /// not, with each reason.
-    ///
-    /// So it is when all other replicas of what it holds are there, follow and have caught up, none
-    /// is being moved, and a majority stays of each partition.
-    RestartSafe {
-        /// The node's id, or `this` for the one that is asked.
-        #[arg(value_parser = NodeChoice::parse)]
-        node: NodeChoice,
-        /// Wait until it can.
-        #[arg(long)]
-        wait: bool,
-        /// Wait no longer than that, such as `60s`; then it ends with 10.
-        #[arg(long, requires = "wait", value_name = "DURATION", value_parser = duration)]
-        timeout: Option<Duration>,
-    },
-    /// The clock of the node that is asked.
-    #[command(subcommand)]
-    Clock(ClockCommand),
-    /// Take a node out of the cluster for ever; it must be drained, or down, and stopped.
-    Remove {
-        /// The node's id.
-        #[arg(value_parser = node_id)]
-        node: u64,
-        /// Do not ask.
-        #[arg(long)]
-        yes: bool,
-    },
-}
-
-/// `journeyctl node clock …`
-#[derive(Debug, Subcommand)]
-pub enum ClockCommand {
-    /// Say that it is right, after it was set or the node was down for more than a day.
-    ///
-    /// A clock that is far ahead would let every timer fire too early, so none fires until then.
-    /// With three nodes or more they settle it among themselves.
-    Accept,
-}
-
-/// `journeyctl upgrade …`
-#[derive(Debug, Subcommand)]
-pub enum UpgradeCommand {
-    /// Show the release of each node, which stored formats it reads, and which one is in force.
-    Status,
-    /// Put the newest stored format that every node reads in force. No node can go back to an older
-    /// release then.
-    Finalize,
-}
-
-/// `journeyctl partition …`
-#[derive(Debug, Subcommand)]
-pub enum PartitionCommand {
-    /// List the partitions with their leader and replicas.
-    List {
-        /// Only those that are not healthy.
-        #[arg(long)]
-        unhealthy: bool,
-        /// Again and again.
-        #[command(flatten)]
-        watch: WatchArguments,
-    },
-    /// Show one partition with each of its replicas.
-    Describe {
-        /// The partition.
-        #[arg(value_parser = partition_id)]
-        partition: u32,
-        /// Again and again.
-        #[command(flatten)]
-        watch: WatchArguments,
-    },
-    /// Let a node lead a partition, of which it must have a voting replica.
-    ///
-    /// Leaders are kept even over the nodes: another partition may go the other way.
-    TransferLeader {
-        /// The partition.
-        #[arg(value_parser = partition_id)]
-        partition: u32,
-        /// The node that shall lead.
-        #[arg(long, value_name = "NODE", value_parser = node_id)]
-        to: u64,
-    },
-}
-
-/// A duration of the journey language.
+/// Parses a duration in the syntax of the journey language.
 fn duration(text: &str) -> Result<Duration, String> {
     let span = TimeSpan::parse(text)?;
     Ok(Duration::from_millis(span.ms().unsigned_abs()))
@@ -424,7 +406,7 @@ fn partition_id(text: &str) -> Result<u32, String> {
         .map_err(|_| "write the number that `journeyctl partition list` shows".to_owned())
 }
 
-/// A whole number from one to another, or what to write instead.
+/// Returns a parser for an integer in `range`. Its error message suggests `example`.
 fn number<N: TryFrom<u64>>(
     range: RangeInclusive<u64>,
     example: u64,
@@ -444,13 +426,13 @@ fn number<N: TryFrom<u64>>(
     }
 }
 
-/// Whether and how often something is shown again.
+/// The options for refreshing the output.
 #[derive(Debug, Clone, Default, Args)]
 pub struct WatchArguments {
-    /// Show it again and again, until Ctrl-C.
+    /// Refresh the output until Ctrl-C.
     #[arg(short, long)]
     pub watch: bool,
-    /// Seconds between two looks of --watch.
+    /// Seconds between refreshes with --watch.
     #[arg(long, default_value_t = 2, requires = "watch", value_parser = number::<u32>(1..=3_600, 5))]
     pub interval: u32,
 }
@@ -458,21 +440,22 @@ pub struct WatchArguments {
 /// `journeyctl ingest …`
 #[derive(Debug, Args)]
 pub struct IngestArguments {
-    /// Files of events, `-` for standard input: JSON (native, CloudEvents or Segment, also mixed),
-    /// or delimited text with --map; each may be packed with gzip.
+    /// Event files, or `-` for standard input.
     ///
-    /// A line that cannot be read, or that the node rejects, is reported with its number and
-    /// counted, and the rest goes on; the exit code is then 1. Repeating the command is safe: what
-    /// was accepted before is a duplicate.
+    /// A file contains JSON (native, CloudEvents or Segment, in any mix), or delimited text such as
+    /// CSV with --map. It may be compressed with gzip.
+    ///
+    /// Invalid and rejected lines are reported by number, counted and skipped; the exit code is
+    /// then 1. It is safe to repeat the command, because accepted events are deduplicated.
     #[arg(required = true)]
     pub files: Vec<PathBuf>,
-    /// A YAML file with a `map` document that says how to read lines that are not JSON.
+    /// YAML file with a `map` document, for CSV and other delimited files.
     #[arg(long)]
     pub map: Option<PathBuf>,
-    /// Load as history: updates profiles and aggregates, enters nothing, sends nothing.
+    /// Backfill: update profiles and aggregates, but trigger no journeys and send no messages.
     #[arg(long)]
     pub history: bool,
-    /// Events per request at most, 1 to 1,000.
+    /// Maximum number of events per request, 1 to 1,000.
     #[arg(long, default_value_t = 256, value_parser = number::<u32>(1..=1_000, 500))]
     pub batch: u32,
 }
@@ -480,35 +463,34 @@ pub struct IngestArguments {
 /// `journeyctl worker …`
 #[derive(Debug, Args)]
 pub struct WorkerArguments {
-    /// Take effects of these channels; without --channel and --queue those of all channels.
+    /// Take effects of this channel; repeatable [default: all channels, unless --queue is set].
     #[arg(long = "channel")]
     pub channels: Vec<String>,
-    /// Take calls and tasks of these queues.
+    /// Take calls and tasks of this queue; repeatable.
     #[arg(long = "queue")]
     pub queues: Vec<String>,
-    /// Answer calls and tasks with this JSON value; null by default.
+    /// JSON result for calls and tasks [default: null].
     #[arg(long, value_name = "JSON")]
     pub answer: Option<String>,
-    /// Effects that may be unanswered at once.
+    /// Maximum number of unacknowledged effects (flow control).
     #[arg(long, default_value_t = 100, value_parser = number::<u32>(1..=10_000, 50))]
     pub credit: u32,
-    /// Stop after that many effects.
+    /// Exit after this many effects.
     #[arg(long, value_parser = number::<u64>(1..=u64::MAX, 10))]
     pub limit: Option<u64>,
-    /// Stop when no effect has come for so long, such as `10s`; without it the worker waits on.
+    /// Exit after this much idle time, such as `10s` [default: wait indefinitely].
     #[arg(long, value_name = "DURATION", value_parser = duration)]
     pub wait: Option<Duration>,
-    /// Answer every effect with a failure instead: `now` (it comes again) or `good` (the next
-    /// channel is tried).
+    /// Report every effect as failed.
     #[arg(long, value_enum)]
     pub fail: Option<WorkerFailure>,
 }
 
-/// How `worker --fail` answers.
+/// The kind of failure that `worker --fail` reports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum WorkerFailure {
-    /// Failed for now.
+    /// Temporary failure: the effect is retried.
     Now,
-    /// Failed for good.
+    /// Permanent failure: the next channel is tried.
     Good,
 }

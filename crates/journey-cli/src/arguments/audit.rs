@@ -4,30 +4,38 @@ use std::str::FromStr;
 
 use clap::Subcommand;
 
-/// The chain of changes.
+/// The audit log.
 #[derive(Debug, Subcommand)]
 pub enum AuditCommand {
-    /// List the latest changes that somebody asked for, the oldest first.
+    /// List the latest audit log entries, oldest first.
+    #[command(after_help = "Examples:
+  journeyctl audit list
+  journeyctl audit list --after 120")]
     List {
-        /// Only those behind this number.
+        /// Only entries after this entry number.
         #[arg(long, default_value_t = 0, value_name = "NUMBER")]
         after: u64,
     },
-    /// Check every entry against the one before, and print the last: note it where nobody who could
-    /// change the cluster can change it.
+    /// Verify the hash chain of the audit log and print its last entry.
+    ///
+    /// Store the printed entry where nobody with write access to the cluster can change it. Pass it
+    /// to --noted later to prove that the log was not rewritten.
+    #[command(after_help = "Examples:
+  journeyctl audit verify --noted 7:9f0c51d2e4b7a8360c1f5e92d7b4a6038e5c2f19b0d74a63c8e1f5027b9d4a6e
+  journeyctl audit verify")]
     Verify {
-        /// An entry that was noted before, as it was printed: it must be there still.
+        /// Entry printed by an earlier run; the log must still contain it.
         #[arg(long, value_name = "NUMBER:DIGEST")]
         noted: Option<KnownEntry>,
     },
 }
 
-/// An entry that somebody has noted.
+/// An audit log entry that an earlier `audit verify` printed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KnownEntry {
-    /// Its number.
+    /// The entry number.
     pub number: u64,
-    /// Its digest in hexadecimal digits.
+    /// The entry's digest, in hexadecimal.
     pub digest: String,
 }
 

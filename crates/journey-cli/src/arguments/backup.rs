@@ -5,45 +5,60 @@ use std::path::PathBuf;
 use clap::Subcommand;
 use journey_backup::{BackupName, Location};
 
-/// Taking backups, and looking at them.
+/// The backup commands.
 #[derive(Debug, Subcommand)]
 pub enum BackupCommand {
-    /// Take a backup of everything that was acknowledged before, while the cluster works.
+    /// Create an online backup of all acknowledged data.
     ///
-    /// The node that is asked writes it, so a folder is one of its machine. `journeyd restore`
-    /// founds a cluster with it.
+    /// The node that journeyctl connects to writes the backup, so a directory is a path on that
+    /// node's machine. To create a cluster from a backup, use `journeyd restore`.
+    #[command(after_help = "Examples:
+  journeyctl backup create
+  journeyctl backup create --to s3://backups/journeyd --incremental")]
     Create {
-        /// Where to [default: `backup.to` of the node's configuration].
-        #[arg(long, value_name = "PLACE")]
+        /// Directory or `s3://bucket/prefix` [default: `backup.to` in the node's configuration].
+        #[arg(long, value_name = "LOCATION")]
         to: Option<Location>,
-        /// Write only what has changed since the last backup there: it does not read without that
-        /// one. Where there is none, everything is written.
+        /// Write only the changes since the last backup at that location.
+        ///
+        /// An incremental backup cannot be restored without the previous backup. If there is none,
+        /// a full backup is written.
         #[arg(long)]
         incremental: bool,
     },
-    /// List the whole backups of a place, the oldest first.
+    /// List the completed backups at a location, oldest first.
+    #[command(after_help = "Examples:
+  journeyctl backup list
+  journeyctl backup list /var/backups/journeyd")]
     List {
-        /// Read the place from here, without a node [default: ask the node for those of its
-        /// `backup.to`].
-        #[arg(value_name = "PLACE")]
+        /// Directory or `s3://bucket/prefix` to read directly, without a node [default: ask the
+        /// node for the backups at its `backup.to`].
+        #[arg(value_name = "LOCATION")]
         place: Option<Location>,
     },
-    /// Read a backup as a restore does: every checksum, every record, the hash of every partition.
-    /// Needs no node.
+    /// Check that a backup can be restored; needs no node.
+    ///
+    /// Reads the backup as a restore does, and checks every checksum, record and partition hash.
+    #[command(after_help = "Examples:
+  journeyctl backup verify /var/backups/journeyd --key-file backup.key")]
     Verify {
-        /// Where it lies.
-        #[arg(value_name = "PLACE")]
+        /// Directory or `s3://bucket/prefix` that contains the backup.
+        #[arg(value_name = "LOCATION")]
         place: Location,
-        /// Which [default: the newest].
+        /// Backup name [default: the newest].
         #[arg(long, value_name = "NAME")]
         backup: Option<BackupName>,
-        /// The key that it is sealed with.
+        /// File that contains the backup's encryption key.
         #[arg(long, value_name = "FILE")]
         key_file: PathBuf,
     },
-    /// Make a key for backups, in a new file. Whoever has it can read them; without it nobody can.
+    /// Generate an encryption key for backups.
+    ///
+    /// Anyone who has the key can read the backups. Without the key, they cannot be restored.
+    #[command(after_help = "Examples:
+  journeyctl backup new-key /etc/journeyd/backup.key")]
     NewKey {
-        /// The file: for `backup.key-file` of the nodes, with a copy elsewhere.
+        /// New file to write. Set it as `backup.key-file` on the nodes, and keep a copy elsewhere.
         #[arg(value_name = "FILE")]
         file: PathBuf,
     },

@@ -1,28 +1,44 @@
-//! Commands about clusters that have a name.
+//! `journeyctl config`: connection contexts.
 
 use clap::Subcommand;
 
 /// `journeyctl config …`
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
-    /// List the contexts with their clusters; a star marks the one in use.
+    /// List the contexts; a star marks the current one.
+    #[command(after_help = "Examples:
+  journeyctl config get-contexts")]
     GetContexts,
-    /// Print the name of the context in use; the exit code is 1 when there is none.
+    /// Print the name of the current context.
+    ///
+    /// The exit code is 1 if there is no current context.
+    #[command(after_help = "Examples:
+  journeyctl config current-context")]
     CurrentContext,
-    /// Use a context from now on, wherever no other is named.
+    /// Set the current context, which commands use by default.
+    #[command(after_help = "Examples:
+  journeyctl config use-context shop")]
     UseContext {
-        /// Its name.
+        /// Context name.
         name: String,
     },
-    /// Note a cluster with --address and, if you like, --workspace, or change what is given of one.
+    /// Create or update a context.
+    ///
+    /// A new context needs --address. The flags --workspace, --ca-file and --token-file are
+    /// optional. An update changes only the values that you pass.
+    #[command(after_help = "Examples:
+  journeyctl config set-context shop --address http://10.0.0.1:7701 --workspace shop
+  journeyctl config set-context prod --address https://n1.example:7701 --token-file my.token")]
     SetContext {
-        /// Its name.
+        /// Context name.
         #[arg(value_parser = name)]
         name: String,
     },
-    /// Forget a context. The cluster notices nothing.
+    /// Delete a context; the cluster is not affected.
+    #[command(after_help = "Examples:
+  journeyctl config delete-context shop")]
     DeleteContext {
-        /// Its name.
+        /// Context name.
         name: String,
     },
 }

@@ -6,45 +6,52 @@ use journey_types::TimeSpan;
 /// `journeyctl context …`
 #[derive(Debug, Subcommand)]
 pub enum ContextCommand {
-    /// Every fact of the world that is declared, as it is now.
+    /// List the declared global variables and their current values.
+    #[command(after_help = "Examples:
+  journeyctl context list")]
     List {
-        /// Whose customers are meant.
+        /// The scope of the value.
         #[command(flatten)]
         place: Place,
     },
-    /// Say what holds, such as `journeyctl context set call_centre_wait long --for 4h`.
+    /// Set a global variable.
+    #[command(after_help = "Examples:
+  journeyctl context set call_center_wait long --for 4h
+  journeyctl context set call_center_wait short --only-workspace shop")]
     Set {
-        /// The fact.
+        /// Variable name.
         name: String,
-        /// What holds: a text, a number, `true` or `false`.
+        /// New value: a string, a number, `true` or `false`.
         value: String,
-        /// For how long; until somebody says otherwise by default.
-        #[arg(long = "for", value_name = "TIME", value_parser = TimeSpan::parse)]
+        /// Time until the value expires, such as `4h` [default: no expiry].
+        #[arg(long = "for", value_name = "DURATION", value_parser = TimeSpan::parse)]
         span: Option<TimeSpan>,
-        /// Whose customers are meant.
+        /// The scope of the value.
         #[command(flatten)]
         place: Place,
-        /// Who says so, for others to read.
+        /// The author of the change.
         #[command(flatten)]
         speaker: Speaker,
     },
-    /// Let the default hold again.
+    /// Reset a global variable to its default.
+    #[command(after_help = "Examples:
+  journeyctl context clear call_center_wait")]
     Clear {
-        /// The fact.
+        /// Variable name.
         name: String,
-        /// Whose customers are meant.
+        /// The scope of the value.
         #[command(flatten)]
         place: Place,
-        /// Who says so, for others to read.
+        /// The author of the change.
         #[command(flatten)]
         speaker: Speaker,
     },
 }
 
-/// Whose customers are meant.
+/// The scope of a global variable's value.
 #[derive(Debug, Args)]
 pub struct Place {
-    /// Only for customers of this workspace, where it counts more than what is said for everybody.
+    /// Only for this workspace; its value overrides the value for all workspaces.
     #[arg(
         long = "only-workspace",
         value_name = "WORKSPACE",
@@ -54,10 +61,10 @@ pub struct Place {
     pub workspace: String,
 }
 
-/// Who says something.
+/// The author of a change.
 #[derive(Debug, Args)]
 pub struct Speaker {
-    /// Who says so, for others to read.
+    /// Name to record as the author of the change.
     #[arg(long, env = "USER", default_value = "", hide_env_values = true)]
     pub by: String,
 }

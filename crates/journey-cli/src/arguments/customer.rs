@@ -9,120 +9,171 @@ use super::number;
 /// `journeyctl customer …`
 #[derive(Debug, Subcommand)]
 pub enum CustomerCommand {
-    /// Profile, history and running instances of one customer.
+    /// Show a customer's profile, history and running journey instances.
+    #[command(after_help = "Examples:
+  journeyctl customer show ann
+  journeyctl customer show ann --workspace shop -o json")]
     Show {
-        /// The customer.
+        /// Customer ID.
         id: String,
     },
-    /// Who is inside a journey, since when at which step, and what they wait for.
+    /// List the customers in a journey, with their step and what they wait for.
+    #[command(after_help = "Examples:
+  journeyctl customer list --journey welcome
+  journeyctl customer list --journey welcome --step wait --limit 500")]
     List {
-        /// The journey.
+        /// Journey ID.
         #[arg(long)]
         journey: String,
-        /// Only those at this step.
+        /// Only customers at this step.
         #[arg(long)]
         step: Option<String>,
-        /// How many are shown at most.
+        /// Maximum number of customers to list.
         #[arg(long, default_value_t = 100, value_parser = number::<usize>(1..=1_000_000, 500))]
         limit: usize,
     },
-    /// Why a customer is in a journey or not, what was sent and why, what comes next.
+    /// Explain a customer's journey entries, messages and next steps.
+    ///
+    /// Shows why the customer is or is not in each journey, which messages were sent and why, and
+    /// what happens next.
+    #[command(after_help = "Examples:
+  journeyctl customer explain ann
+  journeyctl customer explain ann --journey welcome")]
     Explain {
-        /// The customer.
+        /// Customer ID.
         id: String,
-        /// Only this journey, also if the customer has had nothing to do with it.
+        /// Only this journey, even if the customer has never entered it.
         #[arg(long)]
         journey: Option<String>,
     },
-    /// What a customer has agreed to; with --grant or --refuse, an answer on their behalf.
+    /// Show a customer's consent, or record an opt-in or opt-out (unsubscribe).
+    #[command(after_help = "Examples:
+  journeyctl customer consent ann
+  journeyctl customer consent ann --grant marketing
+  journeyctl customer consent ann --refuse marketing --channel sms")]
     Consent(ConsentArguments),
-    /// What happened to one customer lately, and why.
+    /// Show a customer's recent activity, with the reason for each entry.
+    #[command(after_help = "Examples:
+  journeyctl customer timeline ann
+  journeyctl customer timeline ann --since 7d --kind sent")]
     Timeline(TimelineArguments),
-    /// Show how a customer feels, what she struggles with and intends, with the evidence.
+    /// Show a customer's emotion, struggle and intent, with the evidence.
+    #[command(after_help = "Examples:
+  journeyctl customer emotion ann")]
     Emotion {
-        /// The customer.
+        /// Customer ID.
         id: String,
     },
-    /// Write customers as JSON Lines; with an id, all that is known of that person as one signed document.
+    /// Export customers, or all data of one person (GDPR access request).
+    ///
+    /// With an ID, writes all data of that person as one signed document. Without an ID, writes
+    /// customers as JSON Lines.
+    #[command(after_help = "Examples:
+  journeyctl customer export ann > ann.json
+  journeyctl customer export --segment vip > vip.jsonl")]
     Export {
         /// Any identifier of the person.
         #[arg(conflicts_with_all = ["ids", "segment"])]
         id: Option<String>,
-        /// A file with one customer id a line, or a table with a column `customer_id`; all
-        /// customers of the workspace by default.
+        /// File with one customer ID per line, or a table with a `customer_id` column [default: all
+        /// customers of the workspace].
         #[arg(long)]
         ids: Option<PathBuf>,
         /// Only customers in this segment.
         #[arg(long, conflicts_with = "ids")]
         segment: Option<String>,
     },
-    /// One person behind many identifiers.
+    /// The identity resolution and privacy commands.
     #[command(flatten)]
     Identity(IdentityCommand),
 }
 
-/// What `journeyctl customer` does about identities.
+/// The identity resolution and privacy commands of `journeyctl customer`.
 #[derive(Debug, Subcommand)]
 pub enum IdentityCommand {
-    /// Make two customers one person. Both ids lead to her from then on.
+    /// Merge two customers into one profile.
+    ///
+    /// After the merge, both IDs refer to the same customer.
+    #[command(after_help = "Examples:
+  journeyctl customer merge ann ann_2019")]
     Merge {
-        /// One of them.
+        /// ID of one customer.
         id: String,
-        /// The other.
+        /// ID of the other customer.
         other: String,
     },
     /// Undo the merge of an identifier, within 30 days.
+    #[command(after_help = "Examples:
+  journeyctl customer split ann_2019")]
     Split {
-        /// The identifier that is to be a customer of its own again.
+        /// Identifier that becomes a separate customer again.
         id: String,
     },
-    /// List customers who may be one person. Nobody is merged by it.
+    /// List possible duplicate customers, without merging them.
+    #[command(after_help = "Examples:
+  journeyctl customer candidates --limit 20")]
     Candidates {
-        /// How many pairs at most, the likeliest first.
+        /// Maximum number of pairs to list, most likely first.
         #[arg(long, default_value_t = 100, value_parser = number::<usize>(1..=1_000_000, 500))]
         limit: usize,
     },
-    /// Erase a person under all her identifiers, for good.
+    /// Permanently delete a person under all identifiers (GDPR right to erasure).
+    #[command(after_help = "Examples:
+  journeyctl customer erase ann")]
     Erase {
-        /// Any of them.
+        /// Any identifier of the person.
         id: String,
-        /// Do not ask.
+        /// Do not ask for confirmation.
         #[arg(long)]
         yes: bool,
     },
-    /// Say which files still hold erased people; exits with 1 while any does.
+    /// Show which files still contain data of erased customers.
+    ///
+    /// The exit code is 1 while any file does.
+    #[command(after_help = "Examples:
+  journeyctl customer erasures --wait
+  journeyctl customer erasures --backups s3://backups/journeyd")]
     Erasures {
-        /// Wait until none does.
+        /// Wait until no file contains erased data.
         #[arg(long)]
         wait: bool,
-        /// Also erase from the backups at this place, as the node reaches it.
-        #[arg(long, value_name = "PLACE")]
+        /// Also erase the data from the backups at this location, as the node sees it.
+        #[arg(long, value_name = "LOCATION")]
         backups: Option<String>,
     },
-    /// Take events of an erased identifier again: the person has come back.
+    /// Accept events for an erased identifier again, such as after a new sign-up.
+    #[command(after_help = "Examples:
+  journeyctl customer readmit ann")]
     Readmit {
-        /// The identifier.
+        /// The erased identifier.
         id: String,
     },
-    /// Add traits, consents and history from a signed export.
+    /// Import traits, consent and history from a signed export (data portability).
+    #[command(after_help = r#"Examples:
+  journeyctl customer import ann.json --trust "$PUBLIC_KEY""#)]
     Import {
-        /// What `customer export ID` wrote.
+        /// File written by `customer export ID`.
         file: PathBuf,
-        /// The public key of the cluster that made it, as its operators tell it.
+        /// Public key of the exporting cluster; get it from that cluster's operators.
         #[arg(long, value_name = "KEY")]
         trust: Option<String>,
-        /// Her id here, if it is another one.
+        /// Customer ID to import to, if it differs from the ID in the export.
         #[arg(long = "as", value_name = "ID")]
         id: Option<String>,
     },
-    /// Make a link by which a person sees and decides what is kept of her.
+    /// Create a link to a customer's privacy page and preference center.
+    ///
+    /// On that page, the customer can view and control the stored data.
+    #[command(after_help = "Examples:
+  journeyctl customer link ann
+  journeyctl customer link ann --for 30d --correct first_name,locale")]
     Link {
-        /// Any identifier of hers.
+        /// Any identifier of the person.
         id: String,
-        /// How long it holds: 7d unless set, at most 90d.
-        #[arg(long = "for", value_name = "SPAN")]
+        /// Time until the link expires, at most 90d [default: 7d].
+        #[arg(long = "for", value_name = "DURATION")]
         valid_for: Option<String>,
-        /// Traits that she may correct: her locale, names and postal addresses unless set.
+        /// Traits that the customer may correct [default: locale, names and postal addresses].
         #[arg(long, value_name = "TRAIT", value_delimiter = ',')]
         correct: Vec<String>,
     },
@@ -131,15 +182,15 @@ pub enum IdentityCommand {
 /// `journeyctl customer consent …`
 #[derive(Debug, Args)]
 pub struct ConsentArguments {
-    /// The customer.
+    /// Customer ID.
     pub id: String,
-    /// Agrees to messages of this purpose; may be given several times.
+    /// Opt in to messages of this purpose; repeatable.
     #[arg(long = "grant", value_name = "PURPOSE")]
     pub granted: Vec<String>,
-    /// Refuses messages of this purpose; may be given several times.
+    /// Opt out of messages of this purpose; repeatable.
     #[arg(long = "refuse", value_name = "PURPOSE")]
     pub refused: Vec<String>,
-    /// On this channel alone.
+    /// Apply the change to this channel only.
     #[arg(long)]
     pub channel: Option<String>,
 }
@@ -147,18 +198,18 @@ pub struct ConsentArguments {
 /// `journeyctl customer timeline …`
 #[derive(Debug, Args)]
 pub struct TimelineArguments {
-    /// The customer.
+    /// Customer ID.
     pub id: String,
-    /// Only what is about this journey, of all that is kept.
+    /// Only entries about this journey, from the whole stored timeline.
     #[arg(long)]
     pub journey: Option<String>,
-    /// Only what happened since: a duration such as `7d`, or an instant.
+    /// Only entries from this time on: a duration ago (7d) or a timestamp.
     #[arg(long, value_name = "WHEN")]
     pub since: Option<String>,
-    /// Only this kind, such as `sent` or `not_entered`; may be given several times.
+    /// Only entries of this kind, such as `sent` or `not_entered`; repeatable.
     #[arg(long = "kind", value_name = "KIND")]
     pub kinds: Vec<String>,
-    /// All that is kept, and not only the latest.
+    /// Show all stored entries, not only the latest.
     #[arg(long)]
     pub all: bool,
 }

@@ -1,4 +1,4 @@
-//! Commands about what a node tells of itself.
+//! The diagnostic commands: `journeyctl debug`, `top` and `log-level`.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,10 +10,15 @@ use super::{duration, node_id, number};
 /// `journeyctl debug …`
 #[derive(Debug, Subcommand)]
 pub enum DebugCommand {
-    /// Write one archive with what every node tells of itself: health, figures, configuration
-    /// without secrets, the latest log lines. Nothing of a customer is in it.
+    /// Write a support bundle with diagnostics from every node.
+    ///
+    /// The archive contains health, metrics, the configuration without secrets, and recent log
+    /// lines. It contains no customer data.
+    #[command(after_help = "Examples:
+  journeyctl debug bundle
+  journeyctl debug bundle --file bundle.tar.gz")]
     Bundle {
-        /// Where to write it [default: journeyd-bundle-TIME.tar.gz in this folder].
+        /// Output file [default: journeyd-bundle-TIME.tar.gz in the current directory].
         #[arg(long, value_name = "FILE")]
         file: Option<PathBuf>,
     },
@@ -22,10 +27,10 @@ pub enum DebugCommand {
 /// `journeyctl top`
 #[derive(Debug, Args)]
 pub struct TopArguments {
-    /// Seconds between two looks; figures are those of the time between.
+    /// Seconds between refreshes; the metrics cover this interval.
     #[arg(long, default_value_t = 2, value_parser = number::<u32>(1..=3_600, 5))]
     pub interval: u32,
-    /// Show it once, after one interval.
+    /// Print once, after one interval, and exit.
     #[arg(long)]
     pub once: bool,
 }
@@ -33,31 +38,37 @@ pub struct TopArguments {
 /// `journeyctl log-level …`
 #[derive(Debug, Subcommand)]
 pub enum LogLevelCommand {
-    /// Let nodes log by another level from now on, until they are started again.
+    /// Set the log level of the nodes until they restart.
     ///
-    /// From `debug` on the log names customers by their ids.
+    /// At `debug` and `trace`, logs contain customer IDs.
+    #[command(after_help = "Examples:
+  journeyctl log-level set debug --for 10m
+  journeyctl log-level set info,journey_partition=debug --node 3")]
     Set {
-        /// error, warn, info, debug, trace, or a filter such as `info,journey_partition=debug`.
+        /// One of error, warn, info, debug and trace, or a filter such as
+        /// `info,journey_partition=debug`.
         level: String,
-        /// Which.
+        /// The node to change.
         #[command(flatten)]
         node: OneNode,
-        /// After so long, such as `10m`, the level of the configuration is in force again.
+        /// Restore the configured level after this time, such as `10m`.
         #[arg(long = "for", value_name = "DURATION", value_parser = duration)]
         span: Option<Duration>,
     },
-    /// Let them log as their configuration says.
+    /// Restore the configured log level.
+    #[command(after_help = "Examples:
+  journeyctl log-level reset")]
     Reset {
-        /// Which.
+        /// The node to change.
         #[command(flatten)]
         node: OneNode,
     },
 }
 
-/// One node, or all.
+/// Selects one node or all nodes.
 #[derive(Debug, Clone, Copy, Args)]
 pub struct OneNode {
-    /// Only this node.
+    /// Only this node [default: all nodes].
     #[arg(long, value_parser = node_id)]
     pub node: Option<u64>,
 }

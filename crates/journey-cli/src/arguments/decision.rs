@@ -4,32 +4,42 @@ use clap::Subcommand;
 
 use super::SeenArguments;
 
-/// What `journeyctl decision` does.
+/// `journeyctl decision …`
 #[derive(Debug, Subcommand)]
 pub enum DecisionCommand {
-    /// Ask what to show a customer now. It counts as a decision, like one that a page asks for.
+    /// Request the next best action for a customer.
+    ///
+    /// The request counts as a real decision, like one from your application.
+    #[command(after_help = r#"Examples:
+  journeyctl decision ask ann home
+  journeyctl decision ask ann home --input '{"mobile":true}'"#)]
     Ask {
-        /// The customer.
+        /// Customer ID.
         customer: String,
-        /// One of the `placements` of a policy.
+        /// Placement name, from the `placements` of a policy.
         placement: String,
-        /// What its expressions read as `input`.
+        /// JSON value that the placement's expressions read as `input`.
         #[arg(long, value_name = "JSON")]
         input: Option<String>,
     },
-    /// Show how the arms of a placement have done, or how true the predictions of a journey have come.
+    /// Show the results of a placement's arms, or the accuracy of a journey's predictions.
+    #[command(after_help = "Examples:
+  journeyctl decision report home")]
     Report {
-        /// The placement or journey.
+        /// Placement name or journey ID.
         name: String,
     },
-    /// Estimate from the decision log what another way of choosing would have brought.
+    /// Estimate the results of another policy from the decision log (off-policy evaluation).
+    #[command(after_help = r#"Examples:
+  journeyctl decision evaluate home --policy '"sale"' --since 30d"#)]
     Evaluate {
-        /// The placement.
+        /// Placement name.
         placement: String,
-        /// An expression over the logged `event` that gives an arm, a list of arms, or the chance of the logged arm.
+        /// Expression over the logged `event` that returns an arm, a list of arms, or the
+        /// probability of the logged arm.
         #[arg(long, value_name = "CEL")]
         policy: String,
-        /// The log.
+        /// The events to analyze.
         #[command(flatten)]
         seen: SeenArguments,
     },

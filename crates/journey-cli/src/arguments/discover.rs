@@ -10,68 +10,90 @@ use journey_types::{TimeSpan, nfc};
 
 use super::PastInstant;
 
-/// Without a command: which events follow which, paths, loops, and where people give up.
+/// `journeyctl discover …`
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub struct DiscoverArguments {
-    /// Another question.
+    /// An analysis other than the process map.
     #[command(subcommand)]
     pub command: Option<DiscoverCommand>,
-    /// What is asked of the map.
+    /// The options of the process map.
     #[command(flatten)]
     pub map: MapArguments,
 }
 
-/// The other questions.
+/// The analyses other than the process map.
 #[derive(Debug, Subcommand)]
 pub enum DiscoverCommand {
-    /// Show where people leave the design of a published journey, and its moment of truth.
+    /// Compare a journey's design with real behavior (conformance checking).
+    ///
+    /// Shows where customers deviate from the design, and the moment of truth: the step whose
+    /// outcome changes the conversion rate the most.
+    #[command(after_help = "Examples:
+  journeyctl discover journey checkout --since 30d
+  journeyctl discover journey checkout events.jsonl --journeys journeys/")]
     Journey(LivedArguments),
-    /// Show what is different from the weeks before: the alerts of the cluster, or those that
-    /// files of events would have raised.
+    /// Show anomalies compared with the previous weeks.
+    ///
+    /// Lists the cluster's alerts. With event files, lists the alerts that those events would have
+    /// raised.
+    #[command(after_help = "Examples:
+  journeyctl discover changes
+  journeyctl discover changes events.jsonl")]
     Changes {
-        /// Files of events, as for `ingest`.
+        /// Event files, as for `ingest`.
         files: Vec<PathBuf>,
-        /// A `map` document, for delimited files.
+        /// YAML file with a `map` document, for CSV and other delimited files.
         #[arg(long, value_name = "FILE", requires = "files")]
         map: Option<PathBuf>,
     },
-    /// Show exposures and clicks by page, zone and device, as heat maps.
+    /// Show heat maps of exposures and clicks by page, zone and device.
+    #[command(after_help = "Examples:
+  journeyctl discover zones --since 7d")]
     Zones(EventArguments),
-    /// Credit goals to the features and contents that people touched before.
+    /// Attribute conversions to the features and content that customers used (attribution).
+    #[command(after_help = "Examples:
+  journeyctl discover credit --goal purchase --value total
+  journeyctl discover credit --goal purchase --of content --rule first --within 30d")]
     Credit(CreditArguments),
-    /// Count the topics of mentions.
+    /// Count mentions by topic.
+    #[command(after_help = "Examples:
+  journeyctl discover topics --by week")]
     Topics {
-        /// Which events.
+        /// The events to analyze.
         #[command(flatten)]
         events: EventArguments,
-        /// Count each day, week, month, channel or value of a property by itself.
+        /// Group the counts by day, week, month, channel or a property.
         #[arg(long, value_name = "FIELD")]
         by: Option<Grouping>,
     },
-    /// Count what people prefer, for others to use: never about fewer than a stated number.
+    /// Aggregate customer preferences for sharing, with a minimum group size.
+    #[command(after_help = "Examples:
+  journeyctl discover preferences --of color,size --where name=purchase --min-people 20
+  journeyctl discover preferences --of color --by week --to colors.parquet")]
     Preferences(PreferenceArguments),
 }
 
 /// The events that are looked at.
 #[derive(Debug, Default, Args)]
 pub struct EventArguments {
-    /// Files of events, as for `ingest`; without any, the cluster's archive.
+    /// Event files, as for `ingest` [default: the cluster's event archive].
     pub files: Vec<PathBuf>,
-    /// A `map` document, for delimited files.
+    /// YAML file with a `map` document, for CSV and other delimited files.
     #[arg(long, value_name = "FILE", requires = "files")]
     pub map: Option<PathBuf>,
-    /// Only events that occurred since then: so long ago (7d), a day in UTC, or an RFC 3339 instant.
+    /// Only events that occurred from this time on: a duration ago (7d), a day in UTC, or an RFC
+    /// 3339 timestamp.
     #[arg(long, value_name = "WHEN")]
     pub since: Option<PastInstant>,
-    /// Only events that occurred before then.
+    /// Only events that occurred before this time.
     #[arg(long, value_name = "WHEN")]
     pub until: Option<PastInstant>,
-    /// Only events whose name, channel, device, source or property is so (channel=web) or is not
-    /// (name!=identify); may be given several times.
+    /// Filter by name, channel, device, source or a property, such as `channel=web` or
+    /// `name!=identify`; repeatable.
     #[arg(long = "where", value_name = "FIELD=VALUE")]
     pub conditions: Vec<Condition>,
-    /// Only customers who are in this segment of the cluster now.
+    /// Only customers who are currently in this segment of the cluster.
     #[arg(long, value_name = "ID", value_parser = name)]
     pub segment: Option<String>,
 }
@@ -79,32 +101,32 @@ pub struct EventArguments {
 /// `journeyctl discover`
 #[derive(Debug, Args)]
 pub struct MapArguments {
-    /// Which events.
+    /// The events to analyze.
     #[command(flatten)]
     pub events: EventArguments,
-    /// The event at which a case has succeeded, and ends.
+    /// Conversion event, which ends a case successfully.
     #[arg(long, value_name = "EVENT", value_parser = name)]
     pub goal: Option<String>,
-    /// Print a journey that follows the common path to the goal, in place of the map.
+    /// Print a draft journey that follows the common path to the goal, instead of the map.
     #[arg(long, requires = "goal", conflicts_with = "by")]
     pub draft: bool,
-    /// The property that tells the cases of a customer apart, such as session_id [default: each
-    /// customer is one case].
+    /// Property that splits a customer's events into cases, such as session_id [default: one case
+    /// per customer].
     #[arg(long, value_name = "PROPERTY", value_parser = name)]
     pub case: Option<String>,
-    /// Begin a new case after a longer pause, such as 30m.
-    #[arg(long, value_name = "SPAN", value_parser = TimeSpan::parse)]
+    /// Start a new case after this much inactivity, such as 30m.
+    #[arg(long, value_name = "DURATION", value_parser = TimeSpan::parse)]
     pub gap: Option<TimeSpan>,
-    /// Tell events of one name apart by this property, such as page.
+    /// Distinguish events of the same name by this property, such as page.
     #[arg(long, value_name = "PROPERTY", value_parser = name)]
     pub detail: Option<String>,
-    /// Also a map of each day, week, month, channel, device or value of a property.
+    /// Add a map per day, week, month, channel, device or property value.
     #[arg(long, value_name = "FIELD")]
     pub by: Option<Grouping>,
-    /// Lines of each list; JSON has all steps and transitions.
+    /// Number of rows in each list; JSON output has all steps and transitions.
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = RangedU64ValueParser::<usize>::new().range(1..=1_000_000))]
     pub top: usize,
-    /// Name so many of the cases behind each figure.
+    /// Number of example cases to list for each result.
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = n_examples())]
     pub examples: usize,
 }
@@ -112,18 +134,18 @@ pub struct MapArguments {
 /// `journeyctl discover journey`
 #[derive(Debug, Args)]
 pub struct LivedArguments {
-    /// The journey.
+    /// Journey ID.
     pub id: String,
-    /// Which events.
+    /// The events to analyze.
     #[command(flatten)]
     pub events: EventArguments,
-    /// The version [default: the newest].
+    /// Journey version [default: the newest].
     #[arg(long, value_name = "N", conflicts_with = "journeys", value_parser = value_parser!(u32).range(1..))]
     pub version: Option<u32>,
-    /// Take the design from this file or folder, and not from the cluster.
+    /// Read the journey from this file or directory instead of the cluster.
     #[arg(long, value_name = "PATH")]
     pub journeys: Vec<PathBuf>,
-    /// Name so many of the cases behind each figure.
+    /// Number of example cases to list for each result.
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = n_examples())]
     pub examples: usize,
 }
@@ -131,53 +153,54 @@ pub struct LivedArguments {
 /// `journeyctl discover credit`
 #[derive(Debug, Args)]
 pub struct CreditArguments {
-    /// Which events.
+    /// The events to analyze.
     #[command(flatten)]
     pub events: EventArguments,
-    /// The event that is credited.
+    /// Conversion event to attribute.
     #[arg(long, value_name = "EVENT", value_parser = name)]
     pub goal: String,
-    /// Its property that says what it is worth.
+    /// Property of the conversion event that holds its value.
     #[arg(long, value_name = "PROPERTY", value_parser = name)]
     pub value: Option<String>,
-    /// The fields whose values get the credit, each by itself.
+    /// Fields to attribute conversions to; each field is reported separately.
     #[arg(long, value_name = "FIELDS", value_delimiter = ',', default_value = "feature,content", value_parser = name)]
     pub of: Vec<String>,
-    /// Which of those that a person touched.
+    /// Attribution model.
     #[arg(long, value_enum, default_value_t = Rule::Last)]
     pub rule: Rule,
-    /// How long before the goal a touch counts.
-    #[arg(long, value_name = "SPAN", default_value = "7d", value_parser = TimeSpan::parse)]
+    /// Attribution window: how long before the conversion a touch counts.
+    #[arg(long, value_name = "DURATION", default_value = "7d", value_parser = TimeSpan::parse)]
     pub within: TimeSpan,
 }
 
-/// Who gets a goal.
+/// The attribution model.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub enum Rule {
-    /// The last.
+    /// Last touch.
     Last,
-    /// The first.
+    /// First touch.
     First,
-    /// Each an equal part.
+    /// Linear: an equal share for each touch.
     Even,
 }
 
 /// `journeyctl discover preferences`
 #[derive(Debug, Args)]
 pub struct PreferenceArguments {
-    /// Which events.
+    /// The events to analyze.
     #[command(flatten)]
     pub events: EventArguments,
-    /// The properties, such as colour,size.
+    /// Properties to count, such as color,size.
     #[arg(long, value_name = "PROPERTIES", value_delimiter = ',', required = true, value_parser = name)]
     pub of: Vec<String>,
-    /// Count each day, week, month, channel or value of a property by itself.
+    /// Group the counts by day, week, month, channel or a property.
     #[arg(long, value_name = "FIELD")]
     pub by: Option<Grouping>,
-    /// No row is about fewer people, and counts are rounded down to a multiple of it.
+    /// Minimum number of customers per row; counts are rounded down to a multiple of it.
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u64).range(2..=1_000_000))]
     pub min_people: u64,
-    /// Write Parquet to a file that ends in .parquet, else JSON Lines; - is standard output.
+    /// Output file, or `-` for standard output: Parquet if the name ends in .parquet, otherwise
+    /// JSON Lines.
     #[arg(long, value_name = "FILE")]
     pub to: Option<PathBuf>,
 }

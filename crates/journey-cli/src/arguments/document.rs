@@ -8,21 +8,28 @@ use super::number;
 /// `journeyctl document …`
 #[derive(Debug, Subcommand)]
 pub enum DocumentCommand {
-    /// List what is published, by kind and id.
+    /// List the published documents by kind and ID.
+    #[command(after_help = "Examples:
+  journeyctl document list
+  journeyctl document list --kind policy")]
     List {
         /// Only documents of this kind.
         #[arg(long, value_parser = DocumentKind::ALL.map(DocumentKind::word))]
         kind: Option<String>,
     },
-    /// Print one document as its author wrote it: `> file.yaml` makes a file that can be published
-    /// again.
+    /// Print the YAML source of a document.
+    ///
+    /// You can save the output to a file and publish it again.
+    #[command(after_help = "Examples:
+  journeyctl document show segment vip
+  journeyctl document show journey welcome --version 2 > welcome.yaml")]
     Show {
-        /// What it is.
+        /// Document kind.
         #[arg(value_parser = DocumentKind::ALL.map(DocumentKind::word))]
         kind: String,
-        /// Its id.
+        /// Document ID.
         id: String,
-        /// A version; the newest by default.
+        /// Version to show [default: the newest].
         #[arg(long, value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
         version: Option<u32>,
     },

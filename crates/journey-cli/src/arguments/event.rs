@@ -10,29 +10,35 @@ use journey_types::{TimeSpan, Timestamp};
 /// The event archive.
 #[derive(Debug, Subcommand)]
 pub enum EventCommand {
-    /// Write the archived events of a workspace, in the order in which they were received.
+    /// Export the archived events of a workspace, in the order they were received.
+    #[command(after_help = "Examples:
+  journeyctl event export --since 7d --to week.jsonl.gz
+  journeyctl event export --since 2026-01-01 --until 2026-02-01 --to january.parquet
+  journeyctl event export --customer ann --name purchase")]
     Export(ExportArguments),
-    /// Say from when on the archive is complete, and which aggregates are being filled from it.
+    /// Show how far back the archive is complete, and the running aggregate backfills.
+    #[command(after_help = "Examples:
+  journeyctl event status")]
     Status,
 }
 
 /// `journeyctl event export`
 #[derive(Debug, Args)]
 pub struct ExportArguments {
-    /// The file, which appears when it is whole [default: standard output].
+    /// Output file, which appears only when it is complete [default: standard output].
     #[arg(long, value_name = "FILE")]
     pub to: Option<PathBuf>,
-    /// How it is written [default: parquet for a file that ends in .parquet, else jsonl].
+    /// File format [default: parquet if the file name ends in .parquet, otherwise jsonl].
     #[arg(long, value_enum)]
     pub format: Option<ExportFormat>,
-    /// Only events received since then: so long ago (7d), a day in UTC (2026-01-05), or an RFC 3339
-    /// instant.
+    /// Only events received from this time on: a duration ago (7d), a day in UTC (2026-01-05), or
+    /// an RFC 3339 timestamp.
     #[arg(long, value_name = "WHEN")]
     pub since: Option<PastInstant>,
-    /// Only events received before then.
+    /// Only events received before this time.
     #[arg(long, value_name = "WHEN")]
     pub until: Option<PastInstant>,
-    /// Only events of this name; may be given several times.
+    /// Only events with this name; repeatable.
     #[arg(long = "name", value_name = "NAME")]
     pub names: Vec<String>,
     /// Only events of this customer.
@@ -40,21 +46,21 @@ pub struct ExportArguments {
     pub customer: Option<String>,
 }
 
-/// How events are exported.
+/// The file format of an event export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum ExportFormat {
-    /// JSON Lines, as `ingest` and `simulate` read them; packed where the file ends in .gz.
+    /// JSON Lines, as read by `ingest` and `simulate`; compressed if the name ends in .gz.
     Jsonl,
-    /// Parquet, for warehouses and notebooks.
+    /// Parquet, for data warehouses and notebooks.
     Parquet,
 }
 
-/// An instant, or how long before now it lies.
+/// A time in the past, either relative or absolute.
 #[derive(Debug, Clone, Copy)]
 pub enum PastInstant {
-    /// By the cluster's clock.
+    /// A duration before the cluster's current time.
     Ago(TimeSpan),
-    /// As it was typed.
+    /// An absolute time.
     At(Timestamp),
 }
 

@@ -3,7 +3,7 @@
 use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _};
 
-use super::Arguments;
+use super::{Arguments, help};
 
 /// Who says something, from the farthest to the closest to the command: the closest is heard.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,7 +51,7 @@ impl Arguments {
     pub(crate) fn read(
         typed: impl IntoIterator<Item = std::ffi::OsString>,
     ) -> Result<(Self, Given), clap::Error> {
-        let mut command = Self::command();
+        let mut command = help::with_groups(Self::command());
         let matches = command.try_get_matches_from_mut(typed)?;
         let arguments = Self::from_arg_matches(&matches);
         let arguments = arguments.map_err(|error| error.format(&mut command))?;

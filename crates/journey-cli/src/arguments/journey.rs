@@ -1,4 +1,4 @@
-//! Commands about journeys, with a node and without one.
+//! `journeyctl journey` and `journeyctl simulate`.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -16,161 +16,241 @@ use super::{PastInstant, number};
 /// `journeyctl journey …`
 #[derive(Debug, Subcommand)]
 pub enum JourneyCommand {
-    /// Report every problem of the files, with line, column and suggestion; needs no node.
+    /// Validate journey files; needs no node.
+    ///
+    /// Reports every problem with its line, its column and a suggested fix.
+    #[command(after_help = "Examples:
+  journeyctl journey check journeys/
+  journeyctl journey check welcome.yaml --online")]
     Check {
-        /// YAML files or folders.
+        /// YAML files or directories.
         #[arg(required = true)]
         paths: Vec<PathBuf>,
-        /// Check on the node, against what is published there.
+        /// Validate on the node, against the published documents.
         #[arg(long)]
         online: bool,
     },
-    /// Run the tests embedded in the journeys, in virtual time; needs no node. The exit code is 1
-    /// when one fails.
+    /// Run the tests in journey files, in virtual time; needs no node.
+    ///
+    /// The exit code is 1 if a test fails.
+    #[command(after_help = "Examples:
+  journeyctl journey test journeys/
+  journeyctl journey test welcome.yaml --messages")]
     Test {
-        /// YAML files or folders.
+        /// YAML files or directories.
         #[arg(required = true)]
         paths: Vec<PathBuf>,
-        /// Show what was sent, as the customer reads it.
+        /// Show the rendered messages.
         #[arg(long)]
         messages: bool,
     },
-    /// Print the JSON Schema of journey files, by which editors complete and check them; needs no
-    /// node.
+    /// Print the JSON Schema of journey files, for editors; needs no node.
     ///
-    /// Write it beside the files, and name it in them: `# yaml-language-server:
-    /// $schema=journeyd.schema.json`.
+    /// For completion and validation in your editor, save the schema next to your files. Then add
+    /// this line to each file: `# yaml-language-server: $schema=journeyd.schema.json`
+    #[command(after_help = "Examples:
+  journeyctl journey schema > journeyd.schema.json")]
     Schema,
-    /// Show each message as it will read, on every channel and in every locale. The exit code is 1
-    /// when one cannot be written.
+    /// Render each message for every channel and locale.
     ///
-    /// Without --customer and --traits it is for somebody of whom nothing is known.
+    /// Without --customer or --traits, messages are rendered for a customer who has no traits. The
+    /// exit code is 1 if a message cannot be rendered.
+    #[command(after_help = r#"Examples:
+  journeyctl journey preview welcome.yaml --traits '{"first_name":"Ann"}'
+  journeyctl journey preview newsletter.yaml --customer ann"#)]
     Preview(PreviewArguments),
-    /// Check and publish the files, all or none; live when it returns.
+    /// Validate and publish journeys and other documents.
+    ///
+    /// Either all files are published or none. They are live when the command returns.
+    #[command(after_help = "Examples:
+  journeyctl journey publish journeys/
+  # Roll out a new version gradually
+  journeyctl journey publish welcome.yaml --canary 5% --bake 1d")]
     Publish(PublishArguments),
-    /// Show how two versions of a journey differ, in words.
+    /// Describe the differences between two versions of a journey.
+    #[command(after_help = "Examples:
+  journeyctl journey diff welcome
+  journeyctl journey diff welcome --from 1 --to 3")]
     Diff {
-        /// The journey.
+        /// Journey ID.
         id: String,
-        /// The earlier version; by default the one before the later.
+        /// Earlier version [default: the version before --to].
         #[arg(long, value_name = "VERSION", value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
         from: Option<u32>,
-        /// The later version; the newest by default.
+        /// Later version [default: the newest].
         #[arg(long, value_name = "VERSION", value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
         to: Option<u32>,
     },
-    /// Show what publishing the files would change, and what would become of those inside, step by step.
+    /// Preview a publish and its effect on running instances, step by step.
+    #[command(after_help = "Examples:
+  journeyctl journey plan welcome.yaml")]
     Plan {
-        /// YAML files or folders.
+        /// YAML files or directories.
         #[arg(required = true)]
         paths: Vec<PathBuf>,
     },
-    /// Let somebody else publish these files, where the cluster wants a second person to look at them.
+    /// Approve files for another person to publish (two-person rule).
+    ///
+    /// An approval is needed only if the cluster is configured to require one.
+    #[command(after_help = "Examples:
+  journeyctl journey approve journeys/")]
     Approve {
-        /// YAML files or folders: all that is to be published at once.
+        /// YAML files or directories: everything that will be published together.
         #[arg(required = true)]
         paths: Vec<PathBuf>,
     },
     /// List the published journeys.
+    #[command(after_help = "Examples:
+  journeyctl journey list")]
     List,
-    /// Show one journey as its author wrote it.
+    /// Print the YAML source of a journey.
+    #[command(after_help = "Examples:
+  journeyctl journey show welcome
+  journeyctl journey show welcome --version 2")]
     Show {
-        /// The journey.
+        /// Journey ID.
         id: String,
-        /// A version; the newest by default.
+        /// Version to show [default: the newest].
         #[arg(long, value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
         version: Option<u32>,
     },
-    /// Count instances, steps, goals, messages and refusals of one journey.
+    /// Show a journey's funnel: instances, steps, goals, messages and rejections.
+    #[command(after_help = "Examples:
+  journeyctl journey counts welcome
+  journeyctl journey counts welcome --version 2")]
     Counts {
-        /// The journey.
+        /// Journey ID.
         id: String,
-        /// A version; all versions together by default.
+        /// Only this version [default: the total of all versions].
         #[arg(long, value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
         version: Option<u32>,
     },
-    /// Show which messages were held back today, in all journeys: by which policy or condition, how
-    /// often, and a customer to look at.
+    /// Show why messages were skipped or held back today, across all journeys.
     ///
-    /// The most frequent come first; `journeyctl customer explain` says more of the customer.
+    /// Lists each policy or condition, such as a frequency cap, with a count and an example
+    /// customer. The most frequent reason comes first. For details about that customer, use
+    /// `journeyctl customer explain`.
+    #[command(after_help = "Examples:
+  journeyctl journey obstacles
+  journeyctl journey obstacles --all")]
     Obstacles {
-        /// Everything that stood in the way: also of entries, exits, goals and steps, and on
-        /// earlier days.
+        /// Also show the reasons for entries, exits, goals and steps, and include earlier days.
         #[arg(long)]
         all: bool,
     },
-    /// Show what the experiments and the holdout of a journey have shown so far.
+    /// Show the results of a journey's A/B tests (experiments) and holdout.
     ///
-    /// Look as often as you like: the bounds hold at every look.
+    /// The tests are sequential: the confidence intervals stay valid however often you check.
+    #[command(after_help = "Examples:
+  journeyctl journey results trial_upgrade")]
     Results {
-        /// The journey.
+        /// Journey ID.
         id: String,
     },
-    /// Let customers enter a journey that has an entry `api: enroll`.
+    /// Enroll specific customers, such as for a transactional message.
     ///
-    /// The exit code is 1 when one of them did not enter. Repeating the command with the same --id
-    /// is safe: who entered before is a duplicate.
+    /// The journey must have an `api: enroll` trigger. The exit code is 1 if a customer did not
+    /// enter. It is safe to repeat the command with the same --id: customers who already entered
+    /// are reported as duplicates.
+    #[command(after_help = r#"Examples:
+  journeyctl journey enroll receipt --customer ann --id order-1001 --input '{"total":49.9}'
+  journeyctl journey enroll trial_upgrade --ids customers.txt --id first-run"#)]
     Enroll(EnrollArguments),
-    /// Pause a journey: nobody enters, nothing of it moves or is handed over, exits and goals work.
+    /// Pause a journey.
     ///
-    /// When the command returns it is in force everywhere. Events that come meanwhile are kept for
-    /// those inside.
+    /// New entries are rejected, no instance advances and no effect is dispatched. Exit rules and
+    /// goals still apply. Events for running instances are buffered until you resume.
+    ///
+    /// The pause is in effect on all nodes when the command returns.
+    #[command(after_help = "Examples:
+  journeyctl journey pause upsell
+  journeyctl journey pause upsell --segment north --reason storm --dry-run")]
     Pause {
-        /// Whom and by whom.
+        /// The customer filter, the requester and the reason.
         #[command(flatten)]
         control: ControlArguments,
-        /// Whether timers move by the length of the pause, or run on and fire at the resume.
+        /// `hold` shifts timers by the length of the pause; `run` keeps them running, and due
+        /// timers fire on resume.
         #[arg(long, value_parser = ["hold", "run"], default_value = "hold")]
         timers: String,
     },
-    /// Let a paused journey go on, and a stopped one take entries again.
+    /// Resume a paused or stopped journey.
     ///
-    /// Without a filter every pause and stop of the journey ends.
+    /// Without a filter, this ends every pause and stop of the journey.
+    #[command(after_help = "Examples:
+  journeyctl journey resume upsell
+  journeyctl journey resume upsell --segment north")]
     Resume(ControlArguments),
-    /// Close a journey for new entries.
+    /// Stop new entries into a journey.
+    #[command(after_help = "Examples:
+  journeyctl journey stop upsell
+  journeyctl journey stop upsell --end-running")]
     Stop {
-        /// Whom and by whom.
+        /// The customer filter, the requester and the reason.
         #[command(flatten)]
         control: ControlArguments,
-        /// End the journey for everybody who is inside now, as `exited:stopped`; asks first.
+        /// Also end all running instances as `exited:stopped`; asks for confirmation.
         #[arg(long)]
         end_running: bool,
-        /// Do not ask.
+        /// Do not ask for confirmation.
         #[arg(long, requires = "end_running")]
         yes: bool,
     },
-    /// Let parked instances of a journey run their step anew.
+    /// Retry the failed step of parked instances.
+    #[command(after_help = "Examples:
+  journeyctl journey retry welcome --dry-run
+  journeyctl journey retry welcome --step greet")]
     Retry(RetryArguments),
-    /// Let everybody enter who meets a condition, or is on a list: once, with all who are there now.
+    /// Enroll an audience once, such as for a broadcast or newsletter.
+    ///
+    /// Enrolls the customers who are in a segment, match a condition or are listed in a file at the
+    /// time of the launch.
+    #[command(after_help = r#"Examples:
+  journeyctl journey launch newsletter --segment uk_customers --dry-run
+  journeyctl journey launch newsletter --where 'customer.traits.region == "north"'
+  journeyctl journey launch newsletter --everybody --over 2d"#)]
     Launch(LaunchArguments),
-    /// Let customers inside wait shorter, skip to a step, or come first.
+    /// Shorten waits, skip to a step or raise the priority of running instances.
+    #[command(after_help = "Examples:
+  journeyctl journey accelerate upsell --to 2h
+  journeyctl journey accelerate upsell --step wait --skip-to offer
+  journeyctl journey accelerate upsell --segment vip --priority 90")]
     Accelerate {
-        /// Whom.
+        /// The instances to change.
         #[command(flatten)]
         inside: InsideArguments,
-        /// How.
+        /// The kind of acceleration.
         #[command(flatten)]
         how: AccelerationArguments,
     },
-    /// Let the waits of customers inside end later, earlier, or at one instant.
+    /// Move the current waits of running instances to a later or earlier time.
+    #[command(after_help = "Examples:
+  journeyctl journey reschedule meter_visit --to +60d --segment north
+  journeyctl journey reschedule meter_visit --to 2027-03-01T09:00:00Z")]
     Reschedule {
-        /// Whose.
+        /// The instances to change.
         #[command(flatten)]
         inside: InsideArguments,
-        /// How much later everybody's wait ends, such as `+60d`; `-2d` is earlier. Or when it ends, such as
-        /// `2027-03-01T09:00:00Z`; a day alone means its midnight in UTC.
+        /// Offset for each wait (`+60d` is later, `-2d` is earlier), or the time at which the waits
+        /// end (`2027-03-01T09:00:00Z`). A date alone means midnight UTC.
         #[arg(long, value_name = "TIME", value_parser = Verb::parse_reschedule, allow_hyphen_values = true)]
         to: Verb,
     },
-    /// Move customers inside earlier versions to the newest one, as its `migrate` says.
+    /// Move running instances to the newest version of a journey.
     ///
-    /// Without `migrate` each goes to the step of the same id, and their wait ends when it would have.
+    /// The `migrate` section of that version defines how. Without it, each instance moves to the
+    /// step with the same ID, and its wait ends at the original time.
+    #[command(after_help = "Examples:
+  journeyctl journey migrate welcome --dry-run
+  journeyctl journey migrate welcome")]
     Migrate(InsideArguments),
-    /// Let everybody enter the version that is a canary, without waiting for its stages.
+    /// Promote a canary version to all customers, skipping the remaining stages.
+    #[command(after_help = "Examples:
+  journeyctl journey promote welcome")]
     Promote {
-        /// The journey.
+        /// Journey ID.
         journey: String,
-        /// How to go about it.
+        /// The preview and confirmation options.
         #[command(flatten)]
         care: CareArguments,
     },
@@ -179,36 +259,36 @@ pub enum JourneyCommand {
 /// `journeyctl journey preview …`
 #[derive(Debug, Args)]
 pub struct PreviewArguments {
-    /// YAML files or folders.
+    /// YAML files or directories.
     #[arg(required = true)]
     pub paths: Vec<PathBuf>,
-    /// A customer of the node, whose traits are taken.
+    /// Use the traits of this customer from the cluster.
     #[arg(long, value_name = "ID", conflicts_with = "traits")]
     pub customer: Option<String>,
-    /// The traits, as a JSON object such as `{"first_name": "Ann", "locale": "de"}`.
+    /// Traits as a JSON object, such as `{"first_name": "Ann", "locale": "de"}`.
     #[arg(long, value_name = "JSON", value_parser = json_object)]
     pub traits: Option<JsonObject>,
-    /// The properties of the event by which the customer entered.
+    /// Properties of the trigger event, as a JSON object.
     #[arg(long, value_name = "JSON", value_parser = json_object)]
     pub properties: Option<JsonObject>,
-    /// What an enroll call brought.
+    /// Input of the enroll call, as a JSON object.
     #[arg(long, value_name = "JSON", value_parser = json_object)]
     pub input: Option<JsonObject>,
-    /// The variables of the instance.
+    /// Variables of the instance, as a JSON object.
     #[arg(long, value_name = "JSON", value_parser = json_object)]
     pub vars: Option<JsonObject>,
 }
 
-/// What pause, resume and stop have in common.
+/// The arguments that pause, resume and stop share.
 #[derive(Debug, Args)]
 pub struct ControlArguments {
-    /// Whom.
+    /// The journey and the customer filter.
     #[command(flatten)]
     pub filter: FilterArguments,
-    /// Why, for `op describe` and the audit chain.
+    /// Reason to record in `op describe` and the audit log.
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
-    /// Who says it, for those who read of it later.
+    /// Name to record as the requester.
     #[arg(
         long,
         value_name = "NAME",
@@ -217,7 +297,7 @@ pub struct ControlArguments {
         default_value = ""
     )]
     pub by: String,
-    /// Say how many people it touches, and do nothing.
+    /// Count the affected customers without changing anything.
     #[arg(long)]
     pub dry_run: bool,
 }
@@ -225,15 +305,15 @@ pub struct ControlArguments {
 /// `journeyctl journey retry …`
 #[derive(Debug, Args)]
 pub struct RetryArguments {
-    /// The journey.
+    /// Journey ID.
     pub journey: String,
     /// Only instances at this step.
     #[arg(long)]
     pub step: Option<String>,
-    /// Only instances that are parked with this text in their reason.
+    /// Only instances whose failure reason contains this text.
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
-    /// Say how many people it touches, and do nothing.
+    /// Count the affected customers without changing anything.
     #[arg(long)]
     pub dry_run: bool,
 }
@@ -241,22 +321,23 @@ pub struct RetryArguments {
 /// `journeyctl journey enroll …`
 #[derive(Debug, Args)]
 pub struct EnrollArguments {
-    /// The journey.
+    /// Journey ID.
     pub journey: String,
-    /// A customer; may be given several times.
+    /// Customer to enroll; repeatable.
     #[arg(long = "customer", value_name = "ID", required_unless_present = "ids")]
     pub customers: Vec<String>,
-    /// A file of customers, `-` for standard input, plain or gzip: one id a line, a table with a
-    /// column `customer_id`, or JSON `{"customer_id": …, "id": …, "input": {…}}` of which only
-    /// `customer_id` must be there.
+    /// File that lists the customers, or `-` for standard input.
+    ///
+    /// The file has one ID per line, a table with a `customer_id` column, or JSON lines such as
+    /// `{"customer_id": …, "id": …, "input": {…}}`, where only `customer_id` is required. It may be
+    /// compressed with gzip.
     #[arg(long, value_name = "FILE")]
     pub ids: Option<PathBuf>,
-    /// A JSON object that the journey reads as `input`, for every customer that brings none of its
-    /// own.
+    /// JSON object that the journey reads as `input`, for customers without their own in the file.
     #[arg(long, value_name = "JSON")]
     pub input: Option<String>,
-    /// The idempotency id, for every customer that brings none of its own; a new one by default,
-    /// which is printed.
+    /// Idempotency key, for customers without their own in the file [default: a new key, which is
+    /// printed].
     #[arg(long, value_name = "ID")]
     pub id: Option<String>,
 }
@@ -264,34 +345,40 @@ pub struct EnrollArguments {
 /// `journeyctl simulate …`
 #[derive(Debug, Args)]
 pub struct SimulateArguments {
-    /// YAML files or folders of journeys.
+    /// YAML files or directories of the journeys to simulate.
     #[arg(long, required = true, num_args = 1..)]
     pub journeys: Vec<PathBuf>,
-    /// Files of events, `-` for standard input: JSON (native, CloudEvents or Segment, also mixed),
-    /// or delimited text with --map; each may be packed with gzip. A line that cannot be read is
-    /// reported and counted, and the rest goes on; the exit code is then 1.
+    /// Event files, or `-` for standard input.
+    ///
+    /// A file contains JSON (native, CloudEvents or Segment, in any mix), or delimited text such as
+    /// CSV with --map. It may be compressed with gzip. Invalid lines are reported, counted and
+    /// skipped; the exit code is then 1.
     #[arg(long, required_unless_present = "archive", num_args = 1..)]
     pub events: Vec<PathBuf>,
-    /// Take the events from the cluster's archive: those that the workspace received in so long a
-    /// time (30d), or since a day or an instant.
+    /// Read the workspace's events from the cluster's archive, from this time on: a duration ago
+    /// (30d), a day or a timestamp.
     #[arg(long, value_name = "SINCE", conflicts_with_all = ["events", "map"])]
     pub archive: Option<PastInstant>,
-    /// Say what differs from other journeys over the same events: from a YAML file or folder, or
-    /// from those that are published (`live`), on top of which --journeys then run.
+    /// Compare the results with those of other journeys on the same events.
+    ///
+    /// Pass a YAML file or directory, or `live` for the published journeys. With `live`, --journeys
+    /// is applied on top of the published documents.
     #[arg(long, value_name = "live|PATH")]
     pub compare: Option<PathBuf>,
-    /// A YAML file with a `map` document that says how to read lines that are not JSON.
+    /// YAML file with a `map` document, for CSV and other delimited files.
     #[arg(long)]
     pub map: Option<PathBuf>,
-    /// Stop virtual time here (RFC 3339); timers due at this very instant still fire. Events after
-    /// it are left out and counted as rejected, which is no failure.
+    /// Stop virtual time at this RFC 3339 timestamp.
+    ///
+    /// Timers that are due at exactly this time still fire. Later events are skipped and counted as
+    /// rejected, but do not make the command fail.
     #[arg(long)]
     pub until: Option<String>,
-    /// The answer to every call or task of a step, such as `score={"points":7}`; may be given
-    /// several times. Where nothing is said the answer is null.
+    /// Result of every call or task of a step, such as `score={"points":7}`; repeatable [default:
+    /// null].
     #[arg(long = "answer", value_name = "STEP=JSON", value_parser = step_answer)]
     pub answers: Vec<(StepId, Value)>,
-    /// Show what is sent, as the customer reads it: the first 100 messages.
+    /// Show the first 100 rendered messages.
     #[arg(long)]
     pub messages: bool,
 }

@@ -1,4 +1,4 @@
-//! `journeyctl mail …`: what can be typed after it.
+//! `journeyctl mail …`
 
 use std::path::PathBuf;
 
@@ -11,10 +11,13 @@ pub enum MailCommand {
     ///
     /// Reads a delivery status notification (RFC 3464), a plain-text bounce or a feedback report
     /// (RFC 5965), and sends the event `message_bounced`, `message_complained` or
-    /// `message_delivered`. Duplicates and other mail, such as automatic replies, are ignored. If no
-    /// node accepts the event, the exit code is 75, which makes mail servers retry.
+    /// `message_delivered`. Duplicates and other mail, such as automatic replies, are ignored. If
+    /// no node accepts the event, the exit code is 75, which makes mail servers retry.
+    #[command(after_help = "Examples:
+  journeyctl mail bounce report.eml
+  journeyctl mail bounce < report.eml")]
     Bounce {
-        /// The mail with the report; standard input unless given.
+        /// File that contains the e-mail with the report [default: standard input].
         file: Option<PathBuf>,
     },
 }

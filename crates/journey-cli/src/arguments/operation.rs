@@ -1,4 +1,4 @@
-//! `journeyctl op`, and the commands that begin operations.
+//! `journeyctl op`, and the arguments of the commands that start operations.
 
 use std::path::PathBuf;
 
@@ -13,70 +13,86 @@ use super::number;
 /// `journeyctl op …`
 #[derive(Debug, Subcommand)]
 pub enum OperationCommand {
-    /// The latest 250 operations, the newest first.
+    /// List the latest 250 operations, newest first.
+    #[command(after_help = "Examples:
+  journeyctl op list")]
     List,
-    /// Show one, with what it has done so far.
+    /// Show an operation and its progress.
+    #[command(after_help = "Examples:
+  journeyctl op describe 12")]
     Describe {
-        /// Its number.
+        /// Operation number.
         #[arg(value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
         number: u32,
     },
-    /// Wait until every customer has followed.
+    /// Wait until an operation has been applied to every customer.
+    #[command(after_help = "Examples:
+  journeyctl op wait 12")]
     Wait {
-        /// Its number.
+        /// Operation number.
         #[arg(value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
         number: u32,
     },
-    /// End one for all who have not followed it yet.
+    /// Cancel an operation for the customers it has not yet been applied to.
+    #[command(after_help = "Examples:
+  journeyctl op cancel 12")]
     Cancel {
-        /// Its number.
+        /// Operation number.
         #[arg(value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
         number: u32,
-        /// Who says so, for others to read.
+        /// Name to record as the author of the change.
         #[arg(long, env = "USER", default_value = "", hide_env_values = true)]
         by: String,
     },
-    /// Take back what one did: pauses end, positions, timers and versions come back, whoever it let in
-    /// leaves. What was sent stays sent.
+    /// Undo an operation.
+    ///
+    /// Pauses end, and steps, timers and versions are restored. Customers that the operation
+    /// enrolled leave the journey. Sent messages are not recalled.
+    #[command(after_help = "Examples:
+  journeyctl op revert 12 --dry-run
+  journeyctl op revert 12 --reason 'wrong segment'")]
     Revert {
-        /// Its number.
+        /// Operation number.
         #[arg(value_parser = number::<u32>(1..=u64::from(u32::MAX), 2))]
         number: u32,
-        /// How to go about it.
+        /// The preview and confirmation options.
         #[command(flatten)]
         care: CareArguments,
     },
-    /// Ask all that the file of a change-set lists, as one operation.
+    /// Apply a change set: several changes as one operation.
+    #[command(after_help = "Examples:
+  journeyctl op apply cold_week.yaml --dry-run
+  journeyctl op apply cold_week.yaml")]
     Apply {
-        /// A YAML file with `change_set` and `changes`.
+        /// YAML file with the keys `change_set` and `changes`.
         file: PathBuf,
-        /// How to go about it.
+        /// The preview and confirmation options.
         #[command(flatten)]
         care: CareArguments,
     },
 }
 
-/// How an operation is begun.
+/// The preview and confirmation options of an operation.
 #[derive(Debug, Args)]
 pub struct CareArguments {
-    /// Say how many people it touches, and do nothing.
+    /// Count the affected customers without changing anything.
     #[arg(long)]
     pub dry_run: bool,
-    /// Do not ask.
+    /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,
-    /// Neither count first nor ask.
+    /// Skip both the preview count and the confirmation.
     #[arg(long, conflicts_with = "dry_run")]
     pub now: bool,
-    /// Who asks, and why.
+    /// The requester and the reason.
     #[command(flatten)]
     pub asker: AskerArguments,
 }
 
-/// Who asks for an operation, and why.
+/// The requester of an operation, and the reason.
 #[derive(Debug, Args)]
 pub struct AskerArguments {
-    /// Who asks for it, for others to read.
+    /// Name to record as the requester.
     #[arg(
         long,
         value_name = "NAME",
@@ -85,30 +101,30 @@ pub struct AskerArguments {
         hide_env_values = true
     )]
     pub said_by: String,
-    /// Why, for `op describe` and the audit chain.
+    /// Reason to record in `op describe` and the audit log.
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
 }
 
-/// Who of those inside a journey is meant. An empty filter is refused: a variable that was not set must
-/// not mean everybody.
+/// Selects customers in a journey. An empty filter is rejected, so that an unset shell variable
+/// does not select all customers.
 #[derive(Debug, Args)]
 pub struct FilterArguments {
-    /// The journey.
+    /// Journey ID.
     pub journey: String,
-    /// Only of whom this holds, such as `customer.traits.region == "north"`.
+    /// Only customers who match this condition, such as `customer.traits.region == "north"`.
     #[arg(long = "where", value_name = "CONDITION", value_parser = NonEmptyStringValueParser::new())]
     pub condition: Option<String>,
-    /// Only who is in this segment.
+    /// Only customers in this segment.
     #[arg(long)]
     pub segment: Option<String>,
-    /// Only at this step.
+    /// Only instances at this step.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     pub step: Option<String>,
 }
 
 impl FilterArguments {
-    /// That verb, asked of them.
+    /// Returns the directive that applies `verb` to the selected customers.
     pub(crate) fn directive(self, verb: Verb) -> DirectiveText {
         let condition = DirectiveText::condition_of(self.condition, self.segment.as_deref());
         DirectiveText {
@@ -120,13 +136,13 @@ impl FilterArguments {
     }
 }
 
-/// Something asked of those inside a journey.
+/// The arguments of an operation on the running instances of a journey.
 #[derive(Debug, Args)]
 pub struct InsideArguments {
-    /// Of whom.
+    /// The journey and the customer filter.
     #[command(flatten)]
     pub filter: FilterArguments,
-    /// How to go about it.
+    /// The preview and confirmation options.
     #[command(flatten)]
     pub care: CareArguments,
 }
@@ -135,46 +151,47 @@ pub struct InsideArguments {
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("whom").required(true).multiple(true).args(["condition", "segment", "file", "everybody"]))]
 pub struct LaunchArguments {
-    /// The journey; it has an entry `api: enroll`.
+    /// Journey ID; the journey must have an `api: enroll` trigger.
     pub journey: String,
-    /// Whoever meets this, such as `customer.traits.region == "north"`.
+    /// Enroll the customers who match this condition, such as `customer.traits.region == "north"`.
     #[arg(
         long = "where",
         value_name = "CONDITION",
         value_parser = NonEmptyStringValueParser::new()
     )]
     pub condition: Option<String>,
-    /// Whoever is in this segment.
+    /// Enroll the customers in this segment.
     #[arg(long)]
     pub segment: Option<String>,
-    /// Whoever is listed in this file, as `enroll --ids` reads it.
+    /// Enroll the customers in this file, in the format of `enroll --ids`.
     #[arg(long, conflicts_with_all = ["condition", "segment"])]
     pub file: Option<PathBuf>,
-    /// Everybody.
+    /// Enroll all customers.
     #[arg(long, conflicts_with_all = ["condition", "segment", "file"])]
     pub everybody: bool,
-    /// Spread their first steps evenly over so long, such as `2d`.
-    #[arg(long, value_name = "TIME", value_parser = TimeSpan::parse)]
+    /// Throttle the launch: spread the first steps evenly over this time, such as `2d`.
+    #[arg(long, value_name = "DURATION", value_parser = TimeSpan::parse)]
     pub over: Option<TimeSpan>,
-    /// How to go about it.
+    /// The preview and confirmation options.
     #[command(flatten)]
     pub care: CareArguments,
 }
 
-/// The one way in which `journeyctl journey accelerate` does it.
+/// The kind of acceleration. Exactly one is required.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub struct AccelerationArguments {
-    /// Nobody waits longer than that from now on, such as `2h`, or `0s` for not at all.
-    #[arg(long, value_name = "TIME", value_parser = TimeSpan::parse)]
+    /// Shorten each remaining wait to at most this time, such as `2h`; `0s` ends the waits.
+    #[arg(long, value_name = "DURATION", value_parser = TimeSpan::parse)]
     to: Option<TimeSpan>,
-    /// How much shorter everybody waits than is left, such as `50%`.
+    /// Shorten each remaining wait by this percentage, such as `50%`.
     #[arg(long, value_name = "PERCENT", value_parser = Verb::parse_percent)]
     by: Option<Verb>,
-    /// Those at --step go on at this step now.
+    /// Move the instances at --step to this step now.
     #[arg(long, value_name = "STEP", requires = "step")]
     skip_to: Option<StepId>,
-    /// Their messages have at least this priority among those of other journeys.
+    /// Raise the priority of the instances' messages, relative to other journeys, to at least this
+    /// value.
     #[arg(long, value_parser = number::<u8>(0..=u64::from(PRIORITY_MAX), 90))]
     priority: Option<u8>,
 }
@@ -194,20 +211,23 @@ impl AccelerationArguments {
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("edit").multiple(true), mut_arg("reason", |it| it.requires("edit")))]
 pub struct PublishArguments {
-    /// YAML files or folders.
+    /// YAML files or directories.
     #[arg(required = true)]
     pub paths: Vec<PathBuf>,
-    /// Do what `journey plan` showed under this id: those inside move, and it can be reverted for 7 days.
+    /// Apply the plan with this ID from `journey plan`, which also migrates running instances. You
+    /// can revert it for 7 days.
     #[arg(long, value_name = "ID", group = "edit", value_parser = NonEmptyStringValueParser::new())]
     pub plan: Option<String>,
-    /// Only a share of the customers (`5%`) or a number of them (`500`) enter the new version at first. It
-    /// is widened by itself, or taken back when more steps fail, more are upset or fewer reach a goal.
+    /// Start a canary release with a share (`5%`) or a number (`500`) of the entering customers.
+    ///
+    /// The release widens automatically. It is rolled back if more steps fail, more customers are
+    /// upset or fewer customers reach a goal.
     #[arg(long, value_name = "SIZE", group = "edit")]
     pub canary: Option<CanarySize>,
-    /// How long each stage of the canary lasts at least; an hour by default. Give goals their time.
+    /// Minimum duration of each canary stage; allow enough time for goals [default: 1h].
     #[arg(long, value_name = "TIME", requires = "canary", value_parser = TimeSpan::parse)]
     pub bake: Option<TimeSpan>,
-    /// Who asks, and why.
+    /// The requester and the reason.
     #[command(flatten)]
     pub asker: AskerArguments,
 }

@@ -2,21 +2,28 @@
 
 use clap::Subcommand;
 
-/// What `journeyctl queue` does.
+/// `journeyctl queue …`
 #[derive(Debug, Subcommand)]
 pub enum QueueCommand {
-    /// List the queues with how many tasks are open and overdue.
+    /// List the queues with their numbers of open and overdue tasks.
+    #[command(after_help = "Examples:
+  journeyctl queue list")]
     List,
-    /// Show the most urgent tasks of a queue with what is known of each.
+    /// Show the most urgent tasks of a queue, with their details.
+    #[command(after_help = "Examples:
+  journeyctl queue show care")]
     Show {
-        /// The queue.
+        /// Queue name.
         queue: String,
     },
-    /// Say that a task is done: its journey goes on.
+    /// Complete a task, so that its journey continues.
+    #[command(after_help = r#"Examples:
+  journeyctl queue done "$TASK_ID"
+  journeyctl queue done "$TASK_ID" --result '{"refund":true}'"#)]
     Done {
-        /// Its id, as `show` tells it.
+        /// Task ID, from `queue show`.
         task: String,
-        /// What the journey gets as `vars.<step>`.
+        /// JSON result, which the journey reads as `vars.<step>`.
         #[arg(long, value_name = "JSON")]
         result: Option<String>,
     },

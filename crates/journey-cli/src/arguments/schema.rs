@@ -6,26 +6,33 @@ use clap::{Args, Subcommand};
 
 use super::PastInstant;
 
-/// What `journeyctl schema` does.
+/// `journeyctl schema …`
 #[derive(Debug, Subcommand)]
 pub enum SchemaCommand {
-    /// Print a `schema` document that all these events fit.
+    /// Infer a `schema` document from events.
+    #[command(after_help = "Examples:
+  journeyctl schema infer > schema.yaml
+  journeyctl schema infer orders.csv --map orders.yaml")]
     Infer(SeenArguments),
-    /// Show which source sends which events with which fields, and how often each is filled.
+    /// Show the events and fields that each source sends, and how often each field is set.
+    #[command(after_help = "Examples:
+  journeyctl schema sources --since 30d")]
     Sources(SeenArguments),
-    /// Show which published journeys starve for lack of an event or a field, and who sends it.
+    /// Show published journeys that depend on a missing event or field, and who sends it.
+    #[command(after_help = "Examples:
+  journeyctl schema gaps")]
     Gaps(SeenArguments),
 }
 
 /// The events that are looked at.
 #[derive(Debug, Args)]
 pub struct SeenArguments {
-    /// Files of events, as for `ingest`; without any, the cluster's archive.
+    /// Event files, as for `ingest` [default: the cluster's event archive].
     pub files: Vec<PathBuf>,
-    /// A `map` document, for delimited files.
+    /// YAML file with a `map` document, for CSV and other delimited files.
     #[arg(long, value_name = "FILE", requires = "files")]
     pub map: Option<PathBuf>,
-    /// How far back the archive is read: so long ago, a day in UTC, or an RFC 3339 instant.
+    /// Read the archive from this time on: a duration ago, a day in UTC, or an RFC 3339 timestamp.
     #[arg(
         long,
         value_name = "WHEN",

@@ -5,18 +5,25 @@ use clap::Subcommand;
 /// `journeyctl segment …`
 #[derive(Debug, Subcommand)]
 pub enum SegmentCommand {
-    /// Every segment with how many customers are in it.
+    /// List the segments and their sizes.
+    #[command(after_help = "Examples:
+  journeyctl segment list")]
     List,
-    /// One segment: its condition, and how many customers are in it.
+    /// Show a segment's condition and size.
+    #[command(after_help = "Examples:
+  journeyctl segment show vip")]
     Show {
-        /// The segment.
+        /// Segment ID.
         id: String,
     },
-    /// The ids of the customers in a segment, one a line.
+    /// Print the IDs of a segment's members, one per line.
+    #[command(after_help = "Examples:
+  journeyctl segment members vip --limit 10
+  journeyctl segment members vip > vip.txt")]
     Members {
-        /// The segment.
+        /// Segment ID.
         id: String,
-        /// At most so many; all by default.
+        /// Maximum number of IDs to print [default: all].
         #[arg(long)]
         limit: Option<usize>,
     },

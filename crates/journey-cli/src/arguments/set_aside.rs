@@ -5,72 +5,84 @@ use clap::{Args, Subcommand};
 /// `journeyctl deadletter …`
 #[derive(Debug, Subcommand)]
 pub enum DeadLetterCommand {
-    /// List them, the oldest of each partition first.
+    /// List the dead letters, oldest first within each partition.
+    #[command(after_help = "Examples:
+  journeyctl deadletter list
+  journeyctl deadletter list --channel webhook:crm --journey welcome")]
     List {
-        /// Which.
+        /// The dead letters to select.
         #[command(flatten)]
         filter: DeadLetterFilter,
     },
-    /// Show one with what it says, why, and all attempts.
+    /// Show a dead letter with its content, its failure reason and all attempts.
+    #[command(after_help = r#"Examples:
+  journeyctl deadletter read "$EFFECT_ID""#)]
     Read {
-        /// The effect id.
+        /// Effect ID, from `deadletter list`.
         id: String,
     },
-    /// Hand them over anew, each as the same effect with a fresh retry budget.
+    /// Dispatch dead letters again, each as the same effect with a new retry budget.
+    #[command(after_help = r#"Examples:
+  journeyctl deadletter replay --channel email --dry-run
+  journeyctl deadletter replay "$EFFECT_ID""#)]
     Replay {
-        /// Which.
+        /// The dead letters to select.
         #[command(flatten)]
         filter: DeadLetterFilter,
-        /// Which, and how.
+        /// The IDs and the confirmation options.
         #[command(flatten)]
         what: SetAsideArguments,
-        /// Send also messages that were withdrawn when their instance exited: the customer may have
+        /// Also send messages that were withdrawn when their instance exited. The customer may have
         /// unsubscribed.
         #[arg(long)]
         withdrawn: bool,
     },
-    /// Give them up.
+    /// Discard dead letters without delivering them.
+    #[command(after_help = r#"Examples:
+  journeyctl deadletter discard --journey welcome --dry-run
+  journeyctl deadletter discard "$EFFECT_ID""#)]
     Discard {
-        /// Which.
+        /// The dead letters to select.
         #[command(flatten)]
         filter: DeadLetterFilter,
-        /// Which, and how.
+        /// The IDs and the confirmation options.
         #[command(flatten)]
         what: SetAsideArguments,
     },
 }
 
-/// Which dead letters.
+/// Selects dead letters.
 #[derive(Debug, Args)]
 pub struct DeadLetterFilter {
-    /// Those that go there: a channel such as `email`, or `queue:care`, or `webhook:crm`.
+    /// Only this destination: a channel such as `email`, or `queue:care`, or `webhook:crm`.
     #[arg(long)]
     pub channel: Option<String>,
-    /// Those of this journey.
+    /// Only dead letters of this journey.
     #[arg(long)]
     pub journey: Option<String>,
-    /// Those of this customer.
+    /// Only dead letters of this customer.
     #[arg(long)]
     pub customer: Option<String>,
 }
 
 impl DeadLetterFilter {
-    /// Whether it takes everything.
+    /// Whether no filter is set.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.channel.is_none() && self.journey.is_none() && self.customer.is_none()
     }
 }
 
-/// What is replayed or discarded, and how.
+/// The arguments that replay and discard share.
 #[derive(Debug, Args)]
 pub struct SetAsideArguments {
-    /// Ids as listed; without ids and filter everything of the workspace is meant, and asked about.
+    /// IDs from `list`. Without IDs or a filter, the command applies to the whole workspace and
+    /// asks for confirmation.
     pub ids: Vec<String>,
-    /// Say what would be done, and do nothing.
+    /// Show what would be done without changing anything.
     #[arg(long)]
     pub dry_run: bool,
-    /// Do not ask.
+    /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,
 }
@@ -79,37 +91,49 @@ pub struct SetAsideArguments {
 #[derive(Debug, Subcommand)]
 pub enum QuarantineCommand {
     /// List quarantined commands and parked customers.
+    #[command(after_help = "Examples:
+  journeyctl quarantine list
+  journeyctl quarantine list --customer ann")]
     List {
-        /// Those of this customer.
+        /// Only the commands of this customer.
         #[arg(long)]
         customer: Option<String>,
     },
-    /// Show one with its event.
+    /// Show a quarantined command and its event.
+    #[command(after_help = r#"Examples:
+  journeyctl quarantine show "$COMMAND_ID""#)]
     Show {
-        /// Its id.
+        /// Command ID, from `quarantine list`.
         id: String,
     },
-    /// Take events in again.
+    /// Ingest quarantined events again.
+    #[command(after_help = r#"Examples:
+  journeyctl quarantine replay --customer ann --dry-run
+  journeyctl quarantine replay "$COMMAND_ID""#)]
     Replay {
-        /// Those of this customer.
+        /// Only the commands of this customer.
         #[arg(long)]
         customer: Option<String>,
-        /// Which, and how.
+        /// The IDs and the confirmation options.
         #[command(flatten)]
         what: SetAsideArguments,
     },
-    /// Give commands up.
+    /// Discard quarantined commands.
+    #[command(after_help = "Examples:
+  journeyctl quarantine discard --customer ann")]
     Discard {
-        /// Those of this customer.
+        /// Only the commands of this customer.
         #[arg(long)]
         customer: Option<String>,
-        /// Which, and how.
+        /// The IDs and the confirmation options.
         #[command(flatten)]
         what: SetAsideArguments,
     },
-    /// Let a customer go on that was parked after three failures in a minute.
+    /// Release a customer who was parked after three failures in one minute.
+    #[command(after_help = "Examples:
+  journeyctl quarantine release ann")]
     Release {
-        /// The customer.
+        /// Customer ID.
         customer: String,
     },
 }

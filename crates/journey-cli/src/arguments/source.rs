@@ -5,48 +5,61 @@ use clap::{Subcommand, ValueEnum};
 /// `journeyctl source …`
 #[derive(Debug, Subcommand)]
 pub enum SourceCommand {
-    /// Every source with its state, its lag, its errors and how much it has set aside.
+    /// List the sources with their state, lag, errors and number of rejected records.
+    #[command(after_help = "Examples:
+  journeyctl source list")]
     List,
-    /// One source: how it does on each node, how far it has come, and what it has set aside.
+    /// Show a source's state on each node, its position and its rejected records.
+    #[command(after_help = "Examples:
+  journeyctl source show orders")]
     Show {
-        /// Its name in the configuration.
+        /// Source name, as in the node configuration.
         name: String,
     },
-    /// Print a record that was set aside, as its source has it, and say what is wrong with it.
+    /// Fetch a rejected record from its source and show its errors.
+    #[command(after_help = r#"Examples:
+  journeyctl source record orders "$POSITION""#)]
     Record {
-        /// The source.
+        /// Source name.
         name: String,
-        /// Where the record lies, as `source show` names it.
+        /// Position of the record, from `source show`.
         #[arg(allow_negative_numbers = true)]
         place: String,
     },
-    /// Let a source go on whose history was cut or replaced.
+    /// Resume a source whose history was truncated or replaced.
     ///
-    /// An event that is read a second time is known by its id for 7 days, and counts twice after that.
+    /// Events are deduplicated by ID for 7 days. An event that is read again after that counts
+    /// twice.
+    #[command(after_help = "Examples:
+  journeyctl source resume orders --from earliest
+  # Skip the backlog of a source that is not blocked
+  journeyctl source resume orders --from latest --anew")]
     Resume {
-        /// The source.
+        /// Source name.
         name: String,
-        /// Where it goes on.
+        /// Position to resume from.
         #[arg(long)]
         from: ResumeFrom,
-        /// Also where it waits for nothing: to read all again, or to skip what is there.
+        /// Also reset the position where the source is not blocked, to reread or skip all records.
         #[arg(long)]
         anew: bool,
     },
-    /// Forget how far a source was read that no node has any more.
+    /// Delete the stored position of a source that is no longer configured on any node.
+    #[command(after_help = "Examples:
+  journeyctl source forget orders")]
     Forget {
-        /// The source.
+        /// Source name.
         name: String,
     },
 }
 
-/// Where a source goes on.
+/// The position from which a source resumes.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub enum ResumeFrom {
-    /// With the oldest record that is there.
+    /// The oldest available record.
     Earliest,
-    /// With what comes from now on.
+    /// Only new records.
     Latest,
-    /// Where it stood: the history has moved and kept its numbers.
+    /// The stored position, if the history was moved and kept its numbering.
     Same,
 }

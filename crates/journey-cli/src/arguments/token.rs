@@ -6,51 +6,62 @@ use clap::{Subcommand, ValueEnum};
 
 use super::duration;
 
-/// Tokens.
+/// The API token commands.
 #[derive(Debug, Subcommand)]
 pub enum TokenCommand {
-    /// Make one and print its text, once: it is stored nowhere.
+    /// Create an API token and print it.
+    ///
+    /// The token is printed only once, and is not stored.
+    #[command(after_help = "Examples:
+  journeyctl token create shop-backend --role ingest --only-workspace shop --for 90d
+  journeyctl token create ann --role author,care")]
     Create {
-        /// What it is for, such as `shop backend`.
+        /// Name that describes the token's use, such as `shop-backend`.
         name: String,
-        /// What its owner may do; several are divided by commas.
+        /// Roles to grant, separated by commas.
         #[arg(long, required = true, value_enum, value_delimiter = ',')]
         role: Vec<RoleName>,
-        /// Only for these workspaces [default: all].
+        /// Restrict the token to these workspaces [default: all].
         #[arg(
             long = "only-workspace",
             value_name = "WORKSPACE",
             value_delimiter = ','
         )]
         only_workspace: Vec<String>,
-        /// How long it holds, such as `90d` [default: until it is revoked].
+        /// Time until the token expires, such as `90d` [default: valid until revoked].
         #[arg(long = "for", value_name = "DURATION", value_parser = duration)]
         holds_for: Option<Duration>,
     },
-    /// List those that were made and not revoked.
+    /// List the tokens that have not been revoked.
+    #[command(after_help = "Examples:
+  journeyctl token list")]
     List,
-    /// Take one back: it is refused everywhere within a second.
+    /// Revoke a token; all nodes reject it within a second.
+    #[command(after_help = r#"Examples:
+  journeyctl token revoke "$TOKEN_ID""#)]
     Revoke {
-        /// Its id, as listed, or its text.
+        /// Token ID from `token list`, or the token itself.
         id: String,
     },
-    /// Show whom the nodes take you for.
+    /// Show the identity that you are authenticated as.
+    #[command(after_help = "Examples:
+  journeyctl token whoami --token-file my.token")]
     Whoami,
 }
 
-/// What somebody may do.
+/// A role that a token can have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum RoleName {
     /// Send events and enroll customers.
     Ingest,
-    /// Take effects and settle them.
+    /// Take effects and report their outcomes.
     Worker,
-    /// Write and publish journeys, and pause them.
+    /// Write, publish and pause journeys.
     Author,
-    /// Run the cluster.
+    /// Operate the cluster.
     Operator,
-    /// Read customers and record what they say.
+    /// Read customer data and record customers' choices.
     Care,
-    /// Everything, and tokens.
+    /// All permissions, including token management.
     Admin,
 }

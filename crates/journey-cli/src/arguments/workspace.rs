@@ -6,26 +6,31 @@ use journey_types::parse_size;
 /// `journeyctl workspace …`
 #[derive(Debug, Subcommand)]
 pub enum WorkspaceCommand {
-    /// Every workspace that has customers or a quota, with what it takes and may take.
+    /// List the workspaces that have customers or a quota, with their usage and quotas.
+    #[command(after_help = "Examples:
+  journeyctl workspace list")]
     List,
-    /// Say what a workspace may take, such as `journeyctl workspace quota shop --customers 100000`.
+    /// Set the quotas and the rate limit of a workspace.
     ///
-    /// Whoever would be a customer too many is refused; those who are there go on.
+    /// New customers beyond the quota are rejected. Existing customers are not affected.
+    #[command(after_help = "Examples:
+  journeyctl workspace quota shop --customers 100000 --size 10GiB
+  journeyctl workspace quota shop --events-per-second 500")]
     Quota(QuotaArguments),
 }
 
 /// `journeyctl workspace quota`
 #[derive(Debug, Args)]
 pub struct QuotaArguments {
-    /// The workspace.
+    /// Workspace name.
     pub name: String,
-    /// How many customers it may have; 0: no limit.
+    /// Maximum number of customers; 0 means no limit.
     #[arg(long, value_name = "N", required_unless_present_any = ["size", "events_per_second"])]
     pub customers: Option<u64>,
-    /// What their data may take, such as 10GiB; 0B: no limit.
+    /// Maximum size of the customer data, such as 10GiB; 0B means no limit.
     #[arg(long, value_name = "SIZE", value_parser = size)]
     pub size: Option<u64>,
-    /// Events per second that it may send to each node; 0: as the nodes are configured.
+    /// Maximum events per second to each node; 0 uses the limit in the node configuration.
     #[arg(long, value_name = "N")]
     pub events_per_second: Option<u64>,
 }

@@ -1,0 +1,193 @@
+//! `journeyctl cluster`, `node`, `upgrade` and `partition`.
+
+use std::time::Duration;
+
+use clap::Subcommand;
+
+use super::{WatchArguments, duration, node_id, partition_id};
+use crate::node::NodeChoice;
+
+/// `journeyctl cluster …`
+#[derive(Debug, Subcommand)]
+pub enum ClusterCommand {
+    /// Show the nodes, the partitions and all current problems.
+    ///
+    /// Any node can report the status of the whole cluster.
+    #[command(after_help = "Examples:
+  journeyctl cluster status
+  journeyctl cluster status --watch --interval 5")]
+    Status {
+        /// The refresh options.
+        #[command(flatten)]
+        watch: WatchArguments,
+    },
+    /// Check that all partitions are available and fully replicated.
+    ///
+    /// The exit code is 0 if the cluster is healthy, and 10 if it is not or no node responds.
+    ///
+    /// A degraded cluster serves all partitions, but tolerates fewer failures than it should. In a
+    /// rolling restart, wait until the cluster is healthy before you restart the next node.
+    #[command(after_help = "Examples:
+  journeyctl cluster health
+  journeyctl cluster health --exit-when-healthy")]
+    Health {
+        /// Wait until the cluster is healthy.
+        #[arg(long, conflicts_with = "watch")]
+        exit_when_healthy: bool,
+        /// The refresh options.
+        #[command(flatten)]
+        watch: WatchArguments,
+    },
+}
+
+/// `journeyctl node …`
+#[derive(Debug, Subcommand)]
+pub enum NodeCommand {
+    /// List the nodes with their state, leaderships and replicas.
+    #[command(after_help = "Examples:
+  journeyctl node list
+  journeyctl node list --watch")]
+    List {
+        /// The refresh options.
+        #[command(flatten)]
+        watch: WatchArguments,
+    },
+    /// Move all replicas off a node before long maintenance or removal.
+    ///
+    /// The node takes no new replicas, and serves its current ones until they have moved. If too
+    /// few nodes remain, each partition keeps fewer replicas.
+    #[command(after_help = "Examples:
+  journeyctl node drain 3 --wait
+  # Prepare for a short restart
+  journeyctl node drain this --leaders")]
+    Drain {
+        /// Node ID, or `this` for the node that journeyctl connects to.
+        #[arg(value_parser = NodeChoice::parse)]
+        node: NodeChoice,
+        /// Wait until the node has no replicas left.
+        #[arg(long)]
+        wait: bool,
+        /// Transfer only the leaderships, and keep the replicas.
+        ///
+        /// Use this before a short stop. The node leads no partition until `undrain` or its next
+        /// start. A node that shuts down gracefully does this automatically.
+        #[arg(long, conflicts_with = "wait")]
+        leaders: bool,
+    },
+    /// Allow a drained node to hold replicas and lead partitions again.
+    #[command(after_help = "Examples:
+  journeyctl node undrain 3")]
+    Undrain {
+        /// Node ID, or `this` for the node that journeyctl connects to.
+        #[arg(value_parser = NodeChoice::parse)]
+        node: NodeChoice,
+    },
+    /// Check whether a node can be stopped without loss of availability.
+    ///
+    /// The exit code is 0 if it can. Otherwise the exit code is 10, and each reason is listed.
+    ///
+    /// A stop is safe if, for each partition on the node, all other replicas are up, follow the
+    /// leader and have caught up, no replica is being moved, and a majority remains.
+    #[command(after_help = "Examples:
+  journeyctl node restart-safe 3
+  journeyctl node restart-safe this --wait --timeout 60s")]
+    RestartSafe {
+        /// Node ID, or `this` for the node that journeyctl connects to.
+        #[arg(value_parser = NodeChoice::parse)]
+        node: NodeChoice,
+        /// Wait until the node can be stopped.
+        #[arg(long)]
+        wait: bool,
+        /// Maximum time to wait, such as `60s`; the exit code is then 10.
+        #[arg(long, requires = "wait", value_name = "DURATION", value_parser = duration)]
+        timeout: Option<Duration>,
+    },
+    /// Manage the clock of the node that journeyctl connects to.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl node clock accept")]
+    Clock(ClockCommand),
+    /// Remove a node from the cluster permanently.
+    ///
+    /// The node must be stopped. Drain it first, unless it is already down.
+    #[command(after_help = "Examples:
+  journeyctl node remove 3")]
+    Remove {
+        /// Node ID.
+        #[arg(value_parser = node_id)]
+        node: u64,
+        /// Do not ask for confirmation.
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+/// `journeyctl node clock …`
+#[derive(Debug, Subcommand)]
+pub enum ClockCommand {
+    /// Confirm that the node's clock is correct, and release held timers.
+    ///
+    /// Use this after the clock was set forward, or after the node was down for more than a day. A
+    /// clock that is far ahead would fire every timer too early, so timers are held until you
+    /// confirm it. A cluster of three or more nodes resolves this automatically.
+    #[command(after_help = "Examples:
+  journeyctl node clock accept")]
+    Accept,
+}
+
+/// `journeyctl upgrade …`
+#[derive(Debug, Subcommand)]
+pub enum UpgradeCommand {
+    /// Show each node's release and supported storage formats, and the active format.
+    #[command(after_help = "Examples:
+  journeyctl upgrade status")]
+    Status,
+    /// Activate the newest storage format that every node supports.
+    ///
+    /// After this, no node can be downgraded to an older release.
+    #[command(after_help = "Examples:
+  journeyctl upgrade finalize")]
+    Finalize,
+}
+
+/// `journeyctl partition …`
+#[derive(Debug, Subcommand)]
+pub enum PartitionCommand {
+    /// List the partitions with their leaders and replicas.
+    #[command(after_help = "Examples:
+  journeyctl partition list
+  journeyctl partition list --unhealthy --watch")]
+    List {
+        /// Only unhealthy partitions.
+        #[arg(long)]
+        unhealthy: bool,
+        /// The refresh options.
+        #[command(flatten)]
+        watch: WatchArguments,
+    },
+    /// Show a partition and each of its replicas.
+    #[command(after_help = "Examples:
+  journeyctl partition describe 0")]
+    Describe {
+        /// Partition number.
+        #[arg(value_parser = partition_id)]
+        partition: u32,
+        /// The refresh options.
+        #[command(flatten)]
+        watch: WatchArguments,
+    },
+    /// Transfer the leadership of a partition to another node.
+    ///
+    /// The node must have a voting replica of the partition. Leaders are balanced across the nodes,
+    /// so the leadership of another partition may move in the opposite direction.
+    #[command(after_help = "Examples:
+  journeyctl partition transfer-leader 0 --to 2")]
+    TransferLeader {
+        /// Partition number.
+        #[arg(value_parser = partition_id)]
+        partition: u32,
+        /// ID of the new leader.
+        #[arg(long, value_name = "NODE", value_parser = node_id)]
+        to: u64,
+    },
+}
