@@ -1,4 +1,4 @@
-//! What can be typed after `journeyd`.
+//! The commands and flags of `journeyd`. Their doc comments are the `--help` text.
 
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
@@ -14,9 +14,12 @@ use crate::mail_catcher::MailCatcher;
 use crate::recover::Recover;
 use crate::restore::Restore;
 
-/// A node of the journeyd cluster.
+/// Run a node of journeyd, the customer journey engine.
 #[derive(Debug, Parser)]
 #[command(name = "journeyd", version, max_term_width = 110)]
+#[command(after_help = "Examples:
+  journeyd demo
+  journeyd start --config node.toml")]
 pub(crate) struct Arguments {
     #[command(subcommand)]
     pub(crate) command: Command,
@@ -24,63 +27,93 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Run a node until it is told to stop (Ctrl-C or SIGTERM).
+    /// Run a node until Ctrl-C or SIGTERM.
+    #[command(after_help = "Examples:
+  # Run a single node
+  journeyd start --data-dir data
+  journeyd start --config node.toml
+  # Add a node to a cluster
+  journeyd start --config node.toml --peer-listen 10.0.0.2:7703 --join 10.0.0.1:7703")]
     Start(StartArguments),
-    /// Restore a backup into an empty data folder, and found a cluster with it.
+    /// Create a new cluster from a backup.
     ///
-    /// Start the node with that folder then; further nodes join it as ever, so it may have another
-    /// size than the one that was backed up. Never start a node of the former cluster again.
+    /// Restores the backup into an empty data directory. Then start a node with that directory.
+    /// More nodes can join as usual, so the new cluster can have a different size. Never start a
+    /// node of the old cluster again.
+    #[command(after_help = "Examples:
+  journeyd restore --from /var/backups/journeyd --key-file backup.key --data-dir n1
+  journeyd restore --from s3://backups/journeyd --key-file backup.key --data-dir n1")]
     Restore(RestoreArguments),
-    /// Let a stopped node's folder go on alone in the groups that have lost most of their voters for
-    /// good. What only the lost nodes had is lost.
+    /// Recover from a permanent loss of quorum; may lose data.
     ///
-    /// For partitions without a leader and metadata without a majority, when nothing brings the
-    /// other nodes' disks back. Without --accept-loss it says what would be done, and changes
-    /// nothing.
+    /// Use this only if partitions have no leader or the metadata group has no majority, and the
+    /// disks of the lost nodes cannot be recovered. Run it on the data directory of a stopped node.
+    /// That node then continues alone in each group that has lost most of its voters. Data that
+    /// only the lost nodes had is lost.
+    ///
+    /// Without --accept-loss, the command shows what it would do and changes nothing.
+    #[command(after_help = "Examples:
+  journeyd recover --data-dir n1 --lost 3,5
+  journeyd recover --data-dir n1 --lost 3,5 --accept-loss")]
     Recover(RecoverArguments),
-    /// Run a durable node with three sample journeys, a generated shop and a worker, and show what
-    /// happens.
+    /// Run a demo node with sample journeys and simulated traffic.
+    ///
+    /// Runs a durable node, three sample journeys, a simulated shop and a worker, and shows their
+    /// activity.
+    #[command(after_help = "Examples:
+  journeyd demo
+  journeyd demo --for 30s --rate 500")]
     Demo(DemoArguments),
-    /// Run a cluster of several nodes on this machine, each a process of its own, with the sample
-    /// journeys.
+    /// Run a local multi-node cluster for development.
     ///
-    /// While it runs, `kill n2`, `stop n2` and `start n2` can be typed. Variables JOURNEY__…
-    /// configure every node.
+    /// Each node is a separate process, and the sample journeys are published. While the cluster
+    /// runs, you can type `kill n2`, `stop n2` and `start n2`. The `JOURNEY__…` environment
+    /// variables apply to every node.
+    #[command(after_help = "Examples:
+  journeyd dev
+  journeyd dev --nodes 5 --data-dir dev-data")]
     Dev(DevArguments),
-    /// Make the certificates of nodes, the authority behind them, and the cluster's admin token.
+    /// Generate TLS certificates for nodes, a CA and an admin token.
     ///
-    /// The first run makes the authority (ca.crt, ca.key) and admin.token; later ones add nodes, and
-    /// renew those that are named again: running nodes take new files over by themselves. Keep
-    /// ca.key where no node runs.
+    /// The first run creates the certificate authority (ca.crt, ca.key) and admin.token. Later runs
+    /// add nodes, and renew the certificates of nodes that you name again. Running nodes reload
+    /// changed files automatically. Keep ca.key on a machine that runs no node.
+    #[command(after_help = "Examples:
+  journeyd certs node1.example,10.0.0.1 node2.example,10.0.0.2 node3.example,10.0.0.3
+  # Renew one certificate
+  journeyd certs node1.example,10.0.0.1 --days 90")]
     Certs(CertsArguments),
-    /// Print what lets a shell complete the commands and flags of journeyd.
+    /// Print a shell completion script.
     ///
-    /// bash: `source <(journeyd completion bash)` in ~/.bashrc; zsh: the same with zsh in ~/.zshrc,
-    /// behind compinit; fish: `journeyd completion fish` into ~/.config/fish/completions/journeyd.fish.
+    /// For bash, add `source <(journeyd completion bash)` to ~/.bashrc. For zsh, add
+    /// `source <(journeyd completion zsh)` to ~/.zshrc, after compinit.
+    #[command(after_help = "Examples:
+  journeyd completion bash > ~/.local/share/bash-completion/completions/journeyd
+  journeyd completion fish > ~/.config/fish/completions/journeyd.fish")]
     Completion {
-        /// The shell.
+        /// Shell to generate the script for.
         shell: Shell,
     },
 }
 
-/// Flags over the configuration file and the environment (`JOURNEY__…`).
+/// Flags of `journeyd start`. They override the configuration file and the `JOURNEY__…` variables.
 #[derive(Debug, Args)]
 pub(crate) struct StartArguments {
-    /// TOML file with the configuration; see cluster/config/node.toml for every key.
+    /// TOML configuration file; cluster/config/node.toml lists every key.
     #[arg(long)]
     pub(crate) config: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) common: CommonArguments,
     #[command(flatten)]
     pub(crate) peers: PeerArguments,
-    /// Partitions of a new cluster (fixed when it is founded).
+    /// Number of partitions of a new cluster; cannot be changed later.
     #[arg(long, value_parser = number::<u32>(1..=256, 24))]
     pub(crate) partitions: Option<u32>,
-    /// Allow addresses that are not loopback without TLS and tokens: everyone who reaches them may
-    /// read and write everything.
+    /// Allow non-loopback addresses without TLS and tokens. Anyone who can reach them can read and
+    /// write all data.
     #[arg(long)]
     pub(crate) insecure_listen: bool,
-    /// Stop when standard input closes: `journeyd dev` ties its nodes to itself so.
+    /// Stop when standard input closes. `journeyd dev` uses this so that its nodes exit with it.
     #[arg(long, hide = true)]
     pub(crate) stop_with_stdin: bool,
 }
@@ -88,22 +121,22 @@ pub(crate) struct StartArguments {
 /// Flags of `journeyd restore`.
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArguments {
-    /// Where the backups lie.
-    #[arg(long, value_name = "PLACE")]
+    /// Directory or `s3://bucket/prefix` that contains the backups.
+    #[arg(long, value_name = "LOCATION")]
     pub(crate) from: Location,
-    /// Which of them, by its name [default: the newest].
+    /// Backup name [default: the newest].
     #[arg(long, value_name = "NAME")]
     pub(crate) backup: Option<BackupName>,
-    /// The key that they are sealed with.
+    /// File that contains the backup's encryption key.
     #[arg(long, value_name = "FILE")]
     pub(crate) key_file: PathBuf,
-    /// Folder of the new node's data: empty, or not there.
-    #[arg(long, value_name = "FOLDER")]
+    /// Data directory of the new node; must be empty or not exist.
+    #[arg(long, value_name = "DIR")]
     pub(crate) data_dir: PathBuf,
 }
 
 impl RestoreArguments {
-    /// What is to be done.
+    /// Converts the flags to a restore request.
     pub(crate) fn restore(self) -> Restore {
         Restore {
             from: self.from,
@@ -117,20 +150,19 @@ impl RestoreArguments {
 /// Flags of `journeyd recover`.
 #[derive(Debug, Args)]
 pub(crate) struct RecoverArguments {
-    /// Folder of the stopped node's data.
-    #[arg(long, value_name = "FOLDER")]
+    /// Data directory of the stopped node.
+    #[arg(long, value_name = "DIR")]
     pub(crate) data_dir: PathBuf,
-    /// The nodes that are gone for good, with commas between them; without any it says which there
-    /// are.
+    /// IDs of the permanently lost nodes, separated by commas; omit to list the nodes.
     #[arg(long, value_name = "NODE", value_delimiter = ',', value_parser = number::<u64>(1..=u64::MAX, 3))]
     pub(crate) lost: Vec<u64>,
-    /// What was acknowledged and only the lost nodes had may be lost.
+    /// Confirm that acknowledged data that only the lost nodes had may be lost.
     #[arg(long)]
     pub(crate) accept_loss: bool,
 }
 
 impl RecoverArguments {
-    /// What is to be done.
+    /// Converts the flags to a recovery request.
     pub(crate) fn recover(self) -> Recover {
         Recover {
             data_dir: self.data_dir,
@@ -140,30 +172,30 @@ impl RecoverArguments {
     }
 }
 
-/// Flags about other nodes.
+/// Flags for running in a cluster.
 #[derive(Debug, Args)]
 pub(crate) struct PeerArguments {
-    /// Address where other nodes reach this one, by convention port 7703 [default: none, the node
-    /// stays alone]; port 0 takes a free one.
+    /// Listen address for other nodes, by convention on port 7703; port 0 picks a free port
+    /// [default: none, a single node].
     #[arg(long)]
     pub(crate) peer_listen: Option<String>,
-    /// Peer addresses of the cluster's nodes, the same list for all of them: an empty data folder
-    /// joins their cluster.
+    /// Peer addresses of the cluster's nodes; use the same list on every node. A node with an empty
+    /// data directory joins that cluster.
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub(crate) join: Vec<String>,
-    /// Address of --listen as clients and other nodes reach it [default: the address itself].
+    /// API address to advertise to clients and other nodes [default: the --listen address].
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) advertise: Option<String>,
-    /// Address of --peer-listen as other nodes reach it [default: the address itself].
+    /// Peer address to advertise to other nodes [default: the --peer-listen address].
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) peer_advertise: Option<String>,
-    /// What fails together with this node, such as a rack or a data centre.
+    /// Failure domain of this node, such as a rack or an availability zone.
     #[arg(long)]
     pub(crate) zone: Option<String>,
-    /// This node's share of replicas beside others, 1 to 1000 [default: 100].
+    /// Relative share of replicas for this node, 1 to 1000 [default: 100].
     #[arg(long, value_parser = number::<u32>(1..=1_000, 200))]
     pub(crate) weight: Option<u32>,
-    /// Id of the cluster in hexadecimal digits: founded with it, or checked against it.
+    /// Cluster ID in hexadecimal; assigned to a new cluster, or checked against an existing one.
     #[arg(long)]
     pub(crate) cluster_id: Option<String>,
 }
@@ -192,13 +224,13 @@ impl PeerArguments {
     }
 }
 
-/// An address to listen on; names are not looked up.
+/// Parses a listen address. Host names are not resolved.
 fn socket_address(text: &str) -> Result<SocketAddr, String> {
     text.parse()
         .map_err(|_| "write an IP address and a port, such as 127.0.0.1:7701".to_owned())
 }
 
-/// A whole number from one to another, or what to write instead.
+/// Returns a parser for an integer in `range`. Its error message suggests `example`.
 fn number<N: TryFrom<u64>>(
     range: RangeInclusive<u64>,
     example: u64,
@@ -221,14 +253,14 @@ fn number<N: TryFrom<u64>>(
 /// Flags that start and demo share.
 #[derive(Debug, Args)]
 pub(crate) struct CommonArguments {
-    /// Folder of the node's data [default: journeyd-data].
+    /// Data directory [default: journeyd-data].
     #[arg(long)]
     pub(crate) data_dir: Option<PathBuf>,
-    /// Address of the gRPC API [default: 127.0.0.1:7701]; port 0 takes a free one.
+    /// Listen address of the gRPC API; port 0 picks a free port [default: 127.0.0.1:7701].
     #[arg(long, value_parser = socket_address)]
     pub(crate) listen: Option<SocketAddr>,
-    /// Address of the console, health and metrics over HTTP [default: 127.0.0.1:7702]; port 0 takes
-    /// a free one, empty is off.
+    /// Listen address of the web console, health checks and metrics; port 0 picks a free port, and
+    /// an empty value disables them [default: 127.0.0.1:7702].
     #[arg(long)]
     pub(crate) http_listen: Option<String>,
     /// Log level or filter [default: info; demo: warn].
@@ -240,52 +272,50 @@ pub(crate) struct CommonArguments {
 pub(crate) struct DemoArguments {
     #[command(flatten)]
     pub(crate) common: CommonArguments,
-    /// End by itself after this long, such as `30s`.
+    /// Exit after this time, such as `30s`.
     #[arg(long = "for")]
     pub(crate) run_for: Option<String>,
-    /// Events the shop makes per second, 1 to 10,000.
+    /// Events per second that the simulated shop generates, 1 to 10,000.
     #[arg(long, default_value_t = 200, value_parser = number::<u32>(1..=10_000, 500))]
     pub(crate) rate: u32,
-    /// Send the e-mails to a mail catcher, which shows them and sends none on, such as
-    /// `127.0.0.1:1025`.
+    /// Send e-mails to a mail catcher (a test SMTP server), such as `127.0.0.1:1025`.
     #[arg(long, value_name = "HOST:PORT", value_parser = MailCatcher::parse)]
     pub(crate) mail: Option<MailCatcher>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct DevArguments {
-    /// How many nodes, 1 to 9.
+    /// Number of nodes, 1 to 9.
     #[arg(long, default_value_t = 3, value_parser = number::<u8>(1..=9, 3))]
     pub(crate) nodes: u8,
-    /// Folder of the nodes' data and logs [default: a temporary one, removed at the end].
+    /// Directory for the nodes' data and logs [default: a temporary directory, removed on exit].
     #[arg(long)]
     pub(crate) data_dir: Option<PathBuf>,
-    /// Port of the first node's gRPC API; the next two are for HTTP and for peers, and each further
-    /// node begins ten ports later. 0 takes free ones.
+    /// gRPC port of the first node; 0 picks free ports. The next two ports are for HTTP and peers,
+    /// and each further node starts ten ports higher.
     #[arg(long, default_value_t = 7701, value_parser = number::<u16>(0..=65_535, 7_701))]
     pub(crate) port: u16,
-    /// Partitions of a new cluster (fixed when it is founded).
+    /// Number of partitions of a new cluster; cannot be changed later.
     #[arg(long, value_parser = number::<u32>(1..=256, 24))]
     pub(crate) partitions: Option<u32>,
     /// Log level or filter of the nodes.
     #[arg(long)]
     pub(crate) log_level: Option<String>,
-    /// Send e-mails to a mail catcher, which shows them and sends none on, such as
-    /// `127.0.0.1:1025`.
+    /// Send e-mails to a mail catcher (a test SMTP server), such as `127.0.0.1:1025`.
     #[arg(long, value_name = "HOST:PORT", value_parser = MailCatcher::parse)]
     pub(crate) mail: Option<MailCatcher>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct CertsArguments {
-    /// For each node the names and addresses that it is reached by, with commas between them; the
-    /// first names its files.
+    /// Host names and IP addresses of each node, separated by commas; the first one names the
+    /// node's files.
     #[arg(required = true, value_name = "NAME[,ADDRESS…]")]
     pub(crate) nodes: Vec<String>,
-    /// Folder of the files.
+    /// Output directory.
     #[arg(long, default_value = "certs")]
     pub(crate) dir: PathBuf,
-    /// How many days a certificate of a node holds, 1 to 3,650.
+    /// Validity of a node certificate in days, 1 to 3,650.
     #[arg(long, default_value_t = 365, value_parser = number::<u32>(1..=3_650, 90))]
     pub(crate) days: u32,
 }
@@ -324,3 +354,6 @@ impl StartArguments {
         flags
     }
 }
+
+#[cfg(test)]
+mod tests;
