@@ -73,6 +73,7 @@ use tokio::task::JoinHandle;
 use tokio_util::task::TaskTracker;
 
 pub use self::connectors::ConnectorStatus;
+pub(crate) use self::console::console_url;
 pub use self::error::NodeError;
 use self::error::{Failed, failure_of};
 

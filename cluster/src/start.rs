@@ -7,7 +7,7 @@ use tokio::sync::oneshot;
 
 use crate::config::Config;
 use crate::logging;
-use crate::node::RunningNode;
+use crate::node::{RunningNode, console_url};
 use crate::signals::StopSignals;
 use crate::test_hooks::TestHooks;
 
@@ -36,6 +36,10 @@ pub(crate) async fn run(
     };
     let http = node.http_address().map(|address| address.to_string());
     tracing::info!(address = %node.address(), http = http.as_deref().unwrap_or("off"), data_dir = %config.data_dir.display(), "serving");
+    if let Some(http) = node.http_address() {
+        let url = console_url(http, config.tls.cert_file.is_some());
+        tracing::info!(%url, "web console");
+    }
     let ended = tokio::select! {
         biased;
         why = stop_told(&mut signals, &mut closed) => {

@@ -37,6 +37,12 @@ pub(super) fn start(
     })))
 }
 
+/// The URL at which a browser on this machine opens the console. It grants no write access.
+pub(crate) fn console_url(http: SocketAddr, has_tls: bool) -> String {
+    let scheme = if has_tls { "https" } else { "http" };
+    format!("{scheme}://{}/console", reachable(http))
+}
+
 /// The console and where it is.
 #[derive(Debug)]
 struct OwnConsole {
