@@ -1,13 +1,14 @@
-//! The one home of the durable format: what the journal and the state rows hold, as bytes.
+//! The stored format: encodes and decodes journal entries and state rows. No other crate defines
+//! this encoding.
 //!
-//! Never touches storage or disk, decides nothing.
+//! This crate never accesses storage and never makes decisions.
 //!
 //! ```text
-//!   Fact, CustomerState, counts, control ◄──► 1 byte format version + protobuf (journey.durable.v1)
+//!   Fact, CustomerState, counts, Control ◄──► version byte + protobuf (journey.durable.v1)
 //! ```
 //!
-//! Start at [`encode_entry`] and [`encode_customer`]; `proto/journey/durable/v1` says the same in
-//! protobuf's words.
+//! Entry points: [`encode_entry`] and [`encode_customer`]. `proto/journey/durable/v1` describes the
+//! same format as a protobuf schema.
 
 mod journal;
 

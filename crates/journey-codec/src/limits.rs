@@ -1,10 +1,11 @@
-//! Bounds of the format, each with its reason.
+//! Limits of the stored format.
 
 use journey_types::limits::VALUE_DEPTH_MAX;
 
-/// Lists and maps that may nest in a stored value. Events are held to [`VALUE_DEPTH_MAX`] at the
-/// door; traits and variables are computed and may wrap an event's value a few times. Reading
-/// recurses once per level, so this also bounds the stack that hostile bytes can take.
+/// Maximum nesting depth of lists and maps in a stored value. Ingestion limits events to
+/// [`VALUE_DEPTH_MAX`], but computed traits and variables may wrap an event's value a few more
+/// times. Decoding recurses once per level, so the limit also bounds stack use on malicious input.
+/// Decoding a deeper value fails, and encoding one panics.
 pub const STORED_VALUE_DEPTH_MAX: u8 = 64;
 
 const _: () = assert!(

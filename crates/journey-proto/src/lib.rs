@@ -1,17 +1,18 @@
-//! The generated code of `proto/`: the public API and the durable format.
+//! Code generated from `proto/`: the public API, the stored format and the internal protocols.
 //!
-//! Holds no logic.
+//! This crate never contains logic.
 //!
 //! ```text
-//!   proto/journey/v1/*.proto         ──► v1       (gRPC services, messages, their JSON form)
-//!   proto/journey/durable/v1/*.proto ──► durable  (what lies in the journal and in the state rows)
-//!   proto/journey/internal/v1/*.proto ─► internal (what nodes of one cluster say to each other)
-//!   proto/opentelemetry/*.proto      ──► otlp     (spans for collectors of traces)
+//!   proto/journey/v1/*.proto          ──► v1       (gRPC services, messages, JSON mapping)
+//!   proto/journey/durable/v1/*.proto  ──► durable  (journal entries and state rows)
+//!   proto/journey/internal/v1/*.proto ──► internal (node-to-node protocol)
+//!   proto/opentelemetry/*.proto       ──► otlp     (trace export)
 //! ```
 //!
-//! [`DESCRIPTORS`] feeds server reflection.
+//! Entry points: [`v1`], [`durable`], [`internal`] and [`otlp`]. Server reflection uses
+//! [`DESCRIPTORS`].
 
-/// The file descriptor set of the public API and what it imports, encoded.
+/// The encoded file descriptor set of the public API and its imports.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 
 /// The public API, version 1.
@@ -21,19 +22,19 @@ pub mod v1 {
     include!(concat!(env!("OUT_DIR"), "/journey.v1.serde.rs"));
 }
 
-/// The durable format, version 1.
+/// The stored format, version 1.
 #[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]
 pub mod durable {
     tonic::include_proto!("journey.durable.v1");
 }
 
-/// What the nodes of one cluster say to each other.
+/// The protocol between the nodes of a cluster.
 #[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]
 pub mod internal {
     tonic::include_proto!("journey.internal.v1");
 }
 
-/// Spans as collectors of traces take them.
+/// The OpenTelemetry protocol (OTLP) for exporting spans.
 #[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]
 pub mod otlp {
     tonic::include_proto!("opentelemetry.proto.collector.trace.v1");

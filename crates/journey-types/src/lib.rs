@@ -1,13 +1,14 @@
-//! The words every other crate speaks: typed ids, time, values, the event of a customer, and the
-//! slot hash.
+//! The basic types that all layers share: typed IDs, time, values, customer events and the slot
+//! hash.
 //!
-//! Never reads a clock, never does IO, holds no behaviour of journeys.
+//! This crate never reads a clock, performs I/O or contains journey logic.
 //!
 //! ```text
-//!   text, numbers ──► checked newtypes ──► every other floor
+//!   text, numbers ──► validated newtypes ──► all other layers
 //! ```
 //!
-//! Start at [`CustomerKey`], [`CustomerEvent`] and [`Value`]; [`slot_of`] places a customer.
+//! Entry points: [`CustomerKey`], [`CustomerEvent`] and [`Value`]. [`slot_of`] maps a customer to a
+//! slot.
 
 mod address_id;
 mod customer_event;

@@ -1,13 +1,14 @@
-//! Domain values in the public wire form and back: the one home of what server and client must say
-//! alike.
+//! Converts domain values to and from public API messages. The server and the client share this
+//! crate, so both use the same representation.
 //!
-//! Never decides, never checks the bounds of an event: who receives it refuses what does not fit.
+//! This crate never makes decisions or checks an event's limits. The receiver of an event validates
+//! it.
 //!
 //! ```text
 //!   CustomerEvent, Value, Timestamp ◄──► journey.v1, google.protobuf.{Struct, Value, Timestamp}
 //! ```
 //!
-//! Start at [`event_to_wire`] and [`map_from_struct`].
+//! Entry points: [`event_to_wire`] and [`map_from_struct`].
 
 mod directive;
 mod event;
