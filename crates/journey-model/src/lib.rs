@@ -1,14 +1,15 @@
-//! The authored journey: YAML to definition to checks to plan, with CEL conditions and content.
+//! The journey language: parses and validates YAML documents, and compiles them to plans with CEL
+//! expressions and content templates.
 //!
-//! Never knows the state of a customer, never does IO, never reads a clock.
+//! This crate never depends on customer state, performs I/O or reads a clock.
 //!
 //! ```text
-//!   YAML sources ──► check (every problem, with its place) ──► documents, published ──► Catalog of Plans
-//!   Plan's Expression + Scope ──► Value
+//!   YAML sources ──► check (all diagnostics, with locations) ──► documents ──► Catalog of Plans
+//!   Expression + Scope ──► Value
 //! ```
 //!
-//! Start at [`check`] for authoring, at [`Catalog::build`] and [`Plan`] for running; [`Expression`]
-//! evaluates over a [`Scope`].
+//! Entry points: [`check`] validates sources. [`Catalog::build`] compiles published documents, and
+//! a [`Plan`] is one compiled journey. An [`Expression`] is evaluated against a [`Scope`].
 #![expect(
     clippy::wildcard_enum_match_arm,
     reason = "values, YAML and the syntax of CEL are asked for the few kinds that fit"

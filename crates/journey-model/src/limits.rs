@@ -1,52 +1,70 @@
-//! Bounds of the authoring side, each with its reason.
+//! Limits of authored documents and bulk operations.
 
 use journey_types::TimeSpan;
 
-/// Operations that are remembered: so many can be looked at and taken back. Each is a document of the
-/// metadata, compiled with every catalog.
+/// Number of operations that are kept for inspection and revert. Each is a metadata document that
+/// is compiled with every catalog. A new operation overwrites the oldest.
 pub const OPERATIONS_KEPT_MAX: u32 = 250;
-/// How long the previous versions and instances are kept, so that an operation can be reverted.
+/// How long the previous versions and instances are kept, so that an operation can be reverted. A
+/// later revert that needs them is rejected.
 pub const REVERTIBLE_FOR: TimeSpan = TimeSpan::from_days(7);
-/// Pauses and stops by a filter that hold for one journey at once: each is evaluated at every entry.
+/// Maximum number of filtered pauses and stops in effect for one journey. Each filter is evaluated
+/// at every entry. An operation that would add another is rejected.
 pub const FILTERS_PER_JOURNEY_MAX: usize = 32;
-/// The highest priority.
+/// The highest priority of a journey. A larger value fails validation.
 pub const PRIORITY_MAX: u8 = 100;
-/// Maximum number of steps in a journey. A step's index must fit in 16 bits.
+/// Maximum number of steps in a journey. A step's index must fit in 16 bits. A larger journey fails
+/// validation.
 pub const STEPS_PER_JOURNEY_MAX: usize = 1_000;
-/// Running instances of one key that `concurrent` may allow: all a customer may have.
+/// Maximum value of `concurrent`, the number of running instances per key. It equals the instance
+/// limit of a customer. A larger value fails validation.
 pub const CONCURRENT_MAX: i64 = 1_000;
-/// Branches of one wait, arms of one split, rules of one list: each is tried for every event of the
-/// customer.
+/// Maximum number of items in one list, such as the branches of a wait, the arms of a split or a
+/// list of rules. Each item may be evaluated for every event of the customer. A longer list fails
+/// validation.
 pub const RULES_PER_LIST_MAX: usize = 100;
-/// Messages that a cap may allow: each is remembered as long as the cap looks back.
+/// Maximum number of messages that a frequency cap can allow. Each message is remembered for the
+/// cap's whole window. A larger value fails validation.
 pub const CAP_MAX: i64 = 1_000;
-/// Conditions that every customer is held against, of segments and of `qualify` together: each
-/// publish of one evaluates it for everybody, and whoever meets it keeps some 10 bytes.
+/// Maximum number of standing conditions: segments and `qualify` triggers together. Publishing a
+/// condition evaluates it for every customer, and each matching customer stores about 10 bytes. A
+/// further condition fails validation.
 pub const CONDITIONS_MAX: usize = 1_000;
-/// Bytes of a text that operators set as a fact of the world: it is a word that conditions compare.
+/// Maximum size of a global variable's text, which is meant to be a word that conditions compare. A
+/// longer text is rejected.
 pub const CONTEXT_TEXT_SIZE_BYTES_MAX: usize = 256;
-/// How far a cap may look back: a year, for "once a year".
+/// Maximum window of a frequency cap. It allows a cap of "once a year". A longer window fails
+/// validation.
 pub const CAP_SPAN_MAX: TimeSpan = TimeSpan::from_days(366);
-/// Default for how long caps and quiet hours can defer a message.
+/// Default for how long frequency caps and quiet hours can defer a message. After that, the message
+/// is skipped.
 pub const DEFER_SPAN_DEFAULT: TimeSpan = TimeSpan::from_days(3);
-/// Bytes of the name of a purpose: consent platforms call them by a word or two.
+/// Maximum size of a purpose name. Consent platforms use one or two words. A longer name fails
+/// validation.
 pub const PURPOSE_SIZE_BYTES_MAX: usize = 64;
-/// Arms of one experiment beside its control: each needs thousands of customers before anything can
-/// be said of it.
+/// Maximum number of arms in an experiment, not counting the control. Each arm needs thousands of
+/// customers for a significant result. More arms fail validation.
 pub const EXPERIMENT_ARMS_MAX: usize = 20;
-/// The smallest weight of an arm: weights are kept in thousandths.
+/// Minimum weight of an arm, because weights are stored in thousandths. A smaller weight fails
+/// validation.
 pub const WEIGHT_MIN: f64 = 0.001;
-/// The largest weight of an arm: one customer in a million is no arm any more.
+/// Maximum weight of an arm. Another arm that got one customer in a million would be useless. A
+/// larger weight fails validation.
 pub const WEIGHT_MAX: f64 = 1_000_000.0;
-/// Values of one YAML file, aliases counted in full: a journey of 1,000 steps has some 20,000.
+/// Maximum number of values in one YAML file, with aliases expanded. A journey of 1,000 steps has
+/// about 20,000 values. A larger file fails validation.
 pub(crate) const YAML_NODES_MAX: usize = 250_000;
-/// Nesting of YAML: the deepest document of the language has 8 levels.
+/// Maximum nesting depth of YAML. The deepest document in the language has 8 levels. A deeper file
+/// fails validation.
 pub(crate) const YAML_DEPTH_MAX: usize = 64;
-/// Bytes of one source: far above any journey, far below what would make a publish slow.
+/// Maximum size of one source file: far above any real journey, and far below a size that would
+/// slow a publish. A larger file fails validation.
 pub const SOURCE_SIZE_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Problems reported per source: beyond it nobody reads on.
+/// Maximum number of diagnostics for one source file: more than an author reads. Further
+/// diagnostics are omitted.
 pub(crate) const DIAGNOSTICS_PER_SOURCE_MAX: usize = 500;
-/// Bytes of a title, an owner, an exit's reason or an outcome: lines for people and for tables.
+/// Maximum size of a title, an owner, an exit reason or an outcome. Each is displayed as one line
+/// or table cell. A longer text fails validation.
 pub(crate) const LINE_SIZE_BYTES_MAX: usize = 256;
 
 const _: () = assert!(
@@ -54,24 +72,30 @@ const _: () = assert!(
     "a step index has 16 bits"
 );
 
-/// Traits that identify a person: each is compared for every pair of customers that may be one.
+/// Maximum number of identifying traits. Each is compared for every pair of customers that may be
+/// the same person. A longer list fails validation.
 pub const IDENTIFYING_TRAITS_MAX: usize = 16;
 
-/// Customers with one value who are all compared with one another: more share a placeholder or a common name,
-/// which says nothing by itself.
+/// Maximum number of customers with the same value that are compared pairwise. A value that more
+/// customers share is a placeholder or a common name, so it yields no candidate pairs.
 pub const MATCH_BLOCK_MAX: usize = 50;
 
-/// How many events a detector may count up to: a customer remembers twice as many for each.
+/// Maximum value of a detector's `times`. A customer stores twice this many events per detector. A
+/// larger value fails validation.
 pub const DETECTOR_TIMES_MAX: i64 = 8;
 
-/// Questions that the budget of an `ask` may allow: more is a form.
+/// Maximum number of questions that the budget of an `ask` step can allow. More questions belong in
+/// a form. A larger value fails validation.
 pub const ASK_BUDGET_MAX: i64 = 100;
 
-/// Arms of a decision: each keeps a chance of one in a hundred, and most is left for the best.
+/// Maximum number of arms in a decision. Each arm keeps a probability of at least 1%, and most of
+/// the traffic must remain for the best arm. More arms fail validation.
 pub const DECISION_ARMS_MAX: usize = 40;
 
-/// Features of a decision or prediction: its sums grow with their square.
+/// Maximum number of features in a decision or prediction. The size of the model is quadratic in
+/// this number. More features fail validation.
 pub const FEATURES_MAX: usize = 16;
 
-/// The share of decisions that may go to any arm by chance.
+/// Maximum share of decisions that explore by choosing an arm at random. A larger share fails
+/// validation.
 pub const EXPLORE_MAX: f64 = 0.5;

@@ -1,24 +1,32 @@
-//! Bounds of content, each with its reason.
+//! Limits of content templates and rendering.
 
 use journey_types::limits::TURN_SIZE_BYTES_MAX;
 
-/// Bytes of one template: a whole HTML e-mail with its styles.
+/// Maximum size of one template: enough for a complete HTML email with its styles. A larger
+/// template fails validation.
 pub(crate) const TEMPLATE_SIZE_BYTES_MAX: usize = 64 * 1024;
-/// Fields of one variant: subject, preheader, body, text and what a channel may add.
+/// Maximum number of fields in a variant: subject, preheader, body, text and channel-specific
+/// fields. A variant with more fails validation.
 pub(crate) const FIELDS_PER_VARIANT_MAX: usize = 16;
-/// Bytes of one `{{ … }}` or `{% … %}`: it bounds the texts that one tag can join in memory.
+/// Maximum size of one `{{ … }}` or `{% … %}` tag. It bounds how many strings a tag can concatenate
+/// in memory. A larger tag fails validation.
 pub(crate) const TAG_SIZE_BYTES_MAX: usize = 1024;
-/// Bytes of one rendered field, and of one text that a filter makes.
+/// Maximum size of one rendered field, and of a string that a filter produces. With a larger
+/// result, rendering fails.
 pub(crate) const FIELD_SIZE_BYTES_MAX: usize = 64 * 1024;
-/// Bytes of all rendered fields of one message: they are recorded in the turn that grants it.
+/// Maximum total size of a message's rendered fields, which are journaled in the turn that grants
+/// the message. With a larger result, rendering fails.
 pub(crate) const MESSAGE_SIZE_BYTES_MAX: usize = 128 * 1024;
-/// Instructions of one rendering: some ten milliseconds at most.
+/// Maximum number of template instructions in one rendering, which take at most a few tens of
+/// milliseconds. When the fuel runs out, rendering fails.
 pub(crate) const FUEL: u64 = 50_000;
-/// How deep one rendering may recurse: tags and values nest far less.
+/// Maximum recursion depth of one rendering. Real tags and values nest far less. Deeper recursion
+/// fails the rendering.
 pub(crate) const RECURSION_MAX: usize = 64;
-/// Bytes of a template that a message quotes.
+/// Maximum size of the template excerpt that an error message quotes. A longer excerpt is omitted.
 pub(crate) const UNDERLINE_SIZE_BYTES_MAX: usize = 80;
-/// Problems reported of one template: beyond it the first ones explain the rest.
+/// Maximum number of problems reported for one template. Further problems usually follow from the
+/// first ones, and are omitted.
 pub(crate) const PROBLEMS_MAX: usize = 20;
 
 const _: () = assert!(
