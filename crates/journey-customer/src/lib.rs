@@ -1,16 +1,20 @@
-//! The heart: one customer, all their journeys, decided in one turn.
+//! The domain core: processes one command for one customer, across all of the customer's journeys,
+//! in one turn.
 //!
-//! Never reads a clock, never draws, never does IO, never sees another customer.
+//! This crate never reads a clock, uses a random number generator, performs I/O or accesses another
+//! customer.
 //!
 //! ```text
-//!   state + command + context ──► decide ──► facts + reply   (may refuse)
+//!   state + command + context ──► decide ──► facts + reply   (can reject)
 //!   state + fact              ──► apply  ──► state           (cannot fail)
 //! ```
 //!
-//! Start at [`decide()`] and [`apply()`]; a turn runs in `turn/`, each kind of step in `step/`, the
-//! rules between journeys in `arbiter/`. Each topic (`profile`, `history`, `entry`, `instance`,
-//! `effect`, `contact`, `address`, `experiment`, `incident`, `standing`, `identity`, `care`, `learning`, `paused_turn`) has its facts, its
-//! part of the state and what its facts do to it in one place.
+//! Entry points: [`decide()`] and [`apply()`]. `turn/` runs a turn, `step/` implements each kind of
+//! step, and `arbiter/` applies the rules that span journeys.
+//!
+//! Each topic has one module with its facts, its part of the state and the code that applies those
+//! facts: `profile`, `history`, `entry`, `instance`, `effect`, `contact`, `address`, `experiment`,
+//! `incident`, `standing`, `steering`, `identity`, `care`, `learning` and `paused_turn`.
 
 mod command;
 mod fact;

@@ -1,4 +1,5 @@
-//! Bounds of one customer that only this crate uses, each with its reason.
+//! Per-customer limits of the domain core. Limits that several layers share are in
+//! `journey_types::limits`.
 
 use journey_types::TimeSpan;
 use journey_types::limits::{
@@ -6,233 +7,282 @@ use journey_types::limits::{
     TURN_SIZE_BYTES_MAX,
 };
 
-/// Timeline entries kept: enough to answer "why did this happen" for the last days, small enough to
-/// stay in a row.
+/// Maximum number of timeline entries in a customer's state: enough to explain the last few days,
+/// and few enough to fit in one row. The oldest entry is evicted first.
 pub const TIMELINE_ENTRIES_MAX: usize = 32;
-/// Bytes of one line of a timeline, as data: a line or two on a screen.
+/// Maximum encoded size of one timeline entry: one or two lines on a screen. A longer entry is
+/// truncated.
 pub const TIMELINE_LINE_SIZE_BYTES_MAX: usize = 240;
-/// Lines after which those among them that are decisions go into rows of their own: half of the
-/// latest, so that none is lost.
+/// Number of new timeline entries after which the decisions among them are copied to rows of their
+/// own. It is half of [`TIMELINE_ENTRIES_MAX`], so no decision is evicted before it is copied.
 pub const TIMELINE_SEGMENT_LINES: usize = TIMELINE_ENTRIES_MAX / 2;
-/// Bytes of decisions in one row: the longest line fits, and the row fits the shortest that there
-/// may be.
+/// Maximum size of the decisions in one timeline row. The longest entry fits, and the row fits the
+/// smallest possible row size. Further decisions start a new row.
 pub const TIMELINE_SEGMENT_SIZE_BYTES_MAX: usize = 280;
-/// Conditions that one turn tells to have let nothing happen: more than there are journeys that
-/// listen to one event. What a loop repeats beyond them is left out.
+/// Maximum number of unmet conditions that one turn reports: more than the number of journeys that
+/// listen to one event. Further ones, such as the repetitions of a loop, are omitted.
 pub const UNMET_CONDITIONS_MAX: usize = 1_000;
-/// Different things that are counted to stand in the way at one place of a journey; the others are
-/// summed. A journey has few mistakes at one place, and text from outside makes endless ones.
+/// Maximum number of distinct skip reasons that are counted at one place in a journey. A journey
+/// has few mistakes at one place, but external text can produce unlimited variants. Further reasons
+/// share one counter.
 pub const OBSTACLES_OF_PLACE_MAX: usize = 8;
-/// Bytes of what is said of one of them: a line on a screen.
+/// Maximum size of a skip reason's detail text: one line on a screen. A longer text is truncated.
 pub const OBSTACLE_DETAIL_SIZE_BYTES_MAX: usize = 160;
-/// Maximum number of queued entries per key.
+/// Maximum number of queued journey entries per key, which are stored in the customer's state. The
+/// oldest entry is dropped first.
 pub const QUEUED_ENTRIES_MAX: usize = 10;
-/// Raised events that wait to be taken in: an `emit` beyond it fails, so that no turn grows without
-/// end.
+/// Maximum number of raised events that wait to be processed, so that a turn cannot grow without
+/// bound. A further `emit` fails.
 pub const RAISED_EVENTS_MAX: usize = 256;
-/// Bytes of raised events that wait: a paused turn journals them in one fact, which must stay far
-/// below a turn's size.
+/// Maximum total size of the waiting raised events. A paused turn journals them in one fact, which
+/// must stay far below the size limit of a turn. A further `emit` fails.
 pub const RAISED_EVENTS_SIZE_BYTES_MAX: usize = 256 * 1024;
-/// Events kept for one instance of a paused journey: more than a customer does in a day that
-/// concerns one journey.
+/// Maximum number of events buffered for one instance of a paused journey: more than a customer
+/// sends for one journey in a day. Further events are not buffered, and a fact records each
+/// omission.
 pub const KEPT_EVENTS_MAX: usize = 64;
-/// Bytes of all events kept for one customer: a quarter of what its state may take.
+/// Maximum total size of the events buffered for one customer's paused instances: a quarter of the
+/// state size limit. Further events are not buffered.
 pub const KEPT_EVENTS_SIZE_BYTES_MAX: usize = 256 * 1024;
-/// How soon an instance of a paused journey is looked at again; then after as long as the pause has
-/// lasted, so that a pause of a year costs it some twenty looks.
+/// Minimum interval between checks of an instance in a paused journey. Later intervals equal the
+/// duration of the pause so far, so a pause of one year costs about 20 checks.
 pub const HELD_BACK_LOOK_MIN: TimeSpan = TimeSpan::from_secs(60);
-/// Other identifiers of one customer that are remembered: far more than a person has devices, far
-/// below its bound.
+/// Maximum number of other identifiers that a customer remembers: far more than a person has
+/// devices, and far below the state size limit. An event that would add another is rejected with
+/// `too_many_identifiers`.
 pub const IDENTIFIERS_MAX: usize = 100;
 /// Steps that an instance can run without a wait, across all pauses of its turn, before it is
 /// parked as an infinite loop. This is more than four times what the longest journey of 1,000 steps
 /// needs.
 pub const LOOP_STEPS_MAX: u32 = 4_352;
-/// Bytes of facts that an instance can produce without a wait. This ends a write-heavy loop within
-/// a second.
+/// Bytes of facts that an instance can produce without a wait before it is parked. This ends a
+/// write-heavy loop within a second.
 pub const LOOP_SIZE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// Messages that one step can send without a wait, so that an author's mistake cannot flood a
-/// customer.
+/// customer. The next message is not sent, and the instance is parked.
 pub const LOOP_MESSAGES_MAX: u32 = 10;
-/// An answer that comes sooner is no wait: longer than gateways take to accept a message, shorter
-/// than anybody polls.
+/// Minimum response time that counts as a wait in loop detection. A faster response does not reset
+/// the loop counters. Gateways accept a message sooner than this, and deliberate polling is slower.
 pub const ANSWER_WAIT_MIN: TimeSpan = TimeSpan::from_secs(10);
-/// Whoever qualifies still for a journey and was refused is asked about so much later: often enough
-/// for a pause that has ended, and seldom enough for a rule that refuses them for ever.
+/// Delay before a customer who still qualifies for a journey, but was denied entry, is evaluated
+/// again. It is short enough to notice that a pause has ended, and long enough that a rule that
+/// always denies entry costs little.
 pub const QUALIFIED_AGAIN_AFTER: TimeSpan = TimeSpan::from_days(1);
-/// How long an interest takes to halve where nothing tells of it again: a month, as advertisers
-/// count them.
+/// Half-life of an interest that is not reinforced: one month, as is usual in advertising.
 pub const INTEREST_HALF_LIFE_DAYS: i64 = 30;
-/// After so many days an interest is gone: it is a thousandth of what it was.
+/// Age in days at which an interest expires. Its weight has then decayed to a thousandth.
 pub const INTEREST_DAYS_MAX: i64 = 10 * INTEREST_HALF_LIFE_DAYS;
-/// Interests of one customer: people have tens, and each may have them looked at daily.
+/// Maximum number of interests per customer. People have a few dozen, and each may cause a daily
+/// evaluation. An update that would add more fails.
 pub const INTERESTS_MAX: usize = 100;
-/// The strongest interest: weights are compared with one another, whatever their scale.
+/// Maximum weight of an interest. Weights are only compared with each other, so the range allows
+/// any usual scale. An update with a larger weight fails.
 pub const INTEREST_WEIGHT_MAX: f64 = 1_000_000.0;
-/// Maximum number of messages that a cap collects for one digest.
+/// Maximum number of messages that a frequency cap collects for one digest. Further messages are
+/// skipped.
 pub const DIGEST_MESSAGES_MAX: usize = 50;
-/// Bytes of all that is gathered of a customer: what each message sees of its instance is kept with
-/// it.
+/// Maximum total size of a customer's pending digests. Each collected message stores the instance
+/// data that it needs for rendering. Further messages are skipped.
 pub const DIGESTS_SIZE_BYTES_MAX: usize = 128 * 1024;
 /// Attribution window of a goal without `within`, in journeys that assign customers at random. It
-/// is the same in every arm, so an arm that ends at once has no disadvantage.
+/// is the same in every arm, so an arm that ends at once has no disadvantage. Later conversions are
+/// not attributed.
 pub const GOALS_COUNT_FOR: TimeSpan = TimeSpan::from_days(30);
-/// The most that one customer's goals are worth in the results of an experiment, in millionths:
-/// squares of a hundred million such customers fit a sum of 128 bits.
+/// Maximum total goal value of one customer in experiment results, in millionths. The sum of
+/// squares over 100 million such customers fits in 128 bits. A larger total is clamped.
 pub const PERSON_VALUE_MICROS_MAX: i64 = 1_000_000_000 * 1_000_000;
-/// Bytes of one rendered message: far above any real template, far below the customer's own bound.
+/// Maximum size of a rendered message, including the traits sent with it: far above any real
+/// template, and far below the state size limit. Rendering a larger message fails.
 pub const RENDERED_SIZE_BYTES_MAX: usize = 128 * 1024;
-/// Bytes of what a call or task is given: as much as the properties of an event.
+/// Maximum size of the input of a call or task, equal to the limit for an event's properties. With
+/// a larger input, the step fails with `input_too_large`.
 pub const INPUT_SIZE_BYTES_MAX: usize = 32 * 1024;
-/// Maximum size of an instance key.
+/// Maximum size of an instance key, equal to the limit for a customer or event ID. A longer key is
+/// invalid, and no instance starts.
 pub const KEY_SIZE_BYTES_MAX: usize = 256;
-/// Bytes of a worker's reason that are kept: a line for people, not a stack trace.
+/// Maximum stored size of a worker's failure reason: one readable line, not a stack trace. A longer
+/// reason is truncated.
 pub const REASON_SIZE_BYTES_MAX: usize = 512;
 
-/// Messages that caps count of one customer: more than anybody is sent in a year of daily ones;
-/// what would be one too many waits.
+/// Maximum number of a customer's messages that frequency caps track: more than a year of daily
+/// messages. A further message is held until an earlier one leaves its window.
 pub const COUNTED_MESSAGES_MAX: usize = 1_000;
-/// Handings over of an effect where its destination has no budget of its own: with doubling pauses
-/// about six hours, so that a channel may be down for a night shift.
+/// Maximum number of attempts for an effect whose destination has no retry budget of its own. With
+/// exponential backoff they span about six hours, so a channel can be down overnight. The effect is
+/// then dead-lettered.
 pub const ATTEMPTS_MAX_DEFAULT: u32 = 20;
-/// The pause after an effect's first failure; it doubles with every attempt.
+/// Default backoff after an effect's first failure. It doubles with every attempt.
 pub const RETRY_PAUSE_FIRST_DEFAULT: TimeSpan = TimeSpan::from_secs(1);
-/// The longest pause between two attempts, before jitter: a channel that comes back is used within
-/// the hour.
+/// Default maximum backoff between two attempts, before jitter. A channel that recovers is used
+/// again within an hour.
 pub const RETRY_PAUSE_MAX_DEFAULT: TimeSpan = TimeSpan::from_secs(30 * 60);
-/// Retention of dead letters and quarantined commands.
+/// Retention of dead letters and quarantined commands. After it, they expire and cannot be
+/// replayed.
 pub const SET_ASIDE_SPAN: TimeSpan = TimeSpan::from_days(14);
-/// Dead letters of one customer: they count towards its size; beyond it effects stay in their
-/// queues, tried seldom.
+/// Maximum number of dead letters per customer, because they count toward the state size. Further
+/// failed effects stay in their queues and are retried infrequently.
 pub const DEAD_LETTERS_MAX: usize = 64;
-/// Quarantined commands of one customer: a command holds at most one event of 32 KiB, and a
-/// customer whose commands panic over and over is parked long before.
+/// Maximum number of quarantined commands per customer. A command holds at most one event of
+/// 32 KiB, and a customer whose commands panic repeatedly is parked much sooner. Further commands
+/// are not stored with the customer.
 pub const QUARANTINED_COMMANDS_MAX: usize = 8;
-/// Bytes of a worker's name that are kept with each attempt.
+/// Maximum size of the worker name that is stored with each attempt. A longer name is truncated.
 pub const WORKER_NAME_SIZE_BYTES_MAX: usize = 64;
-/// Up to which size of a customer its instances are saved for a revert: savepoints must not be what
-/// makes it too large.
+/// Maximum state size up to which an operation creates savepoints, so that savepoints never push a
+/// customer over the state size limit. Above it, the change is recorded as not revertible.
 pub const SAVING_CUSTOMER_SIZE_BYTES_MAX: usize = CUSTOMER_STATE_SIZE_BYTES_MAX / 2;
-/// How long after its time a savepoint still holds its version: a revert that is asked at the last moment
-/// has to reach everybody.
+/// Grace period for which an expired savepoint and its journey version are kept. A revert that is
+/// requested at the last moment needs time to reach every customer.
 pub const REVERT_FOLLOWED_WITHIN: TimeSpan = TimeSpan::from_days(1);
 
-/// Identifiers merged into one person: a new browser every week for twenty years.
+/// Maximum number of identifiers merged into one person: a new browser every week for 20 years.
+/// Further merges are declined.
 pub const MEMBERS_MAX: usize = 1_000;
 
-/// How long a merge can be undone by a split.
+/// How long a merge can be undone by a split. A later split is rejected.
 pub const SPLIT_WITHIN: TimeSpan = TimeSpan::from_days(30);
 
-/// How long the share of a member is kept: a split that is asked at the last moment has to arrive.
+/// How long a merged identifier's share of the state is kept for a split. It exceeds
+/// [`SPLIT_WITHIN`], so a split that is requested at the last moment still arrives in time.
 pub const SHARE_KEPT_FOR: TimeSpan = TimeSpan::from_days(31);
 
-/// How long events are kept for journeys that are on their way: longer than a partition is without a leader.
+/// How long a customer buffers events for instances that a pending merge will bring: longer than a
+/// partition stays without a leader.
 pub const MERGE_AWAITED_FOR: TimeSpan = TimeSpan::from_hours(1);
 
-/// Bytes of those events: hundreds of usual ones, an eighth of what a customer may take.
+/// Maximum total size of the events buffered for pending merges: hundreds of typical events, and an
+/// eighth of the state size limit. Further events are not buffered.
 pub const MISSED_EVENTS_SIZE_BYTES_MAX: usize = 128 * 1024;
 
-/// Recent events that a customer keeps for a later merge. A visit has only a few events that an exit,
-/// a goal or a wait listens to, and the list is rewritten with each of them.
+/// Maximum number of recent events that a customer keeps for a later merge. A visit has only a few
+/// events that an exit, a goal or a wait listens to, and the list is rewritten with each of them.
+/// The oldest event with the most frequent name is evicted first.
 pub const RECENT_EVENTS_MAX: usize = 32;
 
-/// Total size of the recent events: room for the largest event and some usual ones.
+/// Maximum total size of the recent events: room for the largest event and several typical ones.
+/// Eviction works as for [`RECENT_EVENTS_MAX`].
 pub const RECENT_EVENTS_SIZE_BYTES_MAX: usize = PROPERTIES_SIZE_BYTES_MAX + 8 * 1024;
 
-/// How long a recent event counts after a merge: the usual attribution window.
+/// How long a recent event still counts in a merge: the usual attribution window. Older events are
+/// evicted.
 pub const RECENT_EVENTS_KEPT_FOR: TimeSpan = TimeSpan::from_days(30);
 
 /// Two partitions may stamp events this close together in either order: each node's clock can be
-/// 500 ms off, and one batch reaches its partitions at different times.
+/// 500 ms off, and one batch reaches its partitions at different times. Within the tolerance, a
+/// merge orders events by `occurred_at`.
 pub const ARRIVAL_ORDER_TOLERANCE: TimeSpan = TimeSpan::from_secs(2);
 
-/// Splits that a customer remembers, the newest. Splits are rare manual corrections.
+/// Maximum number of splits that a customer remembers. Splits are rare manual corrections. The
+/// oldest is evicted first.
 pub const SPLITS_REMEMBERED_MAX: usize = 16;
 
-/// Superseded experiment assignments that are kept for a split, the newest: several merges of a
-/// person who is in several experiments.
+/// Maximum number of superseded experiment assignments that are kept for a split: enough for
+/// several merges of a person who is in several experiments. The oldest is evicted first.
 pub const SUPERSEDED_ASSIGNMENTS_MAX: usize = 32;
 
-/// Parcels on their way from one customer before it refuses what it would forward: some full mailboxes.
+/// Maximum number of unacknowledged cross-partition messages from one customer: a few full
+/// mailboxes. At the limit, a command that would be forwarded is rejected with a retryable error.
 pub const PARCELS_MAX: usize = 256;
 
-/// Their bytes: a quarter of what a customer may take.
+/// Maximum total size of those messages: a quarter of the state size limit. It is enforced like
+/// [`PARCELS_MAX`].
 pub const PARCELS_SIZE_BYTES_MAX: usize = 256 * 1024;
 
-/// After how long parcels are sent again: far longer than they take, so that the timer seldom fires.
+/// Delay before unacknowledged cross-partition messages are first resent. It is far longer than a
+/// normal delivery, so the timer rarely fires.
 pub const RESEND_PAUSE_FIRST: TimeSpan = TimeSpan::from_secs(1);
 
-/// The same from then on: each time is a fact, and an election takes about as long.
+/// Interval between later resends. Each resend writes a fact, and an election takes about this
+/// long.
 pub const RESEND_PAUSE_LATER: TimeSpan = TimeSpan::from_secs(3);
 
-/// How long a customer holds versions that it gave away: longer than a publish asks all partitions.
+/// How long a customer pins the journey versions of instances that it transferred to another
+/// customer. It is longer than a publish takes to poll all partitions for unused versions, so a
+/// version in transit is not retired.
 pub const MOVED_VERSIONS_KEPT_FOR: TimeSpan = TimeSpan::from_hours(1);
 
-/// Pieces of evidence of one customer, the newest: ten of the lightest make a struggle.
+/// Maximum number of struggle signals that a customer keeps. Ten of the weakest signals already
+/// amount to a struggle. The oldest is evicted first.
 pub const EVIDENCE_MAX: usize = 32;
 
-/// Bytes of a target, topic or page that a detector keeps.
+/// Maximum size of a target, topic or page that a detector stores. Only the end of a longer text is
+/// kept, and no habit is learned from such a text.
 pub const SIGHTING_SIZE_BYTES_MAX: usize = 128;
 
-/// A longer gap between two page views starts a new visit.
+/// Maximum gap between two page views of one visit. A longer gap starts a new visit.
 pub const VISIT_GAP_MAX: TimeSpan = TimeSpan::from_secs(30 * 60);
 
-/// Dwell times that a page needs before one of them can be classified as long.
+/// Minimum number of dwell times that a page needs for a meaningful 95th percentile. With fewer, no
+/// dwell time is classified as long.
 pub const DWELL_CASES_MIN: u64 = 200;
 
-/// Pages of which a partition learns how long people stay: a megabyte or two.
+/// Maximum number of pages for which a partition learns dwell times: 1 to 2 MB. Above the limit,
+/// the less visited half is evicted.
 pub const DWELL_PAGES_MAX: usize = 2_000;
 
-/// An intent expires below this score: some half-lives after its last evidence.
+/// Score below which an intent expires. It is reached several half-lives after the last evidence.
 pub const INTENT_SCORE_MIN: f64 = 0.01;
 
-/// Events that are kept as the evidence of one intent.
+/// Maximum number of events kept as the evidence for one intent. The oldest is evicted first.
 pub const INTENT_EVIDENCE_MAX: usize = 8;
 
-/// Below this valence a canary counts a customer as upset.
+/// Valence below which a canary counts a customer as upset.
 pub const UPSET_BELOW: f64 = -0.5;
 
-/// How far ahead a condition is tried for fading: from when urgency has lost 3 %, until no trust is left.
+/// Range of future times that is searched for the moment when decaying scores change a condition's
+/// result. It starts when urgency has lost 3% and ends when trust has fully decayed. If the result
+/// never changes in this range, no evaluation is scheduled.
 pub const FADING_LOOKS: std::ops::RangeInclusive<TimeSpan> =
     TimeSpan::from_secs(15 * 60)..=TimeSpan::from_days(500);
 
-/// Events and messages in the briefing of a task: what is read before picking up the phone.
+/// Maximum number of events and of messages in a task's briefing: as many as an agent reads before
+/// a call. Only the latest are included.
 pub const BRIEFING_LINES_MAX: usize = 10;
 
-/// Trials of one customer that wait for their outcome; one more decision closes the soonest early.
+/// Maximum number of open trials per customer. A further decision closes the trial that is due
+/// first, and a further prediction opens no trial.
 pub const OPEN_TRIALS_MAX: usize = 64;
 
-/// Features, scores and rewards are cut to this, so that the sums of their products cannot overflow.
+/// Maximum magnitude of features, scores and rewards, so that the sums of their products cannot
+/// overflow. Larger values are clamped.
 pub const LEARNED_NUMBER_MAX: f64 = 1e6;
 
-/// The least chance of an arm where there is exploration: below it single cases outweigh an evaluation.
+/// Minimum probability of an arm when a decision explores. With a lower probability, single cases
+/// would dominate an off-policy evaluation.
 pub const PROPENSITY_MIN: f64 = 0.01;
 
-/// Draws by which Thompson sampling finds each arm's chance of being the best.
+/// Number of samples from which Thompson sampling estimates each arm's probability of being the
+/// best.
 pub const THOMPSON_DRAWS: usize = 32;
 
-/// Habits of one customer: all hours and days, and dozens of channels and topics.
+/// Maximum number of habits per customer: all hours and weekdays, plus dozens of channels and
+/// topics. The least recently updated habit is evicted first.
 pub const HABITS_MAX: usize = 96;
 
-/// Purposes or channels in one consent event. Forms and consent platforms have a handful; a longer
-/// list in an opt-out is taken to mean all.
+/// Maximum number of purposes or channels in one consent event. Forms and consent platforms have
+/// only a few. A longer list in an opt-out is treated as an opt-out from all of them.
 pub const CONSENT_NAMES_MAX: usize = 32;
 
-/// Bytes of an unknown value that a warning quotes: enough to recognize it.
+/// Maximum size of an unknown value that a warning quotes: enough to recognize it. A longer value
+/// is truncated.
 pub const CONSENT_QUOTE_SIZE_BYTES_MAX: usize = 64;
 
-/// Customers that an address record lists. Families and test accounts share an address with a few
-/// others; more share only placeholders. A change notifies all holders within two seconds.
+/// Maximum number of customers that an address record lists. Families and test accounts share an
+/// address among a few customers, and only placeholder addresses have more. A change notifies all
+/// holders within two seconds. A full record evicts its oldest former holder. If it has none, the
+/// new customer is not tracked.
 pub const ADDRESS_HOLDERS_MAX: usize = 500;
 
-/// Opt-out scopes of one address: a few purposes on a few channels.
+/// Maximum number of opt-out scopes per address: a few purposes on a few channels. A further
+/// opt-out is stored with the widest scope.
 pub const ADDRESS_OPT_OUTS_MAX: usize = 64;
 
-/// Former addresses of a customer whose message tokens still resolve. Push tokens change most
-/// often, a few times a year.
+/// Maximum number of a customer's former addresses whose message tokens still resolve. Push tokens
+/// change most often, a few times a year. The oldest address is evicted first.
 pub const FORMER_ADDRESSES_MAX: usize = 128;
 
-/// Bytes of the reason that a message's status keeps; the timeline has the longer text.
+/// Maximum size of the reason in a message's status. A longer reason is truncated, and the timeline
+/// has the longer text.
 pub const STATUS_REASON_SIZE_BYTES_MAX: usize = 160;
 
 const _: () = assert!(

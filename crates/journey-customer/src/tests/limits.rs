@@ -1,4 +1,4 @@
-//! Every bound, reached.
+//! Tests the behavior at each per-customer limit.
 
 use journey_types::Value;
 use journey_types::limits::INSTANCE_STEPS_PER_TURN_MAX;
@@ -113,7 +113,7 @@ steps:
     assert_eq!(world.state.instances.len(), 1_000);
     let journal = world.journal();
     assert!(journal.ends_with("entry into many v1 refused: too_many_instances\n"));
-    // All of them move in one turn, which takes more steps than one turn may.
+    // All instances advance at once, which exceeds the step limit of one turn.
     world.script("advance 1h");
     assert!(world.state.instances.is_empty());
     assert!(world.journal().contains("turn paused, round 1"));
@@ -223,8 +223,8 @@ steps:
     assert_eq!(world.state.profile.traits["heard"], Value::Int(150));
 }
 
-/// Journeys that tell of all interests but one that a customer may have, of the last one, of two
-/// more, and of one in the place of another.
+/// Four journeys that set interests: `most` sets one fewer than the limit, `last` adds one, `two`
+/// adds two, and `swap` replaces one with another.
 fn interests() -> String {
     let journey = |name: &str, interests: &str| {
         format!(
