@@ -1,16 +1,18 @@
-//! One partition: the leader's core that decides, and the replica that applies.
+//! One partition: the leader's core, which decides commands, and the replica, which applies the
+//! resulting facts.
 //!
-//! Never knows Raft, never hands anything out before it is applied, never lists all customers in
-//! memory.
+//! This crate never depends on Raft, releases a response or an effect before its facts are applied,
+//! or holds a list of all customers in memory.
 //!
 //! ```text
-//!   commands ──► PartitionCore ──► JournalEntry ──► Journal (elsewhere) ──► Replica: state, timers, outboxes ──► rows
-//!                     ▲                                                          │                 Checkpointer
-//!                     └──────────────── CommittedReader ◄────────────────────────┘
+//!   commands ──► PartitionCore ──► JournalEntry ──► Journal ──► Replica ──► Checkpointer ──► rows
+//!                      ▲                                           │ state, timers, outboxes
+//!                      └───────────── CommittedReader ◄────────────┘
 //! ```
 //!
-//! Start at [`PartitionCore`] for the leader's side and at [`Replica`] for the other;
-//! [`SoloPartition`] runs both in virtual time.
+//! Entry points: [`PartitionCore`] for the leader and [`Replica`] for the replica. The caller
+//! provides the [`Journal`]. [`SoloPartition`] runs the core and the replica together in virtual
+//! time.
 
 mod body;
 mod clock;

@@ -1,104 +1,110 @@
-//! Bounds of a partition, each with its reason.
+//! Limits of a partition's replica: checkpoints, the cache, snapshots and cross-partition messages.
 
 use journey_types::TimeSpan;
 
-/// Customers that the checkpointer writes between two looks at the replica: rows of about a
-/// millisecond's writing, so that a pass can be paced finely and a stop is never far.
+/// Maximum number of customers in one step of a checkpoint. A step takes about a millisecond to
+/// write, so a checkpoint can be throttled finely and stopped promptly.
 pub const CHECKPOINT_CUSTOMERS_MAX: usize = 64;
 
-/// Bytes of customers that the checkpointer writes between two looks at the replica: one customer
-/// of the largest size.
+/// Size at which one step of a checkpoint ends: one customer of the maximum size.
 pub const CHECKPOINT_SIZE_BYTES_MAX: usize = 1024 * 1024;
 
-/// How far below the limit of a row, in percent of it, a customer must shrink before it goes back
-/// into one row from several: a customer that is just about as long as a row does not change its
-/// form with every write.
+/// Percentage of the row size limit to which a customer stored in several rows must shrink before
+/// it is stored in one row again. This hysteresis keeps a customer near the limit from changing its
+/// layout with every write.
 pub const INLINE_AGAIN_PERCENT: usize = 75;
 
-/// Bytes of decisions that are kept of one customer beside its state, some segments less than
-/// 64 KiB: old ones are looked for only now and then.
+/// Size of the decisions that are retained per customer outside its state. Older segments are
+/// deleted. Cleanup runs only occasionally, so the value is several segments below the limit of
+/// 64 KiB.
 pub const TIMELINE_SIZE_BYTES_MAX: usize = 56 * 1024;
 
-/// How long they are kept: as long as anybody asks what became of something.
+/// Retention of those decisions: as long as questions about a past decision are likely. Older
+/// segments are hidden, and deleted at the next cleanup.
 pub const TIMELINE_SPAN: TimeSpan = TimeSpan::from_days(90);
 
-/// Segments after which old ones are looked for: the look reads all of them.
+/// Number of new timeline segments between two cleanups. A cleanup reads all of the customer's
+/// segments.
 pub const TIMELINE_SEGMENTS_PER_LOOK: u64 = 24;
 
-/// Stale index rows remembered for the checkpointer to remove. There should be none: a reader that
-/// meets more will meet the rest again.
+/// Maximum number of stale index rows queued for the checkpointer to delete. There should be none.
+/// Further rows are queued when a reader encounters them again.
 pub const STALE_ROWS_MAX: usize = 256;
 
-/// A timer's row moves with the timer where it lies nearer ahead than this; further ahead it stays
-/// when the timer moves further. As far as the leader keeps timers in memory, so that it finds few
-/// that are to be filed anew.
+/// A timer's index row is rewritten with the timer if the row is due within this time. A more
+/// distant row stays in place when its timer is postponed. The value covers the range that the
+/// leader keeps in memory, so the leader finds few rows to reindex.
 pub const TIMER_ROWS_MOVE_WITHIN: TimeSpan = TimeSpan::from_hours(8 * 24);
 
-/// Timer rows put where their timers are due in one go, while the replica is locked: some
-/// milliseconds of writing.
+/// Maximum number of timer rows that are reindexed to their due time while the replica is locked: a
+/// few milliseconds of writing. The rest follow in later calls.
 pub const TIMERS_FILED_AT_ONCE: usize = 64;
 
-/// Retired versions that one adoption of a catalog names: some ten KiB of an entry. More of them,
-/// as an old data folder may hold, go with the next adoptions.
+/// Maximum number of retired versions named in one catalog adoption: a few tens of KiB in the
+/// entry. Further versions, which an old data directory may have, follow in later adoptions.
 pub const RETIRED_PER_ADOPTION_MAX: usize = 1_000;
 
-/// What a customer takes in memory beyond its body: its place in the replica's table, its entries in
-/// the indexes of dirty customers, and what the allocator adds.
+/// Estimated memory of a cached customer beyond its state: its slot in the replica's table, its
+/// entries in the indexes of dirty customers, and allocator overhead.
 pub const RESIDENT_OVERHEAD_BYTES: usize = 216;
 
-/// A state in memory is measured after so many changes: measuring walks over all of it, and one
-/// change adds little.
+/// Number of changes between two measurements of a cached state's size. A measurement traverses the
+/// whole state, and one change adds little.
 pub const CHANGES_BETWEEN_MEASURES: u8 = 4;
 
-/// After so long a silence a customer's turn is taken for its only one: whoever comes less often
-/// loses some microseconds each time, and a node cannot keep many who come more often.
+/// Idle time after which a customer's next turn counts as a transient activation. Under memory
+/// pressure, the state is then packed right after the turn. A less active customer loses a few
+/// microseconds per turn, and a node cannot keep many more active customers unpacked.
 pub const GUEST_AFTER_SILENCE: TimeSpan = TimeSpan::from_ms(20);
 
-/// The largest state that is packed after each turn: packing goes over all of a state, and a turn
-/// over little of a large one.
+/// Maximum state size for a transient activation. Packing processes the whole state, but a turn
+/// touches little of a large one, so a larger state stays unpacked.
 pub const GUEST_SIZE_BYTES_MAX: usize = 4 * 1024;
 
-/// Memory is crowded once there are more customers in it than one for each so many bytes, so that
-/// small states would take an eighth of it: among more of them, fetching a state costs nearly as much
-/// as unpacking it. By their number, since their size falls as they are packed.
+/// The cache is crowded, which enables transient activations, when its budget per cached customer
+/// falls below this size. Small unpacked states would then fill an eighth of the budget. With more
+/// of them, fetching a state from memory costs almost as much as unpacking it. The test counts
+/// customers instead of bytes, because packing reduces their size.
 pub const CROWDED_BELOW_BYTES_EACH: usize = 24 * 1024;
 
-/// Of the memory that customers may take, one part in so many is kept for states, however many
-/// others press: those in hand must not be packed and unpacked at every step.
+/// Divisor of the cache budget that gives the memory reserved for unpacked states under any
+/// pressure. Customers in active use must not be packed and unpacked at every step.
 pub const LIVE_PART_OF_MEMORY: usize = 64;
 
-/// Of the memory that customers may take, one part in so many is kept for those whose rows are up
-/// to date, however many others press: what a turn reads must still be there when its facts are
-/// applied, a few batches later.
+/// Divisor of the cache budget that gives the memory reserved for clean customers, whose rows are
+/// up to date. The state that a turn reads must still be cached when its facts are applied, a few
+/// batches later.
 pub const CLEAN_PART_OF_MEMORY: usize = 16;
 
-/// Of the states that a replica takes over from its own leader, one in so many is held against its
-/// facts (in debug builds every one): a decision that is not what its facts make stops the
-/// partition instead of spreading unseen.
+/// One in this many states that a replica adopts from its local leader is verified by replaying the
+/// facts. Debug builds verify every state. A mismatch stops the partition instead of spreading
+/// unnoticed.
 pub const ADOPTIONS_PER_CHECK: u64 = 1_024;
-/// Bytes of one chunk of a snapshot: a few milliseconds of a link, far below a message's limit.
+/// Size at which a snapshot chunk is closed. A chunk takes a few milliseconds to send, and is far
+/// below the message size limit.
 pub const SNAPSHOT_CHUNK_SIZE_BYTES_MAX: usize = 256 * 1024;
 
-/// Customers that a snapshot reads at a time, since the replica is locked meanwhile: about a
-/// millisecond.
+/// Number of customers that a snapshot reads at a time. The replica is locked during the read,
+/// which takes about a millisecond.
 pub const SNAPSHOT_PAGE_CUSTOMERS_MAX: usize = 64;
 
-/// The longest record of a snapshot: a customer of the largest size with all its remembered event
-/// ids, with room.
+/// Maximum size of a snapshot record: a customer of the maximum size with all its remembered event
+/// IDs, plus headroom. A snapshot with a larger record is rejected.
 pub const SNAPSHOT_RECORD_SIZE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// Rows that a receiver of a snapshot keeps before it writes them.
+/// Number of buffered rows at which the receiver of a snapshot writes them to storage.
 pub const SNAPSHOT_ROWS_MAX: usize = 512;
 
-/// Snapshots read from one replica at a time: one for a replica that is being made, one for
-/// another.
+/// Maximum number of snapshots that are read from one replica for other replicas: one for a new
+/// replica, and one more. Further requests are rejected and must be retried.
 pub const SNAPSHOT_STREAMS_MAX: usize = 2;
 
-/// What one stream may keep of customers that change before it has read them: old states, which are
-/// copies as soon as the applier goes on with them.
+/// Maximum size of the old states that one snapshot retains for customers that change before it has
+/// read them. Each becomes a separate copy when the applier changes the customer. Above the limit,
+/// the snapshot is cancelled.
 pub const SNAPSHOT_SIDE_TABLE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// What an entry of the side table takes beside the state.
+/// Estimated memory of a side table entry beyond its state.
 pub const SNAPSHOT_SAVED_OVERHEAD_BYTES: usize = 512;
 
 const _: () = assert!(
@@ -106,19 +112,23 @@ const _: () = assert!(
     "a step of the checkpointer makes progress"
 );
 
-/// Parcels that go to one customer at once: half of its mailbox.
+/// Maximum number of cross-partition messages sent to one customer at a time: half of its mailbox.
+/// The rest follow later.
 pub const PARCELS_AT_ONCE: usize = 32;
 
-/// Rows of event ids that a merge takes along, the newest: 8,192 ids, an eighth of what a customer may
-/// have. Older ones stay known under the identifier that they named.
+/// Maximum number of event ID rows that a merge transfers, newest first. They hold 8,192 IDs, an
+/// eighth of a customer's limit. Older IDs are still deduplicated under their original identifier.
 pub const ID_SEGMENTS_MOVED_MAX: usize = 512;
 
-/// Customers with parcels that wait for the courier; the others are found by their timers.
+/// Maximum number of customers queued for the relay of cross-partition messages. Further senders
+/// are picked up when their resend timers fire.
 pub const SENDERS_WAITING_MAX: usize = 16_384;
 
-/// How long a parcel waits for the backup that its sender has passed to reach its receiver: all partitions
-/// are asked at once.
+/// How long a cross-partition message waits for its receiver to reach the backup mark that its
+/// sender has passed. A backup marks all partitions at once, so the wait is short. After it, the
+/// receiving partition journals the mark itself.
 pub const MARK_AWAITED_FOR: std::time::Duration = std::time::Duration::from_secs(1);
 
-/// Customers that a search for erased ones takes while it has the replica locked: about a millisecond.
+/// Page size of a scan for erased customers. The replica is locked for each page, which takes about
+/// a millisecond.
 pub const CUSTOMERS_SEARCHED_AT_ONCE: usize = 256;

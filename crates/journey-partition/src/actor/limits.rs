@@ -1,27 +1,30 @@
-//! Bounds of the drivers, each with its reason.
+//! Limits of the actors that drive a partition: supervision and admission control.
 
 use journey_types::TimeSpan;
 
-/// Failures of a partition's actor in [`ACTOR_FAILURES_SPAN`] after which it stays down: a fault
-/// that comes back at once needs an operator, not a crash loop.
+/// Failures of a partition's actor within [`ACTOR_FAILURES_SPAN`] that are followed by a restart.
+/// After one more, the actor stays down, because a recurring fault needs an operator instead of a
+/// crash loop.
 pub const ACTOR_FAILURES_MAX: usize = 3;
 
-/// The time in which [`ACTOR_FAILURES_MAX`] are counted.
+/// The window in which failures count toward [`ACTOR_FAILURES_MAX`].
 pub const ACTOR_FAILURES_SPAN: TimeSpan = TimeSpan::from_secs(60);
 
-/// Requests of workers that may wait at once, beside those with events: outcomes free outboxes and
-/// credit, so that they are taken in while events are refused. Each holds at most 1,000 outcomes.
+/// Maximum number of pending worker requests, each with at most 1,000 outcomes. They are counted
+/// separately from ingest requests: outcomes free outboxes and credit, so they must be admitted
+/// even while events are rejected. Further requests are rejected as overload.
 pub const SETTLEMENTS_MAX: usize = 64;
 
-/// Percent of the requests waiting with events that one workspace may have, so that a noisy one
-/// always leaves room for another.
+/// Maximum share of a partition's pending ingest requests and commands that one workspace can hold,
+/// so that a noisy neighbor always leaves room for others. The workspace's further requests are
+/// rejected.
 pub const WORKSPACE_SHARE_PERCENT: usize = 75;
 
-/// Customers with something set aside that are looked at for the oldest dead letter: a scrape's
-/// worth of reads.
+/// Maximum number of customers that are scanned to find the oldest dead letter: few enough to read
+/// during a metrics scrape. With more customers, the reported age may be too low.
 pub(super) const OLDEST_LOOKS_MAX: usize = 64;
 
-/// Commands of requests with events that may wait at once at one partition: a fraction of a second
-/// of its work, and a few tens of MiB with ordinary events. Requests alone bound neither: one holds
-/// 1 to 1,000.
+/// Maximum number of pending ingest commands per partition: a fraction of a second of work, and a
+/// few tens of MiB with typical events. A limit on requests alone bounds neither, because a request
+/// holds 1 to 1,000 commands. Further requests are rejected as overload.
 pub const COMMANDS_WAITING_MAX: usize = 16_384;

@@ -1,141 +1,162 @@
-//! Bounds of the leader's side of a partition, each with its reason.
+//! Limits of the partition leader.
 
 use std::time::Duration;
 
 use journey_types::{TimeSpan, limits::TURN_SIZE_BYTES_MAX};
 
-/// Encoded size at which a batch is closed. This is a target, not the size limit of an entry.
+/// Encoded size at which a batch is closed. This is a target, not the size limit of an entry: a
+/// larger turn gets a batch of its own.
 pub const BATCH_SIZE_BYTES_TARGET: usize = 48 * 1024;
-/// Maximum encoded size of an entry. A larger decision is quarantined before it is proposed.
+/// Maximum encoded size of an entry, equal to the limit of the Raft log. A larger decision is
+/// quarantined before it is proposed.
 pub const ENTRY_SIZE_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// What an entry takes beside its turn: session, number, the frame and the position of a numbered
-/// event, at most.
+/// Upper bound of an entry's size beyond its turn: the session, the batch number, the framing and
+/// the position of a numbered event.
 pub const ENTRY_OVERHEAD_BYTES: usize = 256;
-/// Batches proposed and not yet reported: while one is on disk the next is decided; measured, four
-/// are no better (PERFORMANCE, levers). A decision that travels alone may make it one more.
+/// Maximum number of proposed batches without a result. The next batch is decided while one is
+/// written to disk, and four measured no faster than two. A decision that needs its own entry can
+/// exceed the limit by one. Further commands wait in their mailboxes.
 pub const PROPOSALS_IN_FLIGHT_MAX: usize = 2;
-/// A batch of fewer turns is small: few share the cost of its way through Raft, log and applier.
+/// A batch with fewer turns is small: few turns share the fixed cost of Raft, the log and the
+/// applier. With a single replica, a few ready turns wait for a small batch in flight, so that they
+/// share the next entry.
 pub const SMALL_BATCH_TURNS: usize = 16;
-/// Turns of one call of the core, so that turns without facts (duplicates, stale timers) cannot
-/// hold its thread.
+/// Maximum number of turns in one call of the core, so that turns without facts (duplicates, stale
+/// timers) cannot monopolize its thread. The remaining turns run in the next call.
 pub const TURNS_PER_CALL_MAX: usize = 1_024;
-/// Bytes of customers kept active by one partition, about, where its owner gives no bound of its
-/// own.
+/// Default for the approximate memory of one partition's active customers. Above it, the least
+/// recently used idle customers are passivated.
 pub const HOSTED_SIZE_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// A customer is measured anew after so many of its commits: measuring walks over the whole state.
+/// Maximum number of a customer's commits between two measurements of its memory size. A
+/// measurement traverses the whole state.
 pub const COMMITS_BETWEEN_MEASURES: u8 = 16;
-/// What an active customer takes beside its state: mailbox, indexes, shared pointers.
+/// Estimated memory of an active customer beyond its state: the mailbox, indexes and shared
+/// pointers.
 pub const HOSTED_OVERHEAD_BYTES: usize = 512;
-/// Customers read from rows in one call, where reads are paced: about ten milliseconds of reading,
-/// after which callers whose customers are in memory have their turn again.
+/// Maximum number of customers loaded from storage in one call when loads are throttled. That takes
+/// about 10 ms. Further loads wait, so that customers in memory are served in between.
 pub const COLD_LOADS_PER_CALL_MAX: usize = 512;
-/// Customers that one call looks at for passivation: more than one call brings in, and bounded
-/// where all are busy.
+/// Maximum number of customers that one call checks for passivation. It is more than one call can
+/// activate, and it bounds the scan when all customers are busy.
 pub const PASSIVATION_LOOKS_MAX: usize = 2_048;
-/// Customers whose timers fire in one batch, so that a burst of timers cannot starve ingestion.
+/// Maximum number of customers whose timers fire in one batch, so that a burst of timers cannot
+/// starve ingestion. Further timers fire in later batches.
 pub const TIMER_FIRES_PER_BATCH_MAX: usize = 256;
-/// Bytes of a batch that timers may take: half, so that a million timers due at once never starve
-/// ingest.
+/// Bytes of a batch that timers can use. It is half of the batch, so even a million simultaneous
+/// timers cannot starve ingestion. Further timers fire in later batches.
 pub const TIMER_FIRES_SIZE_BYTES_TARGET: usize = BATCH_SIZE_BYTES_TARGET / 2;
-/// Armed timers kept in memory: about 20 MB of keys. Later timers are loaded from rows.
+/// Maximum number of armed timers in memory: about 20 MB of keys. Later timers are loaded from
+/// storage as they approach.
 pub const TIMERS_IN_MEMORY_MAX: usize = 100_000;
-/// Timers further ahead than this are not kept in memory: a customer that waits for a year needs
-/// none, and a customer whose timer moves with every event moves it in rows only.
+/// Timers that are due later than this are kept only in storage. A customer who waits for a year
+/// then needs no memory, and a distant timer that moves with every event changes only in storage.
 pub const TIMERS_AHEAD_MAX: TimeSpan = TimeSpan::from_hours(7 * 24);
-/// When less lies ahead, the next ones are read: far before the first of them is due.
+/// When the loaded timers cover less than this time, the next ones are loaded, long before the
+/// first of them is due.
 pub const TIMERS_AHEAD_MIN: TimeSpan = TimeSpan::from_hours(84);
-/// Timers read from the replica at a time: with each row checked against its head, about 3 ms.
+/// Page size for loading timers from the replica. A page takes about 3 ms, including the check of
+/// each row against the customer's head row.
 pub const TIMERS_LOADED_AT_ONCE: usize = 256;
-/// Such pages that one batch waits for: in a storm of timers every partition reads as many, and
-/// events wait meanwhile. A batch fires no more than one page.
+/// Maximum number of timer pages loaded before one batch. During a burst of timers, every partition
+/// loads this many while events wait. A batch fires at most one page.
 pub const TIMER_PAGES_PER_LOAD_MAX: usize = 4;
-/// How long a timer is left alone that was due and did not take effect: without it a fault of the
-/// deciding would spin.
+/// Delay before a due timer that produced no facts fires again. Without it, a bug in `decide` would
+/// cause a busy loop.
 pub const IDLE_FIRE_PAUSE: TimeSpan = TimeSpan::from_secs(60);
-/// Customers with claimable effects in memory; more are found by paging through the replica.
+/// Maximum number of customers with claimable effects that are tracked in memory. Further customers
+/// are found by paging through the replica.
 pub const OFFERING_CUSTOMERS_MAX: usize = 50_000;
-/// Customers read from the replica in one call when offers are looked for: a page costs about as
-/// much as a batch.
+/// Page size for scanning the replica for customers with claimable effects. One call reads one
+/// page, which costs about as much as a batch.
 pub const OFFERS_LOADED_AT_ONCE: usize = 64;
-/// Customers that a sweep looks at in one call: they have their turns before it looks at the next
-/// ones, so that whoever comes meanwhile waits for a page at most.
+/// Page size of a sweep. The turns of one page run before the next page starts, so a new command
+/// waits for at most one page.
 pub const CUSTOMERS_SWEPT_AT_ONCE: usize = 64;
-/// Customers whose keys a sweep reads in one call: those of a slot lie in no order and are all read for
-/// the first of them, some hundred where there are millions.
+/// Number of customer keys that a sweep reads in one call. The keys of a slot are stored unordered,
+/// so finding the first one reads them all: a few hundred when there are millions of customers.
 pub const CUSTOMERS_LISTED_AT_ONCE: usize = 256;
-/// For how long after an event a sweep leaves room for the next: some tens a second on a node keep it
-/// so, a single one costs it little.
+/// How long a sweep stays throttled after an event. A few dozen events per second on a node keep it
+/// throttled, and a single event costs it little.
 pub const SWEEP_YIELDS_FOR: Duration = Duration::from_secs(1);
-/// Partitions that have a page of a sweep under way while events come in, on average: on two cores
-/// four double the time of a usual answer for a fifth more speed, and one halves the speed.
+/// Average number of partitions that process a sweep page concurrently while events arrive. On two
+/// cores, four partitions sweep 20% faster but double the typical latency, and one partition sweeps
+/// half as fast.
 pub const PARTITIONS_SWEEPING_AT_ONCE: u32 = 2;
-/// The longest rest between two pages: however busy the node is, a sweep comes to its end.
+/// Maximum pause between two pages of a sweep, so that a sweep completes however busy the node is.
 pub const SWEEP_REST_MAX: Duration = Duration::from_millis(250);
-/// How long the worth of goals counts that was found: it moves slowly, and looking at it takes all
-/// counts of the partition.
+/// How long the computed values of goals are cached. They change slowly, and computing them reads
+/// all counts of the partition.
 pub const GOALS_WEIGHED_FOR: TimeSpan = TimeSpan::from_secs(60);
-/// Claims that wait in mailboxes at once, so that a deep outbox never crowds ingest out of a batch.
+/// Maximum number of claims waiting in mailboxes, so that a large outbox never crowds ingestion out
+/// of a batch. Further effects are claimed later.
 pub const CLAIMS_WAITING_MAX: usize = 128;
-/// How long a worker may work on an effect when its subscription does not say.
+/// Duration of a claim when the worker's subscription specifies none. When the claim expires, the
+/// effect is offered again.
 pub const CLAIM_SPAN_DEFAULT: TimeSpan = TimeSpan::from_secs(60);
-/// The shortest claim: below it the effect would be offered again while it is on its way.
+/// Minimum duration of a claim. With less, an effect would be offered again while still in transit.
+/// A shorter duration is raised to this value.
 pub const CLAIM_SPAN_MIN: TimeSpan = TimeSpan::from_secs(5);
-/// The longest claim: for so long a dead worker keeps an effect from the others.
+/// Maximum duration of a claim, which is how long a dead worker can withhold an effect from other
+/// workers. A longer duration is clamped.
 pub const CLAIM_SPAN_MAX: TimeSpan = TimeSpan::from_hours(12);
 /// Maximum time from a claim's turn until dispatch. It bounds how stale the consent check can be. A
-/// later effect is returned instead.
+/// later effect is returned instead of dispatched.
 pub const HAND_OVER_AFTER_TURN_MAX: Duration = Duration::from_secs(2);
-/// How long an effect is left alone whose claim was refused.
+/// Delay before an effect whose claim was rejected is offered again, which prevents a busy loop.
 pub const REFUSED_CLAIM_PAUSE: TimeSpan = TimeSpan::from_secs(1);
-/// How often an offer without credit looks for credit that another partition gave back.
+/// Interval at which a partition with effects but no credit polls for credit that another partition
+/// has returned.
 pub const CREDIT_POLL: TimeSpan = TimeSpan::from_secs(1);
-/// Worker streams of one partition: each is looked at for every free effect.
+/// Maximum number of worker streams per partition. Every stream is checked for each claimable
+/// effect. Further subscriptions are rejected.
 pub const WORKERS_MAX: usize = 1_024;
-/// The latest retry that a worker may ask for: beyond a day it says that the channel is gone, which
-/// is another outcome.
+/// Maximum retry delay that a worker can request. A delay of more than a day means that the channel
+/// is gone, which is a different outcome. A longer delay is clamped.
 pub const RETRY_AFTER_MAX: TimeSpan = TimeSpan::from_hours(24);
-/// Times in a row that an effect which came back unbegun is offered again at once: workers of a
-/// rolling restart give back what they hold one after another, and so do nodes with what they could
-/// not write. Beyond it whoever takes the effect does nothing else, and each round costs two facts.
+/// Number of consecutive times that an effect returned without an attempt is offered again
+/// immediately. In a rolling restart, workers return their effects one after another, and nodes
+/// return effects that they could not send. More returns indicate a worker that returns everything.
+/// Each round costs two facts, so backoff starts.
 pub const RETURNS_AT_ONCE_MAX: u32 = 3;
-/// The pause before the first return that is not offered again at once; it doubles with each in a
-/// row.
+/// Initial backoff after [`RETURNS_AT_ONCE_MAX`] consecutive returns. It doubles with each further
+/// return.
 pub const RETURN_PAUSE_FIRST: TimeSpan = TimeSpan::from_secs(1);
-/// The longest of these pauses, before jitter: a worker that was mended meanwhile has everything
-/// within minutes, and one that is not costs next to nothing.
+/// Maximum backoff for returned effects, before jitter. A repaired worker receives all effects
+/// within minutes, and a broken one costs almost nothing.
 pub const RETURN_PAUSE_MAX: TimeSpan = TimeSpan::from_secs(5 * 60);
-/// Number of panics within [`STRIKES_WINDOW`] that parks a customer.
+/// Number of panics within [`STRIKES_WINDOW`] that parks a customer, until an operator releases it.
 pub const STRIKES_MAX: usize = 3;
 /// The window in which panics count toward [`STRIKES_MAX`].
 pub const STRIKES_WINDOW: TimeSpan = TimeSpan::from_secs(60);
 /// Maximum size of one partition's dead letters, which is 1 GiB of disk for 16 partitions. At the
 /// limit, the queue stops and reports it. Nothing is dropped.
 pub const DEAD_LETTERS_SIZE_BYTES_MAX: u64 = 64 * 1024 * 1024;
-/// Bytes of durable quarantines of one partition: some hundred events of the largest size,
-/// thousands of usual ones.
+/// Maximum size of one partition's durable quarantine: a few hundred events of the maximum size, or
+/// thousands of typical ones. Further commands are not stored durably.
 pub const QUARANTINE_SIZE_BYTES_MAX: u64 = 16 * 1024 * 1024;
-/// Queues that are named as standing still; all of them do when the budget is used up.
+/// Maximum number of stopped queues that are reported by name. When the dead letter budget is
+/// exhausted, every queue can stop. Further queues stop without being listed.
 pub const STOPPED_QUEUES_MAX: usize = 256;
-/// Quarantined commands kept readable in memory; a command holds at most one event of 32 KiB.
+/// Maximum number of quarantined commands kept in memory for inspection. A command holds at most
+/// one event of 32 KiB. The oldest is evicted first.
 pub const QUARANTINED_COMMANDS_MAX: usize = 256;
-/// Bytes of a panic's text that are kept and answered.
+/// Maximum size of a panic message that is stored and returned. A longer message is truncated.
 pub const PANIC_TEXT_SIZE_BYTES_MAX: usize = 512;
-/// The pause before a session is opened again after one failed; doubles up to
-/// [`SESSION_PAUSE_MAX`].
+/// Initial backoff before a failed session is reopened. It doubles up to [`SESSION_PAUSE_MAX`].
 pub const SESSION_PAUSE_FIRST: TimeSpan = TimeSpan::from_ms(20);
-/// The longest pause between two attempts to open a session: well below what a caller waits.
+/// Maximum backoff between attempts to open a session: well below a caller's timeout.
 pub const SESSION_PAUSE_MAX: TimeSpan = TimeSpan::from_secs(1);
-/// How often an idle leader looks at its clock, so that hours without work are not taken for a jump
-/// of the clock.
+/// Interval at which an idle leader reads its clock, so that hours of idleness are not mistaken for
+/// a clock jump.
 pub const CLOCK_LOOK: TimeSpan = TimeSpan::from_hours(1);
-/// The same while timers are held after a step of the clock: others may say any moment that it is
-/// right.
+/// The same interval while timers are held after a clock jump. It is short because the new time may
+/// be confirmed at any moment.
 pub const HELD_CLOCK_LOOK: TimeSpan = TimeSpan::from_secs(1);
-/// How far the journaled stamp may lag behind the clock of an idle leader, so that a restart of an
-/// idle node is not taken for a jump of the clock either.
+/// Maximum lag of the journaled stamp behind an idle leader's clock. Beyond it, the leader journals
+/// the time, so that the restart of an idle node is not mistaken for a clock jump.
 pub const STAMP_LAG_MAX: TimeSpan = TimeSpan::from_hours(6);
-/// A larger forward jump of a single node's clock holds the timers, because a wrong clock would
-/// fire them all at once.
+/// Maximum accepted forward jump of a single node's clock. A larger jump holds the timers, because
+/// a wrong clock would fire them all at once.
 pub const CLOCK_STEP_MAX: TimeSpan = TimeSpan::from_hours(24);
 
 const _: () = assert!(
