@@ -1,25 +1,26 @@
-//! Replicates entries: openraft groups behind a plain handle.
+//! Replicates log entries with openraft, behind a simple handle.
 //!
-//! One group per partition plus the metadata group 0. A group's log and votes lie in one tree that
-//! all groups of the node share, so that they share each fsync; committed entries go, in order and
-//! never ahead of this replica's own durable log, to a [`StateMachine`] on a thread of its own.
+//! There is one Raft group per partition, plus the metadata group (group 0). All groups on a node
+//! store their logs and votes in one tree, so they share each fsync. A [`StateMachine`] on its own
+//! thread receives committed entries in order, and only after they are durable in the local log.
 //!
-//! Never: knows what an entry of a partition means, reads a clock, spawns a task per proposal,
-//! acknowledges what is not on disk. It is the only crate that names openraft, and nothing of it
-//! shows through.
+//! This crate never interprets a partition's entries, reads the wall clock, spawns a task per
+//! proposal or acknowledges an entry that is not on disk. It is the only crate that uses openraft,
+//! and its API exposes no openraft types.
 //!
 //! ```text
-//!  GroupHandle::propose(payload, done) ──► Raft group ──► LogStorage ──► one commit thread ──► one fsync
-//!                                              │ committed, and durable in this replica's log
-//!                                              ▼
-//!                      applier thread ──► StateMachine::apply ──► done(Applied | Superseded)
+//!   GroupHandle::propose(payload, done) ──► Raft group ──► LogStorage ──► commit thread ──► fsync
+//!                                               │ committed, and durable in the local log
+//!                                               ▼
+//!                       applier thread ──► StateMachine::apply ──► done(Applied | Superseded)
 //! ```
 //!
-//! Replicas of one group reach each other over `peers`: streams of requests of all groups, to
-//! addresses that a [`ReplicaDirectory`] knows, answered by its [`Consensus::peer_service`].
+//! Replicas communicate through the `peers` module, which multiplexes the requests of all groups
+//! over streams. A [`ReplicaDirectory`] provides the addresses, and [`Consensus::peer_service`]
+//! serves the requests.
 //!
-//! Start at [`Consensus::start`], then [`Consensus::start_group`], which answers a [`GroupHandle`].
-//! The metadata group is started by [`MetadataHandle::start`].
+//! Entry points: [`Consensus::start`], then [`Consensus::start_group`], which returns a
+//! [`GroupHandle`]. [`MetadataHandle::start`] starts the metadata group.
 
 pub mod limits;
 

@@ -1,96 +1,99 @@
-//! Bounds of consensus, each with its reason.
+//! Limits and timeouts of the Raft groups, their log and their network.
 
 use std::time::Duration;
 
 /// Maximum size of a log entry. A decision that is too large for a batch gets an entry of its own,
-/// up to this size.
+/// up to this size. A larger proposal is rejected.
 pub const ENTRY_SIZE_BYTES_MAX: usize = 2 * 1_024 * 1_024;
 
-/// Shortest entry that is compressed in the log: a shorter one has a turn or two, and repeats little.
+/// Minimum size of a log entry that is compressed. A smaller entry holds only one or two turns and
+/// has little redundancy, so it is stored uncompressed.
 pub(crate) const COMPRESSED_SIZE_BYTES_MIN: usize = 1_024;
 
-/// Largest value in one row of the log tree; longer entries lie in several rows. Part of the stored
-/// format: a chunk's number tells its place by it.
+/// Maximum size of a value in one row of the log tree. A larger entry is split into chunks of this
+/// size. The value is part of the stored format, because a chunk's offset is derived from it.
 pub const LOG_VALUE_SIZE_BYTES_MAX: usize = 60 * 1_024;
 const _: () = assert!(
     ENTRY_SIZE_BYTES_MAX / LOG_VALUE_SIZE_BYTES_MAX < u16::MAX as usize,
     "the chunks of an entry are numbered by u16"
 );
 
-/// What one read of the log returns at most (but always at least one entry): a message to a
-/// follower must fit gRPC's limit of 4 MiB together with one largest entry.
+/// Maximum size of one log read, which always returns at least one entry. Together with one entry
+/// of the maximum size, a message to a follower must fit gRPC's limit of 4 MiB.
 pub const LOG_READ_SIZE_BYTES_MAX: usize = 1_024 * 1_024;
 const _: () = assert!(
     LOG_READ_SIZE_BYTES_MAX + ENTRY_SIZE_BYTES_MAX < 4 * 1_024 * 1_024,
     "an append request must fit gRPC's default message limit"
 );
 
-/// Applied entries of one group that stay in memory where it has followers: what the slower one
-/// asks for next was applied a moment ago, since the faster one made a quorum. Twice what goes in
-/// one message.
+/// Bytes of applied entries that a group with followers keeps in memory: two full messages. The
+/// faster follower completes the quorum, so the slower one needs entries that were just applied.
+/// Older entries are read from disk.
 pub(crate) const LOG_TAIL_KEPT_BYTES_MAX: u64 = 2 * LOG_READ_SIZE_BYTES_MAX as u64;
 
-/// Rows read from the log tree at a time: 32 of the largest are 2 MiB.
+/// Rows read from the log tree at a time. This many rows of the maximum size take 2 MiB.
 pub(crate) const LOG_SCAN_ROWS_MAX: usize = 32;
 
-/// Writes waiting for the commit thread. A group waits for room, which slows its own proposals
-/// down, not its peers.
+/// Capacity of the commit thread's write queue. A full queue applies backpressure to the group's
+/// own proposals, not to its peers.
 pub(crate) const COMMIT_QUEUE_WRITES_MAX: usize = 1_024;
 
-/// Bytes written between two fsyncs: bounds how long the first of a batch waits for the last.
+/// Bytes written between two fsyncs. It bounds how long the first write of a batch waits for the
+/// last. Further writes go into the next batch.
 pub(crate) const COMMIT_BATCH_BYTES_MAX: usize = 8 * 1_024 * 1_024;
 
-/// Rows of purged entries removed between two commits: one short write, so that a purge never
-/// stalls acks.
+/// Maximum number of purged rows that are deleted between two commits. One short write never delays
+/// acknowledgements. The remaining rows follow in later slices.
 pub(crate) const PURGE_SLICE_ROWS_MAX: usize = 64;
 
-/// Proposals of one group that wait for their outcome. A partition keeps one or two batches in
-/// flight; this stops a caller that does not.
+/// Maximum number of pending proposals per group. A partition keeps one or two batches in flight,
+/// so this only guards against a faulty caller. Further proposals are rejected.
 pub const PROPOSALS_IN_FLIGHT_MAX: usize = 1_024;
 
-/// Bytes of one group's proposals that wait for their outcome, since they lie in memory until
-/// applied.
+/// Maximum total size of a group's pending proposals, which stay in memory until they are applied.
+/// Further proposals are rejected.
 pub const PROPOSALS_IN_FLIGHT_BYTES_MAX: usize = 32 * 1_024 * 1_024;
 
-/// Room in a group's request queue: every proposal in flight plus reads, triggers and membership
-/// changes.
+/// Capacity of a group's request queue. It fits every pending proposal, plus reads, triggers and
+/// membership changes, so an admitted proposal never waits.
 pub(crate) const RAFT_REQUESTS_MAX: u64 = 4_096;
 const _: () = assert!(
     (PROPOSALS_IN_FLIGHT_MAX as u64) < RAFT_REQUESTS_MAX,
     "an admitted proposal must find room, since propose never waits"
 );
 
-/// Entries and bytes handed to a state machine in one call: keeps checkpoints and reads from
-/// waiting long.
+/// Maximum number of entries passed to a state machine in one call, so that checkpoints and reads
+/// do not wait long. Further entries go into the next call.
 pub(crate) const APPLY_BATCH_ENTRIES_MAX: usize = 256;
-/// See [`APPLY_BATCH_ENTRIES_MAX`].
+/// Size at which such a call is full. See [`APPLY_BATCH_ENTRIES_MAX`].
 pub(crate) const APPLY_BATCH_BYTES_MAX: usize = 1_024 * 1_024;
 
-/// Calls that wait for a group's applier thread: one batch, one checkpoint, one query.
+/// Capacity of the job queue of a group's applier thread: room for one batch, one checkpoint and
+/// one query. When the queue is full, callers wait.
 pub(crate) const APPLIER_QUEUE_JOBS_MAX: usize = 4;
 
-/// Connections to peers held at a time: two for each of 256 nodes, and some whose address has
-/// changed.
+/// Maximum number of peer connections: two for each of 256 nodes, plus room for outdated addresses.
+/// At the limit, one connection is dropped and reopened on demand.
 pub(crate) const PEER_LINKS_MAX: usize = 768;
 
-/// Requests to one peer that wait for its connection: a heartbeat interval's worth of 256 groups.
-/// Beyond it they fail at once, and Raft tries again.
+/// Maximum number of requests queued for one peer connection: one heartbeat from each of 256
+/// groups. Further requests fail immediately, and Raft retries them.
 pub(crate) const PEER_REQUESTS_QUEUED_MAX: usize = 256;
 
-/// Requests of one connection whose answers are awaited; beyond it nothing is sent, and nothing
-/// read.
+/// Maximum number of requests on one connection that await a response. At the limit, the connection
+/// applies backpressure: no further request is sent or read.
 pub(crate) const PEER_REQUESTS_IN_FLIGHT_MAX: usize = 1_024;
 
-/// What is put into one message, unless one request alone is larger: small enough that it is sent
-/// in a few ms.
+/// Target size of the requests batched into one peer message, which takes a few milliseconds to
+/// send. Further requests go into the next message. A single larger request is sent alone.
 pub(crate) const PEER_REQUESTS_SIZE_BYTES: usize = 1_024 * 1_024;
 
-/// Messages made and not yet taken by the connection: one on its way and one ready; what comes
-/// meanwhile goes together.
+/// Messages buffered for a peer connection: one in transit and one ready. Requests that arrive
+/// meanwhile are batched into the next message.
 pub(crate) const PEER_MESSAGES_BUFFERED_MAX: usize = 2;
 
-/// Largest message between peers: what was gathered, and one append of the largest size on top of
-/// it.
+/// Maximum size of a peer message. It fits a full batch of requests plus one append of the maximum
+/// size. The receiver rejects a larger message.
 pub(crate) const PEER_MESSAGE_SIZE_BYTES_MAX: usize = 16 * 1_024 * 1_024;
 const _: () = assert!(
     PEER_REQUESTS_SIZE_BYTES + LOG_READ_SIZE_BYTES_MAX + ENTRY_SIZE_BYTES_MAX
@@ -98,163 +101,181 @@ const _: () = assert!(
     "an append must fit a message between peers"
 );
 
-/// HTTP/2's window between peers: an append of the largest size goes without waiting for the other
-/// side.
+/// HTTP/2 flow control window between peers. An append of the maximum size can be sent without
+/// waiting for the receiver.
 pub(crate) const PEER_WINDOW_SIZE_BYTES: u32 = 4 * 1_024 * 1_024;
 
-/// Longest wait for a connection to a peer.
+/// Timeout for connecting to a peer. After it, the waiting requests fail.
 pub(crate) const PEER_CONNECT_WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// How long a peer that could not be reached is left alone; short against an election.
+/// Delay before reconnecting to an unreachable peer. Requests fail immediately during the delay,
+/// which is short compared to an election.
 pub(crate) const PEER_RECONNECT_PAUSE: Duration = Duration::from_millis(50);
 
-/// How long a peer may leave everything unanswered before its connection is opened anew: what was
-/// lost on the way comes back only after TCP's ever longer pauses.
+/// How long a peer may leave all requests on a control connection unanswered before the connection
+/// is reopened. Reconnecting is faster than TCP's exponential retransmission backoff.
 pub(crate) const PEER_SILENCE_MAX_CONTROL: Duration = Duration::from_secs(1);
-/// The same where entries go, which a slow disk may hold up.
+/// The same timeout for a data connection. It is longer because a slow disk can delay appends.
 pub(crate) const PEER_SILENCE_MAX_DATA: Duration = Duration::from_secs(5);
 
-/// Longest wait until a peer has entries on its disk.
+/// Timeout for a peer to write entries to its disk. After it, the append fails and Raft retries.
 pub(crate) const PEER_APPEND_WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// Appends of one group on their way to one replica: a partition proposes its next batch while the
-/// last is on its way, and a few more hide a slow network. Each holds up to
-/// [`LOG_READ_SIZE_BYTES_MAX`].
+/// Maximum number of pipelined appends from one group to one replica. A partition proposes its next
+/// batch while the previous one is in transit, and a few more hide network latency. Each holds up
+/// to [`LOG_READ_SIZE_BYTES_MAX`]. Further appends wait.
 pub(crate) const PEER_APPENDS_IN_FLIGHT_MAX: usize = 4;
 
-/// How long a commit index waits for entries that take it along: followers apply that much later,
-/// and nobody waits for them. Without traffic it is the only thing sent, so it must be short
-/// against whoever watches a follower.
+/// How long a new commit index waits to be piggybacked on entries before it is sent alone.
+/// Followers apply that much later, but no request waits for them. An idle group sends nothing
+/// else, so the delay must be too short for an observer of a follower to notice.
 pub(crate) const PEER_COMMIT_PAUSE: Duration = Duration::from_millis(10);
 
-/// How long the first heartbeat of a pulse waits for those of the other groups: far below a
-/// heartbeat's interval.
+/// How long the first heartbeat of a round waits to be batched with the heartbeats of other groups.
+/// It is far below the heartbeat interval.
 pub(crate) const PEER_PULSE_PAUSE: Duration = Duration::from_millis(1);
 
-/// Longest wait for the outcome of a proposal that another replica makes in this one's name.
+/// Timeout for a proposal that was forwarded to the leader. After it, the outcome is unknown.
 pub(crate) const PEER_PROPOSAL_WAIT_MAX: Duration = Duration::from_secs(10);
 
-/// Longest wait until a group has a leader, before a call that needs one is refused.
+/// How long a call waits for its group to have a leader. After that, the call is rejected.
 pub(crate) const LEADER_WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// Pause before the next leader is asked what the last one has refused because it leads no more.
+/// Delay before a request that a former leader rejected is retried on the next leader.
 pub(crate) const LEADER_LOOK_PAUSE: Duration = Duration::from_millis(10);
 
-/// For how many of the longest election timeouts a leader may hear of no quorum, or a follower of
-/// no leader, before that leader counts as none: by then others have elected another one, if they
-/// can.
+/// Number of maximum election timeouts after which a leader without quorum contact, or a follower
+/// without leader contact, considers the group leaderless. By then the other replicas have elected
+/// a new leader, if they can.
 pub(crate) const SILENCE_ELECTIONS: u32 = 2;
 
-/// The shortest such silence: a machine that is busy for a moment ends nobody's session.
+/// Lower bound of the timeout that `SILENCE_ELECTIONS` defines, so that a briefly overloaded
+/// machine does not end a session.
 pub(crate) const SILENCE_MIN: Duration = Duration::from_secs(1);
 
-/// How often those that may remember what a replica held are asked again: short against an
-/// election.
+/// Interval at which a restarted replica asks its peers again which log it previously held. It is
+/// short compared to an election.
 pub(crate) const RECALL_PAUSE: Duration = Duration::from_millis(50);
 
-/// Longest wait for one change of a group's membership.
+/// Timeout of one membership change. After it, the call fails with a timeout error.
 pub(crate) const MEMBERSHIP_CHANGE_WAIT_MAX: Duration = Duration::from_secs(10);
 
-/// Longest wait until another replica has taken over.
+/// How long a leadership transfer waits for the target to become leader. After that, the call
+/// fails.
 pub(crate) const TRANSFER_WAIT_MAX: Duration = Duration::from_secs(3);
 
-/// How long ago a replica may have answered to be handed the leadership: several heartbeats.
+/// Maximum age of a transfer target's last response: several heartbeat intervals. A transfer to a
+/// replica that has been silent for longer is rejected.
 pub(crate) const HEARD_AGE_MAX: Duration = Duration::from_secs(1);
 
-/// How far a replica may be behind and still be handed the leadership: it takes none before it has
-/// everything.
+/// Maximum lag of a transfer target, in entries. The target must catch up completely before it can
+/// lead, so a transfer to a replica that is further behind is rejected.
 pub const TRANSFER_LAG_MAX: u64 = 256;
 
-/// Longest piece of a snapshot that a state machine hands out.
+/// Maximum size of a snapshot piece that a state machine may produce. A piece must fit in a peer
+/// message.
 pub const SNAPSHOT_PIECE_SIZE_BYTES_MAX: usize = 1_024 * 1_024;
 const _: () = assert!(
     SNAPSHOT_PIECE_SIZE_BYTES_MAX < PEER_MESSAGE_SIZE_BYTES_MAX,
     "a piece must fit a message between peers"
 );
 
-/// Snapshots that one node sends at a time; others wait, and are opened only when it is their turn.
+/// Maximum number of snapshots that a node sends concurrently. Further snapshots wait, and are not
+/// opened until they can be sent.
 pub(crate) const SNAPSHOTS_SENT_MAX: usize = 2;
 
-/// How fast one snapshot is sent: a third of a gigabit link, so that entries and clients have the
-/// rest.
+/// Rate to which each snapshot transfer is throttled. It is a third of a gigabit link, which leaves
+/// the rest for replication and clients.
 pub(crate) const SNAPSHOT_BYTES_PER_SECOND_MAX: u32 = 40 * 1_024 * 1_024;
 
-/// Pieces read and not yet sent.
+/// Snapshot pieces that are read ahead of sending. When the buffer is full, reading pauses.
 pub(crate) const SNAPSHOT_PIECES_BUFFERED_MAX: usize = 4;
 
-/// How long a snapshot may stand still, at either end, before it is given up.
+/// How long a snapshot transfer may make no progress, at either end, before it is aborted.
 pub(crate) const SNAPSHOT_STALL_MAX: Duration = Duration::from_secs(30);
 
-/// Longest wait until a snapshot that was sent is checked and installed: a state of many GiB is
-/// read once.
+/// Timeout for the receiver to verify and install a snapshot, which reads a state of many GiB once.
+/// After it, the transfer fails.
 pub(crate) const SNAPSHOT_INSTALL_WAIT_MAX: Duration = Duration::from_secs(600);
 
-/// How much longer than asked for the log may grow while a replica that is heard of still needs it:
-/// beyond, that replica gets a snapshot.
+/// Factor by which the log may exceed its size limit while a responsive but lagging replica needs
+/// it. Beyond that, the log is purged and the replica receives a snapshot.
 pub(crate) const STRAGGLER_LOG_FACTOR: u64 = 4;
 
-/// Longest wait for a checkpoint before a purge gives up and leaves the log for the next attempt.
+/// How long a purge waits for a checkpoint. After that, the purge fails and leaves the log for the
+/// next attempt.
 pub(crate) const CHECKPOINT_WAIT_MAX: Duration = Duration::from_secs(60);
 
-/// How often a checkpoint is asked for again while none ends: openraft ignores a request that comes
-/// while it has not yet heard that the last one ended. Asking during one that goes on costs a
-/// message and starts no second one.
+/// Interval at which a checkpoint request is repeated until a checkpoint completes. openraft
+/// ignores a request that arrives before it learns that the previous checkpoint has ended. A
+/// request during a running checkpoint costs one message and does not start a second checkpoint.
 pub(crate) const CHECKPOINT_ASK_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Longest wait until openraft has taken over a finished checkpoint and purged up to it.
+/// Timeout for openraft to register a completed checkpoint, and again for it to purge the log up to
+/// that checkpoint. After either timeout, the purge fails.
 pub(crate) const PURGE_WAIT_MAX: Duration = Duration::from_secs(10);
 
-/// Largest text of one document: a journey of a few hundred steps is 30 KiB.
+/// Maximum size of one document's source text. A journey of a few hundred steps takes 30 KiB. A
+/// publish with a larger document is rejected.
 pub const DOCUMENT_SOURCE_SIZE_BYTES_MAX: usize = 256 * 1_024;
 
-/// Longest kind, id, hash and source name of a document.
+/// Maximum size of a document's kind, ID, hash and source name, each. A publish with a longer one
+/// is rejected.
 pub const DOCUMENT_NAME_SIZE_BYTES_MAX: usize = 512;
 
-/// Documents of one publish; they travel in one entry together with their texts.
+/// Maximum number of documents in one publish, which stores them with their texts in one log entry.
+/// A larger publish is rejected.
 pub const PUBLISH_DOCUMENTS_MAX: usize = 1_024;
 
-/// Bytes of one publish, documents and names: leaves room in an entry for its framing.
+/// Maximum size of the documents and names in one publish. It leaves room in the log entry for
+/// framing. A larger publish is rejected.
 pub const PUBLISH_SIZE_BYTES_MAX: usize = ENTRY_SIZE_BYTES_MAX - 64 * 1_024;
 
-/// Bytes that a publish says of versions that it retires, in the room that its documents leave in
-/// an entry; what does not fit is retired by a later one.
+/// Maximum size of the list of versions that one publish retires. The list uses the room that the
+/// documents leave in the log entry. A later publish retires the versions that do not fit.
 pub const RETIREMENT_SIZE_BYTES_MAX: usize = 32 * 1_024;
 
-/// Bytes of all versions of all documents: every node keeps them in memory.
+/// Maximum total size of all versions of all documents, which every node keeps in memory. A publish
+/// that would exceed it is rejected.
 pub const METADATA_SIZE_BYTES_MAX: usize = 128 * 1_024 * 1_024;
 
-/// Changes that the audit chain holds: some a day for decades, or thousands a day for a week. Every
-/// node keeps them in memory.
+/// Maximum number of entries in the audit log, which every node keeps in memory. That is a few
+/// changes a day for years, or over a thousand a day for a week. The oldest entry is evicted first.
 pub const AUDIT_ENTRIES_MAX: usize = 10_000;
 
-/// Bytes of each text of such an entry: a name, a call, some ids.
+/// Maximum size of each text in an audit entry: enough for a name, a call or several IDs. A longer
+/// text is truncated.
 pub const AUDIT_TEXT_SIZE_BYTES_MAX: usize = 512;
 const _: () = assert!(
     AUDIT_ENTRIES_MAX * (3 * AUDIT_TEXT_SIZE_BYTES_MAX + 64) < METADATA_SIZE_BYTES_MAX / 4,
     "a snapshot has room for them beside the documents"
 );
 
-/// Nodes of a cluster that are not removed: the design is for 64, and every node keeps a connection
-/// to each other one.
+/// Maximum number of nodes in a cluster, not counting removed nodes. The design target is 64, and
+/// every node connects to every other node. Further nodes cannot join.
 pub const CLUSTER_NODES_MAX: usize = 128;
 
-/// Longest `host:port`: a host name has at most 253 bytes.
+/// Maximum size of a node's `host:port`. A host name has at most 253 bytes. A longer address is
+/// rejected.
 pub const ADDRESS_SIZE_BYTES_MAX: usize = 260;
 
-/// Longest name of a zone, as of any authored id.
+/// Maximum size of a zone name, which is an ID that an operator chooses. A longer name is rejected.
 pub const ZONE_SIZE_BYTES_MAX: usize = 128;
 
-/// Largest weight of a node: a thousand to one is beyond any mix of machines.
+/// Maximum weight of a node. No real mix of machines differs by a thousand to one. A larger weight
+/// is rejected.
 pub const NODE_WEIGHT_MAX: u32 = 1_000;
 
-/// Quotas and gates of a cluster: every node keeps them in memory and writes them with each
-/// checkpoint.
+/// Maximum number of cluster settings, such as quotas, feature gates and tokens. Every node keeps
+/// them in memory and writes them with each checkpoint. At the limit, a new setting is not stored.
 pub const SETTINGS_MAX: usize = 1_024;
 
-/// Longest name of a quota or gate.
+/// Maximum size of a setting's name, so that all settings fit in one checkpoint value. A longer
+/// name is rejected.
 pub const SETTING_NAME_SIZE_BYTES_MAX: usize = 256;
 
-/// Longest value of a quota or gate: a number or a few words.
+/// Maximum size of a setting's value, which is typically a number or a few words. A longer value is
+/// rejected.
 pub const SETTING_VALUE_SIZE_BYTES_MAX: usize = 1_024;
 const _: () = assert!(
     SETTINGS_MAX * (SETTING_NAME_SIZE_BYTES_MAX + SETTING_VALUE_SIZE_BYTES_MAX + 32)
@@ -263,10 +284,10 @@ const _: () = assert!(
     "the map of the cluster is one value of the checkpoint"
 );
 
-/// Replicas that one node receives at once: each is a snapshot over its network and onto its disk,
-/// beside its traffic.
+/// Maximum number of replicas that one node receives concurrently. Each is a snapshot that competes
+/// with regular traffic for network and disk. Further moves wait.
 pub const NODE_MOVES_MAX: usize = 2;
 
-/// Replicas that move at once in the whole cluster: a leader gives each of its partitions'
-/// snapshots at the same time.
+/// Maximum number of concurrent replica moves in the cluster, because one leader may be the source
+/// of the snapshots for all of them. Further moves wait.
 pub const PARTITIONS_MOVING_MAX: usize = 16;
