@@ -1,14 +1,14 @@
-//! The public gRPC API of a node: takes requests apart, sends commands to partitions, puts answers
-//! together.
+//! The public gRPC API of a node: validates requests, routes commands to partitions and assembles
+//! the responses.
 //!
-//! Never decides anything about a customer, never answers before what the answer depends on is
-//! applied.
+//! This crate never makes journey decisions, and never responds before the facts that a response
+//! depends on are applied.
 //!
 //! ```text
-//!   gRPC ──► convert (every fault by field) ──► Node: partition of the customer ──► PartitionHandle ──► answers
+//!   gRPC ──► convert (errors per field) ──► Node (routing) ──► PartitionHandle ──► response
 //! ```
 //!
-//! Start at [`serve`] and [`Node`]; each service is a module.
+//! Entry points: [`serve`] and [`Node`]. Each gRPC service is a module.
 
 mod absent_traits;
 mod access;

@@ -1,324 +1,387 @@
-//! Bounds of the API, each with its reason.
+//! Limits, timeouts and intervals of the API server.
 
 use std::time::Duration;
 
 use journey_types::TimeSpan;
 
-/// Entries of a timeline that are answered where nothing else is asked for: a screen full.
+/// Number of latest timeline entries returned when a request has no other criteria: one screen.
 pub const TIMELINE_LATEST: usize = 32;
-/// Events of one batch: a batch of small events stays near a hundred KiB, so that its latency stays
-/// even.
+/// Maximum number of events in one batch. A batch of small events stays near 100 KiB, which keeps
+/// latency even. A larger batch is rejected.
 pub const EVENTS_PER_BATCH_MAX: usize = 1_000;
-/// Customers of one enroll call: as many as events of a batch.
+/// Maximum number of customers in one enroll call, equal to the limit for events in a batch. A
+/// larger request is rejected.
 pub const ENROLLMENTS_PER_CALL_MAX: usize = EVENTS_PER_BATCH_MAX;
-/// Bytes of one request: 1,000 events of 4 KiB, or a few with full properties.
+/// Maximum size of one request: 1,000 events of 4 KiB, or fewer with larger properties. A larger
+/// request is rejected.
 pub const REQUEST_SIZE_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Batches of one stream that are being decided at once: hides the commit's latency, bounds memory.
+/// Maximum number of one stream's batches that are processed concurrently. It hides commit latency
+/// and bounds memory. At the limit, the stream applies backpressure.
 pub const STREAM_BATCHES_IN_FLIGHT_MAX: usize = 16;
-/// Files of one check or publish.
+/// Maximum number of files in one check or publish. A request with more files is rejected.
 pub const FILES_PER_PUBLISH_MAX: usize = 1_000;
-/// Items of a page.
+/// Maximum number of items on a page. A larger `page_size` is rejected.
 pub const PAGE_SIZE_MAX: usize = 1_000;
-/// Items of a page where none is asked for.
+/// Number of items on a page when the request specifies no `page_size`.
 pub const PAGE_SIZE_DEFAULT: usize = 100;
-/// Bytes of a page, short of its last item: clients refuse messages above 4 MiB unless told
-/// otherwise, and what stands beside the items must fit too.
+/// Size at which a page ends early. By default, clients reject messages above 4 MiB, and the last
+/// item and the response's other fields must fit too.
 pub const PAGE_SIZE_BYTES_MAX: usize = 3 * 1024 * 1024;
-/// Bytes of the graphs of one check: some thousand steps, which fit beside a page of findings.
+/// Maximum total size of the journey graphs in one check response: a few thousand steps, which fit
+/// next to a page of diagnostics. Further graphs are omitted.
 pub const GRAPHS_SIZE_BYTES_MAX: usize = 512 * 1024;
-/// Obstacles of one answer over all journeys: more than somebody reads.
+/// Maximum number of skip reasons in one response, across all journeys: more than a user reads.
+/// Only the most frequent are returned.
 pub const OBSTACLES_SHOWN_MAX: usize = 1_000;
-/// The same from one node to another: what is rare on each may be frequent on all together.
+/// The same limit for a response to another node. It is higher because a reason that is rare on
+/// each node can be frequent in total.
 pub const OBSTACLES_PER_HOP_MAX: usize = 10 * OBSTACLES_SHOWN_MAX;
-/// Bytes of the reasons of one refusal. They travel in the metadata of the answer three times, as
-/// text and in details that grow by a third, and clients take 8 KiB of that.
+/// Maximum total size of the violations in one error. The response metadata carries them three
+/// times, as text and in details that encoding enlarges by a third, and clients accept 8 KiB of
+/// metadata. Further violations are only counted.
 pub const VIOLATIONS_SIZE_BYTES_MAX: usize = 1_400;
-/// Bytes of the exact text beside a `Struct` of an answer. A customer's values take 1 MiB in memory
-/// and at most twice as much as a `Struct`, so that even the largest customer fits on a page; the
-/// text could take six times as much.
+/// Maximum size of the exact JSON text next to a `Struct` in a response. A customer's values take
+/// up to 1 MiB in memory and at most twice that as a `Struct`, so even the largest customer fits on
+/// a page. The text could take six times as much, so a larger text is omitted.
 pub const EXACT_TEXT_SIZE_BYTES_MAX: usize = 1024 * 1024;
-/// Stopped queues of one answer: some hundred KiB beside a page of dead letters.
+/// Maximum number of stopped queues in one response: a few hundred KiB next to a page of dead
+/// letters. One last item counts the rest.
 pub const STOPPED_QUEUES_SHOWN_MAX: usize = 500;
-/// Unanswered effects of one worker.
+/// Maximum credit of one worker: the number of effects that it can hold without an outcome. The
+/// stream's buffer has room for this many effects. A grant that would exceed the limit is reduced.
 pub const WORKER_CREDIT_MAX: u32 = 10_000;
-/// Unanswered effects of a worker that names no number.
+/// Credit of a worker whose subscription specifies none.
 pub const WORKER_CREDIT_DEFAULT: u32 = 100;
-/// After so long without a hand-over, credit that no partition holds is taken for lost and given
-/// anew: longer than a claim waits in a mailbox.
+/// Time without a dispatch after which credit that no partition holds is considered lost and is
+/// granted again. It is longer than a claim waits in a mailbox.
 pub const CREDIT_LOST_AFTER: TimeSpan = TimeSpan::from_secs(60);
-/// Outcomes of one message of a worker.
+/// Maximum number of outcomes in one message from a worker. A larger message is rejected.
 pub const OUTCOMES_PER_MESSAGE_MAX: usize = 1_000;
-/// Outcomes of one worker stream without a result: one for each effect that it may hold. Beyond it
-/// its messages wait.
+/// Maximum number of pending outcomes on one worker stream: one for each effect that the worker can
+/// hold. At the limit, the stream applies backpressure.
 pub const OUTCOMES_HELD_MAX: usize = WORKER_CREDIT_MAX as usize;
-/// Messages to one worker that wait to be written; the claims behind them are bounded by its
-/// credit.
+/// Capacity of the queue of messages to one worker. When it is full, dispatch waits. The worker's
+/// credit bounds the claims that wait behind the queue.
 pub const WORKER_MESSAGES_QUEUED_MAX: usize = 1_024;
-/// Things set aside that one call replays or discards: some batches of work, and an answer of some
-/// hundred KiB.
+/// Maximum number of dead letters or quarantined commands that one call replays or discards: a few
+/// batches of work, and a response of a few hundred KiB. A longer list of IDs is rejected. A call
+/// with a filter reports that more items remain.
 pub const SET_ASIDE_PER_CALL_MAX: usize = 1_000;
-/// Customers with something set aside that are read at once.
+/// Page size for scanning the customers that have dead letters or quarantined commands.
 pub const SET_ASIDE_CUSTOMERS_AT_ONCE: usize = 64;
-/// Retry advice where nothing better is known: a few commits, or one election.
+/// Suggested retry delay when no better estimate exists: a few commits, or one election.
 pub const RETRY_AFTER_DEFAULT: Duration = Duration::from_millis(200);
-/// How long a publish waits for every partition to adopt it before it answers with what is missing.
+/// How long a publish waits for every partition to adopt the new catalog. After that, the response
+/// lists the partitions that have not.
 pub const ADOPTION_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a publish asks for older versions that nobody needs any more: what does not answer by
-/// then is asked by the next one.
+/// How long a publish waits for partitions to report unused journey versions. After a timeout, the
+/// versions are kept, and the next publish asks again.
 pub const UNUSED_ASK_MAX: Duration = Duration::from_millis(300);
-/// How long a publish looks at customers for that: some ten thousand of them. Where there are more,
-/// the node looks on between publishes.
+/// How long a publish scans customers for the versions in use: enough for a few tens of thousands.
+/// With more customers, the scan continues in the background between publishes.
 pub const UNUSED_LOOK_MAX: Duration = Duration::from_millis(50);
-/// Between publishes a look rests so many times as long as it takes: a tenth of a core.
+/// Ratio of sleep time to work time for that background scan, which limits it to a tenth of a core.
 pub const REST_PER_LOOK: u32 = 9;
-/// How long a worker may work on an effect before it is offered again: longer than any provider
-/// call, short enough that a dead worker's effects come back while they are still wanted.
+/// Duration of an API worker's claim: the time that it has for an effect before the effect is
+/// offered again. It is longer than any provider call, and short enough that a dead worker's
+/// effects are still relevant when they are redelivered.
 pub const CLAIM_SPAN: TimeSpan = TimeSpan::from_secs(30);
-/// Calls under way on one connection.
+/// Maximum number of concurrent calls (HTTP/2 streams) on one connection. Further calls wait in the
+/// client.
 pub const CONNECTION_STREAMS_MAX: u32 = 1_024;
-/// Workspaces whose rate is counted at once: a bucket that is full again is forgotten, so this is
-/// how many may send within one second.
+/// Maximum number of workspaces that the rate limiter tracks. A token bucket that has refilled can
+/// be evicted, so this is the number of workspaces that can send within one second. Requests from
+/// further workspaces are rejected as over the rate limit.
 pub const WORKSPACE_BUCKETS_MAX: usize = 1_024;
-/// Retry advice for what waits for other requests to end: a few commits.
+/// Suggested retry delay for a request that must wait for other requests to finish: a few commits.
 pub const RETRY_AFTER_BUSY: Duration = Duration::from_millis(100);
-/// Retry advice while the disk is nearly full: somebody has to make room.
+/// Suggested retry delay while the disk is nearly full. It is long because an operator must free
+/// space.
 pub const RETRY_AFTER_DISK: Duration = Duration::from_secs(5);
-/// Attempts to write what an operator says of a journey while others publish: a stop must not lose
-/// to a publish.
+/// Maximum number of attempts to write a journey control, such as a pause or stop, that conflicts
+/// with concurrent publishes. It is high because a stop must not lose to a publish. After the last
+/// attempt, the call fails with the conflict.
 pub const CONTROL_ATTEMPTS_MAX: u32 = 20;
-/// How long open effects are looked through for those that workers hold: an operator waits for it.
+/// Time budget for counting the effects that workers hold, while an operator waits. After it, the
+/// count is reported as partial.
 pub const UNANSWERED_COUNT_MAX: Duration = Duration::from_secs(1);
-/// Pause between two such looks, until nothing that was claimed before can be written any more.
+/// Interval between such counts while a pause or stop waits until no earlier claim can still be
+/// dispatched.
 pub const UNANSWERED_LOOK_PAUSE: Duration = Duration::from_millis(100);
-/// Of how many people at least it is told that two journeys share them: of fewer a share says
-/// little.
+/// Minimum number of sampled customers for reporting an audience overlap between two journeys. With
+/// fewer, the percentage is unreliable.
 pub const SHARED_AUDIENCE_PEOPLE_MIN: usize = 20;
-/// The share from which on it is told: below it few people hear from both.
+/// Minimum audience overlap that is reported, in percent. Below it, few customers get messages from
+/// both journeys.
 pub const SHARED_AUDIENCE_PERCENT_MIN: usize = 20;
-/// Customers that are looked at for one page of a list: some tenths of a second where they lie on
-/// disk.
+/// Maximum number of customers scanned for one page of a list: a few tenths of a second when they
+/// are on disk. The page then ends early, with a token to continue.
 pub const CUSTOMERS_LOOKED_AT_PER_PAGE: usize = 10_000;
-/// Customers that are read one after another before others have their turn.
+/// Number of customers that a scan reads before it yields to other tasks.
 pub const CUSTOMERS_READ_AT_ONCE: usize = 64;
-/// How long one page of a retry looks for parked instances: well below what a caller waits.
+/// Time budget for one page of a retry of parked instances, or of an operation preview: well below
+/// a caller's timeout. The page then ends, with a token to continue.
 pub const RETRY_PAGE_MAX: Duration = Duration::from_secs(2);
-/// Connections to other nodes: more nodes than a cluster of 256 partitions has use for.
+/// Maximum number of cached connections to other nodes: more than a cluster of 256 partitions can
+/// use. A full cache is cleared and refilled on demand.
 pub const HOP_CHANNELS_MAX: usize = 256;
-/// How long a connection to another node may take to stand: on one network it is there at once or
+/// Timeout for connecting to another node. Within one network, a connection succeeds immediately or
 /// not at all.
 pub const HOP_CONNECT_MAX: Duration = Duration::from_millis(500);
-/// How long another node may take to answer what was sent on to it: a busy partition's queue.
-/// Whoever waits for a leader that is frozen or cut off hears sooner, when it is replaced.
+/// Timeout of a forwarded request. It allows for the queue of a busy partition. A request to a
+/// frozen or unreachable leader fails sooner, when that leader is replaced.
 pub const HOP_ANSWER_MAX: Duration = Duration::from_secs(10);
-/// How long a read is asked again while leadership moves: several elections, and no longer than a
-/// write waits.
+/// How long a read is retried during leader changes: several elections, and no longer than a write
+/// waits. After that, the read fails as unavailable.
 pub const READ_MAX: Duration = HOP_ANSWER_MAX;
-/// The longest pause before a read is asked again; it ends early when the routes change.
+/// Maximum delay before a read is retried. The delay ends early when the routing table changes.
 pub const READ_PAUSE: Duration = Duration::from_millis(50);
-/// How far a node's clock may be from the median of the nodes before it is told of: nodes hold
-/// their time that close.
+/// Maximum skew of a node's clock from the cluster's median. Nodes keep their stamps within this
+/// bound. With a larger skew, the cluster is reported as degraded.
 pub const CLOCK_SKEW_MAX: Duration = Duration::from_millis(500);
-/// How often a connection to another node is probed.
+/// Interval between keepalive pings to another node. A frozen or unreachable node does not close
+/// its connections.
 pub const HOP_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a probe may go unanswered before the connection is given up.
+/// Timeout of a keepalive ping. After it, the connection is closed.
 pub const HOP_KEEPALIVE_ANSWER_MAX: Duration = Duration::from_secs(2);
-/// How long an answer is waited for from a leader that was replaced meanwhile: one that handed over
-/// answers at once.
+/// How long a forwarded request still waits for a leader that has been replaced. A leader that
+/// transferred its leadership responds immediately. After the grace period, the request fails.
 pub const HOP_REPLACED_GRACE: Duration = Duration::from_millis(500);
-/// The same on a stream: what a former leader has of it goes on to whoever leads next, who may need
-/// so long to begin.
+/// The same grace period for a forwarded ingest stream. The former leader passes its pending
+/// batches to the new leader, which may need this long to start.
 pub const LANE_REPLACED_GRACE: Duration = LEADERLESS_PATIENCE;
-/// Shares on one lane: every batch in flight on a client's stream, and as many again that were
-/// given up.
+/// Capacity of a forwarded ingest stream (a lane): every batch in flight on the client's stream,
+/// and as many abandoned ones. When the lane is full, forwarding a further batch fails.
 pub const LANE_BATCHES_MAX: usize = 2 * STREAM_BATCHES_IN_FLIGHT_MAX;
-/// How long a command may wait for its partition's answer where other nodes replicate it: without a
-/// majority it would wait for ever. On a single node it waits for the disk, as long as that takes.
+/// How long a command waits for its partition in a multi-node cluster before the call fails.
+/// Without a quorum, it would wait forever. On a single node, a command waits for the disk without
+/// a timeout.
 pub const ANSWER_MAX: Duration = Duration::from_secs(10);
-/// Largest answer of another node that is read: a page of 1,000 customers of a few KiB each.
+/// Maximum size of a response from another node. It fits a page of 1,000 customers of a few KiB
+/// each. A larger response fails the call.
 pub const HOP_ANSWER_SIZE_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Pause between two looks at how a worker's credit lies with several nodes, and half of the one
-/// before a stream that broke is opened again.
+/// Interval at which a worker's credit is rebalanced across nodes. A broken stream to another node
+/// is reopened after twice this interval.
 pub const HOP_STREAM_PAUSE: Duration = Duration::from_millis(250);
-/// How long a stream to another node is read after its worker has gone: that node settles what it
-/// was told.
+/// How long a stream to another node is drained after its worker has disconnected, so that the node
+/// can record the outcomes that it has received. The stream is then dropped.
 pub const HOP_WIND_UP_MAX: Duration = Duration::from_secs(2);
-/// Events of `Ingest` calls that are being decided at once: some batches for each partition, a
-/// fraction of a second of work, so that what is let in is answered soon and what is not is refused
-/// at once.
+/// Default limit for the events of `Ingest` calls that are processed concurrently: a few batches
+/// per partition, or a fraction of a second of work. Admitted calls then complete quickly, and
+/// further calls are rejected immediately.
 pub const EVENTS_IN_FLIGHT_DEFAULT: usize = 16_384;
-/// Bytes of those calls: a few kilobytes for each event.
+/// Default limit for the total size of those calls: a few kilobytes per event. Further calls are
+/// rejected.
 pub const INGEST_SIZE_BYTES_DEFAULT: usize = 64 * 1024 * 1024;
-/// Percent of those events that one workspace may have, so that a noisy one always leaves room for
-/// another.
+/// Maximum share of the events in flight that one workspace can hold, so that a noisy neighbor
+/// always leaves room for others. The workspace's further calls are rejected.
 pub const WORKSPACE_SHARE_PERCENT: usize = 75;
-/// Bytes of a call that are looked at before it is let in or refused: an event with small
-/// properties, whose workspace stands first.
+/// Maximum bytes of a request that are read before it is admitted or rejected: enough for one event
+/// with small properties, which starts with its workspace.
 pub const PEEK_SIZE_BYTES_MAX: usize = 4 * 1024;
-/// How long a survey of the cluster waits for one node: two seconds for a report, one for the
-/// connection.
+/// How long a cluster status poll waits for one node: one second to connect and two for the report.
+/// After that, the node is reported as not responding.
 pub const SURVEY_ANSWER_MAX: Duration = Duration::from_secs(3);
-/// Attempts to write what an operator wants while the row that it is about changes.
+/// Maximum number of attempts to write an operator's change to a node or placement record that is
+/// being modified concurrently. After the last attempt, the call fails.
 pub const WRITE_ATTEMPTS_MAX: u32 = 5;
-/// How long a leadership that could not be handed over may take to be seen where it was to go: it
-/// was under way already.
+/// After a leadership transfer fails, how long to wait for the target to appear as leader anyway,
+/// because a transfer may already have been in progress. After that, the failure is returned.
 pub const TRANSFER_SEEN_MAX: Duration = Duration::from_secs(1);
-/// How long a connection that was told to close may take until the next one is: it has nothing
-/// under way.
+/// How long to wait for an evicted connection to close before the next idle one is evicted. The
+/// connection has no calls in progress, so it should close immediately.
 pub const CONNECTION_CLOSE_MAX: Duration = Duration::from_millis(100);
-/// Pause before it is tried again to accept connections where the process has no file left.
+/// Delay before accepting connections again after the process has run out of file descriptors.
 pub const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
-/// How often it is said that connections are closed to let others in.
+/// Minimum interval between log messages about connections that are closed to admit new ones.
 pub const CONNECTIONS_TOLD_INTERVAL: Duration = Duration::from_secs(60);
-/// How long commands wait for a partition that has no leader: some elections. Where it has none for
-/// longer, they are refused at once.
+/// How long commands wait for a partition without a leader: a few elections. Once the partition has
+/// been leaderless for longer, commands are rejected immediately.
 pub const LEADERLESS_PATIENCE: Duration = Duration::from_secs(3);
-/// Pause between two looks whether it has one: every hand-over adds it to the answers that wait.
+/// Interval between polls for a partition leader. It is short because every leadership transfer
+/// adds it to the latency of waiting requests.
 pub const LEADERLESS_PAUSE: Duration = Duration::from_millis(2);
-/// Nodes that one request is sent to, one after the other, until one leads: the one that did,
-/// another one that knows, and the one that it names.
+/// Maximum number of nodes that a request is forwarded to in search of the leader: the former
+/// leader, another node that knows the new leader, and the new leader. After that, the last error
+/// is returned.
 pub const HOP_ATTEMPTS_MAX: usize = 3;
-/// After so long without a batch another node's stream is done, where the API closes: some round
-/// trips.
+/// During shutdown, the idle time after which another node's ingest stream is considered drained
+/// and is closed: a few round trips.
 pub const STREAM_QUIET_SPAN: Duration = Duration::from_millis(100);
-/// Characters of a token's name: it says what the token is for.
+/// Maximum number of characters in a token's name, which describes the token's purpose. A longer
+/// name is rejected.
 pub const TOKEN_NAME_CHARS_MAX: usize = 64;
-/// JWTs whose signature need not be checked again: a digest and a grant each, for more callers than
-/// a company has at a time.
+/// Maximum number of verified JWTs that are cached, each as a digest and a grant: more than a
+/// company has concurrent callers. A full cache is cleared, and signatures are verified again.
 pub const JWTS_REMEMBERED_MAX: usize = 10_000;
-/// How far the clocks of an identity provider and of a node may differ.
+/// Tolerated clock skew between an identity provider and a node. A JWT that is further outside its
+/// validity period is rejected.
 pub const JWT_CLOCK_DIFFERENCE_MS: i64 = 60_000;
-/// Entries of the audit chain on one page: some hundred KiB at most.
+/// Page size of the audit log: at most a few hundred KiB.
 pub const AUDIT_ENTRIES_PER_PAGE: usize = 500;
-/// How long an approval holds that nobody has used.
+/// Lifetime of an unused approval. After it, the change must be approved again.
 pub const APPROVAL_HOLDS_MS: i64 = 7 * 24 * 3_600 * 1_000;
-/// How often a stream looks whether its token still holds: whoever revokes one waits no longer.
+/// Interval at which an open stream revalidates its token. A revocation ends the stream within this
+/// time.
 pub const TOKEN_LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// Customers that are looked at to say how many lack a trait: as many as a page of a list reads,
-/// and enough to be right within some six percent.
+/// Sample size for estimating how many customers lack a trait. It costs about as much as a page of
+/// a list, and gives a margin of error of about 6%.
 pub const SAMPLED_CUSTOMERS_MAX: usize = 256;
-/// Words on a backup that wait for whoever asked for it: it does not wait for them.
+/// Capacity of the queue of a backup's progress messages. A backup never waits for a slow client,
+/// so further messages are dropped.
 pub const BACKUP_PROGRESS_MAX: usize = 16;
-/// How often it is looked which workspaces have reached a quota: so long may one go on to take new
-/// customers.
+/// Interval between checks of workspace quotas. A workspace that has reached its quota can accept
+/// new customers for this long.
 pub const QUOTA_LOOK_INTERVAL: Duration = Duration::from_secs(2);
-/// Counting the customers of a partition takes a fifth of a core at most the first time, since quotas
-/// wait for it: 1.4 million of them in some minutes.
+/// Ratio of sleep time to work time for the first count of a partition's customers. Quotas depend
+/// on this count, so it can use a fifth of a core, and counts 1.4 million customers in a few
+/// minutes.
 pub const REST_PER_FIRST_COUNT: u32 = 4;
-/// Later it takes two percent: sizes change slowly.
+/// The same ratio for later counts. They use 2% of a core, because sizes change slowly.
 pub const REST_PER_LATER_COUNT: u32 = 50;
-/// Bytes of the id by which a caller names an operation: a UUID, or some words.
+/// Maximum size of the ID that a caller gives an operation: a UUID or a few words. A longer ID is
+/// rejected.
 pub const OPERATION_ID_SIZE_BYTES_MAX: usize = 64;
-/// Bytes of the reason for an operation: a few sentences, kept with every catalog.
+/// Maximum size of an operation's reason: a few sentences, which are kept with every catalog. A
+/// longer reason is rejected.
 pub const OPERATION_REASON_SIZE_BYTES_MAX: usize = 1_024;
-/// Between two looks at a canary: what a harmful version does meanwhile is the price, one sum over all
-/// partitions the cost.
+/// Interval between evaluations of a canary. A longer interval lets a harmful version do more
+/// damage, and each evaluation aggregates over all partitions.
 pub const CANARY_LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a stage of a canary lasts where nothing is said: enough for steps that fail at once.
+/// Default duration of a canary stage: long enough to detect steps that fail immediately.
 pub const CANARY_BAKE_DEFAULT: TimeSpan = TimeSpan::from_hours(1);
-/// Customers who enter the new version before a stage ends: one that fails for every second is found
-/// with as many.
+/// Minimum number of customers who must enter the new version before a canary stage ends. This many
+/// are enough to detect a version that fails for half of them.
 pub const CANARY_PEOPLE_MIN: u64 = 20;
-/// Customers that are counted while their partition applies nothing: a millisecond at most.
+/// Number of customers counted at a time. The partition applies no entries meanwhile, for at most a
+/// millisecond.
 pub const CUSTOMERS_COUNTED_AT_ONCE: usize = 32;
-/// How often customers are counted anew where no workspace has a quota.
+/// Interval between recounts of customers when no workspace has a quota.
 pub const UNBOUNDED_COUNT_INTERVAL: Duration = Duration::from_secs(3_600);
 
-/// How long a call waits until customers have merged, split or erased: an election, and less than a client waits.
+/// How long a call waits for a merge, split or erasure to complete: longer than an election, and
+/// shorter than a client's timeout. After that, the call fails as unavailable, and the change
+/// continues in the background.
 pub const IDENTITY_WAIT_MAX: Duration = Duration::from_secs(15);
 
-/// How often it looks meanwhile: about as long as a parcel takes.
+/// Polling interval during that wait: about the latency of a cross-partition message.
 pub const IDENTITY_LOOK_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Customers whose parcels a node carries at once: enough to fill the batches of its partitions.
+/// Maximum number of customers whose cross-partition messages a node relays concurrently: enough to
+/// fill the batches of its partitions. Further senders wait.
 pub const SENDERS_AT_ONCE: usize = 512;
 
-/// Receivers of one of them that are served at once: their receipts fill a quarter of its mailbox.
+/// Maximum number of one sender's receivers that are served concurrently. Their acknowledgements
+/// fill a quarter of the sender's mailbox. Further receivers wait.
 pub const RECEIVERS_AT_ONCE: usize = 16;
 
-/// Bytes of parcels beyond which no further one joins a request: the largest one still fits.
+/// Size of cross-partition messages at which a relay request is closed. The request still has room
+/// for a last message of the maximum size. The rest follow later.
 pub const PARCELS_SIZE_BYTES_AT_ONCE: usize = 1024 * 1024;
 
-/// How soon the courier hears of a partition that came to this node: before the timers of its parcels.
+/// Interval at which the relay checks for partitions that have moved to this node. It is shorter
+/// than the resend timers of their messages.
 pub const COURIER_LOOK_INTERVAL: Duration = Duration::from_millis(500);
 
-/// How often backups are looked through for erased people: each look lists a bucket.
+/// Interval at which erasures are applied to backups. Each run lists the backup bucket.
 pub const BACKUP_ERASURE_INTERVAL: Duration = Duration::from_secs(10 * 60);
 
-/// Bytes of events in an export: with the largest customer it still fits a request.
+/// Maximum size of the events in a customer's export. Together with the largest customer, the
+/// export still fits in a request. Further events are omitted, and `events_complete` is false.
 pub const EXPORTED_EVENTS_SIZE_BYTES_MAX: usize = 2 * 1024 * 1024;
 
-/// How long an export reads the archive: less than a client waits.
+/// How long an export reads the archive: less than a client's timeout. After that, the export is
+/// returned with `events_complete` set to false.
 pub const EXPORT_READS_FOR: Duration = Duration::from_secs(20);
 
-/// By how much the stamps of two partitions may differ: each stays within 500 ms of the median.
+/// Maximum difference between the stamps of two partitions. Each stays within 500 ms of the median
+/// clock.
 pub const CLOCKS_APART_MAX: TimeSpan = TimeSpan::from_secs(1);
 
-/// How long a link holds unless something else is said: as long as people leave a mail unread.
+/// Default lifetime of a privacy page link: about as long as people leave an email unread.
 pub const LINK_VALID_FOR_DEFAULT: TimeSpan = TimeSpan::from_days(7);
 
-/// How long it may: a single one cannot be revoked.
+/// Maximum lifetime of a privacy page link, because a single link cannot be revoked. A longer
+/// lifetime is rejected.
 pub const LINK_VALID_FOR_MAX: TimeSpan = TimeSpan::from_days(90);
 
-/// Bytes of a link: what browsers and mail programs take as an address.
+/// Maximum size of a privacy page link, so that browsers and email clients accept the URL. A
+/// request for a longer link is rejected.
 pub const LINK_SIZE_BYTES_MAX: usize = 1_900;
 
-/// Own views that a node answers at once: anybody may ask, without a token.
+/// Maximum number of concurrent privacy page requests per node. These requests need no API token,
+/// so anyone can send them. Further requests are rejected.
 pub const OWN_VIEWS_AT_ONCE: usize = 64;
 
-/// Messages in an own view; the export has all that are remembered.
+/// Maximum number of messages listed on the privacy page. The export contains all retained
+/// messages.
 pub const OWN_MESSAGES_MAX: usize = 50;
 
-/// Bytes of a corrected value: a postal address.
+/// Maximum size of a value that a customer corrects on the privacy page: enough for a postal
+/// address. A longer value is rejected.
 pub const CORRECTION_SIZE_BYTES_MAX: usize = 512;
 
-/// Customers with open effects that a list of queues reads, over all partitions: about a second.
+/// Maximum number of customers with open effects that are scanned to list task queues, across all
+/// partitions: about a second of work. With more, the list is marked as partial.
 pub const TASK_HOLDERS_LOOKED_AT_MAX: usize = 50_000;
 
-/// Tasks in a list: people work from its top.
+/// Maximum number of tasks in a list. Agents work from the top, so only the most urgent tasks are
+/// returned.
 pub const TASKS_LISTED_MAX: usize = 100;
 
-/// Lines that are shown of one task, and bytes of each: a full list stays below a message's size.
+/// Maximum number of lines returned for one task, so that a full list stays below the message size
+/// limit. Further lines are omitted.
 pub const TASK_LINES_MAX: usize = 60;
 
-/// See [`TASK_LINES_MAX`].
+/// Maximum size of each of those lines. A longer line is truncated. See [`TASK_LINES_MAX`].
 pub const TASK_LINE_SIZE_BYTES_MAX: usize = 500;
 
-/// How long a task is claimed that is completed by hand: its outcome follows at once.
+/// Duration of the claim on a task that is completed manually. It is short because the outcome
+/// follows immediately.
 pub const TASK_CLAIM_SPAN: TimeSpan = TimeSpan::from_secs(10);
 
-/// The context of a decision, which its customer keeps until the window closes.
+/// Maximum size of a decision's context, which is stored with the customer until the outcome window
+/// closes. A larger context is rejected.
 pub const DECISION_CONTEXT_SIZE_BYTES_MAX: usize = 2 * 1024;
 
-/// How often a node adds up what all partitions have learned: short beside any window.
+/// Interval at which a node aggregates the learned models of all partitions: short compared to any
+/// outcome window.
 pub const LEARNED_SHARED_EVERY: Duration = Duration::from_secs(1);
 
-/// The sums of one node: some 30,000 arms with all features.
+/// Maximum size of one node's model statistics in a response: about 30,000 arms with all features.
+/// With a larger response, the aggregation fails, and partitions keep their previous models.
 pub const LEARNED_SIZE_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// Bytes of a producer's advance: it becomes one entry.
+/// Maximum size of a producer's watermark advance, which must fit in one log entry. A larger
+/// request is rejected.
 pub const ADVANCE_SIZE_BYTES_MAX: usize = 1024 * 1024;
 
-/// Time between two looks at which sources other nodes read: with the wait for a node that is gone,
-/// how long its sources lie still.
+/// Interval between checks of which sources the other nodes read. After a node fails, its sources
+/// stall for this interval plus the timeout for that node.
 pub const SOURCE_LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// How long other nodes and partitions may take to tell of sources.
+/// Timeout for other nodes and partitions to report the state of sources. After it, the report
+/// notes which part is missing.
 pub const SOURCE_ANSWER_MAX: Duration = Duration::from_secs(2);
-/// Problems that are told of one record: it may hold thousands of events.
+/// Maximum number of problems reported for one source record, which can hold thousands of events.
+/// Further problems are omitted.
 pub const RECORD_PROBLEMS_MAX: usize = 20;
 
-/// Bytes of its archives that a node reads, all together, to learn what is usual: minutes of work,
-/// and some ten million events.
+/// Total bytes of its archives that a node reads to learn the baseline for anomaly detection:
+/// minutes of work, and tens of millions of events. Older events are not read.
 pub const WATCH_LEARNS_SIZE_BYTES_MAX: u64 = 512 * 1024 * 1024;
 
-/// People of a workspace whose last step each partition remembers at least, and at most twice as
-/// many: 5 MB.
+/// Number of a workspace's customers whose last step each partition remembers for anomaly
+/// detection. It remembers up to twice as many, in 5 MB, and then evicts the least recently active.
 pub const WATCHED_PEOPLE_MAX: usize = 28_000;
 
-/// Workspaces that a partition watches; those that sent first.
+/// Maximum number of workspaces that a partition monitors for anomalies, which bounds its memory.
+/// The first workspaces to send events are monitored, and the rest are ignored.
 pub const WATCHED_WORKSPACES_MAX: usize = 100;
 
-/// The sums of one node's watches: up to a megabyte for each workspace.
+/// Maximum size of one node's anomaly statistics in a response: up to 1 MB per workspace. A larger
+/// response is treated as a missing one.
 pub const EVIDENCE_SIZE_BYTES_MAX: usize = 128 * 1024 * 1024;
 
-/// For how long a change that is over is still listed: until the next morning.
+/// How long an anomaly stays listed after it has ended, so that it is still visible the next
+/// morning.
 pub const CHANGES_KEPT_FOR: TimeSpan = TimeSpan::from_days(1);

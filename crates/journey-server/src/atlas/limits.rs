@@ -1,11 +1,14 @@
-//! Bounds of the atlas, each with its reason.
+//! Limits and thresholds of the atlas.
 
-/// Lines of a ranking, and relations of one kind that a journey names: as many as anybody acts on.
+/// Maximum number of rows in a ranking, and of a journey's relations of one kind: as many as a user
+/// acts on. The rest are omitted.
 pub(super) const LINES_MAX: usize = 10;
-/// Of those who ever came to a step, the percent for whom it must have failed before a pause is
-/// advised: some failures are every day's.
+/// Percentage of all customers who reached a step for whom it must have failed before a pause is
+/// recommended. A few failures are normal.
 pub(super) const FAILED_PERCENT_MIN: u64 = 5;
-/// So many failures of one day are enough, however long the step has worked before.
+/// Number of failures in one day at which a pause is recommended, however long the step has worked
+/// before.
 pub(super) const FAILED_TODAY_MIN: u64 = 100;
-/// Journeys whose holdouts are looked at, those with most people first: each asks every node.
+/// Maximum number of journeys whose holdout results are evaluated, because each evaluation queries
+/// every node. The journeys with the most customers are chosen.
 pub(super) const HOLDOUTS_MAX: usize = 32;
