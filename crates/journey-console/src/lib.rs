@@ -1,14 +1,15 @@
-//! The web console: what `journeyctl` knows, as pages for marketers and operators.
+//! The web console: the information that `journeyctl` provides, as pages for marketers and
+//! operators. Pages are rendered on the server, work without JavaScript and update live.
 //!
-//! Reads and changes everything through the public API, decides nothing, keeps nothing but who may
-//! change things. Pages are written here, work without script, and follow what happens by themselves.
+//! This crate never bypasses the public API and never makes journey decisions. Apart from caches,
+//! it keeps only the state that controls write access.
 //!
 //! ```text
-//!   request ─► guard (host, origin, session) ─► view ─► API ─► Page ─► HTML, or a stream of it while it changes
+//!   request ─► guard (host, origin, session) ─► view ─► API ─► Page ─► HTML or live updates
 //! ```
 //!
-//! Start at [`Console`]; each section of the console is a folder, each view a function that returns
-//! a `Page`.
+//! Entry point: [`Console`]. Each section of the console is a directory, and each view is a
+//! function that returns a `Page`.
 
 mod access;
 mod address;

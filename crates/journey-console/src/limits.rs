@@ -1,118 +1,158 @@
-//! Every bound of the console, with its reason.
+//! Limits and timeouts of the web console.
 
 use std::time::Duration;
 
-/// Streams of pages that may be open: more than a team looks at, and each costs a few calls a
-/// second. Whoever gets none asks for the page again and again instead.
+/// Maximum number of open live-update streams. It is more than a team needs, and each stream costs
+/// a few API calls per second. Further pages fall back to polling.
 pub(crate) const STREAMS_MAX: usize = 64;
-/// How often a page is looked at anew while somebody has it open: people read no faster.
+/// Refresh interval of an open page. Users do not read faster than this.
 pub(crate) const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// Addresses with a token that nobody has opened yet; of more the oldest is forgotten.
+/// Maximum number of unused sign-in links. The oldest link is evicted first.
 pub(crate) const TOKENS_MAX: usize = 64;
-/// For how long such an address may be opened: long enough to copy it, short enough to forget it.
+/// Lifetime of a sign-in link: long enough to copy it, and short enough that a forgotten link is
+/// harmless.
 pub(crate) const TOKEN_SECONDS_MAX: i64 = 600;
-/// For how long whoever opened one may change things: a working week and its weekend.
+/// Lifetime of a session with write access: a working week and its weekend. After it, the user must
+/// sign in again.
 pub(crate) const SESSION_SECONDS_MAX: i64 = 7 * 24 * 3600;
-/// Callers whose connections to the node are kept: more than a team has.
+/// Maximum number of users whose API connections are cached: more than a team has. A full cache is
+/// cleared, and active users reconnect.
 pub(crate) const CALLERS_KEPT_MAX: usize = 64;
-/// What changes have answered, kept for the page behind them; of more the oldest is forgotten.
+/// Maximum number of form results that are kept for display on the following page. The oldest
+/// result is evicted first.
 pub(crate) const NOTICES_MAX: usize = 256;
-/// Steps of a journey that is drawn: of more nobody makes out the lines.
+/// Maximum number of steps in a journey diagram. A larger diagram would be unreadable, so only the
+/// table of steps is shown.
 pub(crate) const STEPS_DRAWN_MAX: usize = 150;
-/// Steps, entries, ends and labels of a picture: the time to lay them out grows much faster than they.
+/// Maximum number of steps, triggers, ends and labels in a diagram. Layout time grows much faster
+/// than their number. Above the limit, only the table of steps is shown.
 pub(crate) const PLACES_DRAWN_MAX: usize = 400;
-/// Layouts that are kept, some kilobytes each: more than journeys that a team has open at a time.
+/// Maximum number of cached layouts, a few kilobytes each: more journeys than a team has open at
+/// once. The oldest layout is evicted first.
 pub(crate) const LAYOUTS_KEPT_MAX: usize = 64;
-/// How long a page waits for a layout before it comes without its picture: half of what a first
-/// view may take.
+/// How long a page waits for a layout before it is served without the diagram: half the latency
+/// budget of a first view.
 pub(crate) const LAYOUT_WAIT_MAX: Duration = Duration::from_millis(100);
-/// Bytes of the form of a text: 4 MiB of text, 16 MiB of events to simulate, and what is said beside.
+/// Maximum body size of the editor's form: 4 MiB of text, 16 MiB of events to simulate, and the
+/// other fields. A larger request is rejected.
 pub(crate) const WRITTEN_SIZE_BYTES_MAX: usize = 21 * 1024 * 1024;
-/// Texts that are rehearsed at once: one of the two processors of a small node stays for customers.
+/// Maximum number of concurrent dry runs in the editor, so that a two-core node keeps one core for
+/// customers. Further dry runs wait.
 pub(crate) const REHEARSALS_AT_ONCE_MAX: usize = 1;
-/// How long the tests of a text may run while its author types: they take milliseconds, and who
-/// writes a loop learns of it before it annoys.
+/// Timeout for the embedded tests that run while an author types. Tests normally take milliseconds,
+/// so the timeout reports an infinite loop promptly. It also bounds the wait for a free slot.
 pub(crate) const REHEARSAL_PATIENCE: Duration = Duration::from_secs(2);
-/// Simulations that run at once: each takes a processor and a hundred megabytes and more.
+/// Maximum number of concurrent simulations. Each takes one core and 100 MB or more. Further
+/// simulations wait.
 pub(crate) const SIMULATIONS_AT_ONCE_MAX: usize = 1;
-/// How long one may take: twice what a file of 16 MiB took (130,000 events).
+/// Timeout of a simulation, and of the wait for a free slot. It is twice the measured time for a
+/// 16 MiB file of 130,000 events. After it, the simulation is cancelled.
 pub(crate) const SIMULATION_PATIENCE: Duration = Duration::from_secs(30);
-/// How long work that was told to end may go on before it is answered for: it asks at every event.
+/// How long a cancelled dry run or simulation may take to stop before the request fails with a
+/// timeout. The work checks for cancellation at every event.
 pub(crate) const REHEARSAL_STOP_MAX: Duration = Duration::from_secs(1);
-/// Events of one simulation: more than can be played in time; a packed file may hold any number.
+/// Maximum number of events in a simulation. It is more than can be simulated within the timeout,
+/// and is needed because a compressed file can hold any number. A larger input is rejected.
 pub(crate) const SIMULATED_EVENTS_MAX: u64 = 500_000;
-/// Texts of published documents that are kept for rehearsals: some thousand journeys.
+/// Maximum size of the cache of published documents for dry runs: a few thousand journeys. A full
+/// cache is cleared and refilled on demand.
 pub(crate) const DOCUMENTS_KEPT_SIZE_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Published documents that are read at once: the calls are short, and the node has others.
+/// Maximum number of published documents that are fetched concurrently. The calls are short, and
+/// the node has other work. Further calls wait.
 pub(crate) const DOCUMENTS_READ_AT_ONCE_MAX: usize = 16;
-/// Findings that are listed: whoever has more mends these first.
+/// Maximum number of diagnostics listed in the editor. The rest are counted, and appear once the
+/// author has fixed the first ones.
 pub(crate) const FINDINGS_SHOWN_MAX: usize = 50;
-/// Messages that are shown as they will read: of more nobody reads on.
+/// Maximum number of message previews: as many as a user reads. Further previews are omitted.
 pub(crate) const MESSAGES_SHOWN_MAX: usize = 60;
-/// Lines shown of what happened in a test: a loop writes thousands of the same.
+/// Maximum number of journal lines shown for a test, because a loop writes thousands of identical
+/// lines. The rest are counted.
 pub(crate) const JOURNAL_LINES_SHOWN_MAX: usize = 200;
-/// What is said of a file and its lines: a file that is read wrongly says the same of every line.
+/// Maximum number of notes shown in one list, such as the warnings for a file. A misread file
+/// produces the same warning for every line. Further notes are omitted.
 pub(crate) const REMARKS_SHOWN_MAX: usize = 20;
-/// Customers on one page of a list: a screen or two.
+/// Page size of a customer list: one or two screens.
 pub(crate) const CUSTOMERS_PER_PAGE: u32 = 50;
-/// How long a page is looked for among customers of whom few are meant: half of what a first view
-/// may take.
+/// How long the first page of a filtered customer list scans for a match: half the latency budget
+/// of a first view. After that, the page is served empty and the scan can be continued.
 pub(crate) const LOOK_FOR_MAX: Duration = Duration::from_millis(100);
-/// How long it is behind the first page: as long as people wait for what they have asked for.
+/// The same timeout for later pages. It is longer because the user has explicitly asked to
+/// continue.
 pub(crate) const LOOK_FURTHER_MAX: Duration = Duration::from_secs(10);
-/// What happened to a customer on one page: a few screens.
+/// Page size of a customer's timeline: a few screens.
 pub(crate) const HAPPENINGS_PER_PAGE: usize = 100;
-/// Items that are asked for at once where all of a list are needed: as many as the API gives.
+/// Page size of API calls when a whole list is needed. It is the API's maximum.
 pub(crate) const LISTED_AT_ONCE: u32 = 1_000;
-/// Sentences of an explanation that are seen at once, of its beginning and of its end: the first
-/// say how a customer stands, the last what happened lately.
+/// Number of sentences that are initially visible at the start and at the end of an explanation.
+/// The first sentences describe the customer's state, and the last describe recent activity.
 pub(crate) const SENTENCES_SHOWN: (usize, usize) = (5, 4);
-/// Rows of a file: spreadsheets stay quick with them.
+/// Maximum number of rows in a download, so that spreadsheet programs stay responsive. A longer
+/// list is truncated.
 pub(crate) const DOWNLOAD_ROWS_MAX: usize = 50_000;
-/// Bytes of what such a file says: it is held in memory, several times while it is packed.
+/// Maximum size of a download's content. The content is held in memory, in several copies during
+/// compression. A longer list is truncated.
 pub(crate) const DOWNLOAD_SIZE_BYTES_MAX: usize = 32 * 1024 * 1024;
-/// Files of one kind of list that are written at once; others wait for their turn.
+/// Maximum number of concurrent downloads per kind of list, which bounds their memory. Further
+/// downloads wait.
 pub(crate) const DOWNLOADS_AT_ONCE_MAX: usize = 1;
-/// Characters of a file's name: file systems take 255 bytes, and some letters have four.
+/// Maximum number of characters in a download's file name. File systems allow 255 bytes, and a
+/// character takes up to four. A longer name is truncated.
 pub(crate) const FILE_NAME_CHARACTERS_MAX: usize = 50;
-/// Columns of a spreadsheet with a head of their own: more traits nobody scrolls through.
+/// Maximum number of named columns in a spreadsheet: as many traits as a user scrolls through.
+/// Further values share one last column.
 pub(crate) const SHEET_COLUMNS_MAX: usize = 200;
-/// Characters of a cell: spreadsheets refuse files with more.
+/// Maximum number of characters in a cell. Spreadsheet programs reject files with longer cells, so
+/// longer text is truncated.
 pub(crate) const CELL_CHARACTERS_MAX: usize = 32_767;
-/// Journeys on one page of their list: each costs a call at every look.
+/// Page size of the journey list. Each journey costs one API call at every refresh.
 pub(crate) const JOURNEYS_PER_PAGE: usize = 25;
-/// Pages of 1,000 journeys that are read to put them in order: more than a company has.
+/// Maximum number of API pages, of 1,000 journeys each, that are read to sort the journey list:
+/// more than a company has. Further journeys are not listed.
 pub(crate) const JOURNEY_PAGES_MAX: usize = 5;
-/// How long a form waits while parked customers are counted or try again; then it says how far it got.
+/// How long a form waits while parked instances are counted or retried. After that, it reports the
+/// progress so far.
 pub(crate) const RETRY_LOOK_MAX: Duration = Duration::from_secs(10);
-/// How long the shortest difference of two texts is looked for.
+/// Time budget for computing a minimal diff of two versions. After it, the diff is still correct
+/// but may be longer than necessary.
 pub(crate) const DIFF_TIME_MAX: Duration = Duration::from_millis(50);
-/// Traits that are seen at once: a screen; the others open by a click.
+/// Number of traits that are initially visible: one screen. The rest are collapsed.
 pub(crate) const TRAITS_SHOWN: usize = 20;
-/// Partitions on the move that are told of one by one: few move at a time, and the map shows all.
+/// Maximum number of moving partitions that are listed individually. Few move at a time, and the
+/// partition map shows all of them. The rest are counted.
 pub(crate) const MOVES_SHOWN_MAX: usize = 20;
-/// Things set aside on one page of their list: as many as one ticks by hand, and more than a screen.
+/// Page size for dead letters and quarantined commands: more than one screen, and as many as a user
+/// selects by hand.
 pub(crate) const SET_ASIDE_PER_PAGE: u32 = 50;
-/// How long a form waits while things set aside are replayed or discarded; then it says how far it
-/// got.
+/// How long a form waits while dead letters or quarantined commands are replayed or discarded.
+/// After that, it reports the progress so far.
 pub(crate) const SET_ASIDE_WAIT_MAX: Duration = Duration::from_secs(10);
-/// Replayed dead letters that are followed on one page: each costs a call at every look.
+/// Maximum number of replayed dead letters whose progress one page tracks. Each costs one API call
+/// at every refresh. The rest are replayed but not tracked.
 pub(crate) const FOLLOWED_MAX: usize = 25;
-/// Customers that are named where one is asked about many things: nobody reads on.
+/// Maximum number of customers named in the confirmation of a bulk action: as many as a user reads.
+/// The rest are counted.
 pub(crate) const CUSTOMERS_NAMED_MAX: usize = 20;
-/// Readings of the archive that go on at once: each takes up to 100 MB.
+/// Maximum number of concurrent analyses of the archive. Each takes up to 100 MB. Further analyses
+/// wait.
 pub(crate) const SURVEYS_AT_ONCE_MAX: usize = 1;
-/// Events of one: they stay in memory, for nothing of a customer lies unsealed on a node's disk.
+/// Maximum number of events in one analysis. The events stay in memory, because customer data is
+/// never written to a node's disk unencrypted. At the limit, reading stops and the result is
+/// partial.
 pub(crate) const SURVEYED_EVENTS_MAX: u64 = 500_000;
-/// For how long the archive is read, and a turn to do so is waited for.
+/// How long an analysis reads the archive before it returns a partial result. It also bounds the
+/// wait for a free slot, after which the request fails.
 pub(crate) const SURVEY_PATIENCE: Duration = Duration::from_secs(30);
-/// For how long its answer is kept: sliders need no new reading, and an erasure soon shows.
+/// How long the result of an analysis is cached: long enough that moving a slider needs no new
+/// analysis, and short enough that an erasure takes effect soon.
 pub(crate) const SURVEY_KEPT_FOR: Duration = Duration::from_secs(60);
-/// Rows of a table of discovery: nobody reads on.
+/// Maximum number of rows in a discovery table: as many as a user reads. Only the most frequent
+/// rows are shown.
 pub(crate) const DISCOVERED_ROWS_MAX: usize = 50;
-/// Cases that are named behind a figure.
+/// Maximum number of example cases listed for a number. Further cases are only counted.
 pub(crate) const CASES_NAMED_MAX: usize = 10;
-/// Events of a discovered map, and transitions beside the strongest of each: more are a tangle.
+/// Maximum number of events in a discovered map, and of transitions in addition to each event's
+/// most frequent one. A larger map is unreadable, so rarer items are omitted.
 pub(crate) const MAP_DRAWN_MAX: (usize, usize) = (25, 50);
-/// How long the layout of such a map is waited for.
+/// Timeout for the layout of a discovered map. After it, the page asks the user to reduce the
+/// detail.
 pub(crate) const MAP_LAYOUT_WAIT_MAX: Duration = Duration::from_secs(10);
