@@ -1,16 +1,18 @@
-//! Keeps the events that partitions accepted, in the order of their journals: compressed and sealed,
-//! in segment files beside each replica.
+//! The event archive: stores each partition's accepted events in journal order, in compressed and
+//! encrypted segment files next to each replica.
 //!
-//! Never reads a clock, never asks another node, never syncs for a single batch: until the replica's
-//! floor moves, its log holds the same events.
+//! This crate never reads a clock, calls another node or syncs after a single batch. Until the
+//! replica's checkpoint index advances, the Raft log holds the same events.
 //!
 //! ```text
-//!   applier ─► Archive ─► block ─► segment file ─► Page ─► exports, replays, new aggregates
+//!   applier ─► Archive ─► block ─► segment file ─► Page ─► exports, replays, backfills
 //!                 ▲                     ▲            └───► another replica that has a Gap
-//!   checkpointer: sync, then floor      └─ expire: by age and by bytes
+//!                 │                     └─ retention by age and size
+//!   checkpointer: sync, then advance the checkpoint index
 //! ```
 //!
-//! Start at [`Archives`], those of a node, and at [`Archive`], that of one replica.
+//! Entry points: [`Archives`] holds the archives of a node, and [`Archive`] is the archive of one
+//! replica.
 
 mod archive;
 mod archives;

@@ -1,15 +1,19 @@
-//! Every bound of the archive, with its reason.
+//! Limits of the event archive.
 
 use journey_types::TimeSpan;
 
-/// Events that are compressed together: deflate looks back 32 KiB, and the applier waits meanwhile.
+/// Size of buffered events at which they are compressed and written as one block. Deflate's window
+/// is 32 KiB, so a larger block gains little, and the applier waits during compression.
 pub(crate) const BLOCK_SIZE_BYTES: usize = 64 * 1024;
-/// A read ends with the block that passes this; an export holds a page of every partition.
+/// Target size of one read. The page ends with the block that crosses this size. Pages are small
+/// because an export holds one page of every partition in memory.
 pub(crate) const PAGE_SIZE_BYTES: usize = 128 * 1024;
-/// A segment that grows is read whole at a start.
+/// Size at which the active segment is closed and a new one begins. The active segment is read in
+/// full at startup.
 pub(crate) const SEGMENT_SIZE_BYTES_MAX: u64 = 16 * 1024 * 1024;
-/// A quiet partition writes a small block with every checkpoint, and each read passes the heads of
-/// all blocks of its segment.
+/// Age at which the active segment is closed. A quiet partition writes a small block at every
+/// checkpoint, and each read scans all block headers of its segment.
 pub(crate) const SEGMENT_AGE_MAX: TimeSpan = TimeSpan::from_hours(6);
-/// Segments expire whole: each is at most one part in so many of what is kept.
+/// Minimum number of segments in the retained age and size. Segments expire as a whole, so a
+/// segment is closed once it spans this fraction of either retention limit.
 pub(crate) const SEGMENTS_MIN: u8 = 8;

@@ -1,18 +1,20 @@
-//! The files of a backup: what lies in them, where they lie, and whether they are whole.
+//! Backup files: their format, their storage in a directory or bucket, and their verification.
 //!
-//! Never knows a node: it takes and gives the records of snapshots. Never writes what a customer is
-//! or did without sealing it under her own key of this backup.
+//! This crate never calls a node: it only consumes and produces snapshot records. It never writes
+//! customer data without encrypting it under a key that is specific to the customer and the backup.
 //!
 //! ```text
-//!   <place>/<backup>/keys            the keys of this backup, sealed under the key file
-//!                    cluster         who the cluster is, documents, settings
-//!                    partition-0 …   one snapshot each, exact at the backup's mark, or what of it has changed
-//!                    manifest.json   written last: without it there is no backup
+//!   snapshots ──► BackupWriter ─► Store (directory or bucket) ─► BackupReader ──► restore, verify
 //!
-//!   snapshots ──► BackupWriter ──► Store (a folder, or a bucket) ──► BackupReader ──► restore, verify
+//!   <location>/<backup>/
+//!     keys            the backup's keys, encrypted under the key file
+//!     cluster         the cluster's identity, documents and settings
+//!     partition-0 …   one snapshot each, full or incremental, exactly at the backup mark
+//!     manifest.json   written last; a backup without it is incomplete
 //! ```
 //!
-//! Start at [`Store`] and [`BackupWriter`]; [`verify`] reads a backup as a restore does.
+//! Entry points: [`Store`] and [`BackupWriter`]. [`verify`] reads a backup in the same way as a
+//! restore.
 
 pub mod limits;
 

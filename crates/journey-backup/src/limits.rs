@@ -1,22 +1,25 @@
-//! Bounds of backups, each with its reason.
+//! Limits of backup files.
 
-/// Bytes that are gathered before they are written: few calls on a disk, and on a bucket one part,
-/// of which there may be 10,000.
+/// Buffered bytes at which a backup file is flushed. Large writes need few system calls on a disk.
+/// In a bucket, each write is one part of a multipart upload, which allows 10,000 parts.
 pub const WRITE_SIZE_BYTES: usize = 8 * 1024 * 1024;
 
-/// Bytes read at a time.
+/// Bytes read from a local backup file at a time, so that a large file is streamed.
 pub const READ_SIZE_BYTES: usize = 1024 * 1024;
 
-/// The longest sealed record: the longest of a snapshot, or a document, with room for the seal.
+/// Maximum size of an encrypted record. It fits the largest snapshot record or document, plus the
+/// encryption overhead. A reader treats a longer record as corruption.
 pub const FRAME_SIZE_BYTES_MAX: usize = 65 * 1024 * 1024;
 
-/// The longest manifest and the longest file of keys: they are read whole. A partition takes about
-/// 300 bytes of the one, a forgotten customer at most 4 KiB of the other, and one who had
-/// been one with her as much as he has.
+/// Maximum size of the manifest and of the `keys` file, which are read into memory in full. A
+/// larger file is reported as damaged. A partition takes about 300 bytes of the manifest. An erased
+/// customer takes at most 4 KiB of `keys`, and a customer who was once merged with an erased
+/// customer takes their full size.
 pub const SMALL_FILE_SIZE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
-/// Backups that read together at most, each going on from the one before: a restore has 2 MiB of
-/// each in hand, and one that is damaged takes all behind it along.
+/// Maximum length of a chain of incremental backups. A restore buffers 2 MiB of each backup, and a
+/// damaged backup breaks all later ones. At the limit, the next backup is a full backup. A reader
+/// reports a longer chain as damaged.
 pub const CHAIN_BACKUPS_MAX: usize = 100;
 
 const _: () = assert!(

@@ -1,32 +1,36 @@
-//! Keeps bytes: named ordered trees over sled, a write-ahead log or memory, durable when it says so.
+//! Key-value storage: named, ordered trees on sled, a write-ahead log or memory, with explicit
+//! durability.
 //!
-//! Never knows what a customer, a journey or a Raft entry is; holds no cache and no queue of its
-//! own; gives no promise before [`Engine::flush_durable`] has returned.
+//! This crate never knows about customer state, journeys or Raft entries, and has no cache or queue
+//! of its own. It never guarantees durability before [`Engine::flush_durable`] returns.
 //!
 //! ```text
-//!                      ┌ log:   one commit thread: put_ordered … flush_durable ─► acknowledge
+//!                      ┌ log:   commit thread: put_ordered … flush_durable ─► acknowledge
 //!   DataFolder::open ──┤
-//!                      └ state: checkpointer: put_ordered (new rows, then the row that names them),
-//!                               put_ordered (floor), flush_durable ─► the log may be purged
+//!                      └ state: checkpointer: put_ordered (new rows, then the row that refers to
+//!                               them), put_ordered (checkpoint index), flush_durable ─► purge log
 //!
-//!   Put, bounds ──► Engine / Tree ──► log: a frame at the end of a file ─► fsync
-//!                                 ├─► sled: write ─► sled flush ─► fsync of its file
-//!                                 └─► memory: written ─► flushed; crash() keeps flushed + a prefix of the rest
+//!   Put ──► Engine / Tree ─┬─► log: append a frame ─► fsync
+//!                          ├─► sled: write ─► sled flush ─► fsync
+//!                          └─► memory: write ─► flush; crash() keeps a prefix of unflushed writes
 //! ```
 //!
-//! What callers build on: after any crash the surviving state is a *prefix* of all writes in the
-//! order in which they were made, over all trees of a database, and holds at least what a finished
-//! flush covered. So plain [`Tree::put_ordered`] is enough wherever the row that makes others count
-//! is written last.
+//! Entry points: [`Engine`] and [`Tree`]. [`DataFolder`] opens a node's two databases, and
+//! [`MemoryEngine`] replaces them in tests and simulations. [`tables`] and [`keys`] build keys,
+//! [`chunked`] stores values that exceed a row, and [`Scan`] reads any number of rows.
 //!
-//! What belongs to a customer is sealed on its way to the disk, his id included, under keys that lie
-//! in a file of their own ([`SealingKeys`]): whoever loses his key there can be read in no other file
-//! any more, nor named.
+//! # Crash consistency
 //!
-//! Start at [`Engine`] and [`Tree`]; [`DataFolder`] opens a node's two databases, [`MemoryEngine`]
-//! stands in for them in tests and simulation. [`tables`] and [`keys`] build keys, [`chunked`]
-//! stores what is longer than a row, [`Scan`] reads any number of rows. The tests in `conformance`
-//! check every engine against this contract.
+//! After a crash, the surviving state is a *prefix* of all writes, in write order, across all trees
+//! of a database. It includes every write that a completed flush covered. [`Tree::put_ordered`] is
+//! therefore sufficient if the row that makes other rows valid is written last. The tests in
+//! `conformance` check every engine against this contract.
+//!
+//! # Encryption
+//!
+//! Customer data, including the customer ID, is encrypted before it is written. The keys are stored
+//! in a separate file ([`SealingKeys`]). Once a customer's key is gone from that file, no other
+//! file reveals the customer's data or ID.
 
 mod engine;
 mod error;

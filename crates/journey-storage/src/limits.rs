@@ -1,93 +1,103 @@
-//! Bounds of the storage layer, each with its reason; the relations between them are checked by the
-//! compiler.
+//! Limits of the storage layer. Compile-time assertions check the relations between them.
 
-/// Keys hold a workspace and a customer id (256 bytes each at most) and some numbers; the rest is
-/// room.
+/// Maximum size of a key. A key holds a workspace ID and a customer ID of up to 256 bytes each, and
+/// a few numbers. The rest is headroom. A write with a longer key fails with `KeyTooLarge`.
 pub const KEY_SIZE_BYTES_MAX: usize = 1_024;
 
-/// The log holds Raft entries in pieces this long: one row for an entry of 48 KiB.
+/// Maximum size of a value in the log database. A Raft entry of 48 KiB fits in one row, and larger
+/// entries are stored in chunks. A write with a larger value fails with `ValueTooLarge`.
 pub const LOG_VALUE_SIZE_BYTES_MAX: usize = 64 * 1024;
 
-/// The state database holds rows of customers, most of them far shorter; a rewritten row costs its
-/// leaf.
+/// Maximum size of a value in the state database. Most customer rows are far smaller, and rewriting
+/// a row costs its whole leaf page. A write with a larger value fails with `ValueTooLarge`.
 pub const STATE_VALUE_SIZE_BYTES_MAX: usize = 4 * 1024;
 
-/// What a value grows by when it is sealed.
+/// Bytes that encryption adds to a value.
 pub use crate::sealing_key::SEAL_SIZE_BYTES;
 
-/// What a value of the state database grows by on its way to the disk: the customer's address, which
-/// fits a key, and its length go with it, and all of it is sealed.
+/// Maximum bytes added to a value in the state database before it is written. The customer's
+/// address (at most the size of a key) and its length are stored with the value, and all of it is
+/// encrypted.
 pub const SEALED_ROW_OVERHEAD_BYTES: usize = SEAL_SIZE_BYTES + KEY_SIZE_BYTES_MAX + 2;
 
-/// Trees of which rows are kept that a page had to read beyond its end: hardly more readers go
-/// through customers at once, and of each a slot is kept at most, some MiB with ten million
-/// customers.
+/// Maximum number of trees that keep the rows read beyond the end of a page. Rarely do more readers
+/// scan customers at once. Each tree keeps at most one slot, which takes a few MiB with ten million
+/// customers. At the limit, all read-ahead rows are dropped.
 pub(crate) const TREES_READ_AHEAD_MAX: usize = 16;
 
-/// Rows that are moved at a time of those that an earlier release stored: writers wait for them,
-/// some 60 µs each.
+/// Number of rows per step when rows from an earlier release are migrated, or rows are
+/// re-encrypted. Writers wait during a step, for about 60 µs per row.
 pub(crate) const SEALING_ROWS_PER_STEP: usize = 64;
 
-/// A file of the write-ahead log: room is given back by whole files, and one is held in memory while
-/// the log is opened or cleaned.
+/// Size at which the write-ahead log starts a new segment file. Space is reclaimed in whole
+/// segments, and one segment is held in memory while the log is opened or compacted.
 pub const WAL_SEGMENT_SIZE_BYTES: u64 = 16 * 1024 * 1024;
 
-/// From where on changes go into another frame: the cleaner keeps writers waiting for one frame.
+/// Size at which further changes go into a new frame. Compaction blocks writers for one frame at a
+/// time.
 pub(crate) const WAL_FRAME_SIZE_BYTES_TARGET: usize = 1024 * 1024;
 
-/// Zeros written ahead of the log's end. An fsync takes half the time where the file has not grown
-/// since the last one; few, since the commit that writes them waits for them.
+/// Bytes of zeros preallocated beyond the end of the log. An fsync takes half the time if the file
+/// has not grown since the previous one. The amount is small because one commit must wait while the
+/// zeros are written.
 pub(crate) const WAL_ZEROED_AHEAD_BYTES: usize = 256 * 1024;
 
-/// The oldest segment is cleaned at once where one part in so many of it is in use at most: votes,
-/// and entries of groups that hardly write.
+/// The oldest segment is compacted immediately when its live data is at most its size divided by
+/// this value. Such data is typically votes, and the entries of groups that rarely write.
 pub(crate) const WAL_CLEANED_BELOW_PART: u64 = 16;
 
-/// Segments that the log may take beyond twice what is in use: the one that is written, and the one
-/// that is cleaned.
+/// Segments that the log can occupy beyond twice its live data: one being written and one being
+/// compacted. Above that size, the oldest segment is compacted.
 pub(crate) const WAL_SPARE_SEGMENTS: u64 = 2;
 
-/// Segment of the sled database in which earlier formats kept the log.
+/// Segment size of the sled database in which earlier storage formats kept the log.
 pub(crate) const SLED_LOG_SEGMENT_SIZE_BYTES: usize = 8 * 1024 * 1024;
 
-/// Segment of the state database: 2 MiB would do for its pages (an index page of [`INDEX_KEYS_MAX`]
-/// longest keys is the largest), but every half segment costs an fsync.
+/// Segment size of the state database. 2 MiB would fit its largest page, an index page with
+/// `INDEX_KEYS_MAX` keys of the maximum size, but every half segment costs an fsync.
 pub const STATE_SEGMENT_SIZE_BYTES: usize = 8 * 1024 * 1024;
 
-/// Changes of one atomic batch together: sled makes them without an fsync in between, and writes
-/// several times as much, which must stay well below half a segment.
+/// Maximum total size of the changes in one atomic batch. sled applies them without an intermediate
+/// fsync and writes several times their size, which must stay well below half a segment. A larger
+/// batch fails with `BatchTooLarge`.
 pub const ATOMIC_BATCH_SIZE_BYTES_MAX: usize = 512 * 1024;
 
-/// The largest value that is stored in chunks: a log entry of 2 MiB, or a customer of 1 MiB, with
-/// room.
+/// Maximum size of a chunked value: a log entry of 2 MiB or a customer of 1 MiB, plus headroom.
+/// Writing a larger value fails.
 pub const CHUNKED_VALUE_SIZE_BYTES_MAX: usize = 3 * 1024 * 1024;
 
-/// Chunks of one value, so that a reader's work is bounded whatever it finds.
+/// Maximum number of chunks in one value, which bounds a reader's work even on corrupt data.
+/// Writing a value that needs more chunks fails.
 pub const VALUE_CHUNKS_MAX: usize = 1_024;
 
-/// Rows that a scan reads at a time: enough to forget the cost of a seek, few enough to hold no
-/// reader up.
+/// Page size of a scan: large enough to amortize a seek, and small enough not to delay other
+/// readers.
 pub const SCAN_PAGE_ROWS: usize = 256;
 
-/// Rows that are read at a time on the way to the end of a slot: what lies behind it is read in vain.
+/// Page size for reading to the end of a slot. It is small because the rows read beyond the slot
+/// are wasted.
 pub(crate) const SLOT_PAGE_ROWS: usize = 64;
 
-/// Rows that a leaf page of sled can hold: it splits above 16 when next visited, so one insert and
-/// two merges with emptied neighbours (3 rows each) may come before.
+/// Maximum number of rows in a sled leaf page. A page with more than 16 rows splits on its next
+/// access. Before that, it can receive one insert and two merges with drained neighbors of 3 rows
+/// each.
 const LEAF_ROWS_MAX: usize = 16 + 1 + 2 * 3;
 
-/// Keys that an index page of sled can hold: it splits above 256, with the same slack.
+/// Maximum number of keys in a sled index page. A page splits above 256 keys, with the same kind of
+/// slack as a leaf.
 const INDEX_KEYS_MAX: usize = 256 + 1 + 63;
 
-/// A key as sled is given it: a byte is added to every third 0xff (see `sled/key.rs`).
+/// Maximum size of a key after escaping for sled, which adds a byte for every third 0xff (see
+/// `sled/key.rs`).
 const STORED_KEY_SIZE_BYTES_MAX: usize = KEY_SIZE_BYTES_MAX + KEY_SIZE_BYTES_MAX / 3;
 
-/// sled's own bytes around a page and around each of its rows, generously.
+/// Generous estimate of sled's overhead per page.
 const PAGE_OVERHEAD_BYTES: usize = 4 * 1024;
+/// Generous estimate of sled's overhead per row.
 const ROW_OVERHEAD_BYTES: usize = 32;
 
-/// Whether sled keeps every page of such rows inside its log, in `segment_size / 4`, and out of its
-/// side files, which it never syncs.
+/// Whether every page with values of this size fits in `segment_size / 4`. sled keeps such pages in
+/// its log. It writes larger pages to side files, which it never syncs.
 #[must_use]
 pub const fn leaf_fits(segment_size_bytes: usize, value_size_bytes_max: usize) -> bool {
     let page_size_bytes_max = segment_size_bytes / 4;
