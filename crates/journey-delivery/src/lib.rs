@@ -1,16 +1,17 @@
-//! Delivers effects to webhooks and as mails: one attempt at a time, and what its answer means.
+//! Delivers effects by webhook and SMTP. Each call makes one attempt and classifies the response.
 //!
-//! Never claims or settles anything, never reads a clock for a decision, never follows a redirect,
-//! never connects to an address that was not checked.
+//! This crate never claims or settles an effect, reads a clock to make a decision, follows a
+//! redirect or connects to an unchecked address.
 //!
 //! ```text
-//!   Delivery ──► Webhook: sign ─ resolve ─ guard ─ connect ─ POST ──► Attempt { verdict, class }
-//!           └──► Smtp: write a mail ─ resolve ─ guard ─ connect ─ hand over ──► Attempt
-//!   a mail that came back ──► read_mail_report ──► MailReport ──► customer event
-//!   now, health of attempts ──► Flow: concurrency ─ RateLimit ─ Breaker ──► how much credit may be out
+//!   Delivery ─┬─► Webhook: sign ─ resolve ─ check address ─ connect ─ POST ─┬─► Attempt
+//!             └─► Smtp: compose ─ resolve ─ check address ─ connect ─ send ─┘
+//!   bounce or complaint ──► read_mail_report ──► MailReport ──► customer event
+//!   time, attempt health ──► Flow: concurrency ─ RateLimit ─ Breaker ──► target credit
 //! ```
 //!
-//! Start at [`Endpoint::deliver`] and [`Flow::target`]; [`Delivery`] is what a receiver gets.
+//! Entry points: [`Endpoint::deliver`] and [`Flow::target`]. [`Delivery`] is the payload that a
+//! receiver gets.
 
 mod delivery;
 mod error;

@@ -1,57 +1,65 @@
-//! Bounds of a delivery, each with its reason.
+//! Limits and timeouts of webhook and SMTP delivery.
 
 use std::time::Duration;
 
 use journey_types::TimeSpan;
 
-/// Bytes of an answer that are read. A result lies in `vars` (16 KiB an instance); what is larger
-/// is no answer to a call.
+/// Maximum size of a webhook response body. A call's result is stored in `vars`, which holds 16 KiB
+/// per instance, so a larger body cannot be a valid result. The call then fails permanently.
 pub const ANSWER_SIZE_BYTES_MAX: usize = 64 * 1024;
-/// Characters of a refusing answer that are kept as the reason: enough for a sentence, the core
-/// keeps 512 bytes.
+/// Maximum number of characters of an error response that are kept as the failure reason. One
+/// sentence is enough, and the domain core stores at most 512 bytes. The rest is truncated.
 pub const REASON_ANSWER_CHARS_MAX: usize = 200;
-/// Characters of an `Idempotency-Key` at most: receivers keep them in columns of 255.
+/// Maximum length of an `Idempotency-Key`, because receivers store keys in columns of 255
+/// characters. A longer effect ID is replaced by its hash.
 pub const IDEMPOTENCY_KEY_CHARS_MAX: usize = 254;
-/// Addresses of one host that are tried: a name with many addresses must not use up the time of an
-/// attempt.
+/// Maximum number of IP addresses tried for one host, so that a host with many addresses cannot use
+/// up the attempt's timeout. Further addresses are ignored.
 pub const ADDRESSES_TRIED_MAX: usize = 4;
-/// Time for one address to accept a connection: an address that drops packets leaves time for the
-/// next one.
+/// Connect timeout for one IP address. An address that drops packets leaves time to try the next
+/// one.
 pub const CONNECT_SPAN_MAX: Duration = Duration::from_secs(3);
-/// How long an unused connection is kept: shorter than what common receivers and balancers keep (60
-/// s and more).
+/// Idle time after which a pooled connection is dropped. It is shorter than the idle timeouts of
+/// common receivers and load balancers, which are 60 s or more.
 pub const IDLE_CONNECTION_SPAN_MAX: Duration = Duration::from_secs(30);
-/// The longest `Retry-After` that is believed: a receiver's mistake must not hold an effect for a
-/// year.
+/// Maximum accepted `Retry-After`, so that a receiver's mistake cannot delay an effect for a year.
+/// A larger value is clamped.
 pub const RETRY_AFTER_MAX: TimeSpan = TimeSpan::from_hours(24);
-/// Bytes of a signing secret at least: 128 bits, what HMAC-SHA256 is worth at all.
+/// Minimum size of a signing secret: 128 bits, the least that is appropriate for HMAC-SHA256. A
+/// shorter secret is rejected.
 pub const SECRET_SIZE_BYTES_MIN: usize = 16;
-/// Bytes of a secret at most: a file that is larger is not a secret.
+/// Maximum size of a secret. A larger file is unlikely to be a secret, and is rejected.
 pub const SECRET_SIZE_BYTES_MAX: usize = 4 * 1024;
-/// Attempts in a rate limit's shortest burst window: a tenth of a second's worth goes out at once,
-/// so that no second sees more than a tenth above the rate.
+/// Divisor of the per-second rate that gives a rate limit's burst size. A tenth of a second's
+/// attempts can start at once, so no second exceeds the rate by more than 10%.
 pub const BURST_SHARE: u64 = 10;
-/// Parts of the breaker's window: results leave it in steps of a tenth.
+/// Number of buckets in the circuit breaker's sliding window. Results expire one bucket at a time.
 pub const BREAKER_WINDOW_PARTS: u32 = 10;
-/// Bytes of an e-mail address at most: what a path of SMTP holds between its brackets.
+/// Maximum size of an email address: the most that an SMTP path holds between its angle brackets. A
+/// longer address is rejected.
 pub const EMAIL_ADDRESS_SIZE_BYTES_MAX: usize = 254;
-/// Bytes before the `@` at most (RFC 5321, 4.5.3.1.1).
+/// Maximum size of the local part of an address (RFC 5321, 4.5.3.1.1). A generated address omits
+/// the message's identifier if no form of it fits.
 pub const MAILBOX_SIZE_BYTES_MAX: usize = 64;
-/// Bytes of a subject: a line of a mail has at most 998 (RFC 5322), and nobody reads half of that.
+/// Maximum size of a subject. A header line holds at most 998 bytes (RFC 5322), and recipients read
+/// less than half of that. A longer subject is truncated.
 pub const SUBJECT_SIZE_BYTES_MAX: usize = 900;
-/// Bytes of a `Message-ID` without its signs, which stands on one line too.
+/// Maximum size of a `Message-ID` without its delimiters, because the header must fit on one line.
+/// A longer effect ID is replaced by its hash.
 pub const MESSAGE_ID_SIZE_BYTES_MAX: usize = 900;
-/// Bytes of one reply of a mail server: the longest, to `EHLO`, has some hundred.
+/// Maximum size of one SMTP reply. The longest usual reply, to `EHLO`, has a few hundred bytes. A
+/// larger reply fails the attempt.
 pub const REPLY_SIZE_BYTES_MAX: usize = 64 * 1024;
-/// Bytes of a mail that are read for a report: it stands before the mail that it brings back, whose
-/// headers take some KiB.
+/// Bytes read from the start of an email to find a bounce or complaint report. The report precedes
+/// the returned message, whose headers take a few KiB. The rest is ignored.
 pub const REPORT_SIZE_BYTES_MAX: usize = 1024 * 1024;
-/// Words of a diagnostic that are classified. The cause appears in the first paragraphs, and the
-/// limit bounds the work for a long text.
+/// Maximum number of words of a bounce diagnostic that are classified. The cause appears in the
+/// first paragraphs, and the limit bounds the work for a long text. The rest is ignored.
 pub const DIAGNOSTIC_WORDS_MAX: usize = 1_000;
-/// Words that a gap in a phrase skips: enough for "mailbox (of this user is) full", and few enough
-/// to stay within one clause.
+/// Maximum number of words that a gap in a phrase skips: enough for "mailbox (of this user is)
+/// full", and few enough to stay within one clause.
 pub const PHRASE_GAP_WORDS_MAX: usize = 3;
-/// Recipient domains that a connector remembers as blocking us. Large providers have about a
-/// hundred domains each; beyond this number the block is general and every attempt counts.
+/// Maximum number of recipient domains that a connector remembers as blocking the sender. Large
+/// providers have about a hundred domains each. Beyond the limit, the block is considered general,
+/// and every attempt to a further domain counts toward the circuit breaker.
 pub const BLOCKING_DOMAINS_MAX: usize = 1_024;

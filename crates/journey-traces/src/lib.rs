@@ -1,15 +1,14 @@
-//! Spans of a node on their way to a collector of traces, as OpenTelemetry has them.
+//! Exports a node's spans to an OpenTelemetry collector.
 //!
-//! Never sends a value that says something of a customer: of what spans carry, only the fields of a
-//! fixed list go out. Never holds anybody up: what the collector does not take in time is lost and
-//! counted.
+//! This crate never exports personal data: only span fields on a fixed allowlist are sent. It never
+//! blocks a caller: spans that the collector does not accept in time are dropped and counted.
 //!
 //! ```text
-//!   traceparent ─► TraceLayer ─ finished spans ─► Exporter's thread ─► OTLP over gRPC
+//!   traceparent ─► TraceLayer ─ finished spans ─► Exporter thread ─► OTLP over gRPC
 //!                      └─► traceparent() ─► the next node
 //! ```
 //!
-//! Start at [`TraceLayer`].
+//! Entry points: [`TraceLayer`] and [`Exporter`].
 
 mod attributes;
 mod exporter;

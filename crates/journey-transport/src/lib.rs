@@ -1,15 +1,15 @@
-//! Connections between nodes and with their clients: plain or with TLS, whose certificates are
-//! renewed while the node runs, and the token that a caller shows.
+//! Connections between nodes and from clients: plaintext or TLS, with certificate hot reload and
+//! the caller's token.
 //!
-//! Never decides what a caller may do; whoever has a certificate of the cluster's authority is a
-//! node of it.
+//! This crate never authorizes a call. Any peer with a certificate from the cluster's certificate
+//! authority is considered a node of the cluster.
 //!
 //! ```text
-//!   files ─► NodeTls ─┬─► Acceptor ── TCP ──► NetStream       (what a port takes)
-//!     ▲ reload        └─► Dialer ── Endpoint ─► CallChannel   (what a node or client opens)
+//!   files ─► NodeTls ─┬─► Acceptor ── TCP ──► NetStream       (incoming connections)
+//!     ▲ reload        └─► Dialer ── Endpoint ─► CallChannel   (outgoing connections)
 //! ```
 //!
-//! Start at [`NodeTls::load`] and [`Dialer`]; [`Authority`] makes certificates.
+//! Entry points: [`NodeTls::load`] and [`Dialer`]. [`Authority`] issues certificates.
 
 mod acceptor;
 mod authority;

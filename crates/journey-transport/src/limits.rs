@@ -1,12 +1,15 @@
-//! Bounds, each with its reason.
+//! Limits and timeouts of connections.
 
 use std::time::Duration;
 
-/// How long a client may take to shake hands: several round trips over a slow network. One that
-/// says nothing holds a connection no longer than that.
+/// Timeout of a TLS handshake: several round trips on a slow network. After it, the connection is
+/// closed, so a silent client cannot hold a connection for longer.
 pub(crate) const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
-/// Largest file of certificates or keys that is read: a bundle of all public authorities has 250 KB.
+/// Maximum size of a certificate file, a key file or a fetched document. A bundle of all public
+/// certificate authorities takes 250 KB. Reading a larger one fails.
 pub(crate) const FILE_SIZE_BYTES_MAX: u64 = 1024 * 1024;
-/// How long a client that was refused may take to leave, and what is read of it meanwhile.
+/// How long a rejected client's input is drained before the connection is closed. Closing with
+/// unread data would reset the connection and lose the error response.
 pub(crate) const UNREAD_MAX: Duration = Duration::from_secs(1);
+/// Maximum bytes drained from a rejected client. The connection is then closed.
 pub(crate) const UNREAD_SIZE_BYTES_MAX: u64 = 64 * 1024;
