@@ -1,17 +1,18 @@
-//! Finds out what people really do: which events follow which, where they give up, where they leave
-//! a designed journey, and what is different today.
+//! Process mining on customer events: which events follow each other, where customers drop off,
+//! where they deviate from a designed journey, and which anomalies occur.
 //!
-//! Never prints, never asks a node, never reads a clock. It keeps sums; events wait for their turn in
-//! a sorter of bounded memory.
+//! This crate never prints, calls a node or reads a clock. It keeps only aggregates, and orders
+//! events in a sorter with bounded memory.
 //!
 //! ```text
-//!   events, in any order ─► Survey ─► person by person ─► Study ─► Map with a draft, zones, credit,
-//!                                                                  topics, preferences
-//!   facts of a replay ────► Conformance ─► Lived
-//!   events, as they come ─► Watch ─► Evidence, added over partitions ─► Alerts
+//!   unordered events ──► Survey ─► events per person ─► Study ─► Map and draft, heat map,
+//!                                                                attribution, topics, preferences
+//!   facts of a replay ─► Conformance ─► Lived
+//!   live events ───────► Watch ─► Evidence, summed over partitions ─► Alerts
 //! ```
 //!
-//! Start at [`Survey`], [`Conformance`] and [`Watch`].
+//! Entry points: [`Survey`] runs an analysis, [`Conformance`] compares behavior with a journey, and
+//! [`Watch`] detects anomalies.
 
 mod selection;
 mod sighting;

@@ -1,14 +1,14 @@
-//! Events and lists of customers out of files as people have them: JSON in any form, delimited text
-//! with a map, gzip of either, in any usual encoding.
+//! Reads events and customer lists from files: any layout of JSON, or delimited text with a map.
+//! Files can be compressed with gzip and can use any common encoding.
 //!
-//! Never prints: what there is to remark on a file is returned. A line that cannot be read is given
-//! to the caller with its number, and does not stop the rest.
+//! This crate never prints: it returns warnings to the caller. An unreadable line never stops the
+//! read, and is returned with its line number.
 //!
 //! ```text
-//!   InputFile ─► Window of text ─► texts: JSON values, rows ─► JsonEventReader, MapReader ─► events
+//!   InputFile ─► Window of text ─► JSON values or rows ─► JsonEventReader, MapReader ─► events
 //! ```
 //!
-//! Start at [`read_events`] and [`read_customers`].
+//! Entry points: [`read_events`] and [`read_customers`].
 
 mod input_file;
 

@@ -1,8 +1,8 @@
-//! Reads events out of Kafka, NATS JetStream, a Postgres outbox table and a folder, and numbers them
-//! by their position there.
+//! Reads events from Kafka, NATS JetStream, a Postgres outbox table or a directory, and numbers
+//! each event by its position in the source.
 //!
-//! Never keeps a position itself, and never writes to a broker or a database: how far it has come
-//! lies with the partitions that took the events. So two that read the same at once do no harm.
+//! This crate never stores a position and never writes to a broker or database. The partitions that
+//! accepted the events store the progress, so two concurrent readers of one source are harmless.
 //!
 //! ```text
 //!   Reader ─ records ─► decode ─ numbered events ─► Pump ─► Sink: produce, advance
@@ -10,7 +10,7 @@
 //!      └──────────────────── watermarks ──────────────────────┘
 //! ```
 //!
-//! Start at [`run`] and [`Sink`]; [`resume`] and [`inspect`] are what operators ask for.
+//! Entry points: [`run`] and [`Sink`]. [`resume`] and [`inspect`] implement operator commands.
 
 mod options;
 mod sink;

@@ -1,64 +1,78 @@
-//! Bounds of sources, each with its reason.
+//! Limits, timeouts and intervals of event sources.
 
 use std::time::Duration;
 
 use journey_types::limits::SET_ASIDE_PER_ADVANCE_MAX;
 
-/// Events that are sent at once, and records that are asked for at once: one request of the API.
+/// Maximum number of events sent, and of records fetched, at a time: one API request. Further
+/// events go into the next request.
 pub(crate) const EVENTS_AT_ONCE_MAX: usize = 1_000;
-/// Bytes of the events that are sent at once: values may travel twice, in a request of 4 MiB.
+/// Size of events at which a request is closed. Values may be encoded twice, and a request holds at
+/// most 4 MiB.
 pub(crate) const EVENTS_AT_ONCE_SIZE_BYTES_MAX: usize = 512 * 1024;
-/// Bytes of records that are asked for at once; a larger record comes alone.
+/// Target size of one fetch from a source. A larger record is fetched alone.
 pub(crate) const READ_SIZE_BYTES_TARGET: usize = 1024 * 1024;
-/// Bytes of one record: as one JSON value of a file.
+/// Maximum size of one record, equal to the limit for one JSON value in a file. A larger record is
+/// rejected with `record_too_large`.
 pub(crate) const RECORD_SIZE_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Events of one record: all of them are in memory at once, and gzip may hold any number.
+/// Maximum number of events in one record. All of them are in memory at once, and a gzip record can
+/// hold any number. A record with more is rejected with `too_many_events`.
 pub(crate) const EVENTS_PER_RECORD_MAX: usize = 50_000;
-/// Bytes of an answer of a Kafka broker, which sends a batch of records whole.
+/// Maximum size of a Kafka response. It is large because a broker always sends a whole record
+/// batch. A larger response fails the read.
 pub(crate) const KAFKA_ANSWER_SIZE_BYTES_MAX: usize = 100 * 1024 * 1024;
 
-/// Events and records set aside between two advances: each costs an entry in every partition, and
-/// until then partitions remember each position.
+/// Maximum number of events and rejected records between two watermark advances. Reaching it forces
+/// an advance. Each advance costs an entry in every partition, and until then the partitions
+/// remember every position.
 pub(crate) const ITEMS_PER_ADVANCE_MAX: usize = SET_ASIDE_PER_ADVANCE_MAX;
-/// Time between two advances while something is read.
+/// Interval between watermark advances while a source delivers records.
 pub(crate) const ADVANCE_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a source that stops tries to say how far it has come. Without it some is read twice.
+/// Timeout of the final watermark advance when a source stops. Without that advance, some records
+/// are read again and deduplicated.
 pub(crate) const LAST_ADVANCE_MAX: Duration = Duration::from_secs(1);
-/// Time between two looks whether an operator has moved the watermarks of a source that is idle.
+/// Interval at which an idle source checks whether an operator has moved its watermarks.
 pub(crate) const WATERMARK_LOOK_INTERVAL: Duration = Duration::from_secs(3);
 
-/// How long one server may take to let a reader in; then the next one is tried.
+/// Timeout for connecting to one server. After it, the next server is tried.
 pub(crate) const CONNECT_MAX: Duration = Duration::from_secs(5);
-/// How long any step of a reader may take: a server that is frozen closes no connection.
+/// Timeout of every reader operation, because a frozen server does not close its connections. After
+/// it, the source fails and restarts.
 pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(30);
-/// How long a server holds a request back while it has nothing.
+/// Long-poll timeout: how long a server holds a fetch while it has no records.
 pub(crate) const POLL_WAIT: Duration = Duration::from_millis(200);
-/// Time between two looks at what changes slowly or costs much: partitions of a topic, rows that
-/// wait.
+/// Interval between polls for information that changes slowly or is expensive: a topic's partitions
+/// and the number of waiting outbox rows.
 pub(crate) const SURVEY_INTERVAL: Duration = Duration::from_secs(2);
-/// A history that was not looked at for so long may be another one by now: it is checked again.
+/// Maximum gap between two reads. After a longer gap, the topic, stream or table may have been
+/// replaced, so the reader restarts and verifies it again.
 pub(crate) const UNWATCHED_MAX: Duration = Duration::from_secs(5);
-/// Rows of an outbox that are counted for its lag: some milliseconds of its database.
+/// Maximum number of outbox rows that are counted for the lag: a few milliseconds of database time.
+/// A larger lag is reported as this value.
 pub(crate) const LAG_COUNTED_MAX: u64 = 100_000;
-/// Rows that a transaction holds back for less are the ordinary way of things.
+/// How long an open transaction must hold back outbox rows before this is reported. Shorter delays
+/// are normal.
 pub(crate) const HELD_BACK_TOLD_AFTER: Duration = Duration::from_secs(2);
 
-/// The pause after the first failure; it doubles.
+/// Initial backoff after a source fails. It doubles with each consecutive failure.
 pub(crate) const FAILURE_PAUSE_FIRST: Duration = Duration::from_millis(100);
-/// The longest pause: what a mended source waits at most.
+/// Maximum backoff after a failure, which is the longest that a repaired source stays idle.
 pub(crate) const FAILURE_PAUSE_MAX: Duration = Duration::from_secs(3);
-/// The pause before what the cluster has refused for now is sent again, unless it names a longer
-/// one.
+/// Delay before resending a request that the cluster rejected as retryable, unless the cluster
+/// suggests a longer delay.
 pub(crate) const RESEND_PAUSE: Duration = Duration::from_millis(50);
-/// How long the cluster may take nothing before the source counts as failing: a few elections.
+/// How long the cluster may accept nothing before the source is reported as failing: a few
+/// elections.
 pub(crate) const STALL_MAX: Duration = Duration::from_secs(10);
 
-/// Files of a folder whose sizes are watched, the first by name; the others come later.
+/// Maximum number of files in a directory whose sizes are monitored. The first files by name are
+/// monitored, and the rest follow later.
 pub(crate) const FILES_WATCHED_MAX: usize = 10_000;
-/// Files that were read and are watched for a writer who goes on.
+/// Maximum number of processed files that are still monitored for late writes. The oldest is
+/// evicted first.
 pub(crate) const READ_FILES_WATCHED_MAX: usize = 64;
-/// A file that ends in the middle of a line must rest so many times longer: its writer has most
-/// likely paused.
+/// Factor by which a file that ends in the middle of a line must stay unchanged longer before it is
+/// read. Its writer has most likely only paused.
 pub(crate) const UNFINISHED_REST_FACTOR: u32 = 12;
 
 const _: () = assert!(
