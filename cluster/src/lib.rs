@@ -1,14 +1,13 @@
-//! `journeyd`: puts a node together, runs it, shows it in a demo, and runs several of them for
-//! development.
+//! The `journeyd` program: assembles and runs a node, the demo, and a local development cluster.
 //!
-//! Never decides anything: it wires storage, consensus, partitions and server, and owns clock and
-//! configuration.
+//! This crate never makes journey decisions. It connects storage, consensus, partitions and the
+//! server, and owns the clock and the configuration.
 //!
 //! ```text
 //!   flags, env, file ──► Config ──► RunningNode { storage ─ consensus ─ partitions ─ gRPC }
 //! ```
 //!
-//! Start at [`run`]; [`RunningNode::start`] is the composition.
+//! Entry points: [`run`] is the program, and [`RunningNode::start`] assembles a node.
 
 mod arguments;
 mod background_writer;

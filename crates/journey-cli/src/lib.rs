@@ -1,13 +1,14 @@
-//! `journeyctl`, one file per noun: journeys, events, customers, workers, the cluster, simulation.
+//! The `journeyctl` command-line tool, with one module per command group: journeys, events,
+//! customers, workers, the cluster, simulation and so on.
 //!
-//! Never decides anything itself: it talks to a node through `journey-client`, or runs journeys
-//! without one through `journey-rehearsal`.
+//! This crate never makes journey decisions. It calls a node through `journey-client`, or runs
+//! journeys locally through `journey-rehearsal`.
 //!
 //! ```text
-//!   arguments ──► command ──► client or rehearsal ──► table or JSON
+//!   arguments ──► command ──► API call or local simulation ──► table or JSON
 //! ```
 //!
-//! Start at [`run`]; each command is a module.
+//! Entry points: [`run`] executes a command, and [`Arguments`] defines the command line.
 
 mod arguments;
 mod asking;
@@ -64,7 +65,7 @@ mod workspace;
 pub use arguments::{Arguments, Command, OutputFormat};
 pub use run::run;
 
-// The system tells there what a process takes.
+// These tests read the process's resource usage, which Linux reports.
 #[cfg(test)]
 #[cfg(target_os = "linux")]
 mod tests;

@@ -1,17 +1,17 @@
-//! The typed client of a journeyd cluster: send events, publish journeys, read customers, take
-//! effects.
+//! The typed Rust client for a journeyd cluster: sends events, publishes journeys, reads customers
+//! and receives effects.
 //!
-//! Never retries what is not safe to repeat: events are safe, since their ids make a repeat a
-//! `duplicate`.
+//! This crate never retries a request that is not idempotent. Events are safe to retry, because the
+//! cluster deduplicates them by ID and returns `duplicate`.
 //!
 //! ```text
 //!   CustomerEvent ──► Client::ingest / IngestSession ──► EventResult
-//!   files         ──► Client::publish                ──► revision, diagnostics
+//!   files         ──► Client::publish_journeys       ──► revision, diagnostics
 //!   subscription  ──► WorkerSession                  ──► Effect … outcome
-//!   addresses     ──► ClusterClient                  ──► goes to the leader, goes on elsewhere, sends again
+//!   addresses     ──► ClusterClient                  ──► leader routing, failover, retries
 //! ```
 //!
-//! Start at [`ClusterClient::new`], or at [`Client::connect`] for one node.
+//! Entry points: [`ClusterClient::new`] for a cluster, and [`Client::connect`] for a single node.
 
 mod address;
 mod backup_progress;
@@ -32,7 +32,7 @@ pub use cluster::{ClusterClient, ClusterWorker, EventAnswer, EventAnswers, Event
 pub use consent::ConsentAnswer;
 pub use error::ClientError;
 pub use ingest::{IngestAck, IngestSession};
-/// The wire types.
+/// The message types of the public API.
 pub use journey_proto::v1 as wire;
 pub use journey_transport::{Dialer, TlsError};
 pub use journey_wire::{

@@ -1,62 +1,78 @@
-//! Bounds of the client, each with its reason.
+//! Limits and timeouts of the client.
 
 use std::time::Duration;
 
-/// Batches in flight on one ingest stream: enough to hide a commit's latency, few enough to bound
-/// memory.
+/// Maximum number of batches queued on one ingest stream: enough to hide commit latency, and few
+/// enough to bound memory. When the queue is full, the sender waits.
 pub const INGEST_BATCHES_IN_FLIGHT_MAX: usize = 64;
-/// Events of one batch: the server's limit.
+/// Maximum number of events in one batch, equal to the server's limit. The cluster client splits
+/// more events into several requests.
 pub const EVENTS_PER_BATCH_MAX: usize = 1_000;
-/// How long a connection attempt may take before the address is called unreachable.
+/// Timeout of a connection attempt. After it, the address is reported as unreachable.
 pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Largest answer that is decoded: a page of 1,000 customers of a few KiB each.
+/// Maximum size of a response. It fits a page of 1,000 customers of a few KiB each. A larger
+/// response fails the call.
 pub const DECODED_SIZE_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Outcomes that wait to be written to a worker stream.
+/// Capacity of the queue of outcome messages for a worker stream. A full queue applies backpressure
+/// to the worker.
 pub const OUTCOMES_QUEUED_MAX: usize = 1_024;
-/// Effects given back as too late whose result has not come: as many as a stream may have credit
-/// for, so that a node which never answers costs no more than that.
+/// Maximum number of effects that were returned as too late and still await the node's result. It
+/// equals a stream's maximum credit, which bounds the memory that an unresponsive node can cost.
+/// Further late effects are not returned, and their claims expire.
 pub const RETURNS_UNANSWERED_MAX: usize = 10_000;
-/// Nodes that a client remembers: more than a cluster of 256 partitions has use for.
+/// Maximum number of nodes that a client tracks: more than a cluster of 256 partitions can use.
+/// Further seed addresses are ignored. A full connection cache is cleared and refilled on demand.
 pub const CLUSTER_NODES_MAX: usize = 256;
-/// How long a batch is sent again and again: an election takes a second, a restart some.
+/// Total time for which a batch or call is retried before its error is returned. An election takes
+/// about a second, and a restart takes several.
 pub const RETRIES_SPAN_MAX: Duration = Duration::from_secs(30);
-/// The first pause before something is sent again; doubles up to [`RETRY_PAUSE_MAX`].
+/// Initial retry backoff. It doubles up to [`RETRY_PAUSE_MAX`].
 pub const RETRY_PAUSE_FIRST: Duration = Duration::from_millis(10);
-/// The longest of these pauses: short against an election.
+/// Maximum retry backoff. It is short compared to an election, so a new leader is found quickly.
 pub const RETRY_PAUSE_MAX: Duration = Duration::from_millis(250);
-/// How long one attempt may take: above what a node waits for another one.
+/// Timeout of one attempt. It exceeds a node's timeout for a forwarded request, so the node's own
+/// error arrives first.
 pub const ATTEMPT_MAX: Duration = Duration::from_secs(12);
-/// How long any call may take, unless its caller gives up sooner: a publish waits for every
-/// partition.
+/// Deadline of every call, unless the caller cancels sooner. It is long because a publish waits for
+/// every partition.
 pub const CALL_MAX: Duration = Duration::from_secs(30);
-/// How often a connection on which nothing comes is probed.
+/// Interval between keepalive pings on a silent connection. A frozen or unreachable node does not
+/// close its connections.
 pub const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a probe may go unanswered before the connection is given up: a frozen node, a cut
-/// network.
+/// Timeout of a keepalive ping. After it, the node is assumed to be frozen or unreachable, and the
+/// connection is closed.
 pub const KEEPALIVE_ANSWER_MAX: Duration = Duration::from_secs(2);
-/// How long somebody else is asked first after a node has not answered: an election and some more.
+/// How long the client prefers other nodes after a node failed to respond: slightly longer than an
+/// election.
 pub const SUSPECT_SPAN: Duration = Duration::from_secs(2);
-/// How long a node may take to tell its table: it has it in memory.
+/// Timeout of a request for the routing table. It is short because a node serves the table from
+/// memory.
 pub const TABLE_ANSWER_MAX: Duration = Duration::from_secs(1);
-/// The shortest pause between two readings of the table, while leaders are unknown.
+/// Minimum interval between reads of the routing table while leaders are unknown. Within it, the
+/// cached table is used.
 pub const TABLE_PAUSE_MIN: Duration = Duration::from_millis(100);
-/// How old a table may grow: redirects tell sooner of what changes, this finds nodes that joined.
+/// Age at which the routing table is refreshed. Redirects report leader changes sooner, so the
+/// refresh serves to discover new nodes.
 pub const TABLE_REFRESH_INTERVAL: Duration = Duration::from_secs(30);
-/// Bytes of the events of one request: with one more event of the largest size it stays below what
-/// a node takes (4 MiB).
+/// Size of events at which a request is closed. With one more event of the maximum size, the
+/// request stays below the node's limit of 4 MiB. Remaining events go into the next request.
 pub const REQUEST_EVENTS_SIZE_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// Events of one stream that have no answer yet, or one that was not taken: some requests to each
-/// node of a small cluster.
+/// Maximum number of events on one stream whose result is pending or unread. It allows several
+/// requests to each node of a small cluster. At the limit, the sender waits.
 pub const EVENTS_UNANSWERED_MAX: usize = 16 * EVENTS_PER_BATCH_MAX;
-/// Outcomes of one message: the server's limit.
+/// Maximum number of outcomes in one message, equal to the server's limit. The server rejects a
+/// larger message.
 pub const OUTCOMES_PER_MESSAGE_MAX: usize = 1_000;
-/// Requests with events that one dispatch has under way at a node: hides the commit's latency,
-/// bounds memory.
+/// Maximum number of concurrent ingest requests from one dispatcher to one node. It hides commit
+/// latency and bounds memory. Further events wait.
 pub const REQUESTS_AT_ONCE_MAX: usize = 4;
-/// How long a leader's answer is waited for before others are asked whether it still leads: an
-/// election's time, so that whoever was frozen or cut off is left about when it is replaced.
+/// How long the client waits for a leader's response before it asks other nodes whether the leader
+/// has changed. It is about one election, so the client abandons a frozen or unreachable leader
+/// about when that leader is replaced.
 pub const REPLACED_PATIENCE: Duration = Duration::from_millis(750);
-/// Unanswered effects that a node lets a worker have which names no number.
+/// The credit (effects without an outcome) that a node grants to a worker that specifies none. It
+/// mirrors the server's default.
 pub const CREDIT_DEFAULT: u32 = 100;
-/// How long a node may take to end a worker's stream: it records what it was told before.
+/// How long a closing worker waits for the node to end the stream. The node first records the
+/// outcomes that it has received. After the timeout, the worker closes anyway.
 pub const STREAM_END_MAX: Duration = Duration::from_secs(5);
