@@ -1,18 +1,19 @@
-//! The load harness: generates traffic, measures it against a floor, and verifies that every
-//! acknowledged event is accounted for.
+//! The load test harness: generates traffic, compares the results with a baseline, and verifies
+//! that every acknowledged event is accounted for. A run whose totals cannot be verified fails.
 //!
-//! Never looks inside the node: everything goes over the public API, its metrics, and what the
-//! system tells of a process; a run that cannot prove its sums fails.
+//! This crate never inspects a node's internals. It uses only the public API, the metrics and the
+//! operating system's process statistics.
 //!
 //! ```text
-//!   scenario.toml ──► phases × connections ──► node ──► acks ──► ledger ──► latencies by phase and second
-//!                          └──► floor (same service, one file, group fsync) ──► share of floor
-//!                          └──► peer (the same work in PostgreSQL) ──► ratio
+//!   scenario.toml ─► phases × connections ─► node ─► acks ─► ledger ─► latency by phase and second
+//!                         ├─► baseline (same service, one file, group fsync) ─► share of baseline
+//!                         └─► peer (the same work in PostgreSQL) ─► ratio
 //!   node: counts, instances, history, metrics ┐
-//!   own worker: effects by id ────────────────┴──► sums proven or not ──► report (text, JSON, HTML)
+//!   built-in worker: effects by ID ───────────┴─► verified totals ─► report (text, JSON, HTML)
 //! ```
 //!
-//! Start at [`run`]; `measure.rs` is one run, `scenario.rs` what can be said in a scenario file.
+//! Entry point: [`run`]. `measure.rs` performs one run, and `scenario.rs` defines the scenario
+//! file.
 
 mod arguments;
 mod changes;

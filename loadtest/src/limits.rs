@@ -1,68 +1,84 @@
-//! Bounds of the harness, each with its reason.
+//! Limits and timeouts of the load test harness. A scenario with a value outside its limit is
+//! rejected.
 
 use std::time::Duration;
 
-/// Customers of a run: their ids are made from numbers, so only the node's disk limits them.
+/// Maximum number of customers in a run. Their IDs are generated from numbers, so only the node's
+/// disk constrains them.
 pub(crate) const CUSTOMERS_MAX: i64 = 10_000_000;
-/// Events of a batch: the node's limit.
+/// Maximum number of events in a batch, equal to the node's limit.
 pub(crate) const BATCH_MAX: i64 = 1_000;
-/// Connections: more than a backend's pool opens.
+/// Maximum number of connections: more than a backend's connection pool opens.
 pub(crate) const CONNECTIONS_MAX: i64 = 256;
-/// Batches unanswered on a stream: what the client queues.
+/// Maximum number of unacknowledged batches on a stream, equal to the client's queue capacity. At
+/// the limit, an open loop waits.
 pub(crate) const STREAM_IN_FLIGHT_MAX: usize = 64;
-/// Calls under way on a connection: the node's limit of streams.
+/// Maximum number of concurrent calls on a connection, equal to the node's stream limit. At the
+/// limit, an open loop waits.
 pub(crate) const CALLS_IN_FLIGHT_MAX: usize = 1_024;
-/// Seconds of one phase: a day of soaking.
+/// Maximum duration of a phase, in seconds: a one-day soak test.
 pub(crate) const PHASE_SECONDS_MAX: i64 = 86_400;
-/// Events that one phase may count: a day at a hundred thousand a second.
+/// Maximum number of events in a phase: about one day at 100,000 events per second.
 pub(crate) const PHASE_EVENTS_MAX: i64 = 10_000_000_000;
-/// Phases of a scenario.
+/// Maximum number of phases in a scenario.
 pub(crate) const PHASES_MAX: usize = 64;
-/// Customers that are looked at one by one at the end: a few seconds of reading.
+/// Maximum number of customers that are verified individually after a run: a few seconds of reads.
 pub(crate) const SAMPLE_MAX: i64 = 10_000;
-/// Latencies above this are counted as this.
+/// Upper bound of the latency histograms. Higher latencies are recorded as this value.
 pub(crate) const LATENCY_MAX_US: u64 = 120_000_000;
-/// Reasons of refusals that are told apart; further ones are counted as `other`.
+/// Maximum number of distinct rejection reasons that are counted. Further reasons are counted as
+/// `other`.
 pub(crate) const REASONS_MAX: usize = 32;
-/// Messages of unexpected refusals that are kept, for a failed run.
+/// Maximum number of unexpected rejection messages kept for the report of a failed run. Further
+/// ones are only counted.
 pub(crate) const FAILURES_KEPT_MAX: usize = 5;
-/// Acknowledged events of a connection that may be sent again as duplicates.
+/// Number of acknowledged events per connection that are kept for resending as duplicates. The
+/// oldest is evicted first.
 pub(crate) const DUPLICATE_RING_MAX: usize = 1_024;
-/// Events that wait to be sent again on one connection; beyond it the connection sends nothing new.
+/// Maximum number of rejected events that wait for a retry on one connection. With more, the run
+/// fails.
 pub(crate) const AGAIN_MAX: usize = 100_000;
-/// Pause before a refused call is made again: the node's advice for what is busy.
+/// Delay before a rejected call is retried, equal to the delay that a busy node suggests.
 pub(crate) const AGAIN_PAUSE: Duration = Duration::from_millis(100);
-/// How long unanswered events are waited for after a phase.
+/// How long the harness waits for outstanding acknowledgements after a phase.
 pub(crate) const DRAIN_MAX: Duration = Duration::from_secs(120);
-/// How long a run may take to settle after its last phase, while something still moves.
+/// How long the totals may keep changing after the last phase. After that, they are verified as
+/// they are.
 pub(crate) const SETTLE_MAX: Duration = Duration::from_secs(1_800);
-/// How long the start of all customers may take.
+/// Maximum duration of a phase that is bounded by a number of events, such as the start of all
+/// customers. After it, the phase ends.
 pub(crate) const START_MAX: Duration = Duration::from_secs(3_600);
-/// Samples of a run: a report of this many points is still drawn at once.
+/// Maximum number of metric samples in a run, so that the report still renders quickly. A longer
+/// run is sampled less often.
 pub(crate) const SAMPLES_MAX: usize = 3_600;
-/// Effects told apart by id: 16 bytes each and some room, about 2 GiB.
+/// Maximum number of distinct effect IDs that the worker tracks: 16 bytes each plus overhead, about
+/// 2 GiB in total. With more, the run fails.
 pub(crate) const EFFECTS_MAX: usize = 50_000_000;
-/// Outcomes of one message of the worker: the node's limit.
+/// Number of outcomes at which the worker sends a message, equal to the node's limit.
 pub(crate) const OUTCOMES_MAX: usize = 1_000;
-/// Bytes of one scrape that are read.
+/// Maximum bytes read from one metrics scrape. The rest is ignored.
 pub(crate) const SCRAPE_SIZE_BYTES_MAX: u64 = 4 * 1024 * 1024;
-/// How long a scrape may take before the sample goes without it.
+/// Timeout of a metrics scrape. After it, the sample is recorded without the node's metrics.
 pub(crate) const SCRAPE_MAX: Duration = Duration::from_secs(5);
-/// How long a node may take from its start to its first answer: it replays its log in that time.
+/// How long a restarted node may take to respond, which includes replaying its log. After that, the
+/// run fails.
 pub(crate) const FIRST_ACK_MAX: Duration = Duration::from_secs(600);
-/// Lines of the node's log that are read while waiting for its address.
+/// Maximum number of lines of the node's log that are searched for its address. If none has the
+/// address, the start fails.
 pub(crate) const START_LINES_MAX: usize = 1_000;
-/// Appends that wait for the floor's file.
+/// Capacity of the baseline server's append queue. When it is full, requests wait.
 pub(crate) const FLOOR_QUEUE_MAX: usize = 4_096;
-/// Batches of one stream that wait for the floor's file: as the node.
+/// Maximum number of one stream's batches in flight in the baseline server, equal to the node's
+/// limit. At the limit, the stream applies backpressure.
 pub(crate) const FLOOR_STREAM_MAX: usize = 16;
-/// One event in so many stays out of the hot customer, who may send 65,536 ids in 7 days (G2): the
-/// next one takes over before that.
+/// Number of events that a hot customer receives before the next customer becomes the hot one. It
+/// stays below the deduplication limit of 65,536 event IDs per customer in 7 days.
 pub(crate) const HOT_EVENTS_MAX: u64 = 50_000;
-/// Nodes that the harness starts for one run: each is a process with its own disk, on one machine.
+/// Maximum number of nodes in a run. Each is a process with its own data directory, and all run on
+/// one machine.
 pub(crate) const NODES_MAX: i64 = 7;
-/// Replicas of a partition where there are as many nodes: the node's default.
+/// Replicas per partition when there are enough nodes, equal to the node's default.
 pub(crate) const CLUSTER_REPLICAS: usize = 3;
-/// How long a cluster may take until each partition has all its replicas: some seconds, more on a
-/// busy machine.
+/// How long a new cluster may take until every partition has all its replicas. That normally takes
+/// a few seconds, and longer on a busy machine. After the timeout, the run fails.
 pub(crate) const CLUSTER_WAIT_MAX: Duration = Duration::from_secs(180);

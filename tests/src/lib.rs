@@ -1,22 +1,25 @@
-//! The harness of the end-to-end tests: real processes on free ports, killed and started again.
+//! The end-to-end test harness: starts real processes on free ports, kills them and restarts them.
 //!
-//! Never sleeps for a fixed time: it waits for conditions, and fails with what it saw.
+//! The harness never sleeps for a fixed time. It waits for a condition, and on failure it reports
+//! what it observed.
 //!
 //! ```text
-//!   NodeProcess ── start / kill -9 / freeze / restart on the same folder and port
-//!   ClusterProcess ── several of them that found and join one cluster
-//!   ClusterStop ── all of them end at once, and come back, also elsewhere
-//!   FaultNetwork ── what lies between them: cut, reset, delayed, each direction for itself
-//!   History ── what clients and workers saw of a cluster, and whether that may be
-//!   ReceiverProcess ── an HTTP server that keeps what it got and answers as told
-//!   MailServer ── the same for mail, in the test itself
-//!   Browser ── a page as people use it: by keyboard, with a picture of it where something fails
-//!   Refusals ── bad inputs and faults with the answer to each, as files in `tests/refusals`
-//!   ReleaseFolder ── what an earlier release stored, and what its binary said of it
-//!   journeyctl(…) ── exit code, standard output, standard error
+//!   test ──► harness ──► real processes ──► observations to assert on
+//!
+//!   NodeProcess      one node: start, kill -9, freeze, restart with the same directory and port
+//!   ClusterProcess   several nodes that bootstrap and join one cluster
+//!   ClusterStop      stops all nodes at once and restarts them, optionally elsewhere
+//!   FaultNetwork     cuts, resets or delays the links between nodes, per direction
+//!   History          records what clients and workers observed, and checks that it is valid
+//!   ReceiverProcess  an HTTP server that records requests and returns configured responses
+//!   MailServer       the same for SMTP, inside the test process
+//!   Browser          operates a page by keyboard, and takes a screenshot on failure
+//!   Refusals         invalid inputs and faults with their expected errors, in `tests/refusals`
+//!   ReleaseFolder    data stored by an earlier release, and that release's output for it
+//!   Ctl              runs journeyctl and captures the exit code, stdout and stderr
 //! ```
 //!
-//! Start at [`NodeProcess`] and [`Ctl`].
+//! Entry points: [`NodeProcess`] and [`Ctl`].
 
 mod browser;
 mod cluster_process;

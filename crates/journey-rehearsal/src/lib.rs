@@ -1,8 +1,8 @@
-//! Rehearses journeys: runs documents that need not be published in virtual time, on the engine's
-//! own partition, and says what would happen.
+//! Dry runs and simulations: runs documents, published or not, in virtual time on the engine's real
+//! partition code, and reports what would happen.
 //!
-//! Never prints, never asks a node, never reads a clock: texts and options come in, plain data goes
-//! out.
+//! This crate never prints, calls a node or reads a clock. It takes sources and options, and
+//! returns plain data.
 //!
 //! ```text
 //!                            ┌─► run_tests ─► Verdict of each embedded test
@@ -10,7 +10,7 @@
 //!   recorded events ─────────┴─► simulate  ─► SimulationReport, with a Comparison
 //! ```
 //!
-//! Start at [`compile`].
+//! Entry points: [`compile`], then [`run_tests`], [`previews`] or [`simulate`].
 
 mod compile;
 mod error;
@@ -41,7 +41,7 @@ pub use simulation::{
     SimulationReport, StepReport, follow, play, simulate,
 };
 
-/// For who waits until it is done, however long that takes.
+/// Returns a cancellation check that never cancels, for callers that wait without a timeout.
 #[must_use]
 pub fn never() -> IsOver {
     Arc::new(|| false)

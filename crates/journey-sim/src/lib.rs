@@ -1,16 +1,17 @@
-//! One partition under a virtual clock, an in-memory journal that misbehaves, and power cuts that
-//! drop what was not synced; an oracle outside holds every promise against what clients saw.
+//! Deterministic simulation testing of one partition, with a virtual clock, an in-memory journal
+//! that injects faults, and power failures that lose unsynced writes. An external oracle checks
+//! every guarantee against the responses that clients received.
 //!
-//! Never uses threads, clocks or chance beside its seed: two runs of one seed are identical to the
-//! last fact.
+//! This crate never uses threads, a real clock or randomness other than its seed. Two runs with the
+//! same seed produce identical facts.
 //!
 //! ```text
-//!   seed ──► World: traffic, faults, time ──► PartitionCore ──► JournalModel ──► Replica on MemoryEngine
-//!                       │                            │                               │
-//!                       └──────── Oracle: what clients were told ◄── invariants ─────┘
+//!   seed ──► World ──► PartitionCore ──► JournalModel ──► Replica on MemoryEngine
+//!              │ traffic, faults, time        │              │
+//!              └──► Oracle (client responses) ┴─ invariants ─┴──► Summary or Violation
 //! ```
 //!
-//! Start at [`simulate`]; a failure prints the command that repeats it.
+//! Entry point: [`simulate`]. A failure prints the command that reproduces it.
 #![expect(
     clippy::wildcard_enum_match_arm,
     reason = "each invariant looks at the few facts that concern it"
