@@ -64,7 +64,7 @@ fn export(ctl: &Ctl, arguments: &[&str]) -> anyhow::Result<String> {
     anyhow::ensure!(told.code == 0, "{}", told.stderr);
     assert!(
         told.stderr
-            .contains("complete since the cluster was founded"),
+            .contains("complete since the cluster was created"),
         "{}",
         told.stderr
     );

@@ -151,7 +151,7 @@ async fn backup_under_load_is_restored_into_a_cluster_of_another_size() -> anyho
     worker.await?;
 
     let verified = ctl.run(&["backup", "verify", &place, "--key-file", &key])?;
-    assert!(verified.stdout.contains(" is whole: "), "{verified:?}");
+    assert!(verified.stdout.contains(" is intact: "), "{verified:?}");
     let restored_to = tempfile::tempdir()?;
     let restored = restore(&place, &key, &restored_to.path().join("node1"))?;
     assert_eq!(restored.code, 0, "{restored:?}");
@@ -233,7 +233,7 @@ async fn what_is_no_whole_backup_is_refused_by_name() -> anyhow::Result<()> {
     let ctl = Ctl::new(&programs, node.address());
     let refused = ctl.run(&["backup", "create"])?;
     assert!(
-        refused.stderr.contains("say where with --to"),
+        refused.stderr.contains("specify a destination with --to"),
         "{refused:?}"
     );
     let created = ctl.json(&["backup", "create", "--to", &place])?;
@@ -262,7 +262,7 @@ async fn what_is_no_whole_backup_is_refused_by_name() -> anyhow::Result<()> {
     let verify = |key: &str| ctl.run(&["backup", "verify", &place, "--key-file", key]);
     let refused = verify(&other_key)?;
     assert!(
-        refused.stderr.contains("was sealed with key"),
+        refused.stderr.contains("was encrypted with key"),
         "{refused:?}"
     );
     let refused = restore(&place, &key, &data)?;
@@ -311,11 +311,11 @@ async fn what_is_no_whole_backup_is_refused_by_name() -> anyhow::Result<()> {
     // One that was cut off has no manifest.
     std::fs::remove_file(backup.join("manifest.json"))?;
     let refused = verify(&key)?;
-    let expected = format!("goes on from backup {name}, which {place} does not hold");
+    let expected = format!("is based on backup {name}, which is not in {place}");
     assert!(refused.stderr.contains(&expected), "{refused:?}");
     std::fs::remove_file(later.join("manifest.json"))?;
     let refused = verify(&key)?;
-    assert!(refused.stderr.contains("holds no backup"), "{refused:?}");
+    assert!(refused.stderr.contains("contains no backup"), "{refused:?}");
     Ok(())
 }
 

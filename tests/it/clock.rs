@@ -82,14 +82,17 @@ async fn a_node_that_was_down_for_two_days_asks_before_timers_fire() -> anyhow::
     let accepted = world.ctl.run(&["node", "clock", "accept"])?;
     assert_eq!(
         (accepted.code, accepted.stdout.trim()),
-        (0, "timers of 2 partitions go on")
+        (0, "timers of 2 partitions resumed")
     );
     wait_until("the timer to fire", || async {
         (completed(&world.client).await.ok()? == 1).then_some(())
     })
     .await?;
     let again = world.ctl.run(&["node", "clock", "accept"])?;
-    assert_eq!(again.stdout.trim(), "no timer waits for that");
+    assert_eq!(
+        again.stdout.trim(),
+        "no timers are waiting for the clock to be accepted"
+    );
     Ok(())
 }
 

@@ -74,15 +74,18 @@ async fn a_journey_is_paused_and_goes_on_where_it_was() -> anyhow::Result<()> {
         .run(&["journey", "pause", "offers", "--dry-run"])?;
     assert_eq!(
         dry.stdout,
-        "would pause journey offers with 2 people inside\n"
+        "would pause journey offers with 2 customers in it\n"
     );
     let pause = ["journey", "pause", "offers", "--by", "Ann of care"];
     let paused = world.ctl.run(&pause)?;
     assert_eq!(paused.code, 0, "{paused:?}");
-    assert!(paused.stderr.contains("with 2 people inside"), "{paused:?}");
+    assert!(
+        paused.stderr.contains("with 2 customers in it"),
+        "{paused:?}"
+    );
     let again = world.ctl.run(&pause)?;
     assert!(
-        again.stdout.contains("was paused already, since"),
+        again.stdout.contains("was already paused, since"),
         "{again:?}"
     );
     // It outlives the process.
@@ -118,7 +121,7 @@ async fn a_journey_is_paused_and_goes_on_where_it_was() -> anyhow::Result<()> {
     .await?;
     let resumed = world.ctl.run(&["journey", "resume", "offers"])?;
     assert!(
-        resumed.stdout.contains("was running already"),
+        resumed.stdout.contains("was already running"),
         "{resumed:?}"
     );
     let unknown = world.ctl.run(&["journey", "pause", "ofers"])?;
@@ -142,12 +145,12 @@ async fn a_stop_closes_a_journey_and_ends_those_inside_only_when_told_so() -> an
         .ctl
         .run(&["journey", "stop", "offers", "--end-running"])?;
     assert_eq!(unsure.code, 1);
-    let refusal = "this would close journey offers for new entries and end it for 1 person; say so with --yes";
+    let refusal = "this would close journey offers to new entries and end it for 1 customer; add --yes to confirm";
     assert!(unsure.stderr.contains(refusal), "{unsure:?}");
     let end = ["journey", "stop", "offers", "--end-running", "--yes"];
     let ended = world.ctl.run(&end)?;
     assert!(
-        ended.stderr.contains("every customer has been visited") || ended.code == 0,
+        ended.stderr.contains("all customers have been processed") || ended.code == 0,
         "{ended:?}"
     );
     wait_until("those inside to be ended", async || {
@@ -178,7 +181,7 @@ async fn parked_instances_are_tried_again_by_step_and_reason() -> anyhow::Result
         .json(&["journey", "retry", "score", "--reason", "no such reason"])?;
     assert_eq!(none["instances"], 0);
     let retried = world.ctl.run(&["journey", "retry", "score"])?;
-    let told = "2 parked instances of 2 people ran their step anew\n";
+    let told = "2 parked instances of 2 customers retried their step\n";
     assert_eq!(retried.stdout, told, "{retried:?}");
     let after = counts(&world.client, "score").await?;
     assert_eq!(

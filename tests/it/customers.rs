@@ -51,7 +51,7 @@ async fn show_timeline_and_export() -> anyhow::Result<()> {
         "{instance}"
     );
     let table = world.ctl.run(&["customer", "show", "ann"])?;
-    for part in ["customer", "ann", "trait", "last_cart", "WAITS FOR"] {
+    for part in ["customer", "ann", "trait", "last_cart", "WAITING FOR"] {
         assert!(
             table.stdout.contains(part),
             "{part:?} is missing in:\n{}",
@@ -67,7 +67,7 @@ async fn show_timeline_and_export() -> anyhow::Result<()> {
         "{timeline}"
     );
     let table = world.ctl.run(&["customer", "timeline", "ann"])?;
-    assert!(table.stdout.contains("WHAT HAPPENED"), "{table:?}");
+    assert!(table.stdout.contains("DESCRIPTION"), "{table:?}");
     let exported = world.ctl.run(&["customer", "export"])?;
     assert_eq!(exported.stdout.lines().count(), 3, "{exported:?}");
     let ids = world.file("ids.txt", "ben\n\nann\n")?;

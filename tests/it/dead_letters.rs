@@ -237,7 +237,7 @@ async fn a_parked_customer_stays_parked_over_a_crash_until_it_is_released() -> a
     ] {
         assert!(listed.stdout.contains(text), "{text}: {}", listed.stdout);
     }
-    for said in ["ann goes on", "ann was not parked"] {
+    for said in ["ann is released", "ann was not parked"] {
         let released = ctl.run(&["quarantine", "release", "ann"])?;
         assert!(released.stdout.contains(said), "{}", released.stdout);
     }

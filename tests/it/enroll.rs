@@ -121,8 +121,7 @@ async fn customers_enter_by_the_api_and_each_is_answered_for_itself() -> anyhow:
     let words = [&words[..], &["--input", input, "--id", "wave"]].concat();
     let table = ctl.run(&words)?;
     assert_eq!(table.code, 1, "{table:?}");
-    let said =
-        "2 of 4 customers entered help, 0 wait for a place, 0 duplicate, 2 rejected; id wave";
+    let said = "2 of 4 customers entered help, 0 queued, 0 duplicate, 2 rejected; id wave";
     assert!(table.stdout.contains(said), "{}", table.stdout);
     assert!(table.stdout.contains("1 no_customer"), "{}", table.stdout);
     let place = format!("{file}:4: no_customer: ");
@@ -161,7 +160,10 @@ async fn customers_enter_by_the_api_and_each_is_answered_for_itself() -> anyhow:
         ),
         (&["closed"], &["has no entry by `api`", "api: enroll"]),
         (&["Help!"], &["journey id"]),
-        (&["help", "--input", "gold"], &["--input", "no JSON object"]),
+        (
+            &["help", "--input", "gold"],
+            &["--input", "not a JSON object"],
+        ),
         (
             &["help", "--ids", "/nowhere"],
             &["opening /nowhere", "No such file"],

@@ -48,9 +48,9 @@ async fn a_customer_is_explained_inside_and_outside() -> anyhow::Result<()> {
     assert_eq!(ann["journeys"][0]["state"], "inside", "{ann}");
     for part in [
         "by event `asked`",
-        "Stands at step `rest`",
-        "Goes on to the end with the next event `bought`",
-        "Goes on to `again` (message `offer`) on ",
+        "At step `rest`",
+        "Continues to the end with the next event `bought`",
+        "Continues to `again` (message `offer`) on ",
         "Message `offer` was decided",
     ] {
         assert!(told(&ann).contains(part), "{part:?} is missing in {ann}");
@@ -68,10 +68,7 @@ async fn a_customer_is_explained_inside_and_outside() -> anyhow::Result<()> {
     }
 
     let cy = world.ctl.run(&["customer", "explain", "cy"])?;
-    assert!(
-        cy.stdout.contains("no journey has had to do with cy"),
-        "{cy:?}"
-    );
+    assert!(cy.stdout.contains("no journey activity for cy"), "{cy:?}");
     let cy = world
         .ctl
         .run(&["customer", "explain", "cy", "--journey", "offer"])?;

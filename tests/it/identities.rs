@@ -151,7 +151,7 @@ async fn customers_are_merged_and_split_while_a_worker_has_a_message() -> anyhow
 
     assert_eq!(
         said(ctl, &["customer", "merge", "bob", "ann"]).await?,
-        "bob (also ann) is one person\n"
+        "bob (also ann) is merged\n"
     );
     let again = accept_in_time(
         client,
@@ -216,7 +216,7 @@ async fn customers_are_merged_and_split_while_a_worker_has_a_message() -> anyhow
     );
     assert_eq!(
         said(ctl, &["customer", "split", "ann"]).await?,
-        "ann is a customer of its own again\n"
+        "ann is a separate customer again\n"
     );
     expect_person(client, "ann", ("ann", 2)).await?;
     expect_person(client, "bob", ("bob", 1)).await?;

@@ -14,7 +14,7 @@ async fn a_node_leads_nothing_until_that_is_lifted() -> anyhow::Result<()> {
     let drained = own.run(&["node", "drain", "--leaders", "this"])?;
     assert_eq!(drained.code, 0, "{drained:?}\n{}", cluster.logs());
     let listed = Ctl::new(&programs(), &cluster.addresses()[0]).run(&["node", "list"])?;
-    assert!(listed.stdout.contains("is to lead nothing"), "{listed:?}");
+    assert!(listed.stdout.contains("takes no leadership"), "{listed:?}");
 
     // Whoever is stopped has one heir then, and whatever this one is elected for it gives away.
     for at in [0, 1] {
@@ -34,7 +34,7 @@ async fn a_node_leads_nothing_until_that_is_lifted() -> anyhow::Result<()> {
     }
 
     let lifted = own.run(&["node", "undrain", "this"])?;
-    assert!(lifted.stdout.contains("is active now"), "{lifted:?}");
+    assert!(lifted.stdout.contains("is now active"), "{lifted:?}");
     wait_until("it to lead its share again", || async {
         let led = metric(&cluster.nodes()[2], "raft_leader_partitions").ok()?;
         (led >= 1.0).then_some(())

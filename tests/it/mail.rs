@@ -275,7 +275,7 @@ async fn a_mail_that_comes_back_wakes_its_journey_once() -> anyhow::Result<()> {
     let again = hand_in(address, &bounce)?;
     assert!(again.status.success());
     assert!(
-        String::from_utf8_lossy(&again.stdout).contains("known already"),
+        String::from_utf8_lossy(&again.stdout).contains(", duplicate"),
         "{again:?}"
     );
     let spam = report(
@@ -290,7 +290,7 @@ async fn a_mail_that_comes_back_wakes_its_journey_once() -> anyhow::Result<()> {
     let other = hand_in(address, "Subject: Out of office\n\nBack on Monday.")?;
     assert!(other.status.success());
     assert!(
-        String::from_utf8_lossy(&other.stderr).contains("left alone"),
+        String::from_utf8_lossy(&other.stderr).contains("is ignored"),
         "{other:?}"
     );
     let nobody = hand_in("127.0.0.1:1", &bounce)?;
@@ -374,7 +374,7 @@ fn the_demo_sends_its_mails_to_a_catcher() -> anyhow::Result<()> {
     let nobody = demo("127.0.0.1:1")?;
     let said = String::from_utf8_lossy(&nobody.stderr).into_owned();
     assert!(
-        !nobody.status.success() && said.contains("nobody takes mail there"),
+        !nobody.status.success() && said.contains("no mail server is listening there"),
         "{said}"
     );
     Ok(())

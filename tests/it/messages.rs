@@ -47,7 +47,7 @@ async fn a_preview_shows_every_variant_as_a_customer_reads_it() -> anyhow::Resul
     let known = world.ctl.run(&[&of_ben[..], &score].concat())?;
     assert_eq!(known.code, 0, "{known:?}");
     for part in [
-        "offer on email for everybody, what this customer gets",
+        "offer on email for everybody, selected for this customer",
         "Hello Ben",
     ] {
         assert!(known.stdout.contains(part), "{part}: {known:?}");
@@ -63,7 +63,7 @@ async fn a_preview_shows_every_variant_as_a_customer_reads_it() -> anyhow::Resul
     let preview = ["journey", "preview", &path];
     let failing = world.ctl.run(&[&preview[..], &score].concat())?;
     assert_eq!(failing.code, 1, "{failing:?}");
-    let reason = "would not go out: content `offer`, email `subject`, line 1: `customer.traits.first_name` is undefined";
+    let reason = "would not be sent: content `offer`, email `subject`, line 1: `customer.traits.first_name` is undefined";
     assert!(failing.stdout.contains(reason), "{failing:?}");
     Ok(())
 }
@@ -90,7 +90,7 @@ fn a_simulation_shows_the_texts_and_takes_answers() -> anyhow::Result<()> {
     let line = "to ann: 2026-01-05T09:00:00Z offer sends offer on email";
     assert!(people.stdout.contains(line), "{people:?}");
     for (wrong, told) in [
-        ("scor=1", "no `call` and no `task` is named `scor`"),
+        ("scor=1", "no `call` or `task` step is named `scor`"),
         ("score", "write the step and its answer"),
         ("score={", "the answer of `score`"),
     ] {

@@ -79,11 +79,14 @@ async fn a_launch_lets_each_in_once_though_the_node_is_killed() -> anyhow::Resul
         .ctl
         .run(&[&launch[..], &north, &["--dry-run"]].concat())?;
     let half = N_CUSTOMERS / 2;
-    let told = format!("entered  {half}\nwould change instances of {half} people\n");
+    let told = format!("entered  {half}\nwould change instances of {half} customers\n");
     assert!(dry.stdout.ends_with(&told), "{dry:?}");
     assert_eq!(counts(&world).await?, (0, 0));
     let unasked = world.ctl.run(&[&launch[..], &north].concat())?;
-    assert!(unasked.stderr.contains("say so with --yes"), "{unasked:?}");
+    assert!(
+        unasked.stderr.contains("add --yes to confirm"),
+        "{unasked:?}"
+    );
 
     let plan = wire::Directive {
         journey: "affordability".to_owned(),
@@ -110,7 +113,7 @@ async fn a_launch_lets_each_in_once_though_the_node_is_killed() -> anyhow::Resul
     assert!(
         waited
             .stdout
-            .ends_with(&format!("followed: {half} entered\n")),
+            .ends_with(&format!("all customers: {half} entered\n")),
         "{waited:?}"
     );
     assert_eq!(counts(&world).await?, (half as u64, half as u64));
@@ -134,7 +137,7 @@ async fn waits_move_and_come_back_exactly() -> anyhow::Result<()> {
     let run = |words: &str| world.ctl.run(&words.split(' ').collect::<Vec<_>>());
     let all = run("journey launch affordability --everybody --yes")?;
     assert!(
-        all.stdout.starts_with("operation 1 is in force\n"),
+        all.stdout.starts_with("operation 1 is in effect\n"),
         "{all:?}"
     );
     let before = ends_at(&world, "c0").await?;
@@ -169,7 +172,7 @@ async fn waits_move_and_come_back_exactly() -> anyhow::Result<()> {
         ),
         (
             "journey launch affordability --where history.count('paid')>1",
-            "which nothing published counts",
+            "which no published document counts",
         ),
         (
             "journey accelerate affordability --to 1h --step nowhere",
@@ -177,7 +180,7 @@ async fn waits_move_and_come_back_exactly() -> anyhow::Result<()> {
         ),
         ("op revert 99", "there is no operation `99`"),
         ("op revert 2", "reverted already, by operation 3"),
-        ("op cancel 3", "cannot end halfway"),
+        ("op cancel 3", "cannot be stopped partway"),
         ("op cancel 4", "nothing is left to cancel"),
         ("journey promote closed", "has no canary"),
         ("event export --to /nowhere/a.csv", "JSON Lines or Parquet"),
@@ -197,7 +200,7 @@ async fn a_list_is_launched_at_a_pace_and_a_pause_is_an_operation_too() -> anyho
     let list = world.file("list.csv", "customer_id\nann\nbob\ncem\nbob\n")?;
     let launch = format!("journey launch affordability --file {list} --over 1000d");
     let dry = said(&world, &format!("{launch} --dry-run"))?;
-    assert!(dry.ends_with("of 2 people\n"), "{dry}");
+    assert!(dry.ends_with("of 2 customers\n"), "{dry}");
     let refused = said(&world, &format!("{launch} --yes")).unwrap_err();
     assert!(
         refused.to_string().contains("ann: reentry_never"),
@@ -213,7 +216,7 @@ async fn a_list_is_launched_at_a_pace_and_a_pause_is_an_operation_too() -> anyho
         &world,
         "journey pause affordability --where customer.id=='ann'",
     )?;
-    let told = "revert operation 3\n  affordability: pause, with 1 person inside\n";
+    let told = "revert operation 3\n  affordability: pause, with 1 customer in the journey\n";
     assert_eq!(said(&world, "op revert 3 --dry-run")?, told);
     said(&world, "op revert 3 --now")?;
     assert!(said(&world, "journey list")?.contains("running in part"));

@@ -56,10 +56,7 @@ async fn who_is_inside_and_what_held_messages_back_is_listed() -> anyhow::Result
     let world = World::with_journeys(OFFERS).await?;
     let ctl = &world.ctl;
     let all = ["journey", "obstacles", "--all"];
-    assert_eq!(
-        ctl.run(&all)?.stdout,
-        "nothing has stood in anybody's way\n"
-    );
+    assert_eq!(ctl.run(&all)?.stdout, "no skip reasons recorded\n");
     for id in ["1", "2"] {
         accept(&world.client, event("ann", id, "cart_left")).await?;
     }

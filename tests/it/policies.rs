@@ -58,7 +58,7 @@ async fn who_agrees_hears_as_much_as_the_house_allows() -> anyhow::Result<()> {
 
     let asked = ["customer", "consent", "ann"];
     let said = world.ctl.run(&asked)?;
-    assert!(said.stdout.starts_with("no answer yet"), "{said:?}");
+    assert!(said.stdout.starts_with("no consent recorded"), "{said:?}");
     let granted = world
         .ctl
         .run(&[&asked[..], &["--grant", "marketing"]].concat())?;

@@ -21,7 +21,7 @@ async fn a_full_workspace_takes_no_new_customers_on_any_node() -> anyhow::Result
     let ctl = Ctl::new(&programs(), cluster.nodes()[1].address());
     let quota = ["workspace", "quota", "shop", "--customers", "20"];
     let said = ctl.run(&quota)?;
-    assert_eq!(said.stdout, "shop may take 20 customers\n", "{said:?}");
+    assert_eq!(said.stdout, "quota of shop: 20 customers\n", "{said:?}");
     for n in 0..20 {
         accept_in_time(&client, of_shop(&format!("c{n}"), "1")).await?;
         accept_in_time(&client, event(&format!("c{n}"), "1", "seen")).await?;
@@ -59,7 +59,7 @@ async fn a_full_workspace_takes_no_new_customers_on_any_node() -> anyhow::Result
     assert_eq!((names, listed[0].customers), (vec!["default", "shop"], 21));
     let table = ctl.run(&["workspace", "list"])?.stdout;
     assert!(
-        table.contains("20 customers") && table.contains("anything"),
+        table.contains("20 customers") && table.contains("unlimited"),
         "{table}"
     );
 
@@ -74,7 +74,7 @@ async fn a_full_workspace_takes_no_new_customers_on_any_node() -> anyhow::Result
     ];
     let said = ctl.run(&more)?;
     assert_eq!(
-        said.stdout, "shop may take 1 events/s to each node\n",
+        said.stdout, "quota of shop: 1 events/s per node\n",
         "{said:?}"
     );
     // Partitions hear of it when their node next looks at the quotas.

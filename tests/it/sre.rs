@@ -186,15 +186,15 @@ async fn a_node_is_drained_taken_back_and_removed() -> anyhow::Result<()> {
     assert!(early.stderr.contains("still has 2 replicas"), "{early:?}");
     let drained = ctl.run(&["node", "drain", &id, "--wait"])?;
     assert_eq!(drained.code, 0, "{drained:?}\n{}", cluster.logs());
-    assert!(drained.stdout.contains("is draining now"), "{drained:?}");
+    assert!(drained.stdout.contains("is now draining"), "{drained:?}");
     assert!(drained.stderr.contains("0 replicas left"), "{drained:?}");
     let health = ctl.run(&["cluster", "health", "--exit-when-healthy"])?;
     assert_eq!(health.code, 0, "what leaves is not missed: {health:?}");
     let running = ctl.run(&["node", "remove", &id, "--yes"])?;
-    assert!(running.stderr.contains("still runs"), "{running:?}");
+    assert!(running.stderr.contains("still running"), "{running:?}");
     // Taken back it is given replicas again.
     let back = ctl.run(&["node", "undrain", &id])?;
-    assert!(back.stdout.contains("is active now"), "{back:?}");
+    assert!(back.stdout.contains("is now active"), "{back:?}");
     cluster.wait_whole().await?;
     let drained = ctl.run(&["node", "drain", &id, "--wait"])?;
     assert_eq!(drained.code, 0, "{drained:?}\n{}", cluster.logs());
@@ -207,6 +207,6 @@ async fn a_node_is_drained_taken_back_and_removed() -> anyhow::Result<()> {
     assert_eq!(health.code, 0, "{health:?}\n{}", cluster.logs());
     // It is for ever.
     let back = ctl.run(&["node", "undrain", &id])?;
-    assert!(back.stderr.contains("for ever"), "{back:?}");
+    assert!(back.stderr.contains("permanently"), "{back:?}");
     Ok(())
 }

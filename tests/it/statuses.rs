@@ -94,7 +94,7 @@ async fn without_a_worker_a_message_is_queued_everywhere() -> anyhow::Result<()>
     let table = run(&world, &["journey", "counts", "hello"])?;
     assert!(table.contains("hi email queued 1"), "{table}");
     let top = run(&world, &["top", "--once", "--interval", "1"])?;
-    assert!(top.contains("; 1 wait,"), "{top}");
+    assert!(top.contains("; 1 waiting,"), "{top}");
     assert!(top.contains("1 queued, 0 dispatched, 0 sent,"), "{top}");
     let message = only_message(&world.client, "ann").await?;
     assert_eq!(

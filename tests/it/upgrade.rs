@@ -23,7 +23,10 @@ async fn a_format_is_finalized_once_every_node_reads_it() -> anyhow::Result<()> 
     let mut cluster = ClusterProcess::start(&programs(), 2, PARTITIONS).await?;
     let ctl = Ctl::new(&programs(), cluster.nodes()[0].address());
     let begins = ctl.run(&["upgrade", "status"])?;
-    assert!(begins.stdout.contains("format 4 is in force"), "{begins:?}");
+    assert!(
+        begins.stdout.contains("format 4 is in effect"),
+        "{begins:?}"
+    );
     assert!(begins.stdout.contains("nothing to finalize"), "{begins:?}");
 
     upgrade(&mut cluster, 0, "5")?;

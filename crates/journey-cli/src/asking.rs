@@ -34,15 +34,15 @@ where
             Ok(Err(ClientError::Refused { status })) if status.details().is_empty() => {
                 // Not a node's refusal, but what became of the connection.
                 failures.push(anyhow::anyhow!(
-                    "the connection to {address} broke ({}): the node is frozen, cut off or has just ended; give another \
-                     one with --address",
+                    "the connection to {address} broke ({}): the node is frozen, disconnected or \
+                     has just stopped; use --address to try another node",
                     status.message()
                 ));
             }
             Ok(Err(error)) => failures.push(anyhow::Error::from(error)),
             Err(_) => failures.push(anyhow::anyhow!(
-                "the node at {address} has not answered for {} s: it is frozen, cut off or busy; give another one with \
-                 --address",
+                "the node at {address} has not answered for {} s: it is frozen, disconnected or \
+                 busy; use --address to try another node",
                 wait_max.as_secs()
             )),
         }

@@ -29,7 +29,14 @@ pub(crate) async fn run(nodes: &Nodes, output: Output) -> anyhow::Result<ExitCod
 /// The rankings come last: they are on the screen however many journeys there are.
 fn text(atlas: &Atlas) -> String {
     let headings = [
-        "journey", "owner", "state", "entered", "inside", "parked", "goal", "most at",
+        "journey",
+        "owner",
+        "state",
+        "entered",
+        "inside",
+        "parked",
+        "goal",
+        "busiest step",
     ];
     let mut text = match atlas.journeys.is_empty() {
         true => "no journeys are published".to_owned(),

@@ -47,7 +47,7 @@ fn list(entries: &[wire::AuditEntry], output: &Output) -> anyhow::Result<()> {
         return output.json(&entries);
     }
     if entries.is_empty() {
-        return output.text("nobody has changed anything yet");
+        return output.text("the audit log is empty");
     }
     let row = |entry: &wire::AuditEntry| {
         vec![
@@ -58,7 +58,7 @@ fn list(entries: &[wire::AuditEntry], output: &Output) -> anyhow::Result<()> {
             entry.subject.clone(),
         ]
     };
-    let columns = ["number", "at", "who", "call", "about"];
+    let columns = ["number", "at", "caller", "call", "details"];
     output.table(&columns, entries.iter().map(row).collect())
 }
 
@@ -66,9 +66,9 @@ fn list(entries: &[wire::AuditEntry], output: &Output) -> anyhow::Result<()> {
 fn check(entries: &[wire::AuditEntry], noted: Option<&KnownEntry>) -> Result<String, String> {
     let Some((first, last)) = entries.first().zip(entries.last()) else {
         return match noted {
-            None => Ok("nobody has changed anything yet".to_owned()),
+            None => Ok("the audit log is empty".to_owned()),
             Some(noted) => Err(format!(
-                "entry {} is not there: the chain was replaced",
+                "entry {} is missing: the chain was replaced",
                 noted.number
             )),
         };
@@ -77,7 +77,8 @@ fn check(entries: &[wire::AuditEntry], noted: Option<&KnownEntry>) -> Result<Str
         let (one, next) = (&pair[0], &pair[1]);
         if next.number != one.number + 1 || next.before.as_ref() != digest_of(one) {
             return Err(format!(
-                "entry {} does not follow from entry {}: one of them was changed, or some between were taken out",
+                "entry {} does not follow from entry {}: one of them was changed, or entries \
+                 between them were removed",
                 next.number, one.number
             ));
         }
@@ -90,20 +91,21 @@ fn check(entries: &[wire::AuditEntry], noted: Option<&KnownEntry>) -> Result<Str
             None if noted.number + 1 == first.number && hex(&first.before) == noted.digest => {}
             None if noted.number < first.number => {
                 return Err(format!(
-                    "entry {} is older than the oldest that is kept, {}: note a newer one more often",
+                    "entry {} is older than the oldest retained entry, {}: record the latest \
+                     entry more often",
                     noted.number, first.number
                 ));
             }
             Some(_) | None => {
                 return Err(format!(
-                    "entry {} is not the one that was noted: the chain was rewritten",
+                    "entry {} does not match the recorded hash: the chain was rewritten",
                     noted.number
                 ));
             }
         }
     }
     Ok(format!(
-        "{} entries hold together, {} to {}; the last is\n{}:{}",
+        "{} entries verified, {} to {}; the last is\n{}:{}",
         entries.len(),
         first.number,
         last.number,

@@ -13,7 +13,8 @@ use crate::nodes::Nodes;
 use crate::output::{Output, remark};
 
 /// What is said when the node has gone while it took a backup.
-const CUT_OFF: &str = "the node ended before the backup did: there is none; take another one";
+const CUT_OFF: &str =
+    "the node stopped before the backup finished, so no backup was created; run the command again";
 
 pub(crate) async fn run(
     command: BackupCommand,
@@ -60,10 +61,10 @@ async fn create(
         let needs = if backup.base.is_empty() {
             String::new()
         } else {
-            format!("; it goes on from {}: keep both", backup.base)
+            format!("; incremental, based on {}: keep both", backup.base)
         };
         return output.text(&format!(
-            "backup {} in {}: {} customers, {} bytes, sealed with key {}{needs}",
+            "backup {} in {}: {} customers, {} bytes, encrypted with key {}{needs}",
             backup.name, backup.place, backup.customers, backup.size_bytes, backup.key
         ));
     }
@@ -86,7 +87,7 @@ fn from_here(location: Location) -> anyhow::Result<Location> {
         return Ok(location);
     };
     let whole = std::path::absolute(&path);
-    let whole = whole.with_context(|| format!("finding the folder {}", path.display()))?;
+    let whole = whole.with_context(|| format!("resolving the directory {}", path.display()))?;
     Ok(Location::Folder(whole))
 }
 
@@ -112,7 +113,7 @@ async fn list(place: Option<Location>, nodes: &Nodes, output: &Output) -> anyhow
         return output.json(&listed);
     }
     if listed.backups.is_empty() {
-        remark(format_args!("{} holds no backup", listed.place));
+        remark(format_args!("no backups found in {}", listed.place));
     }
     let row = |backup: wire::Backup| {
         vec![
@@ -126,11 +127,11 @@ async fn list(place: Option<Location>, nodes: &Nodes, output: &Output) -> anyhow
     };
     let headings = [
         "backup",
-        "holds all before",
+        "complete up to",
         "customers",
         "bytes",
         "key",
-        "goes on from",
+        "based on",
     ];
     output.table(&headings, listed.backups.into_iter().map(row).collect())
 }
@@ -155,7 +156,7 @@ async fn check(
     }
     let manifest = verified.manifest;
     output.text(&format!(
-        "backup {} is whole: {} customers in {} partitions, {n_documents} documents, {} bytes",
+        "backup {} is intact: {} customers in {} partitions, {n_documents} documents, {} bytes",
         manifest.name,
         manifest.customers(),
         manifest.partitions.len(),
@@ -166,7 +167,7 @@ async fn check(
 fn new_key(file: &Path, output: &Output) -> anyhow::Result<()> {
     let key = BackupKey::create(file)?;
     output.text(&format!(
-        "key {} is in {}: keep a copy elsewhere, without it no backup reads",
+        "key {} written to {}: keep a copy elsewhere; backups cannot be restored without it",
         key.fingerprint(),
         file.display()
     ))

@@ -83,9 +83,10 @@ pub(crate) fn confirm(
     }
     anyhow::ensure!(
         std::io::stdin().is_terminal(),
-        "this would {verb} everything of the workspace; say so with --yes, or see first with --dry-run"
+        "this would {verb} everything in the workspace; add --yes to confirm, or --dry-run to \
+         preview"
     );
-    must_confirm(&format!("{verb} everything of the workspace?"))?;
+    must_confirm(&format!("{verb} everything in the workspace?"))?;
     Ok(true)
 }
 

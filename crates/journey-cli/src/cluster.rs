@@ -137,21 +137,24 @@ fn status_text(status: &wire::GetStatusResponse) -> String {
     };
     let voters: Vec<String> = metadata.voter_nodes.iter().map(u64::to_string).collect();
     let voters = match &*voters {
-        [] => "voters not known".to_owned(),
+        [] => "voters unknown".to_owned(),
         [voter] => format!("voter {voter}"),
         voters => format!("voters {}", voters.join(", ")),
     };
     let zones = if status.zone_safe {
-        format!("{}, zone-safe: any one may be lost", status.zones)
+        format!(
+            "{}, zone-safe: tolerates the loss of any one zone",
+            status.zones
+        )
     } else {
         format!(
-            "{}, zone-unsafe: replicas of a partition share one, which takes them down together",
+            "{}, zone-unsafe: replicas of a partition share a zone and would fail together",
             status.zones
         )
     };
     format!(
-        "cluster     {}, founded {}\nhealth      {}{}\npartitions  {}\nmetadata    {leader}; {voters}\nzones       {zones}\n\
-         asked       node {}, map version {}\n\n{}",
+        "cluster     {}, created {}\nhealth      {}{}\npartitions  {}\nmetadata    {leader}; \
+         {voters}\nzones       {zones}\nqueried     node {}, map version {}\n\n{}",
         status.cluster_id,
         instant(status.founded_at.as_ref()),
         word(status.health()),
@@ -169,12 +172,12 @@ fn sums_text(status: &wire::GetStatusResponse) -> String {
     let nodes = counted(status.nodes.len(), "node");
     let partitions = counted(sums.total, "partition");
     let mut text = format!(
-        "{partitions} on {nodes}, {} led, {} wanted of each",
+        "{partitions} on {nodes}, {} with a leader, target of {} each",
         all_or(sums.led, sums.total),
         counted(sums.replicas_wanted, "replica"),
     );
     if sums.under_replicated > 0 {
-        text.push_str(&format!(", {} lack some", sums.under_replicated));
+        text.push_str(&format!(", {} under-replicated", sums.under_replicated));
     }
     if sums.moving > 0 {
         text.push_str(&format!(", {} moving", sums.moving));

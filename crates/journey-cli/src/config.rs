@@ -27,7 +27,7 @@ pub(crate) fn run(
             contexts.in_use()?;
             let name = contexts.name_in_use();
             let name = name.context(
-                "no context is in use; `journeyctl config use-context NAME` chooses one",
+                "no context is in use; select one with `journeyctl config use-context NAME`",
             )?;
             name.to_owned()
         }
@@ -49,7 +49,7 @@ pub(crate) fn run(
             } else {
                 ""
             };
-            format!("{name} is forgotten{now}")
+            format!("deleted context {name}{now}")
         }
     };
     if output.is_json() {
@@ -72,7 +72,7 @@ fn tell_what_goes_first(arguments: &TargetArguments, given: Given) {
     ] {
         if is_set {
             remark(format_args!(
-                "journeyctl: {variable} is set in this shell, and goes first"
+                "journeyctl: {variable} is set in this shell and takes precedence"
             ));
         }
     }
@@ -98,7 +98,8 @@ fn changed(
     let changes = workspace.is_some() || ca_file.is_some() || token_file.is_some();
     anyhow::ensure!(
         address.is_some() || (known.is_some() && changes),
-        "say what `{name}` is: journeyctl config set-context {name} --address http://127.0.0.1:7701"
+        "context `{name}` needs an address: journeyctl config set-context {name} --address \
+         http://127.0.0.1:7701"
     );
     if let Some(address) = &address {
         check_addresses(address)?;

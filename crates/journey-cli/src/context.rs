@@ -69,7 +69,7 @@ fn list(facts: &[wire::ContextFact], output: &Output) -> anyhow::Result<()> {
         return output.json(&facts);
     }
     if facts.is_empty() {
-        return output.text("no facts of the world are declared: publish a `context` document");
+        return output.text("no global variables are declared: publish a `context` document");
     }
     let row = |fact: &wire::ContextFact| {
         let by = fact.said.as_ref().map_or("", |said| said.by.as_str());
@@ -81,6 +81,6 @@ fn list(facts: &[wire::ContextFact], output: &Output) -> anyhow::Result<()> {
             fact.default_json.clone(),
         ]
     };
-    let headings = ["fact", "now", "until", "said by", "default"];
+    let headings = ["variable", "value", "until", "set by", "default"];
     output.table(&headings, facts.iter().map(row).collect())
 }

@@ -103,7 +103,7 @@ impl Contexts {
         let context = self.all().get(name);
         let context = context.with_context(|| {
             format!(
-                "{}:{}: `{IN_USE}` names `{name}`, which is not among them: {}",
+                "{}:{}: `{IN_USE}` names `{name}`, which is not a defined context: {}",
                 self.path.display(),
                 self.line_of(IN_USE),
                 self.names()
@@ -199,7 +199,7 @@ impl Contexts {
 
     fn names(&self) -> String {
         if self.all().is_empty() {
-            return "there are none yet; `journeyctl config set-context NAME --address ADDRESS` notes one"
+            return "there are none yet; create one with `journeyctl config set-context NAME --address ADDRESS`"
                 .to_owned();
         }
         let names: Vec<&str> = self.all().keys().map(String::as_str).collect();
@@ -221,7 +221,7 @@ fn broken(path: &Path, error: &toml_edit::de::Error) -> anyhow::Error {
 fn write(path: &Path, text: &str) -> anyhow::Result<()> {
     anyhow::ensure!(
         !path.as_os_str().is_empty(),
-        "there is no home folder to put it in; name a file with --config"
+        "no home directory was found for the configuration file; specify a file with --config"
     );
     // The file itself, where a link stands in its place.
     let path = match path.canonicalize() {
@@ -229,7 +229,7 @@ fn write(path: &Path, text: &str) -> anyhow::Result<()> {
         Err(error) if error.kind() == ErrorKind::NotFound => path.to_path_buf(),
         Err(error) => return Err(error.into()),
     };
-    anyhow::ensure!(!path.exists() || path.is_file(), "it is not a plain file");
+    anyhow::ensure!(!path.exists() || path.is_file(), "it is not a regular file");
     let folder = match path.parent() {
         Some(folder) if !folder.as_os_str().is_empty() => folder,
         _ => Path::new("."),

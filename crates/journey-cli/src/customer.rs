@@ -121,7 +121,7 @@ async fn customer(client: &Client, workspace: &str, id: String) -> anyhow::Resul
         .get_customer(request)
         .await?
         .customer
-        .context("the node answered without a customer")
+        .context("the node's response contains no customer")
 }
 
 async fn each_customer(
@@ -233,7 +233,7 @@ async fn show(client: &Client, workspace: &str, id: String, output: Output) -> a
             "state",
             "step",
             "since",
-            "waits for",
+            "waiting for",
         ],
         rows,
     )

@@ -92,7 +92,7 @@ fn show(
         output.text("no dead letters")?;
     } else {
         let headings = [
-            "since", "channel", "customer", "journey", "step", "attempts", "why", "id",
+            "since", "channel", "customer", "journey", "step", "attempts", "reason", "id",
         ];
         output.table(&headings, rows)?;
     }
@@ -141,7 +141,7 @@ fn row(letter: &wire::DeadLetter) -> Vec<String> {
 async fn read(client: &Client, effect_id: String, output: Output) -> anyhow::Result<()> {
     let request = wire::GetDeadLetterRequest { effect_id };
     let letter = client.get_dead_letter(request).await?.dead_letter;
-    let letter = letter.context("the node answered without a dead letter")?;
+    let letter = letter.context("the node's response contains no dead letter")?;
     if output.is_json() {
         return output.json(&letter);
     }

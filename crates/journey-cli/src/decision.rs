@@ -89,7 +89,7 @@ fn print_choice(choice: &wire::DecideResponse, output: Output) -> anyhow::Result
             };
             output.text(&format!("show {}{id}", first.arm))?;
             output.table(
-                &["arm", "chance", "why"],
+                &["arm", "probability", "reason"],
                 choice
                     .arms
                     .iter()
@@ -143,10 +143,10 @@ fn print_learned(learned: &wire::GetLearnedResponse, output: Output) -> anyhow::
     });
     match (learned.calibration.is_empty(), learned.arms.is_empty()) {
         (false, _) => output.table(
-            &["prediction", "cases", "foreseen", "came true"],
+            &["prediction", "cases", "predicted", "observed"],
             tenths.collect(),
         ),
-        (true, true) => output.text("the time of no prediction has passed yet"),
+        (true, true) => output.text("no prediction has reached its deadline yet"),
         (true, false) => Ok(()),
     }
 }
@@ -154,14 +154,15 @@ fn print_learned(learned: &wire::GetLearnedResponse, output: Output) -> anyhow::
 fn print_evaluation(found: &Evaluation, output: Output) -> anyhow::Result<()> {
     if found.effective_decisions < TRUSTED.0 || !TRUSTED.1.contains(&found.coverage) {
         remark(
-            "the log has tried too little of what this policy does: let the placement `explore` for longer",
+            "the logged decisions cover too few of this policy's choices: let the placement \
+             `explore` for longer",
         );
     }
     if output.is_json() {
         return output.json(found);
     }
     output.text(&format!(
-        "{} decisions, which count as {:.0} of this policy",
+        "{} decisions, effective sample size {:.0} for this policy",
         found.decisions, found.effective_decisions
     ))?;
     let rows = [

@@ -31,7 +31,7 @@ pub(crate) async fn run(
                 version: version.unwrap_or(0),
             };
             let document = client.get_document(request).await?.document;
-            let document = document.context("the node answered without a document")?;
+            let document = document.context("the node's response contains no document")?;
             if output.is_json() {
                 output.json(&document)?;
             } else {

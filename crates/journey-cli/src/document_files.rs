@@ -18,7 +18,7 @@ pub(crate) fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<SourceFile>> {
     }
     anyhow::ensure!(
         !files.is_empty(),
-        "no .yaml or .yml file there; name files or folders with journeys"
+        "no .yaml or .yml file found; specify files or directories that contain journeys"
     );
     files
         .into_iter()
@@ -79,7 +79,7 @@ fn collect(path: &Path, named: bool, files: &mut Vec<PathBuf>) -> anyhow::Result
         }
         anyhow::ensure!(
             files.len() < FILES_MAX,
-            "more than {FILES_MAX} files; name a smaller folder"
+            "more than {FILES_MAX} files; specify a smaller directory"
         );
         files.push(path.to_path_buf());
     }

@@ -41,7 +41,7 @@ async fn status(nodes: &Nodes, workspace: &str, output: Output) -> anyhow::Resul
         archive.complete_since.as_ref().map(wire_to_timestamp),
     ))?;
     let mut filling = archive.filling.iter();
-    filling.try_for_each(|label| output.text(&format!("{label} is being filled from it")))
+    filling.try_for_each(|label| output.text(&format!("{label} is being backfilled from it")))
 }
 
 async fn export(
@@ -61,7 +61,7 @@ async fn export(
     });
     anyhow::ensure!(
         to.is_some() || format == ExportFormat::Jsonl || !io::stdout().is_terminal(),
-        "Parquet is not for a terminal; name a file with --to"
+        "cannot write Parquet to a terminal; specify a file with --to"
     );
     let selection = Selection {
         since: arguments.since,

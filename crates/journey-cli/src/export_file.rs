@@ -24,7 +24,7 @@ pub(crate) async fn write_file(
         let folder = to.parent().unwrap_or(to);
         anyhow::ensure!(
             folder.join(".").is_dir(),
-            "there is no folder {}",
+            "the directory {} does not exist",
             folder.display()
         );
         let (file, path) = NamedTempFile::new_in(folder)?.into_parts();

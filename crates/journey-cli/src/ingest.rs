@@ -66,7 +66,7 @@ impl Totals {
             remark(format_args!("journeyctl: {what}"));
         } else if self.n_rejected == FAULTS_PRINTED_MAX + 1 {
             remark(format_args!(
-                "journeyctl: more faults are counted, not printed"
+                "journeyctl: further errors are counted, not printed"
             ));
         }
         *self.reasons.entry(reason.to_owned()).or_insert(0) += 1;
@@ -221,7 +221,8 @@ fn settle(
         }
         Status::Duplicate => totals.n_duplicate += 1,
         Status::Rejected | Status::Unspecified if result.retry => anyhow::bail!(
-            "{}; it was sent again for {} s, and what is behind it waits for it; nothing is lost, run the command again",
+            "{}; it was retried for {} s and blocks the events after it; nothing is lost, run \
+             the command again",
             event.refused(result),
             RETRIES_SPAN_MAX.as_secs()
         ),

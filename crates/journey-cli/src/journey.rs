@@ -190,9 +190,9 @@ fn verdict(sound: &[wire::DocumentSummary], n_errors: usize, n_warnings: usize) 
     let found = format!("{errors}, {warnings}");
     match (sound.is_empty(), n_errors) {
         (true, 0) => format!("no documents: {found}"),
-        (true, _) => format!("{found}; no document is sound"),
+        (true, _) => format!("{found}; no valid documents"),
         (false, 0) => format!("{}: {found}", summary(sound)),
-        (false, _) => format!("{found}; sound: {}", summary(sound)),
+        (false, _) => format!("{found}; valid: {}", summary(sound)),
     }
 }
 
@@ -305,7 +305,7 @@ async fn approve(
         .map(|document| format!("{} {}", document.kind, document.id))
         .collect();
     output.text(&format!(
-        "somebody else may publish these within seven days: {}",
+        "approved; another user can publish these within seven days: {}",
         names.join(", ")
     ))?;
     Ok(ExitCode::SUCCESS)

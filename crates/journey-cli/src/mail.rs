@@ -20,7 +20,7 @@ use crate::output::{Output, remark};
 /// What mail servers take for "try this mail again later" (`EX_TEMPFAIL`).
 const TRY_AGAIN: u8 = 75;
 /// The reason for ignoring a report that identifies none of our messages.
-const NOT_OURS: &str = "it reports of a mail that is not ours";
+const NOT_OURS: &str = "it reports on an email that journeyd did not send";
 
 pub(crate) async fn run(
     command: MailCommand,
@@ -142,7 +142,7 @@ async fn send(event: &CustomerEvent, nodes: &Nodes) -> anyhow::Result<wire::Even
     answer
         .results
         .pop()
-        .context("the node answered without a result")
+        .context("the node's response contains no result")
 }
 
 /// Nothing is to be done, and the mail server has nothing to do with it either.
@@ -150,7 +150,7 @@ fn ignored(output: &Output, why: &str) -> anyhow::Result<ExitCode> {
     if output.is_json() {
         output.json(&json!({ "result": "ignored", "reason": why }))?;
     } else {
-        remark(format_args!("journeyctl: this mail is left alone: {why}"));
+        remark(format_args!("journeyctl: this email is ignored: {why}"));
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -173,7 +173,7 @@ fn told(output: &Output, event: &CustomerEvent, result: &str) -> anyhow::Result<
         }))?;
     } else {
         let known = if result == "duplicate" {
-            ", known already"
+            ", duplicate"
         } else {
             ""
         };

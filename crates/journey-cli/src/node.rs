@@ -71,10 +71,10 @@ pub(crate) async fn run(
             if output.is_json() {
                 output.json(&accepted)?;
             } else if accepted.partitions == 0 {
-                output.text("no timer waits for that")?;
+                output.text("no timers are waiting for the clock to be accepted")?;
             } else {
                 let partitions = counted(accepted.partitions, "partition");
-                output.text(&format!("timers of {partitions} go on"))?;
+                output.text(&format!("timers of {partitions} resumed"))?;
             }
         }
         NodeCommand::Remove { node, yes } => {
@@ -97,7 +97,7 @@ fn tell(node: u64, changed: wire::ChangeNodeResponse, output: Output) -> anyhow:
         state_word(changed.state()),
     );
     let replicas = counted(changed.replicas, "replica");
-    output.text(&format!("node {node} is {state} {now}, with {replicas}"))
+    output.text(&format!("node {node} is {now} {state}, with {replicas}"))
 }
 
 /// What is for ever is asked about.
@@ -107,9 +107,9 @@ fn confirm_removal(node: u64, yes: bool) -> anyhow::Result<()> {
     }
     anyhow::ensure!(
         std::io::stdin().is_terminal(),
-        "this would remove node {node} for ever; say so with --yes"
+        "this would remove node {node} permanently; add --yes to confirm"
     );
-    must_confirm(&format!("remove node {node} for ever?"))
+    must_confirm(&format!("remove node {node} permanently?"))
 }
 
 /// Waits until a node has no replicas, and says on standard error how many are left.
@@ -121,10 +121,11 @@ async fn wait_until_empty(node: u64, nodes: &Nodes) -> anyhow::Result<()> {
         });
         let nodes = listed.await?.nodes;
         let found = nodes.iter().find(|found| found.node == node);
-        let found = found.with_context(|| format!("node {node} is no member any more"))?;
+        let found =
+            found.with_context(|| format!("node {node} is no longer a member of the cluster"))?;
         anyhow::ensure!(
             [State::Draining, State::Down].contains(&found.state()),
-            "node {node} is {} and does not drain any more",
+            "node {node} is {} and is no longer draining",
             state_word(found.state())
         );
         if told != Some(found.replicas) {
@@ -155,7 +156,7 @@ async fn list(nodes: &Nodes) -> anyhow::Result<Page> {
 /// A table of nodes, and below it why those that do not serve do not.
 pub(crate) fn nodes_text(nodes: &[wire::ClusterNode]) -> String {
     let headings = [
-        "node", "state", "serves", "leads", "replicas", "metadata", "address", "peers", "zone",
+        "node", "state", "serving", "leads", "replicas", "metadata", "address", "peers", "zone",
         "up", "release",
     ];
     let or_dash = |text: &str| {
@@ -187,16 +188,20 @@ pub(crate) fn nodes_text(nodes: &[wire::ClusterNode]) -> String {
     let mut text = table_text(&headings, nodes.iter().map(row).collect());
     for node in nodes {
         if !node.silence.is_empty() {
-            text.push_str(&format!("\nnode {} is silent: {}", node.node, node.silence));
+            text.push_str(&format!(
+                "\nnode {} is not responding: {}",
+                node.node, node.silence
+            ));
         }
         if node.drains_leaders {
             let id = node.node;
             text.push_str(&format!(
-                "\nnode {id} is to lead nothing until `journeyctl node undrain {id}` or its next start"
+                "\nnode {id} takes no leadership until `journeyctl node undrain {id}` or its \
+                 next start"
             ));
         }
         for problem in &node.problems {
-            text.push_str(&format!("\nnode {} does not serve: {problem}", node.node));
+            text.push_str(&format!("\nnode {} is not serving: {problem}", node.node));
         }
     }
     text

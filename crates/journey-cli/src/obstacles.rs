@@ -37,8 +37,8 @@ pub(crate) fn findings_text(findings: &Findings) -> String {
         }
         let place = place_of(entry);
         let what = match place {
-            ("qualify", _) => format!("{} came to qualify", counted(entry.came, "customer")),
-            ("schedule", _) => format!("{} came by schedule", counted(entry.came, "customer")),
+            ("qualify", _) => format!("{} qualified", counted(entry.came, "customer")),
+            ("schedule", _) => format!("{} matched the schedule", counted(entry.came, "customer")),
             ("journey", journey) => format!("{} of {journey}", counted(entry.came, "end")),
             ("enroll", _) => counted(entry.came, "enroll call"),
             (_, event) => format!("{} named {event}", counted(entry.came, "event")),

@@ -73,7 +73,7 @@ async fn apply(
 ) -> anyhow::Result<ExitCode> {
     anyhow::ensure!(
         !file.is_dir(),
-        "{} is a folder; name the file of one change-set",
+        "{} is a directory; specify one change-set file",
         file.display()
     );
     let source = document_files::for_model(&document_files::read(&[file])?).remove(0);
@@ -106,7 +106,7 @@ pub(crate) async fn carry_out(
                 return Ok(sum);
             }
             request.page_token.clone_from(&sum.next_page_token);
-            remark(format!("{} looked at", counted(sum.customers, "customer")));
+            remark(format!("{} scanned", counted(sum.customers, "customer")));
         }
     };
     if let Some(number) = begin(directives, preview, care, nodes, output).await? {
@@ -172,15 +172,16 @@ pub(crate) async fn begin(
     let missing: Vec<String> = partitions_missing.iter().map(u32::to_string).collect();
     anyhow::ensure!(
         missing.is_empty(),
-        "operation {number} is stored, but not in force in the partitions {}, which have not answered; they follow when they can: `journeyctl op wait {number}`",
+        "operation {number} is stored, but not yet in effect in partitions {}, which have not \
+         responded; they apply it when they recover: `journeyctl op wait {number}`",
         missing.join(", ")
     );
     if !output.is_json() {
-        output.text(&format!("operation {number} is in force"))?;
+        output.text(&format!("operation {number} is in effect"))?;
     }
     if unanswered > 0 {
         remark(format!(
-            "workers still hold {} that they got before",
+            "workers still hold {} dispatched earlier",
             counted(unanswered, "effect")
         ));
     }
@@ -206,9 +207,9 @@ async fn intention(
         let is_of_all = directive.step.is_none() && directive.condition.is_none();
         if is_of_all && matches!(directive.verb, Verb::Pause { .. } | Verb::Resume) {
             let inside = people_text(standing(&directive.journey, nodes).await?.people);
-            lines.push(format!("{indent}{directive}, with {inside} inside"));
+            lines.push(format!("{indent}{directive}, with {inside} in the journey"));
         } else {
-            // Beside these, "0 people" would read as if nothing happened.
+            // Beside these, "0 customers" would read as if nothing happened.
             is_counted |= !matches!(
                 directive.verb,
                 Verb::Revert(_)
@@ -234,7 +235,8 @@ async fn tell_what_holds(reverted: u32, nodes: &Nodes) -> anyhow::Result<()> {
         let control = standing(&journey, nodes).await?;
         if let Some(held) = held(&control.paused, &control.stopped) {
             remark(format!(
-                "journey {journey} stays {held}, which was also asked otherwise; `journeyctl journey resume {journey}` ends that"
+                "journey {journey} stays {held}, because of a separate request; `journeyctl \
+                 journey resume {journey}` resumes it"
             ));
         }
     }
@@ -257,7 +259,7 @@ async fn tell_what_stays(reverted: u32, nodes: &Nodes) -> anyhow::Result<()> {
         let (counts, id) = (counts.await?.counts.unwrap_or_default(), &request.id);
         for line in &counts.message_statuses {
             let fate = match line.status() {
-                MessageStatus::Sent | MessageStatus::Delivered => "stays sent",
+                MessageStatus::Sent | MessageStatus::Delivered => "already sent",
                 MessageStatus::Dispatched | MessageStatus::Unspecified => "may have been sent",
                 MessageStatus::Queued
                 | MessageStatus::Bounced
@@ -273,7 +275,7 @@ async fn tell_what_stays(reverted: u32, nodes: &Nodes) -> anyhow::Result<()> {
         }
         if let n @ 1.. = counts.active + counts.parked {
             remark(format!(
-                "{id} version {version} holds {}",
+                "{id} version {version} still has {}",
                 counted(n, "instance")
             ));
         }
@@ -301,7 +303,7 @@ async fn one(number: u32, nodes: &Nodes) -> anyhow::Result<wire::Operation> {
     let found = listed(number, nodes).await?.pop();
     found.with_context(|| {
         format!(
-            "there is no operation {number}; `journeyctl op list` shows those that are remembered"
+            "there is no operation {number}; `journeyctl op list` shows the retained operations"
         )
     })
 }
@@ -344,16 +346,17 @@ pub(crate) async fn wait(number: u32, nodes: &Nodes, output: Output) -> anyhow::
                 .all(|it| it.journey != directive.journey)
         {
             remark(format!(
-                "no instance of {} was changed where {}: is that spelt as customers have it?",
+                "no instance of {} was changed where {}: check that the condition's spelling \
+                 matches the customer data",
                 directive.journey, directive.r#where
             ));
         }
     }
     let outcome = printed::outcome(&effect);
     let state = if operation.cancelled_at.is_some() {
-        "it was cancelled"
+        "the operation was cancelled"
     } else {
-        "every customer has followed"
+        "applied to all customers"
     };
     output.text(&format!("{state}{outcome}"))
 }

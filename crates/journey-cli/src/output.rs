@@ -71,7 +71,10 @@ pub(crate) fn must_confirm(question: &str) -> anyhow::Result<()> {
     out.flush()?;
     let mut answer = String::new();
     std::io::stdin().lock().read_line(&mut answer)?;
-    anyhow::ensure!(answer.trim().eq_ignore_ascii_case("y"), "nothing was done");
+    anyhow::ensure!(
+        answer.trim().eq_ignore_ascii_case("y"),
+        "cancelled; nothing was changed"
+    );
     Ok(())
 }
 

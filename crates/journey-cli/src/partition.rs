@@ -114,7 +114,7 @@ async fn describe(nodes: &Nodes, partition: u32) -> anyhow::Result<Page> {
         client.describe_partition(request).await
     });
     let partition = described.await?.partition;
-    let partition = partition.context("the node answered without a partition")?;
+    let partition = partition.context("the node's response contains no partition")?;
     Ok(Page {
         text: describe_text(&partition),
         json: serde_json::to_value(&partition)?,
@@ -123,10 +123,10 @@ async fn describe(nodes: &Nodes, partition: u32) -> anyhow::Result<Page> {
 
 fn describe_text(partition: &wire::Partition) -> String {
     let leader = match partition.leader_node {
-        0 => "none with a majority behind it".to_owned(),
+        0 => "none with a quorum".to_owned(),
         node if node == partition.preferred_node => format!("node {node}, term {}", partition.term),
         node => format!(
-            "node {node}, term {}; node {} should lead",
+            "node {node}, term {}; the preferred leader is node {}",
             partition.term, partition.preferred_node
         ),
     };
@@ -146,7 +146,7 @@ fn describe_text(partition: &wire::Partition) -> String {
         partition.last_index
     ));
     let headings = [
-        "node", "replica", "role", "does", "votes", "term", "last", "applied", "lag",
+        "node", "replica", "role", "status", "votes", "term", "last", "applied", "lag",
     ];
     let rows = partition.replicas.iter().map(replica_row).collect();
     text.push_str(&table_text(&headings, rows));
@@ -197,11 +197,11 @@ async fn transfer(nodes: &Nodes, partition: u32, to: u64, output: Output) -> any
     }
     output.text(&if transferred.changed {
         format!(
-            "node {} leads partition {partition} now, node {} did before",
+            "node {} now leads partition {partition}; the previous leader was node {}",
             transferred.to_node, transferred.from_node
         )
     } else {
-        format!("node {to} leads partition {partition} already")
+        format!("node {to} already leads partition {partition}")
     })
 }
 

@@ -47,7 +47,7 @@ pub(crate) async fn run(
             if output.is_json() {
                 output.json(&released)?;
             } else if released.was_parked {
-                output.text(&format!("{customer} goes on"))?;
+                output.text(&format!("{customer} is released"))?;
             } else {
                 output.text(&format!("{customer} was not parked"))?;
             }
@@ -94,7 +94,8 @@ async fn list(client: &Client, filter: wire::SetAsideFilter, output: Output) -> 
     }
     for customer in parked {
         output.text(&format!(
-            "PARKED: {} of workspace {} since {}: {}; `journeyctl quarantine release {}` lets it go on",
+            "PARKED: {} of workspace {} since {}: {}; release with `journeyctl quarantine \
+             release {}`",
             customer.customer_id,
             customer.workspace,
             instant(customer.since.as_ref()),
@@ -126,7 +127,7 @@ fn row(command: &wire::QuarantinedCommand) -> Vec<String> {
 async fn show(client: &Client, id: String, output: Output) -> anyhow::Result<()> {
     let request = wire::GetQuarantinedRequest { id };
     let command = client.get_quarantined(request).await?.command;
-    let command = command.context("the node answered without a command")?;
+    let command = command.context("the node's response contains no command")?;
     if output.is_json() {
         return output.json(&command);
     }

@@ -40,7 +40,9 @@ pub(crate) async fn run(
         })
         .await?;
     if listed.is_partial {
-        remark("there may be more: too many effects wait for workers to look through them all");
+        remark(
+            "the list may be incomplete: too many effects are waiting for workers to scan them all",
+        );
     }
     if output.is_json() {
         output.json(&listed)?;
@@ -64,7 +66,7 @@ pub(crate) async fn run(
                 .collect()
         });
         output.table(
-            &["queue", "open", "overdue", "escalated", "with a worker"],
+            &["queue", "open", "overdue", "escalated", "claimed"],
             rows.collect(),
         )?;
     }
@@ -79,7 +81,7 @@ fn described(task: &wire::Task) -> String {
     let marks = [
         (task.overdue, ", overdue"),
         (task.escalated, ", escalated"),
-        (task.taken, ", with a worker"),
+        (task.taken, ", claimed by a worker"),
     ];
     let marks: String = marks
         .into_iter()

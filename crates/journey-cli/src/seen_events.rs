@@ -64,7 +64,7 @@ pub(crate) async fn each_of(
     }
     if n_bad > 0 {
         remark(format_args!(
-            "left out {} that could not be read",
+            "skipped {} that could not be read",
             counted(n_bad, "line")
         ));
     }

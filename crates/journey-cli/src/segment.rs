@@ -26,7 +26,7 @@ pub(crate) async fn run(
             segments.retain(|segment| segment.id == id);
             let segment = segments.first();
             let segment = segment.with_context(|| {
-                format!("there is no segment `{id}`; `journeyctl segment list` names all")
+                format!("there is no segment `{id}`; `journeyctl segment list` lists all segments")
             })?;
             show(segment, output)?;
         }
@@ -105,7 +105,7 @@ fn still_counting(n_behind: u32) -> String {
     } else {
         "partitions"
     };
-    format!("{n_behind} {partitions} still count: the numbers are not whole yet")
+    format!("{n_behind} {partitions} still counting: the numbers are incomplete")
 }
 
 async fn members(

@@ -67,7 +67,7 @@ pub(crate) async fn run(
     if report.lines.after_until > 0 {
         let n = report.lines.after_until;
         remark(format_args!(
-            "journeyctl: {n} events occurred after --until and were left out (counted as rejected)"
+            "journeyctl: {n} events occurred after --until and were skipped (counted as rejected)"
         ));
     }
     printed::print(&report, arguments, *output)?;
@@ -107,13 +107,13 @@ fn tell_fault(bad: &BadLine, n_faults: &mut u64) {
         remark(format_args!("journeyctl: {}", bad_line_text(bad)));
     } else if *n_faults == FAULTS_PRINTED_MAX + 1 {
         remark(format_args!(
-            "journeyctl: more faults are counted, not printed"
+            "journeyctl: further errors are counted, not printed"
         ));
     }
 }
 
 fn read_instant(text: &str) -> anyhow::Result<Timestamp> {
     Timestamp::parse(text).with_context(|| {
-        format!("--until: `{text}` is no RFC 3339 instant such as 2026-01-05T09:00:00Z")
+        format!("--until: `{text}` is not an RFC 3339 timestamp such as 2026-01-05T09:00:00Z")
     })
 }

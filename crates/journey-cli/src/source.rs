@@ -45,7 +45,7 @@ pub(crate) async fn run(
             .await?;
         }
         SourceCommand::Forget { name } => {
-            let said = format!("{name} is forgotten");
+            let said = format!("deleted the stored position of source {name}");
             let request = wire::ForgetSourceRequest { name };
             let forgotten = client.forget_source(request).await?;
             match output.is_json() {
@@ -64,7 +64,7 @@ async fn one(client: &Client, name: &str) -> anyhow::Result<wire::Source> {
     let listed = client.list_sources(request).await?;
     listed.gaps.iter().for_each(remark);
     let source = listed.sources.into_iter().find(|it| it.name == name);
-    source.context("a source has a name; `journeyctl source list` names them all")
+    source.context("a source name is required; `journeyctl source list` lists all sources")
 }
 
 async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
@@ -75,7 +75,7 @@ async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
     listed.gaps.iter().for_each(remark);
     if listed.sources.is_empty() {
         return output
-            .text("no node has a source: they stand in its configuration, `[sources.<name>]`");
+            .text("no sources are configured; add `[sources.<name>]` to a node's configuration");
     }
     let row = |source: &wire::Source| {
         let reading = source.nodes.iter();
@@ -94,13 +94,7 @@ async fn list(client: &Client, output: Output) -> anyhow::Result<()> {
         ]
     };
     let headings = [
-        "source",
-        "reads",
-        "state",
-        "node",
-        "lag",
-        "errors",
-        "set aside",
+        "source", "reads", "state", "node", "lag", "errors", "rejected",
     ];
     output.table(&headings, listed.sources.iter().map(row).collect())?;
     for source in &listed.sources {
@@ -130,8 +124,8 @@ fn show(source: &wire::Source, output: Output) -> anyhow::Result<()> {
         lines.push(("lag", counted(source.lag, unit)));
     }
     let watermarks = producer.watermarks.iter();
-    lines.extend(watermarks.map(|it| ("stands at", watermark_words(&first.kind, it))));
-    lines.push(("set aside", producer.set_aside_total.to_string()));
+    lines.extend(watermarks.map(|it| ("position", watermark_words(&first.kind, it))));
+    lines.push(("rejected", producer.set_aside_total.to_string()));
     let lines = lines
         .iter()
         .map(|(key, value)| format!("{key:<11}{value}\n"));
@@ -159,9 +153,9 @@ fn show(source: &wire::Source, output: Output) -> anyhow::Result<()> {
         };
         output.text("\n")?;
         let rows = producer.set_aside.iter().map(row).collect();
-        output.table(&["set aside at", "place", "reason"], rows)?;
+        output.table(&["rejected at", "place", "reason"], rows)?;
         remark(format_args!(
-            "`journeyctl source record {} PLACE` prints one, with all that is wrong with it",
+            "`journeyctl source record {} PLACE` prints a record and all of its errors",
             source.name
         ));
     }
@@ -187,7 +181,7 @@ fn record(record: &wire::SourceRecord, output: Output) -> anyhow::Result<()> {
         remark(problem.replace(char::is_control, "\u{fffd}"));
     }
     if record.problems.is_empty() {
-        remark("it can be read, and fits today's documents");
+        remark("the record is readable and valid under the published documents");
     }
     Ok(())
 }
@@ -205,7 +199,7 @@ async fn resume(
     let kind = source.nodes.first().map_or("", |on| &on.kind);
     for watermark in &moved.watermarks {
         let place = watermark_words(kind, watermark);
-        output.text(&format!("{} goes on with {place}", source.name))?;
+        output.text(&format!("{} resumes from {place}", source.name))?;
     }
     Ok(())
 }

@@ -36,7 +36,9 @@ pub(crate) async fn run(
                 output.json(&made)?;
             } else {
                 output.text(&made.text)?;
-                remark("it is shown this once; callers send it as `authorization: Bearer …`");
+                remark(
+                    "the token is shown only once; clients send it as `authorization: Bearer …`",
+                );
             }
         }
         TokenCommand::List => {
@@ -57,7 +59,7 @@ pub(crate) async fn run(
             if output.is_json() {
                 output.json(&caller)?;
             } else if caller.name.is_empty() {
-                output.text("the nodes ask nobody who they are: you may do anything")?;
+                output.text("authentication is disabled: all calls are allowed")?;
             } else {
                 let workspaces = workspaces_of(&caller.workspaces);
                 let roles = words(&caller.roles);
@@ -73,7 +75,7 @@ fn list(tokens: &[wire::Token], output: &Output) -> anyhow::Result<()> {
         return output.json(&tokens);
     }
     if tokens.is_empty() {
-        return output.text("there are no tokens; `journeyctl token create` makes one");
+        return output.text("there are no tokens; create one with `journeyctl token create`");
     }
     let row = |token: &wire::Token| {
         vec![
@@ -88,7 +90,7 @@ fn list(tokens: &[wire::Token], output: &Output) -> anyhow::Result<()> {
                 .map_or_else(|| "never".to_owned(), |at| instant(Some(at))),
         ]
     };
-    let columns = ["id", "name", "roles", "workspaces", "made", "expires"];
+    let columns = ["id", "name", "roles", "workspaces", "created", "expires"];
     output.table(&columns, tokens.iter().map(row).collect())
 }
 
@@ -126,7 +128,7 @@ fn words(roles: &[i32]) -> String {
 
 fn instant_after(span: Duration) -> anyhow::Result<pbjson_types::Timestamp> {
     let at = Timestamp::now().checked_add(span);
-    let at = at.context("no token holds for so long")?;
+    let at = at.context("the token lifetime is too long")?;
     Ok(pbjson_types::Timestamp {
         seconds: at.as_second(),
         nanos: 0,

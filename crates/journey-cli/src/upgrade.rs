@@ -65,7 +65,7 @@ fn what_is_left(upgrade: &wire::Upgrade) -> Option<String> {
     }
     let sealing = upgrade.nodes.iter().find(|node| node.holds_unsealed)?;
     Some(format!(
-        "node {} is still sealing what an earlier release stored",
+        "node {} is still encrypting data that an earlier release stored",
         sealing.node
     ))
 }
@@ -83,8 +83,8 @@ fn upgrade_text(upgrade: &wire::Upgrade) -> String {
         };
         vec![node.node.to_string(), release, format, sealed.to_owned()]
     };
-    let headings = ["node", "release", "reads format", "data sealed"];
+    let headings = ["node", "release", "reads format", "data encrypted"];
     let nodes = table_text(&headings, upgrade.nodes.iter().map(row).collect());
     let format = upgrade.format;
-    format!("format {format} is in force\n{nodes}\n{}", upgrade.note)
+    format!("format {format} is in effect\n{nodes}\n{}", upgrade.note)
 }

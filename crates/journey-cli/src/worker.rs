@@ -41,8 +41,8 @@ pub(crate) async fn run(
     if !without_leader.is_empty() {
         let names: Vec<String> = without_leader.iter().map(u32::to_string).collect();
         remark(format_args!(
-            "journeyctl: nothing comes from the partitions {} until they have a leader; `journeyctl partition list --unhealthy` \
-             says why they have none",
+            "journeyctl: partitions {} dispatch no effects until they have a leader; `journeyctl \
+             partition list --unhealthy` shows why they have none",
             names.join(", ")
         ));
     }
@@ -56,7 +56,7 @@ pub(crate) async fn run(
             None => Ok(next.await),
         };
         let Ok(message) = message else {
-            remark("journeyctl: no more effects came within --wait");
+            remark("journeyctl: no more effects arrived within --wait");
             break;
         };
         match message? {
@@ -86,8 +86,11 @@ pub(crate) async fn run(
 /// The `--answer`, once it is known to be JSON.
 fn parse_answer(text: Option<&str>) -> anyhow::Result<Option<Value>> {
     let parse = |text| {
-        read_json(text)
-            .with_context(|| format!("--answer {text:?} is no JSON; quote text, such as '\"yes\"'"))
+        read_json(text).with_context(|| {
+            format!(
+                "--answer {text:?} is not valid JSON; put a string in quotes, such as '\"yes\"'"
+            )
+        })
     };
     text.map(parse).transpose()
 }

@@ -34,7 +34,7 @@ pub(crate) async fn run(
             if output.is_json() {
                 output.json(&quota)?;
             } else {
-                output.text(&format!("{} may take {}", said.name, words(&quota)))?;
+                output.text(&format!("quota of {}: {}", said.name, words(&quota)))?;
             }
         }
     }
@@ -70,10 +70,10 @@ async fn list(client: &Client, output: &Output) -> anyhow::Result<()> {
         ]
     };
     let rows = workspaces.iter().map(row).collect();
-    output.table(&["workspace", "customers", "size", "may take"], rows)?;
+    output.table(&["workspace", "customers", "size", "quota"], rows)?;
     if n_counting > 0 {
         remark(format!(
-            "{n_counting} partitions still count: what they hold is missing here"
+            "{n_counting} partitions are still counting: their usage is not included"
         ));
     }
     Ok(())
@@ -84,10 +84,10 @@ fn words(quota: &wire::Quota) -> String {
     let customers = quota.customers.map(|max| format!("{max} customers"));
     let size = quota.size_bytes.map(size_text);
     let rate = quota.events_per_second;
-    let rate = rate.map(|max| format!("{max} events/s to each node"));
+    let rate = rate.map(|max| format!("{max} events/s per node"));
     let limits: Vec<String> = [customers, size, rate].into_iter().flatten().collect();
     if limits.is_empty() {
-        return "anything".to_owned();
+        return "unlimited".to_owned();
     }
     limits.join(", ")
 }

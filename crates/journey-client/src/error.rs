@@ -12,7 +12,7 @@ use tonic_types::StatusExt as _;
 pub enum ClientError {
     /// The address does not parse.
     #[error(
-        "`{address}` is no address of a node; write it as http://127.0.0.1:7701, with its port"
+        "`{address}` is not a valid node address; write it as http://127.0.0.1:7701, with its port"
     )]
     Address {
         /// As given.
@@ -151,7 +151,7 @@ fn render(status: &tonic::Status) -> String {
         Some(_) | None => status.message().to_owned(),
     };
     if status.code() == Code::Unimplemented {
-        "the node does not know this call: it runs another release".clone_into(&mut text);
+        "the node does not support this call: it runs a different release".clone_into(&mut text);
     }
     if let Some(info) = details.error_info() {
         text = format!("{text} [{}]", info.reason);

@@ -18,9 +18,9 @@ pub fn watermark_words(kind: &str, watermark: &wire::Watermark) -> String {
         "kafka" => format!("partition {track} at offset {serial}"),
         "nats" => format!("message {serial}"),
         "postgres" => format!("transaction {serial}"),
-        "folder" if serial == 0 => format!("folder {track} before its first file"),
-        "folder" if next.part == 0 => format!("folder {track} behind file {}", serial - 1),
-        "folder" => format!("folder {track} in file {serial} at line {}", next.part),
-        _ => format!("track {track} at {serial}"),
+        "folder" if serial == 0 => format!("directory {track} before its first file"),
+        "folder" if next.part == 0 => format!("directory {track} after file {}", serial - 1),
+        "folder" => format!("directory {track} in file {serial} at line {}", next.part),
+        _ => format!("source partition {track} at {serial}"),
     }
 }

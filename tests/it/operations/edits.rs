@@ -50,7 +50,7 @@ async fn an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash() -> anyh
         .ctl
         .run(&["journey", "publish", &other, "--plan", id])?;
     assert!(
-        refused.stderr.contains("not the plan of these files"),
+        refused.stderr.contains("the plan does not match these files"),
         "{refused:?}"
     );
 
@@ -105,7 +105,7 @@ async fn a_canary_keeps_to_its_number_and_is_widened_or_taken_back_by_itself() -
     bill(&world, 60..100).await?;
     assert!(said(&world, "journey list")?.contains("93 on version 1"));
     let refused = publish(&world, BILL.replace("10d", "8d"), "").unwrap_err();
-    assert!(refused.to_string().contains("has a canary"), "{refused}");
+    assert!(refused.to_string().contains("active canary"), "{refused}");
     said(&world, "journey promote bill --yes")?;
 
     publish(
@@ -117,7 +117,7 @@ async fn a_canary_keeps_to_its_number_and_is_widened_or_taken_back_by_itself() -
     until_listed(&world, "op describe 4", "reason     steps failed for").await?;
     assert_eq!(
         said(&world, "journey diff bill --from 2")?,
-        "versions 2 and 4 do the same\n"
+        "versions 2 and 4 behave the same\n"
     );
 
     publish(&world, BILL.replace("10d", "8d"), "--canary 30% --bake 1s")?;

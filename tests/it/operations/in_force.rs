@@ -115,7 +115,7 @@ async fn a_pause_is_taken_without_some_partitions_and_names_them() -> anyhow::Re
     for at in lost {
         cluster.node(at).kill()?;
     }
-    let told = format!("not in force in the partitions {}, which", dead.join(", "));
+    let told = format!("not yet in effect in partitions {}, which", dead.join(", "));
     for words in [&["offers"][..], &["service", "--step", "tell"]] {
         wait_until("the pause to name those that are missing", async || {
             let paused = ctl.run(&[&["journey", "pause"][..], words].concat()).ok()?;

@@ -204,7 +204,7 @@ async fn tokens_are_made_and_revoked_at_the_command_line() -> anyhow::Result<()>
     assert_eq!(made.code, 0, "{made:?}");
     let token = made.stdout.trim();
     assert!(
-        token.starts_with("jd_") && made.stderr.contains("this once"),
+        token.starts_with("jd_") && made.stderr.contains("only once"),
         "{made:?}"
     );
     let as_shop = programs().with_environment("JOURNEYCTL_TOKEN", token);

@@ -162,9 +162,9 @@ async fn a_stream_that_was_cut_or_made_anew_says_so_and_waits() -> anyhow::Resul
     stream.purge().await?;
     nats.write(&records(20..30)).await?;
     world.node.thaw()?;
-    wait_for_problem(&world.client, SourceState::Waiting, "are gone unread").await?;
-    assert!(resume(&world.ctl, "same")?.contains("is not in what is there"));
-    assert!(resume(&world.ctl, "earliest")?.contains("goes on with message"));
+    wait_for_problem(&world.client, SourceState::Waiting, "were deleted before they were read").await?;
+    assert!(resume(&world.ctl, "same")?.contains("does not exist in the source"));
+    assert!(resume(&world.ctl, "earliest")?.contains("resumes from message"));
     wait_until_read(&world.client, &mut nats, 6).await?;
 
     nats.make_stream().await?;
@@ -172,7 +172,7 @@ async fn a_stream_that_was_cut_or_made_anew_says_so_and_waits() -> anyhow::Resul
     wait_for_problem(&world.client, SourceState::Waiting, "was replaced").await?;
     assert_eq!(
         resume(&world.ctl, "earliest")?,
-        "feed goes on with message 1\n"
+        "feed resumes from message 1\n"
     );
     wait_until_read(&world.client, &mut nats, 9).await?;
     // What was on its way to the node when it froze has arrived.

@@ -81,6 +81,6 @@ impl FromStr for PastInstant {
             .or_else(|| Timestamp::parse(&format!("{text}T00:00:00Z")))
             .map(Self::At)
             .or_else(|| TimeSpan::parse(text).ok().map(Self::Ago))
-            .ok_or("write how long ago (7d, 12h), a day (2026-01-05) or an instant (2026-01-05T09:00:00Z)")
+            .ok_or("write a duration (7d, 12h), a date (2026-01-05) or a timestamp (2026-01-05T09:00:00Z)")
     }
 }

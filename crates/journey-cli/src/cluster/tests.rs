@@ -46,7 +46,7 @@ fn a_status_names_what_is_wrong_and_what_to_do() {
     assert_eq!(lines[3], "    -> start it again");
     assert_eq!(
         lines[4],
-        "partitions  4 partitions on 0 nodes, all led, 2 replicas wanted of each, 3 lack some, 1 moving"
+        "partitions  4 partitions on 0 nodes, all with a leader, target of 2 replicas each, 3 under-replicated, 1 moving"
     );
     assert_eq!(lines[5], "metadata    led by node 1, term 2; voters 1, 5");
     assert!(lines[6].starts_with("zones       1, zone-unsafe"), "{text}");

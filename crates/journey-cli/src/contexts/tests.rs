@@ -92,7 +92,9 @@ fn what_is_wrong_is_told_with_file_and_line() {
         ("[contexts.a\n", &["line 1", "[contexts.a"]),
         (
             "# mine\ncurrent-context = \"b\"\n[contexts.a]\naddress = \"a:1\"\n",
-            &["config.toml:2: `current-context` names `b`, which is not among them: there are a"],
+            &[
+                "config.toml:2: `current-context` names `b`, which is not a defined context: there are a",
+            ],
         ),
     ] {
         let told = told(text);

@@ -143,7 +143,7 @@ fn show(
         )?;
     }
     if pairs.next().is_some() {
-        remark("there are more; --limit says how many are shown");
+        remark("more candidates exist; raise --limit to show them");
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -27,9 +27,9 @@ fn line(cap: &wire::CapUse) -> String {
         i64::try_from(*per_ms).unwrap_or(i64::MAX),
     ));
     let next = match free_at {
-        Some(_) => format!(", the next from {}", instant(free_at.as_ref())),
+        Some(_) => format!(", next allowed at {}", instant(free_at.as_ref())),
         None if used >= max => {
-            "; when the next may go is known once those that wait are handed over".to_owned()
+            "; the next allowed time is known once the queued messages are dispatched".to_owned()
         }
         None => String::new(),
     };

@@ -30,7 +30,7 @@ pub(super) async fn run(
         let is_refused = |result: &&wire::EventResult| result.status() == Status::Rejected;
         if let Some(refused) = results.iter().find(is_refused) {
             anyhow::bail!(
-                "the answer was not taken: {} ({})",
+                "the consent change was rejected: {} ({})",
                 refused.message,
                 refused.reason
             );
@@ -44,7 +44,7 @@ pub(super) async fn run(
     }
     let lines = lines(&customer);
     output.text(if lines.is_empty() {
-        "no answer yet: what the policies say of each purpose holds"
+        "no consent recorded: the policy default of each purpose applies"
     } else {
         lines.trim_end()
     })?;
@@ -79,7 +79,7 @@ pub(super) fn lines(customer: &wire::Customer) -> String {
     for consent in &customer.consents {
         let answer = if consent.granted { "yes" } else { "no" };
         let purpose = match consent.purpose.as_str() {
-            "" => "everything but service",
+            "" => "all purposes except service",
             purpose => purpose,
         };
         let channel = match consent.channel.as_str() {
@@ -99,7 +99,7 @@ pub(super) fn lines(customer: &wire::Customer) -> String {
             cause,
             ..
         } = suppression;
-        lines.push_str(&format!("not used    {channel} {address}, {cause} {at}\n"));
+        lines.push_str(&format!("suppressed  {channel} {address}, {cause} {at}\n"));
     }
     lines
 }

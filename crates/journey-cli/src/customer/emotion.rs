@@ -21,7 +21,7 @@ pub(super) async fn run(
         return output.json(&care);
     }
     if !care.is_kept && care.curve.is_empty() {
-        return output.text("no emotions are kept: no published document reads `emotion` or `struggle`, or has `signals` or `detectors`");
+        return output.text("emotions are not tracked: no published document reads `emotion` or `struggle`, or has `signals` or `detectors`");
     }
     let levels =
         EMOTIONS.map(|name| format!("{name} {:.2}", care.emotion.get(name).unwrap_or(&0.0)));

@@ -23,7 +23,8 @@ pub(super) async fn run(
     }
     if answer.journeys.is_empty() {
         return output.text(&format!(
-            "no journey has had to do with {customer}; `--journey JOURNEY` says why one has not"
+            "no journey activity for {customer}; add `--journey JOURNEY` to see why the customer \
+             did not enter"
         ));
     }
     for journey in &answer.journeys {
@@ -38,5 +39,5 @@ pub(super) async fn run(
         }
     }
     let since = instant(answer.complete_since.as_ref());
-    output.text(&format!("Everything since {since} was looked at."))
+    output.text(&format!("Covers all activity since {since}."))
 }

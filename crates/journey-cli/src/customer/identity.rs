@@ -39,24 +39,29 @@ pub(super) async fn run(
                     other_id: other,
                 })
                 .await?,
-            "is one person",
+            "is merged",
         ),
         IdentityCommand::Split { id } => (
             client.split(named(id)).await?,
-            "is a customer of its own again",
+            "is a separate customer again",
         ),
         IdentityCommand::Erase { id, yes } => {
             if !yes {
                 must_confirm(&format!(
-                    "Erase {id} under all identifiers? Nothing brings the person back, no backup either."
+                    "Erase {id} and all linked identifiers? This cannot be undone, even from a \
+                     backup."
                 ))?;
             }
             (
                 client.erase(named(id)).await?,
-                "is erased; `journeyctl customer erasures --wait` tells when no file holds anything",
+                "is erased; `journeyctl customer erasures --wait` waits until the data is gone \
+                 from all files",
             )
         }
-        IdentityCommand::Readmit { id } => (client.readmit(named(id)).await?, "takes events"),
+        IdentityCommand::Readmit { id } => (
+            client.readmit(named(id)).await?,
+            "is readmitted; events are accepted",
+        ),
         IdentityCommand::Import { file, trust, id } => {
             let document = read(&file).with_context(|| format!("reading {}", file.display()))?;
             let request = wire::ImportRequest {
@@ -65,7 +70,7 @@ pub(super) async fn run(
                 document,
                 trusted_key: trust.unwrap_or_default(),
             };
-            (client.import(request).await?, "has what the export says")
+            (client.import(request).await?, "is imported")
         }
         IdentityCommand::Link {
             id,
@@ -111,10 +116,10 @@ fn read(path: &Path) -> anyhow::Result<String> {
         .read_to_end(&mut bytes)?;
     anyhow::ensure!(
         bytes.len() as u64 <= EXPORT_SIZE_BYTES_MAX,
-        "an export has at most {EXPORT_SIZE_BYTES_MAX} bytes"
+        "the export exceeds the limit of {EXPORT_SIZE_BYTES_MAX} bytes"
     );
     let (text, _, is_damaged) = encoding_rs::UTF_8.decode(&bytes);
-    anyhow::ensure!(!is_damaged, "it is no text in UTF-8 or UTF-16");
+    anyhow::ensure!(!is_damaged, "the file is not UTF-8 or UTF-16 text");
     Ok(text.into_owned())
 }
 
@@ -131,7 +136,7 @@ pub(super) async fn export(
         })
         .await?;
     remark(format_args!(
-        "another cluster imports it with --trust {}",
+        "to import it into another cluster, use --trust {}",
         export.public_key
     ));
     output.text(&export.document)
@@ -148,7 +153,8 @@ async fn link(
     } else {
         output.text(&link.path)?;
         remark(format_args!(
-            "a path on the HTTP port of any node, until {}; whoever has it can export and erase the person",
+            "this path is valid on the HTTP port of any node until {}; anyone who has it can \
+             export and erase the customer",
             instant(link.expires_at.as_ref())
         ));
     }
@@ -183,7 +189,7 @@ async fn erasures(
     match (output.is_json(), status.pending.as_slice()) {
         (true, _) => output.json(&status)?,
         (false, []) => output.text(&format!(
-            "{erased} erased; the files and backups of all nodes have followed"
+            "{erased} erased; erasure is complete in the files and backups of all nodes"
         ))?,
         (false, pending) => output.text(&format!("{erased} erased\n{}", pending.join("\n")))?,
     }

@@ -52,17 +52,17 @@ pub(super) async fn run(
         return output.json(&json!({ "customers": customers, "has_more": has_more }));
     }
     if customers.is_empty() {
-        return output.text("nobody is inside");
+        return output.text("no customers are in the journey");
     }
     let rows = customers.iter().flat_map(rows).collect();
     output.table(
-        &["customer", "instance", "step", "since", "waits for"],
+        &["customer", "instance", "step", "since", "waiting for"],
         rows,
     )?;
     if has_more {
         let n = customers.len();
         output.text(&format!(
-            "and more than these {n}; --limit says how many are shown"
+            "showing the first {n}; raise --limit to show more"
         ))?;
     }
     Ok(())

@@ -59,7 +59,7 @@ pub(super) async fn run(
         ]
     };
     output.table(
-        &["at", "fact", "instance", "what happened"],
+        &["at", "fact", "instance", "description"],
         entries.iter().map(row).collect(),
     )
 }
@@ -71,7 +71,7 @@ fn read_since(text: &str) -> anyhow::Result<Timestamp> {
     }
     let span = TimeSpan::parse(text).ok();
     let span = span.with_context(|| {
-        format!("--since: `{text}` is neither a duration such as `7d` nor an instant such as `2026-01-05T09:00:00Z`")
+        format!("--since: `{text}` is neither a duration such as `7d` nor a timestamp such as `2026-01-05T09:00:00Z`")
     })?;
     let now = Timestamp::from_unix_ms(jiff::Timestamp::now().as_millisecond());
     Ok(now.minus(span))

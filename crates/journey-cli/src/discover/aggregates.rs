@@ -22,8 +22,8 @@ pub(super) async fn zones(
     if pages.is_empty() {
         return output.text("no exposure and no click has the property `zone`");
     }
-    let legend =
-        "of the people on a page, who saw a zone; of those, who clicked it (darker is more)";
+    let legend = "share of a page's visitors who saw each zone, and share of those who clicked it (darker \
+         is higher)";
     let pages: String = pages.iter().map(heat_map).collect();
     output.text(&format!("{legend}{pages}"))
 }

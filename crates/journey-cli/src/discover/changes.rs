@@ -49,7 +49,7 @@ pub(super) async fn run(
     match listed.changes.is_empty() {
         true => output.text("no changes")?,
         false => output.table(
-            &["people", "kind", "since", "until", "what"],
+            &["people", "kind", "since", "until", "description"],
             rows.collect(),
         )?,
     }
@@ -62,19 +62,19 @@ pub(super) async fn run(
 /// What the answer rests on.
 fn standing(listed: &wire::ListChangesResponse) -> String {
     if listed.looked_at.is_none() {
-        return "the node has not looked yet".to_owned();
+        return "the node has not scanned for changes yet".to_owned();
     }
-    let mut text = format!("looked at {}", instant(listed.looked_at.as_ref()));
+    let mut text = format!("last scan {}", instant(listed.looked_at.as_ref()));
     text += &match listed.is_learning {
-        true => "; still learning what is usual, which takes a day of events".to_owned(),
+        true => "; still learning the baseline, which takes a day of events".to_owned(),
         false => format!(
-            ", beside the events since {}",
+            ", compared with the events since {}",
             instant(listed.usual_since.as_ref())
         ),
     };
     if listed.partitions_missing > 0 {
         let missing = counted(listed.partitions_missing, "partition");
-        text += &format!("; without {missing} that could not tell yet");
+        text += &format!("; excludes {missing} with no results yet");
     }
     text
 }

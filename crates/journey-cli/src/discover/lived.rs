@@ -39,7 +39,7 @@ pub(super) async fn run(
     };
     reader.each(&arguments.events, take).await?;
     let options = SimulationOptions {
-        until: Some(until.context("there are no such events")?),
+        until: Some(until.context("no matching events found")?),
         answers: BTreeMap::new(),
         events_max: None,
         is_over: never(),
@@ -58,7 +58,7 @@ pub(super) async fn run(
     if lines.has_faults() {
         let n_events = counted(lines.rejected, "event");
         remark(format_args!(
-            "these documents refuse {n_events}; `journeyctl simulate` says why"
+            "these documents reject {n_events}; run `journeyctl simulate` to see why"
         ));
     }
     remark_on_entries(plan);
@@ -92,7 +92,7 @@ async fn design(
         version,
     };
     let document = client.get_document(request).await?.document;
-    let document = document.context("the node answered without a document")?;
+    let document = document.context("the node's response contains no document")?;
     let request = wire::GetJourneyCountsRequest {
         id,
         version: document.version,
@@ -110,7 +110,9 @@ async fn design(
 
 fn remark_on_entries(plan: &Plan) {
     if plan.entry.iter().any(|it| it.trigger == EntryTrigger::Api) {
-        remark("enroll calls and launches are no events: whom they let in is left out");
+        remark(
+            "enroll calls and launches are not events, so the customers they enrolled are excluded",
+        );
     }
 }
 
@@ -118,7 +120,7 @@ fn text(lived: &Lived, counts: Option<&wire::JourneyCounts>) -> String {
     let n_entered = lived.entered.cases;
     if n_entered == 0 {
         return format!(
-            "these events let nobody into {}; `journeyctl simulate` says why",
+            "these events enroll no customers in {}; run `journeyctl simulate` to see why",
             lived.journey
         );
     }
@@ -149,12 +151,12 @@ fn text(lived: &Lived, counts: Option<&wire::JourneyCounts>) -> String {
     });
     let headings = [
         "step",
-        "came",
+        "entered",
         "left design",
         "still there",
         "stay",
         "events",
-        "counted live",
+        "live count",
     ];
     text += &section("Steps", &headings, rows.collect());
     text.extend(
@@ -196,10 +198,10 @@ fn ways(step: &LivedStep) -> String {
     });
     let title = format!("{}: {}", step.id, step.designed);
     let headings = [
-        "way (! leaves the design)",
+        "path (! leaves the design)",
         "cases",
         "reached goal",
-        "such as",
+        "examples",
     ];
     section(&title, &headings, ways.chain(instead).collect())
 }

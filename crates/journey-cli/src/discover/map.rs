@@ -32,7 +32,8 @@ pub(super) async fn run(
     if map.events_without_case > 0 {
         let (n, n_events) = (map.events_without_case, counted(map.events, "event"));
         remark(format_args!(
-            "{n} of {n_events} lack the property of --case: those of a customer are one case"
+            "{n} of {n_events} lack the --case property: they are grouped into one case per \
+             customer"
         ));
     }
     match &map.draft {
@@ -52,7 +53,7 @@ fn unreached(map: &Map) -> String {
         Some(goal) if map.cases > 0 => {
             format!("no event is named `{goal}`; there are {}", names.join(", "))
         }
-        Some(_) | None => "there are no such events".to_owned(),
+        Some(_) | None => "no matching events found".to_owned(),
     }
 }
 
@@ -90,7 +91,7 @@ fn summary(map: &Map) -> String {
         text += &format!("; {} ({reached}) reached `{goal}`", map.reached);
     }
     if map.open > 0 {
-        text += &format!("; {} may still go on", map.open);
+        text += &format!("; {} still open", map.open);
     }
     text
 }
@@ -123,8 +124,8 @@ fn steps(map: &Map, top: usize) -> String {
         "reached goal",
         "failed",
         "stay",
-        "such as",
-        "failed such as",
+        "examples",
+        "failed examples",
     ];
     section(
         &title("Steps", top, map.steps.len()),
@@ -145,8 +146,8 @@ fn transitions(map: &Map, top: usize) -> String {
             such_as(&it.tally),
         ]
     });
-    let headings = ["from", "to", "count", "cases", "median", "p90", "such as"];
-    let title = title("What follows what", top, map.transitions.len());
+    let headings = ["from", "to", "count", "cases", "median", "p90", "examples"];
+    let title = title("Transitions", top, map.transitions.len());
     section(&title, &headings, rows.collect())
 }
 
@@ -176,7 +177,7 @@ fn walks(map: &Map) -> String {
     };
     let rounds = map.loops.iter();
     let rounds = rounds.map(|it| row(it, "", &it.round()));
-    let headings = |what| ["cases", "reached goal", "mean", what, "such as"];
+    let headings = |what| ["cases", "reached goal", "mean", what, "examples"];
     let title = "Paths without their loops, and variants";
     let mut text = section(title, &headings("path"), rows(&map.paths));
     text += &section(
@@ -187,7 +188,8 @@ fn walks(map: &Map) -> String {
     text += &section("Loops", &headings("loop"), rounds.collect());
     if map.shortfall > 0 {
         let n_cases = counted(map.shortfall, "case");
-        text += &format!("\nrare paths and loops were forgotten: a count may lack {n_cases}");
+        text +=
+            &format!("\nrare paths and loops were dropped: a count may be too low by {n_cases}");
     }
     text
 }
@@ -203,9 +205,9 @@ fn giving_up(map: &Map, top: usize) -> String {
         ]
     });
     let what = match map.goal {
-        Some(_) => "Where people give up",
+        Some(_) => "Where customers drop off",
         None => "Where cases end",
     };
-    let headings = ["after", "cases", "of all there", "such as"];
+    let headings = ["after", "cases", "share of step", "examples"];
     section(&title(what, top, steps.len()), &headings, rows.collect())
 }

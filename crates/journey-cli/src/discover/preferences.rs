@@ -47,7 +47,8 @@ pub(super) async fn run(
     let study = PreferenceStudy::new(arguments.of, arguments.by, min_people.try_into()?);
     let rows = reader.survey(&arguments.events, study).await?;
     let summary = format!(
-        "{}; none is about fewer than {min_people} people, and counts are rounded down to a multiple of that",
+        "{}; each covers at least {min_people} people, and counts are rounded down to a multiple \
+         of that",
         counted(rows.len(), "row")
     );
     match to {

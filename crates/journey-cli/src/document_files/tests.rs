@@ -64,7 +64,7 @@ fn what_is_not_there_is_named() {
     let missing = read(&[root.join("none.yaml")]).unwrap_err().to_string();
     assert!(missing.ends_with("none.yaml does not exist"), "{missing}");
     let empty = read(&[root.to_path_buf()]).unwrap_err().to_string();
-    assert!(empty.starts_with("no .yaml or .yml file there"), "{empty}");
+    assert!(empty.starts_with("no .yaml or .yml file found"), "{empty}");
 }
 
 #[test]
@@ -88,7 +88,7 @@ fn a_mistaken_folder_is_not_read_whole() {
     let refused = read(&[folder.path().to_path_buf()])
         .unwrap_err()
         .to_string();
-    assert_eq!(refused, "more than 1000 files; name a smaller folder");
+    assert_eq!(refused, "more than 1000 files; specify a smaller directory");
 }
 
 #[test]

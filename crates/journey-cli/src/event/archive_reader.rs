@@ -184,7 +184,7 @@ pub(super) async fn describe(
 pub(super) fn completeness(since: Option<Timestamp>) -> String {
     match since {
         Some(since) => format!("the archive is complete for events received since {since}"),
-        None => "the archive is complete since the cluster was founded".to_owned(),
+        None => "the archive is complete since the cluster was created".to_owned(),
     }
 }
 

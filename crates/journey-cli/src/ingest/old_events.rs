@@ -30,7 +30,7 @@ impl OldEvents {
     pub(super) async fn of(client: &Client) -> Self {
         Self::asked(client).await.unwrap_or_else(|error| {
             remark(format_args!(
-                "journeyctl: it is not known which journeys old events would start: {error}"
+                "journeyctl: cannot check which journeys old events would trigger: {error}"
             ));
             Self::default()
         })
@@ -93,7 +93,9 @@ impl OldEvents {
             return;
         }
         remark(format_args!(
-            "journeyctl: warning: {}:{}: `{}` of {occurred_at} lets its customer into journey `{journey}`, as if it had happened now; an archive is loaded with --history, which starts nothing",
+            "journeyctl: warning: {}:{}: `{}` of {occurred_at} enrolls its customer in journey \
+             `{journey}`, as if it had happened now; import past events with --history, which \
+             triggers no journeys",
             read.file, read.line, read.event.name
         ));
         self.told = Some(Arc::clone(&read.file));

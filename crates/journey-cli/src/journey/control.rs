@@ -120,7 +120,9 @@ async fn of_whole_journey(
         }
     });
     let said = said.await?;
-    let control = said.control.context("the node answered without figures")?;
+    let control = said
+        .control
+        .context("the node's response contains no journey status")?;
     let behind = control.partitions_behind;
     if output.is_json() {
         output.json(
@@ -129,7 +131,7 @@ async fn of_whole_journey(
     } else {
         output.text(&result(action, said.changed, &control))?;
         if said.operation > 0 {
-            eprintln!("this is operation {}", said.operation);
+            eprintln!("recorded as operation {}", said.operation);
         }
     }
     if behind > 0 {
@@ -163,12 +165,12 @@ async fn wait_for_visits(journey: &str, nodes: &Nodes) -> anyhow::Result<()> {
         let control = standing(journey, nodes).await?;
         let left = (control.partitions_behind, control.instances);
         if left.0 == 0 {
-            eprintln!("every customer has been visited");
+            eprintln!("all customers have been processed");
             return Ok(());
         }
         if told != Some(left) {
             let (partitions, inside) = (counted(left.0, "partition"), people(&control));
-            eprintln!("customers are visited: {partitions} left, {inside} inside");
+            eprintln!("processing customers: {partitions} left, {inside} in the journey");
             told = Some(left);
         }
         tokio::time::sleep(LOOK_INTERVAL).await;
@@ -186,8 +188,8 @@ fn people(control: &wire::JourneyControl) -> String {
 
 pub(crate) fn people_text(n: u64) -> String {
     match n {
-        1 => "1 person".to_owned(),
-        n => format!("{n} people"),
+        1 => "1 customer".to_owned(),
+        n => format!("{n} customers"),
     }
 }
 
@@ -195,13 +197,14 @@ pub(crate) fn people_text(n: u64) -> String {
 fn intention(action: ControlAction, before: &wire::JourneyControl) -> String {
     let (journey, people) = (&before.journey, people(before));
     match action {
-        ControlAction::Pause { .. } => format!("pause journey {journey} with {people} inside"),
-        ControlAction::Resume => format!("let journey {journey} go on with {people} inside"),
+        ControlAction::Pause { .. } => format!("pause journey {journey} with {people} in it"),
+        ControlAction::Resume => format!("resume journey {journey} with {people} in it"),
         ControlAction::Stop => format!(
-            "close journey {journey} for new entries; {people} inside stay, unless --end-running is given"
+            "close journey {journey} to new entries; it continues for the {people} in it, unless \
+             --end-running is given"
         ),
         ControlAction::StopAndEnd { .. } => {
-            format!("close journey {journey} for new entries and end it for {people}")
+            format!("close journey {journey} to new entries and end it for {people}")
         }
     }
 }
@@ -209,13 +212,16 @@ fn intention(action: ControlAction, before: &wire::JourneyControl) -> String {
 pub(crate) fn confirm(intention: &str) -> anyhow::Result<()> {
     anyhow::ensure!(
         std::io::stdin().is_terminal(),
-        "this would {intention}; say so with --yes"
+        "this would {intention}; add --yes to confirm"
     );
     eprint!("{intention}? [y/N] ");
     std::io::stderr().flush()?;
     let mut answer = String::new();
     std::io::stdin().lock().read_line(&mut answer)?;
-    anyhow::ensure!(answer.trim().eq_ignore_ascii_case("y"), "nothing was done");
+    anyhow::ensure!(
+        answer.trim().eq_ignore_ascii_case("y"),
+        "cancelled; nothing was changed"
+    );
     Ok(())
 }
 
@@ -235,7 +241,7 @@ pub(crate) fn held(
 ) -> Option<String> {
     let paused = paused.as_ref().map(|it| format!("paused {}", since(it)));
     let stopped = stopped.as_ref();
-    let stopped = stopped.map(|it| format!("closed for new entries {}", since(it)));
+    let stopped = stopped.map(|it| format!("closed to new entries {}", since(it)));
     let said: Vec<String> = [paused, stopped].into_iter().flatten().collect();
     (!said.is_empty()).then(|| said.join(", "))
 }
@@ -249,25 +255,29 @@ fn result(action: ControlAction, changed: bool, control: &wire::JourneyControl) 
     };
     let mut text = match (action, changed) {
         (ControlAction::Pause { .. }, true) => {
-            format!("journey {journey} is paused: nothing of it moves or is handed over")
+            format!("journey {journey} is paused: no steps run and no effects are dispatched")
         }
         (ControlAction::Pause { .. }, false) => {
             format!(
-                "journey {journey} was paused already, {}",
+                "journey {journey} was already paused, {}",
                 said(&control.paused)
             )
         }
-        (ControlAction::Resume, true) => format!("journey {journey} goes on and takes entries"),
-        (ControlAction::Resume, false) => format!("journey {journey} was running already"),
+        (ControlAction::Resume, true) => {
+            format!("journey {journey} is resumed and accepts entries")
+        }
+        (ControlAction::Resume, false) => format!("journey {journey} was already running"),
         (ControlAction::Stop, false) => {
             format!(
-                "journey {journey} was closed already, {}",
+                "journey {journey} was already closed, {}",
                 said(&control.stopped)
             )
         }
-        (ControlAction::Stop, true) => format!("journey {journey} takes no more entries"),
+        (ControlAction::Stop, true) => format!("journey {journey} is closed to new entries"),
         (ControlAction::StopAndEnd { .. }, _) => {
-            format!("journey {journey} takes no more entries, and those inside are ended")
+            format!(
+                "journey {journey} is closed to new entries, and its running instances are being ended"
+            )
         }
     };
     if control.unanswered > 0 {
@@ -278,7 +288,7 @@ fn result(action: ControlAction, changed: bool, control: &wire::JourneyControl) 
         };
         let held = counted(control.unanswered, "effect");
         text.push_str(&format!(
-            "; workers still hold {more}{held} that they got before and have not answered"
+            "; workers still hold {more}{held} dispatched earlier and not yet acknowledged"
         ));
     }
     text
@@ -310,9 +320,9 @@ pub(crate) async fn retry(
             let request = request.clone();
             async move { client.retry_journey(request).await }
         });
-        let page = page
-            .await
-            .with_context(|| format!("{n_instances} were tried before; repeat the command"))?;
+        let page = page.await.with_context(|| {
+            format!("{n_instances} were retried before the error; run the command again")
+        })?;
         n_people += page.people;
         n_instances += page.instances;
         page_token = page.next_page_token;
@@ -325,15 +335,15 @@ pub(crate) async fn retry(
         return Ok(ExitCode::SUCCESS);
     }
     let would = if arguments.dry_run {
-        "would run"
+        "would retry"
     } else {
-        "ran"
+        "retried"
     };
     let (instances, people) = (
         counted(n_instances, "parked instance"),
         people_text(n_people),
     );
-    output.text(&format!("{instances} of {people} {would} their step anew"))?;
+    output.text(&format!("{instances} of {people} {would} their step"))?;
     Ok(ExitCode::SUCCESS)
 }
 

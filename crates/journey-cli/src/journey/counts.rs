@@ -22,7 +22,7 @@ pub(super) async fn run(
     let client = nodes.connect().await?;
     let response = client.get_journey_counts(request).await?;
     let counts = response.counts;
-    let counts = counts.context("the node answered without counts")?;
+    let counts = counts.context("the node's response contains no counts")?;
     if output.is_json() {
         output.json(&counts)?;
         return Ok(ExitCode::SUCCESS);
@@ -36,7 +36,7 @@ pub(super) async fn run(
 }
 
 fn print(counts: &wire::JourneyCounts, steps: &[String], output: Output) -> anyhow::Result<()> {
-    output.table(&["what", "count", "of entered"], totals(counts))?;
+    output.table(&["metric", "count", "of entered"], totals(counts))?;
     let in_order = steps.iter().filter(|id| counts.steps.contains_key(*id));
     // Those of earlier versions come last.
     let gone = counts.steps.keys().filter(|id| !steps.contains(id));
@@ -97,12 +97,12 @@ fn totals(counts: &wire::JourneyCounts) -> Vec<Vec<String>> {
         of_entered("parked", counts.parked),
         of_entered("completed", counts.completed),
         of_entered("held out", counts.held_out),
-        alone("people inside", counts.people),
+        alone("customers in journey", counts.people),
         alone("timers fired", counts.timers_fired),
         alone("tasks overdue", counts.tasks_overdue),
     ];
     if counts.events_not_kept > 0 {
-        rows.push(alone("events not kept in a pause", counts.events_not_kept));
+        rows.push(alone("events dropped while paused", counts.events_not_kept));
     }
     let families = [
         ("exited", &counts.exited, true),

@@ -30,15 +30,12 @@ pub(super) async fn plan(
     let mut plan = client.plan_edit(request.clone()).await?;
     let mut effect = plan.effect.take().unwrap_or_default();
     while !effect.next_page_token.is_empty() {
-        remark(format!(
-            "{} looked at",
-            counted(effect.customers, "customer")
-        ));
+        remark(format!("{} scanned", counted(effect.customers, "customer")));
         request.page_token.clone_from(&effect.next_page_token);
         let page = client.plan_edit(request.clone()).await?;
         anyhow::ensure!(
             page.plan_id == plan.plan_id,
-            "somebody has published meanwhile; plan again"
+            "another publish happened during planning; run the plan again"
         );
         add_effect(&mut effect, page.effect.unwrap_or_default());
     }
@@ -50,11 +47,11 @@ pub(super) async fn plan(
         if *version == 1 {
             lines.push(format!("{kind} {id} is new"));
         } else if kind != DocumentKind::Journey.word() {
-            lines.push(format!("{kind} {id} becomes version {version}, for everybody; a revert does not take that back"));
+            lines.push(format!("{kind} {id} becomes version {version}, for all customers; a revert does not undo this"));
         } else if document.migrates {
             lines.push(format!("{kind} {id} becomes version {version}"));
         } else {
-            lines.push(format!("{kind} {id} becomes version {version}; it has no `migrate`, so those inside stay on theirs"));
+            lines.push(format!("{kind} {id} becomes version {version}; it has no `migrate`, so running instances keep their version"));
             add_effect(&mut effect, all_kept(&client, id).await?);
         }
         lines.extend(document.differences.iter().map(|it| format!("  {it}")));
@@ -70,7 +67,7 @@ pub(super) async fn plan(
         "these files change nothing".to_owned()
     } else {
         format!(
-            "to do exactly this, publish these files with --plan {}",
+            "to apply exactly this plan, publish these files with --plan {}",
             plan.plan_id
         )
     });
@@ -142,7 +139,7 @@ pub(super) async fn publish(
         return Ok(());
     }
     output.text(&format!(
-        "operation {number} is in force; `journeyctl op revert {number}` takes it back"
+        "operation {number} is in effect; undo it with `journeyctl op revert {number}`"
     ))?;
     match arguments.canary {
         Some(size) => output.text(&format!("{size} of the customers enter the new version at first; `journeyctl journey results` compares them with the others")),
@@ -161,13 +158,13 @@ pub(super) async fn diff(
     let (after, versions) = version_of(&client, id, to.unwrap_or(0)).await?;
     let to = after.version.get();
     let from = from.or_else(|| versions.into_iter().rfind(|it| *it < to));
-    let from = from.with_context(|| format!("no version of journey {id} before {to} is kept; `journeyctl journey plan` compares it with a file"))?;
+    let from = from.with_context(|| format!("no version of journey {id} before {to} is retained; use `journeyctl journey plan` to compare it with a file"))?;
     let (before, _) = version_of(&client, id, from).await?;
     let found = differences(&before, &after);
     if output.is_json() {
         output.json(&json!({ "from": from, "to": to, "differences": found }))?;
     } else if found.is_empty() {
-        output.text(&format!("versions {from} and {to} do the same"))?;
+        output.text(&format!("versions {from} and {to} behave the same"))?;
     } else {
         output.text(&format!(
             "from version {from} to {to}:\n  {}",
@@ -201,6 +198,6 @@ async fn version_of(
     let catalog = Catalog::build(CatalogRevision::default(), &[document])?;
     let plan = catalog
         .newest_plan(&id.parse()?)
-        .context("the node answered another journey")?;
+        .context("the node returned a different journey")?;
     Ok((plan.clone(), journey.versions))
 }

@@ -58,10 +58,11 @@ pub(super) async fn run(
                 let sent = enrolling.send(customers).await;
                 sent.with_context(|| {
 if Operation::of_enrollment(&id).is_some() {
- return format!("those answered so far are in; go on by `journeyctl journey enroll {} --ids FILE --id '{id}'`", arguments.journey);
+ return format!("the enrollments confirmed so far are stored; continue with `journeyctl journey enroll {} --ids FILE --id '{id}'`", arguments.journey);
 }
                     format!(
-                        "those answered so far are in; go on by the same command with --id {id}"
+                        "the enrollments confirmed so far are stored; to continue, run the same \
+                         command with --id {id}"
                     )
                 })?;
             }
@@ -120,7 +121,9 @@ impl Sums {
         if self.n_rejected <= SHOWN_MAX {
             remark(format_args!("journeyctl: {what}"));
         } else if self.n_rejected == SHOWN_MAX + 1 {
-            remark(format_args!("journeyctl: more are counted, not printed"));
+            remark(format_args!(
+                "journeyctl: further rejections are counted, not printed"
+            ));
         }
         *self.reasons.entry(reason.to_owned()).or_insert(0) += 1;
     }
@@ -160,7 +163,7 @@ impl Enrolling {
             }
             anyhow::ensure!(
                 n_tries < RETRIES_MAX,
-                "{} customers were refused {RETRIES_MAX} times, the last time because: {last}",
+                "{} customers were rejected {RETRIES_MAX} times; last error: {last}",
                 customers.len()
             );
             tokio::time::sleep(pause).await;
@@ -215,11 +218,11 @@ impl Enrolling {
         let sums = &self.sums;
         if !self.output.is_json() {
             if sums.n_all() <= SHOWN_MAX && !self.rows.is_empty() {
-                let headings = ["customer", "result", "instance", "reason", "in words"];
+                let headings = ["customer", "result", "instance", "reason", "message"];
                 self.output.table(&headings, self.rows)?;
             }
             self.output.text(&format!(
-                "{} of {} customers entered {}, {} wait for a place, {} duplicate, {} rejected; id {id}",
+                "{} of {} customers entered {}, {} queued, {} duplicate, {} rejected; id {id}",
                 sums.n_entered,
                 sums.n_all(),
                 self.journey,

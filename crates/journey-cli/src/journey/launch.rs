@@ -49,7 +49,8 @@ pub(super) async fn run(
     let is_stream = file.as_os_str() == "-" || (file.exists() && !file.is_file() && !file.is_dir());
     anyhow::ensure!(
         !is_stream || care.now || care.dry_run,
-        "a list is read twice, to count and to enroll, and a pipe cannot be; name a file, or add --now"
+        "the list is read twice, to count and to enroll, so it cannot be a pipe; specify a file, \
+         or add --now"
     );
     let mut list = EnrollArguments {
         journey,

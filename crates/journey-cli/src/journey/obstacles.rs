@@ -28,13 +28,13 @@ pub(super) async fn run(
         output.json(&json!({ "obstacles": found }))?;
     } else if found.is_empty() {
         output.text(if shows_all {
-            "nothing has stood in anybody's way"
+            "no skip reasons recorded"
         } else {
-            "no message was held back today"
+            "no messages were deferred or skipped today"
         })?;
     } else {
         output.table(
-            &["today", "ever", "journey", "where", "what", "such as"],
+            &["today", "total", "journey", "where", "reason", "example"],
             found.iter().map(row).collect(),
         )?;
     }

@@ -66,7 +66,7 @@ async fn reader(
         };
         let answer = nodes.connect().await?.get_customer(request).await?;
         let customer = answer.customer;
-        let customer = customer.context("the node answered without a customer")?;
+        let customer = customer.context("the node's response contains no customer")?;
         reader.id = CustomerId::new(id)?;
         reader.traits = read_map(customer.traits, &customer.traits_json)?;
         reader.lifecycle = Some(customer.lifecycle).filter(|stage| !stage.is_empty());
@@ -80,13 +80,13 @@ fn text(preview: &Preview) -> String {
     } = preview;
     let locale = preview.locale.as_deref().unwrap_or("everybody");
     let chosen = if preview.is_chosen {
-        ", what this customer gets"
+        ", selected for this customer"
     } else {
         ""
     };
     let fields = preview.rendered.as_ref().map(fields_text);
     let reason = preview.error.iter();
-    let reason = reason.map(|reason| format!("  would not go out: {reason}\n"));
+    let reason = reason.map(|reason| format!("  would not be sent: {reason}\n"));
     let text: String = fields.into_iter().chain(reason).collect();
     format!("{content} on {channel} for {locale}{chosen}\n{text}")
 }

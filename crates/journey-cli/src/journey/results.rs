@@ -9,10 +9,10 @@ use crate::nodes::Nodes;
 use crate::output::{Output, table_text};
 
 /// What is said where nothing is compared.
-const NOTHING: &str =
-    "this journey compares nothing: it has no step `experiment`, and no `policy: { holdout: 5% }`";
+const NOTHING: &str = "this journey has no results to compare: it has no `experiment` step and no `policy: { \
+     holdout: 5% }`";
 /// What is said of a canary without figures.
-const NOBODY: &str = "nobody has entered since the canary began";
+const NOBODY: &str = "no customers have entered since the canary began";
 
 pub(super) async fn run(id: String, nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {
     let request = wire::GetJourneyResultsRequest { id: id.clone() };
@@ -39,16 +39,16 @@ pub(super) async fn run(id: String, nodes: &Nodes, output: Output) -> anyhow::Re
 fn text(results: &wire::ExperimentResults) -> String {
     let mut text = match results.step.as_str() {
         "" => "holdout".to_owned(),
-        Canary::EXPERIMENT => "stage of a canary".to_owned(),
+        Canary::EXPERIMENT => "canary stage".to_owned(),
         step => format!("experiment {step}"),
     };
     if results.is_over {
-        text.push_str(", which is over");
+        text.push_str(", ended");
     }
     let goals = results.arms.iter().flat_map(|arm| arm.goals.keys());
     let goals: std::collections::BTreeSet<&String> = goals.collect();
     let has_values = results.arms.iter().any(|arm| arm.value_squares > 0.0);
-    let mut headings = vec!["arm", "people", "messages"];
+    let mut headings = vec!["arm", "customers", "messages"];
     let is_canary = results.step == Canary::EXPERIMENT;
     headings.extend(["failed", "upset"].into_iter().filter(|_| is_canary));
     headings.extend(goals.iter().map(|goal| goal.as_str()));

@@ -72,12 +72,12 @@ fn text(one: &Verdict, shows_messages: bool) -> String {
     for difference in &one.differences {
         text.push_str(&format!("          {difference}\n"));
     }
-    text.push_str("        what happened:\n");
+    text.push_str("        timeline:\n");
     for line in &one.journal {
         text.push_str(&format!("          {line}\n"));
     }
     if !messages.is_empty() {
-        text.push_str("        what was sent:\n");
+        text.push_str("        messages sent:\n");
         text.push_str(&messages);
     }
     text

@@ -20,7 +20,8 @@ impl NodeChoice {
             return Ok(Self::This);
         }
         text.parse().map(Self::Id).map_err(|_| {
-            "write the number that `journeyctl node list` shows, or `this` for the node that is asked"
+            "write the number that `journeyctl node list` shows, or `this` for the node that you \
+             connect to"
                 .to_owned()
         })
     }

@@ -22,11 +22,12 @@ fn text(node: u64, drained: wire::DrainLeadersResponse) -> String {
     let given = drained.led.saturating_sub(drained.leads);
     if drained.leads > 0 {
         return format!(
-            "node {node} has given {given} leaderships away and still has {}: it goes on by itself, {until}",
+            "node {node} has transferred {given} leaderships and still has {}: transfers \
+             continue in the background, {until}",
             drained.leads
         );
     }
-    format!("node {node} leads nothing {until}; others took over {given} leaderships")
+    format!("node {node} leads no partitions {until}; {given} leaderships were transferred")
 }
 
 #[cfg(test)]

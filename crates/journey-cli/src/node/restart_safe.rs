@@ -60,7 +60,7 @@ pub(super) async fn run(
         };
         anyhow::ensure!(
             status.nodes.iter().any(|known| known.node == node),
-            "there is no node {node}: `journeyctl node list` names them all"
+            "there is no node {node}: `journeyctl node list` lists all nodes"
         );
         let reasons = reasons(&status, &partitions, node);
         let verdict = Verdict {
@@ -104,7 +104,8 @@ fn text(verdict: &Verdict) -> String {
     let node = verdict.node;
     if verdict.safe {
         return format!(
-            "node {node} can be stopped: everything is served without it, with all other replicas in order"
+            "node {node} can be stopped: all partitions stay available, and all other replicas \
+             are in sync"
         );
     }
     let reasons = findings_text(&verdict.reasons);
@@ -175,25 +176,28 @@ impl Lack {
     fn words(self, node: u64) -> (String, &'static str) {
         match self {
             Self::Leader => (
-                "no leader with a majority behind it".to_owned(),
-                "an election takes about a second; `journeyctl cluster health` says what keeps it",
+                "no leader with a quorum".to_owned(),
+                "an election takes about a second; `journeyctl cluster health` shows what blocks \
+                 it",
             ),
             Self::Majority { others, voters } => (
                 format!(
-                    "{others} of {voters} votes without node {node}: no majority, so events wait for it"
+                    "{others} of {voters} votes without node {node}: no quorum, so events would \
+                     wait for it"
                 ),
-                "let another node join first, or stop it when nobody minds: it goes on by itself once the node is back",
+                "add another node first, or stop this node when downtime is acceptable: \
+                 processing resumes once the node is back",
             ),
             Self::Replicas { others, wanted } => {
                 let others = counted(others, "other replica");
                 (
-                    format!("{others} in order, {wanted} wanted"),
-                    "they catch up by themselves once their nodes are there: wait (--wait)",
+                    format!("{others} in sync, {wanted} required"),
+                    "replicas catch up automatically once their nodes are up: wait (--wait)",
                 )
             }
             Self::Moves => (
                 "a replica is being moved".to_owned(),
-                "wait until it is there (--wait)",
+                "wait until the move completes (--wait)",
             ),
         }
     }
@@ -236,7 +240,7 @@ fn metadata_reason(status: &wire::GetStatusResponse, node: u64) -> Option<wire::
         finding(
             "metadata".to_owned(),
             format!("{others} of {voters} votes without node {node}: publishes, joins and moves would wait for it"),
-            "let another node join first, or stop it when nobody minds",
+            "add another node first, or stop this node when downtime is acceptable",
         )
     })
 }

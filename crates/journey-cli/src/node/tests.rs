@@ -67,7 +67,7 @@ fn a_silent_node_is_told_with_the_reason() {
         ]
     );
     assert!(
-        text.ends_with("node 9 is silent: connection refused"),
+        text.ends_with("node 9 is not responding: connection refused"),
         "{text}"
     );
 }

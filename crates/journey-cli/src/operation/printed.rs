@@ -67,7 +67,7 @@ fn asked(operation: &wire::Operation) -> Vec<String> {
         .iter()
         .cloned()
         .map(directive_from_wire);
-    let unknown = |_| "something that this journeyctl does not know".to_owned();
+    let unknown = |_| "a directive that this journeyctl version does not support".to_owned();
     let told = |it: DirectiveText| match matches!(it.verb, Verb::Revert(_)) {
         // It is stored once for each of its journeys.
         true => it.verb.to_string(),
@@ -83,7 +83,7 @@ pub(super) fn list(operations: &[wire::Operation], output: Output) -> anyhow::Re
         return output.json(&operations);
     }
     if operations.is_empty() {
-        return output.text("nothing was asked of many customers yet");
+        return output.text("no operations found");
     }
     let row = |operation: &wire::Operation| {
         let asks = match asked(operation).as_slice() {
@@ -100,7 +100,7 @@ pub(super) fn list(operations: &[wire::Operation], output: Output) -> anyhow::Re
             asks,
         ]
     };
-    let headings = ["operation", "state", "at", "by", "asks"];
+    let headings = ["operation", "state", "at", "by", "directive"];
     output.table(&headings, operations.iter().map(row).collect())
 }
 
@@ -110,14 +110,14 @@ pub(super) fn describe(operation: &wire::Operation, output: Output) -> anyhow::R
     }
     let effect = operation.effect.clone().unwrap_or_default();
     let mut fields = vec![("operation", operation.number.to_string())];
-    fields.extend(asked(operation).into_iter().map(|it| ("asks", it)));
+    fields.extend(asked(operation).into_iter().map(|it| ("directive", it)));
     fields.extend([
         ("state", state(operation)),
         ("at", instant(operation.at.as_ref())),
         ("by", operation.by.clone()),
         ("reason", operation.reason.clone()),
     ]);
-    fields.extend((effect.people > 0).then(|| ("touched", people_text(effect.people))));
+    fields.extend((effect.people > 0).then(|| ("affected", people_text(effect.people))));
     let lines = fields.iter().filter(|(_, text)| !text.is_empty());
     let lines = lines.map(|(name, text)| format!("{name:11}{text}"));
     output.text(

@@ -22,7 +22,7 @@ fn partition() -> wire::Partition {
     wire::Partition {
         partition: 3,
         health: ClusterHealth::Degraded.into(),
-        problems: vec!["2 of 3 replicas are in order".to_owned()],
+        problems: vec!["2 of 3 replicas are healthy".to_owned()],
         leader_node: 1,
         term: 4,
         preferred_node: 2,
@@ -80,11 +80,11 @@ fn a_list_marks_replicas_that_move_or_are_silent() {
 fn a_description_says_who_leads_and_who_should() {
     let text = describe_text(&partition());
     assert!(
-        text.contains("leader     node 1, term 4; node 2 should lead"),
+        text.contains("leader     node 1, term 4; the preferred leader is node 2"),
         "{text}"
     );
     assert!(
-        text.contains("problem    2 of 3 replicas are in order"),
+        text.contains("problem    2 of 3 replicas are healthy"),
         "{text}"
     );
     let rows = words(&text);

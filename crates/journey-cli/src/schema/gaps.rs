@@ -102,7 +102,7 @@ pub(super) async fn run(
         ]
     });
     output.table(
-        &["journey", "lacks", "stopped", "sources that send it"],
+        &["journey", "missing", "stopped", "sources that send it"],
         rows.collect(),
     )
 }

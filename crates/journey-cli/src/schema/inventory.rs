@@ -47,7 +47,8 @@ impl Inventory {
         self.n_names += usize::from(sent.events == 1) + sent.fields.len() - n_before;
         anyhow::ensure!(
             self.n_names <= NAMES_MAX,
-            "there are more than {NAMES_MAX} names of events and fields; does source `{source}` put ids into names, as in `{name}`?"
+            "there are more than {NAMES_MAX} event and field names; does source `{source}` put \
+             ids into names, as in `{name}`?"
         );
         Ok(())
     }

@@ -22,10 +22,10 @@ pub(crate) async fn live(nodes: &Nodes) -> anyhow::Result<Compiled> {
     {
         let request = wire::GetDocumentRequest { kind, id, version };
         let document = client.get_document(request).await?.document;
-        let document = document.context("the node answered without a document")?;
+        let document = document.context("the node's response contains no document")?;
         let unknown = || {
             format!(
-                "this journeyctl knows no documents of kind `{}`",
+                "this journeyctl version does not support documents of kind `{}`",
                 document.kind
             )
         };

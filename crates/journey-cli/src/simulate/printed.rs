@@ -104,7 +104,7 @@ fn print_journeys(
     output.table(&headings, rows)?;
     if !details.is_empty() {
         output.text("")?;
-        output.table(&["journey", "what", "count"], details)?;
+        output.table(&["journey", "metric", "count"], details)?;
     }
     for (journey, report) in journeys {
         if let Some(why) = &report.why {
@@ -185,7 +185,7 @@ fn print_comparison(comparison: &Comparison, baseline: &str, output: Output) -> 
     match rows.len() {
         0 => output.text("all counts are equal")?,
         _ => output.table(
-            &["journey", "what", "before", "draft", "change"],
+            &["journey", "metric", "before", "draft", "change"],
             rows.collect(),
         )?,
     }

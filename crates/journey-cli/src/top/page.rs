@@ -128,7 +128,7 @@ impl Figured {
                 findings_text(&self.findings)
             ),
             format!(
-                "events      {}/s accepted, {}/s duplicate, {}/s refused; answered p50 {}, p99 {}",
+                "events      {}/s accepted, {}/s duplicate, {}/s rejected; latency p50 {}, p99 {}",
                 figure(self.events_per_second),
                 figure(self.duplicates_per_second),
                 figure(self.refused_per_second),
@@ -142,7 +142,7 @@ impl Figured {
                 self.timers_due
             ),
             format!(
-                "deliveries  {}/s handed over; {} wait, {} dead letters",
+                "deliveries  {}/s dispatched; {} waiting, {} dead letters",
                 figure(self.handed_over_per_second),
                 self.effects_waiting,
                 figure(self.dead_letters)
@@ -164,7 +164,7 @@ impl Figured {
             let rows = self.partitions.iter().map(BusyPartition::row).collect();
             text.push_str("\n\n");
             text.push_str(&table_text(
-                &["busiest partition", "led by", "writes/s"],
+                &["busiest partition", "leader", "writes/s"],
                 rows,
             ));
         }
@@ -174,7 +174,7 @@ impl Figured {
 
 const NODE_HEADINGS: [&str; 10] = [
     "node",
-    "serves",
+    "serving",
     "leads",
     "events/s",
     "write p99",
@@ -182,7 +182,7 @@ const NODE_HEADINGS: [&str; 10] = [
     "cpu",
     "memory",
     "disk free",
-    "behind",
+    "apply lag",
 ];
 
 impl FiguredNode {

@@ -34,7 +34,7 @@ fn a_cap_tells_what_is_used_and_when_the_next_message_may_go() {
     assert_eq!(
         lines(&customer),
         "cap         weekly: 1 of 3 messages in 7d\n\
-         cap         weekly for marketing: 3 of 3 messages in 7d, the next from 2026-01-05T09:00:00Z\n\
-         cap         weekly for marketing: 3 of 3 messages in 7d; when the next may go is known once those that wait are handed over\n"
+         cap         weekly for marketing: 3 of 3 messages in 7d, next allowed at 2026-01-05T09:00:00Z\n\
+         cap         weekly for marketing: 3 of 3 messages in 7d; the next allowed time is known once the queued messages are dispatched\n"
     );
 }

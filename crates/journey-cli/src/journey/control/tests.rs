@@ -16,9 +16,9 @@ fn control(people: u64, instances: u64) -> wire::JourneyControl {
 #[test]
 fn people_and_instances_are_told_apart_only_where_they_differ() {
     let one = intention(ControlAction::Pause { timers_run: false }, &control(1, 1));
-    assert_eq!(one, "pause journey cart with 1 person inside");
+    assert_eq!(one, "pause journey cart with 1 customer in it");
     let several = intention(ControlAction::StopAndEnd { yes: true }, &control(2, 3));
-    let ends = "close journey cart for new entries and end it for 2 people (3 instances)";
+    let ends = "close journey cart to new entries and end it for 2 customers (3 instances)";
     assert_eq!(several, ends);
 }
 
@@ -30,8 +30,11 @@ fn what_changes_nothing_says_since_when_it_is_so() {
         by: "ann".to_owned(),
     });
     let told = result(ControlAction::Pause { timers_run: false }, false, &paused);
-    assert_eq!(told, "journey cart was paused already, since  by ann");
+    assert_eq!(told, "journey cart was already paused, since  by ann");
     paused.unanswered = 1;
     let told = result(ControlAction::Pause { timers_run: false }, true, &paused);
-    assert!(told.contains("workers still hold 1 effect that"), "{told}");
+    assert!(
+        told.contains("workers still hold 1 effect dispatched"),
+        "{told}"
+    );
 }

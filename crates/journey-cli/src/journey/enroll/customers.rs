@@ -39,7 +39,7 @@ impl Given {
                 Err(fault) => fault.to_string(),
             };
             Err(anyhow::anyhow!(
-                "--input {text:?} is no JSON object, such as '{{\"tier\": \"gold\"}}': {wrong}"
+                "--input {text:?} is not a JSON object, such as '{{\"tier\": \"gold\"}}': {wrong}"
             ))
         };
         Ok(Self {
@@ -132,14 +132,14 @@ fn parse_json(text: &str) -> Result<Line, String> {
         None | Some(Value::Null) => Ok(None),
         Some(Value::Text(text)) => Ok(Some(text)),
         Some(Value::Int(number)) => Ok(Some(number.to_string())),
-        Some(other) => Err(format!("`{name}` is text, found {}", other.kind())),
+        Some(other) => Err(format!("`{name}` must be a string, found {}", other.kind())),
     };
     let customer_id = id("customer_id")?.ok_or("the line lacks `customer_id`")?;
     let id = id("id")?;
     let input = match fields.remove("input") {
         None | Some(Value::Null) => None,
         Some(Value::Map(input)) => Some(input),
-        Some(other) => return Err(format!("`input` is an object, found {}", other.kind())),
+        Some(other) => return Err(format!("`input` must be an object, found {}", other.kind())),
     };
     match fields.into_keys().next() {
         Some(unknown) => Err(format!("unknown field `{unknown}`")),

@@ -13,11 +13,11 @@ fn what_is_left_is_told() {
     };
     assert_eq!(
         text(3, drained(0)),
-        "node 3 leads nothing until `journeyctl node undrain 3` or its next start; others took over 6 leaderships"
+        "node 3 leads no partitions until `journeyctl node undrain 3` or its next start; 6 leaderships were transferred"
     );
     assert_eq!(
         text(3, drained(2)),
-        "node 3 has given 4 leaderships away and still has 2: it goes on by itself, until `journeyctl node undrain 3` or \
+        "node 3 has transferred 4 leaderships and still has 2: transfers continue in the background, until `journeyctl node undrain 3` or \
          its next start"
     );
 }

@@ -70,7 +70,7 @@ fn a_replica_that_has_not_caught_up_keeps_the_others_running() {
     partitions[1].replicas[2].follows = false;
     assert_eq!(
         told(&status, &partitions, 1),
-        "partition 1: 1 other replica in order, 2 wanted"
+        "partition 1: 1 other replica in sync, 2 required"
     );
     // It may be started again itself.
     assert_eq!(told(&status, &partitions, 3), "");
@@ -82,7 +82,7 @@ fn one_and_two_nodes_are_missed() {
     assert_eq!(
         told(&status, &partitions, 1),
         "metadata: 0 of 1 votes without node 1: publishes, joins and moves would wait for it\n\
-         partitions 0-1: 0 of 1 votes without node 1: no majority, so events wait for it"
+         partitions 0-1: 0 of 1 votes without node 1: no quorum, so events would wait for it"
     );
     let (status, partitions) = healthy(2);
     assert!(told(&status, &partitions, 2).contains("partitions 0-1: 1 of 2 votes"));
@@ -104,7 +104,7 @@ fn moves_elections_and_other_nodes_are_waited_for() {
     assert_eq!(
         told(&status, &partitions, 2),
         "node 3: its clock is 2s ahead of most nodes\n\
-         partition 0: no leader with a majority behind it\n\
+         partition 0: no leader with a quorum\n\
          partition 1: a replica is being moved"
     );
 }
@@ -118,6 +118,6 @@ fn a_replica_that_lacks_altogether_is_waited_for() {
     partitions[0].replicas.remove(2);
     assert_eq!(
         told(&status, &partitions, 4),
-        "partition 0: 2 other replicas in order, 3 wanted"
+        "partition 0: 2 other replicas in sync, 3 required"
     );
 }

@@ -85,7 +85,7 @@ fn message_statuses_are_summed_over_nodes_before_they_are_clamped() {
     now.figures = BTreeMap::from([(1, metrics(-2, -1)), (3, metrics(5, 0))]);
     let text = Figured::between(&earlier, &now).text();
     assert!(text.contains("3 queued, 0 dispatched, 0 sent,"), "{text}");
-    assert!(text.contains("; 5 wait,"), "{text}");
+    assert!(text.contains("; 5 waiting,"), "{text}");
 }
 
 #[test]
