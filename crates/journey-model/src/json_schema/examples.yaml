@@ -1,488 +1,488 @@
-# Every field of every document with a value, and above it a line for people: editors show it.
-# Where a field takes values of several kinds, or depends on others, each way has an example.
+# An example value for every field of every document. Editors show the comment above each field.
+# A field that takes several kinds of values, or depends on other fields, has an example of each.
 
 ---
-# The id of the journey: small letters, digits and `_`, in parts divided by `/`.
+# The journey id: lowercase letters, digits and `_`, in parts separated by `/`.
 journey: shop/order
-# The workspace whose customers it is for; everybody unless set.
+# The workspace that it applies to. Defaults to all customers.
 workspace: shop
-# What people call it.
+# The display name.
 title: Orders
 # The title on the customer's privacy page. Without it, the page omits the journey.
 public_title: Your order
-# The team that looks after it.
+# The team that owns the journey.
 owner: shop
-# The zone of customers who have none of their own, such as Europe/London.
+# The time zone for customers who have none, such as Europe/London.
 zone: Europe/London
-# Who enters: the first rule that matches counts.
+# The triggers. The first one that matches is used.
 entry:
-  # Enters a customer in the turn of an event with this name.
+  # Enrolls a customer on an event with this name.
   - event: order_placed
-    # Enters only where this condition holds.
+    # Enrolls only if this condition is true.
     where: event.properties.total > 100
-    # Enters only if the event did not happen longer ago, such as 1d.
+    # The maximum age of the event, such as 1d.
     max_age: 1d
-  # Enters whom `journeyctl journey enroll` or the API names.
+  # Enrolls customers through `journeyctl journey enroll` or the API.
   - api: enroll
-# What tells apart the instances of one customer, such as an order's id. Without it there is one.
+# Distinguishes a customer's instances, such as an order id. By default, all share one key.
 key: "has(input.order_id) ? input.order_id : event.properties.order_id"
-# What happens when somebody enters again.
+# The re-entry rules.
 reentry:
-  # Whether a key enters again: always, never, or by itself while the customer meets `qualify`.
+  # Whether a key re-enters: always, never, or automatically while the customer matches `qualify`.
   again: always
-  # How many instances of one key may run at once; 1 unless set.
+  # The maximum number of concurrent instances per key. Defaults to 1.
   concurrent: 1
-  # How long after an entry the next one of that key is refused, such as 7d.
+  # The minimum time between entries of one key, such as 7d.
   min_gap: 1h
-  # Where all places are taken: ignore the entry, restart the oldest instance, or queue the entry.
+  # At the concurrency limit: ignore the entry, restart the oldest instance, or queue the entry.
   on_conflict: queue
-# What becomes of those inside earlier versions, by `journeyctl journey plan` or `migrate`.
+# How `journeyctl journey plan` and `migrate` move instances of earlier versions.
 migrate:
-  # Who moves: those on all earlier versions, or on the previous one alone; all unless set.
+  # The versions to migrate from: all earlier ones, or only the previous one. Defaults to all.
   from: previous
-  # By the step that they are at: the step to go on at, or keep, restart or exit.
+  # Maps an instance's current step to the step to continue at, or to keep, restart or exit.
   map:
-    # Where those go who are at this step.
+    # The target for instances at this step.
     thanks: receipt
-  # When waits end: keep their end, recompute it from when they began, or restart them now.
+  # For running waits: keep their end, recompute it from their start, or restart them now.
   timers: keep
-  # For those at a step that this version lacks: keep them on theirs, restart or exit.
+  # For instances at a step that was removed: keep them on their version, restart or exit.
   unknown: exit
-# What counts as success, once for each instance.
+# The conversion goals. Each counts once per instance.
 goals:
-  # The id of the goal: the outcome of instances that it ends.
+  # The goal id. It is also the outcome of instances that the goal ends.
   - id: paid
-    # The event that reaches it.
+    # The event that reaches the goal.
     event: paid
-    # Counts only where this condition holds.
+    # Counts only if this condition is true.
     where: event.properties.total > 0
-    # Whether the event must carry the key of the instance, or where it carries it.
+    # Whether the event must match the instance's key, or an expression for the event's key.
     match_key: true
-    # Counts until that time after the entry, also when the instance has ended before.
+    # The conversion window, measured from entry. It stays open after the instance ends.
     within: 14d
-    # What it is worth.
+    # The value of the goal.
     value: 3.5
-    # Whether it ends the instance.
+    # Whether the goal ends the instance.
     exit: true
-# What ends an instance, at whatever step it is.
+# The exit rules, which end an instance at any step.
 exit:
-  # The event that ends it.
+  # The event that ends the instance.
   - event: cancelled
-    # Ends it only where this condition holds.
+    # Exits only if this condition is true.
     where: event.channel != "test"
-    # Whether the event must carry the key of the instance, or where it carries it.
+    # Whether the event must match the instance's key, or an expression for the event's key.
     match_key: event.properties.cancelled_order
-    # What the outcome says after `exited:`; the name of the event unless set.
+    # The reason after `exited:` in the outcome. Defaults to the event name.
     reason: cancelled
-  # A condition on the customer that ends it as soon as it holds.
+  # A condition on the customer that ends the instance as soon as it is true.
   - when: customer.lifecycle == "closed"
-# What the journey asks for itself, beside the policies that hold for all.
+# The journey's own policy settings, in addition to the shared policies.
 policy:
   # The consent purpose of its messages. Defaults to the `default_purpose` of a policy, else `service`.
   purpose: marketing
-  # Which journey speaks first, from 0 to 100; 50 unless set.
+  # The priority of its messages, from 0 to 100. Defaults to 50.
   priority: 70
-  # The caps with `opt_in` that cover it.
+  # The `opt_in` frequency caps that apply to this journey.
   caps: [gentle]
-  # When it sends nothing, beside the quiet hours of the policies.
+  # The journey's quiet hours, in addition to those of the policies.
   quiet_hours: &quiet_hours
-    # On whose clock: `customer`, or a zone such as Europe/London.
+    # The time zone: `customer`, or a name such as Europe/London.
     zone: customer
-    # The time at which they begin, such as "21:00".
+    # The start time, such as "21:00".
     from: "21:00"
-    # The time at which they end, such as "08:00".
+    # The end time, such as "08:00".
     to: "08:00"
-    # Whether a message waits until it may go out, or is refused.
+    # Whether a message is deferred or skipped.
     then: defer
-    # How long a message waits at most; 3d unless set.
+    # The maximum time that a message is deferred. Defaults to 3d.
     for: 1d
-    # Purposes for which they do not hold.
+    # The purposes that are exempt.
     except: [service]
-  # The share of customers who are kept out, to see what the journey does for the others.
+  # The share of customers in the control group, used to measure the journey's effect.
   holdout: 5%
-  # While the customer struggles, and not here: go on, let messages wait, or pause with the timers.
+  # While the customer struggles elsewhere: continue, defer messages, or pause with the timers.
   when_struggling_elsewhere: slow
-# The step at which everybody begins; the first one listed unless set.
+# The first step. Defaults to the first one listed.
 start: choose
-# What each customer goes through, step by step.
+# The steps of the journey.
 steps:
-  # A step: it does one thing, then `next` follows.
+  # A step. It performs one action, then continues at `next`.
   choose:
-    # Leads to the first arm that holds.
+    # Branches to the first arm whose condition is true.
     split:
-      # Takes this arm where the condition holds.
+      # The condition for this arm.
       - when: entry.properties.total > 1000
-        # Where the arm leads.
+        # The next step for this arm.
         next: score
-      # Where to go when no other arm holds.
+      # The next step if no other arm matches.
       - else: receipt
   receipt:
-    # A line for people.
+    # A one-line description.
     title: Say thanks
     # The title on the customer's privacy page. Without it, the page omits the step.
     public_title: Order confirmation
-    # Skips the step where this condition does not hold.
+    # Skips the step if this condition is false.
     only_if: customer.traits.?vip.orValue(false)
     # Sends a message.
     message:
       # The content to send.
       content: receipt
-      # Where to send it: the first channel on which it can go out.
+      # The channels in order of preference. The first available one is used.
       channels: [email]
-      # When the step is done: with the grant, or when the message has been sent or delivered.
+      # When the step completes: when the message is granted, sent or delivered.
       await: delivered
-      # Whether it goes out even if an exit or a goal ends the instance before.
+      # Whether the message is sent even if an exit or a goal ends the instance first.
       keep: true
-      # Takes the channel and the hour at which the customer responds most.
+      # Uses the channel and hour at which the customer responds most.
       placement: best
-    # Where a message that may not go out leads; `next` unless set.
+    # The next step if the message is skipped. Defaults to `next`.
     refused: visit
-    # Where a failure leads.
+    # The next step after a failure.
     on_error: visit
-    # Leaves the step where the instance still rests there.
+    # Leaves the step if the instance is still waiting there.
     timeout:
-      # After how long, such as 2h.
+      # The timeout, such as 2h.
       after: 2d
-      # Where it leads then.
+      # The next step after the timeout.
       next: visit
-    # The step that follows; `end` unless set.
+    # The next step. Defaults to `end`.
     next: score
   score:
-    # Lets a program do something; what it answers is `vars.<step>`.
+    # Calls a worker or webhook. The response is stored in `vars.<step>`.
     call:
-      # The queue from which a worker takes it.
+      # The worker queue.
       worker: risk
-      # What it is given.
+      # The input of the call.
       input:
-        # An expression, or a value as it is.
+        # An expression or a literal value.
         total: entry.properties.total
     next: tell
   tell:
     call:
-      # The connector of the node that carries it.
+      # The webhook connector, as named in the node's configuration.
       webhook: crm
     next: visit
   visit:
-    # Lets a person do something; what they answer is `vars.<step>`.
+    # Creates a task for a person. The response is stored in `vars.<step>`.
     task:
-      # The queue from which people take it.
+      # The task queue.
       queue: care
-      # After how long it is overdue, such as 4h.
+      # The time after which the task is overdue, such as 4h.
       sla: 4h
-      # The queue to which it moves when it is overdue.
+      # The queue that an overdue task moves to.
       escalate: managers
-      # What they are given.
+      # The input of the task.
       input:
-        # An expression, or a value as it is.
+        # An expression or a literal value.
         why: "'no answer'"
     next: rest
   rest:
-    # Rests for a time, such as 2d, or until one.
+    # Waits for a duration, such as 2d, or until a time.
     delay: 2d
     next: rest_for
   rest_for:
     delay:
-      # How long to rest, such as 2d.
+      # The duration, such as 2d.
       for: 2d
-      # Moves the end of the rest to the first time inside this window.
+      # Moves the end of the delay to the first time inside this window.
       window: &window
-        # On whose clock: `customer`, or a zone such as Europe/London.
+        # The time zone: `customer`, or a name such as Europe/London.
         zone: customer
-        # The weekdays on which it is open, such as [mon-fri, sun].
+        # The weekdays of the window, such as [mon-fri, sun].
         days: [mon-fri, sun]
-        # The hours at which it is open, such as "09:00-18:00".
+        # The hours of the window, such as "09:00-18:00".
         hours: "09:00-18:00"
     next: rest_until
   rest_until:
     delay:
-      # An expression for the time until which to rest.
+      # An expression for the time to wait until.
       until: timestamp(entry.properties.departs_at)
-      # How much later than that, or earlier, such as -1d.
+      # An offset from that time, such as -1d.
       offset: -1d
     next: rest_until_local
   rest_until_local:
     delay:
-      # The time of day until which to rest, such as "09:00".
+      # The time of day to wait until, such as "09:00".
       until_local: "09:00"
-      # The weekdays that count, such as [sat-sun].
+      # The allowed weekdays, such as [sat-sun].
       days: [sat-sun]
-      # On whose clock: `customer`, or a zone such as Europe/London.
+      # The time zone: `customer`, or a name such as Europe/London.
       zone: Europe/London
     next: wait
   wait:
-    # Rests until the first branch holds.
+    # Waits until the first branch matches.
     wait_until:
       # Waits for an event with this name.
       - event: paid
-        # Only where this condition holds.
+        # Matches only if this condition is true.
         where: event.properties.total > 0
-        # Whether the event must carry the key of the instance, or where it carries it.
+        # Whether the event must match the instance's key, or an expression for the event's key.
         match_key: true
-        # Since when the event counts: since the wait began, or since the entry.
+        # Whether events count from the start of the wait or from entry.
         since: entry
-        # Where the branch leads; `next` of the step unless set.
+        # The next step for this branch. Defaults to the step's `next`.
         next: greet
-      # Waits until this condition on the customer holds.
+      # Waits until this condition on the customer is true.
       - when: customer.lifecycle == "active"
-        # Whether it must turn from false to true while the instance waits.
+        # Whether the condition must change from false to true during the wait.
         rising: true
-      # Waits that long, such as 3d.
+      # Waits for this duration, such as 3d.
       - after: 3d
         # Moves the end of the wait to the first time inside this window.
         window: *window
-      # Waits until the time that this expression gives.
+      # Waits until the time that this expression returns.
       - at: timestamp(entry.properties.departs_at)
     next: greet
   greet:
-    # Sends customers different ways by chance, each the same way every time.
+    # An A/B test. Assigns customers to arms at random; a customer always gets the same arm.
     experiment:
-      # The ways to compare, by name.
+      # The arms to compare, by name.
       arms:
-        # One of the ways.
+        # An arm.
         short:
-          # Its share of customers, in proportion to the other weights.
+          # The arm's share of customers, relative to the other weights.
           weight: 50
-          # Where it leads; `next` of the step unless set.
+          # The next step for this arm. Defaults to the step's `next`.
           next: note
-      # The arm that the others are held against.
+      # The control arm that the others are compared with.
       control:
-        # Its share of customers, in proportion to the other weights.
+        # The arm's share of customers, relative to the other weights.
         weight: 50
-        # Where it leads; `next` of the step unless set.
+        # The next step for this arm. Defaults to the step's `next`.
         next: end
-      # What the draw depends on beside the customer: experiments with one salt draw alike.
+      # Seeds the assignment together with the customer. Experiments with the same salt assign alike.
       salt: spring
   note:
-    # Writes traits, variables, interests and the lifecycle stage; null removes.
+    # Writes traits, variables, interests and the lifecycle stage. A null removes the value.
     update:
       # What to write to `traits.<name>`, `vars.<name>`, `interests.<name>` or `lifecycle`: an expression or a value.
       traits.orders: 1
     next: raise
   raise:
-    # Raises an event of the customer in the same turn.
+    # Emits an event for the customer in the same turn.
     emit:
       # The name of the event.
       event: order_followed
-      # What it carries.
+      # The event's properties.
       properties:
-        # An expression, or a value as it is.
+        # An expression or a literal value.
         orders: customer.traits.orders
-      # The id of the customer whose event it is; this one unless set.
+      # The id of the customer who receives the event. Defaults to the current customer.
       to: '"household-" + customer.id'
     next: both
   both:
-    # Goes several ways at once; each ends with `next: join`.
+    # Runs several branches in parallel. Each ends with `next: join`.
     parallel:
-      # The first step of each.
+      # The first step of each branch.
       branches: [best, begin]
-      # Goes on when all have ended, or the first.
+      # Whether to continue when all branches have ended, or when the first has.
       join: all
   best:
-    # Goes into the arm that is best for the customer.
+    # Chooses the best arm for the customer.
     decide:
-      # The name under which it learns.
+      # The name under which the decision learns.
       placement: after_order
-      # Where to go when nothing is chosen; `next` unless set.
+      # The next step if no arm is chosen. Defaults to `next`.
       else: join
-      # What there is to choose from; reports hold the others against the first.
+      # The arms to choose from. Reports compare the others with the first.
       arms: [question, nudge]
-      # What each arm is worth where nothing is learned.
+      # The score of each arm, used without learning.
       score:
-        # An expression, or a number; 0 unless set.
+        # An expression or a number. Defaults to 0.
         question: 1
-      # To whom each arm may be offered.
+      # The eligibility condition of each arm.
       when:
-        # A condition; everybody unless set.
+        # A condition. Defaults to all customers.
         nudge: customer.id != "test"
-      # Nothing is chosen where this condition does not hold.
+      # No arm is chosen if this condition is false.
       guard: emotion.valence > -0.5
       # Ranks by `score`, or learns from outcomes.
       learn: none
-      # What learning goes by.
+      # The features used for learning.
       features:
-        # An expression that gives a number, true or false.
+        # An expression that returns a number, true or false.
         orders: history.count("order_placed")
-      # The share that goes to any arm by chance; 5% of a learner's unless set.
+      # The share of choices that go to a random arm. Defaults to 5% with learning.
       explore: 5%
-      # How long an outcome counts; 1d unless set.
+      # The attribution window for outcomes. Defaults to 1d.
       window: 1h
       # An event that counts as an outcome of 1.
       reward: order_placed
   question:
-    # Asks for one missing trait, which `vars.<step>` names, and for none twice.
+    # Asks for one missing trait, named in `vars.<step>`. No trait is asked for twice.
     ask:
-      # The most wanted first.
+      # The traits to ask for, most important first.
       traits: [first_name]
-      # What is said.
+      # The content of the question.
       content: receipt
-      # Where.
+      # The channels to ask on.
       channels: [email]
-      # How many questions a customer gets; one a week unless set.
+      # Limits the questions per customer. Defaults to one per week.
       budget:
-        # So many.
+        # The maximum number of questions.
         max: 1
-        # Within this time.
+        # The time window of the limit.
         per: 7d
   nudge:
-    # Raises an event that only the running instances of one journey hear.
+    # Emits an event that only the running instances of one journey receive.
     signal_journey:
-      # Which.
+      # The journey id.
       journey: shop/lapsed
       # The name of the event.
       event: came_back
-      # What it carries.
+      # The event's properties.
       properties:
-        # An expression, or a value as it is.
+        # An expression or a literal value.
         orders: 1
   begin:
-    # Lets the customer enter a journey that has an entry `api: enroll`.
+    # Enrolls the customer in a journey that has an `api: enroll` trigger.
     start_journey:
-      # Which.
+      # The journey id.
       journey: shop/gift
-      # Its key; what its own `key` makes of the input unless set.
+      # The instance key. Defaults to that journey's `key`, evaluated on the input.
       key: instance.key
-      # Its `input`.
+      # The `input` of the new instance.
       input:
-        # An expression, or a value as it is.
+        # An expression or a literal value.
         order_id: instance.key
     next: begun
   begun:
     # Waits until a journey has ended.
     await_journey:
-      # Which.
+      # The journey id.
       journey: shop/gift
-      # How; completed or by a goal unless set.
+      # The outcomes to wait for. Defaults to completion or a goal.
       outcomes: [completed]
-# What `prediction` goes by.
+# The settings of `prediction`.
 predict:
-  # How far it looks ahead; 7d unless set.
+  # The prediction horizon. Defaults to 7d.
   within: 7d
-  # What it knows of a customer beside the step.
+  # The features used in addition to the current step.
   features:
-    # An expression that gives a number, true or false.
+    # An expression that returns a number, true or false.
     effort: emotion.effort
-# What should happen to one customer: `journeyctl journey test` tries it.
+# Test cases for one customer each, run by `journeyctl journey test`.
 tests:
-  # What the test shows.
+  # The name of the test.
   - name: the long way
-    # Who the customer is.
+    # The test customer.
     customer:
-      # The traits at the beginning.
+      # The initial traits.
       traits:
         vip: true
       # Whether the customer is held out.
       held_out: false
-      # The arm to take of each experiment.
+      # The arm to take in each experiment.
       arms:
         # The name of an arm.
         greet: short
-    # When the test begins; on a Monday in January unless set.
+    # The start time of the test. Defaults to a Monday in January.
     start: 2026-03-28T09:00:00Z
-    # What happens, in whatever order it is told.
+    # The inputs of the test, in any order.
     given:
-      # How long after the beginning, such as 1d.
+      # The time after the start, such as 1d.
       - at: 0s
-        # An event with this name comes in.
+        # Ingests an event with this name.
         event: order_placed
-        # What the event carries.
+        # The event's properties.
         properties:
           order_id: a1
       - at: 1h
-        # A call or a task is answered.
+        # Reports the outcome of a call or a task.
         outcome:
-          # The step that waits for it.
+          # The step that waits for the outcome.
           step: score
-          # The answer.
+          # The response.
           result: 7
       - at: 2h
         outcome:
           step: visit
-          # The reason why there is no answer.
+          # The failure reason.
           failed: no answer
       - at: 3h
-        # The customer enters by `api: enroll` with this input.
+        # Enrolls the customer through `api: enroll` with this input.
         enroll:
           order_id: a1
-    # How long the test goes on; until the last thing given unless set.
+    # The duration of the test. By default, it ends with the last input.
     until: 30d
-    # What should have come of it.
+    # The expected results.
     expect:
-      # The state of the newest instance; `none` where nobody entered.
+      # The state of the newest instance, or `none` if the customer did not enter.
       state: active
-      # How it ended, such as `completed`.
+      # The outcome of the instance, such as `completed`.
       outcome: paid
-      # The step at which it is.
+      # The current step of the instance.
       step: visit
-      # How many instances there were.
+      # The number of instances.
       entered: 1
-      # The goals that were reached, all of them, in order.
+      # All goals that were reached, in order.
       goals: [paid]
-      # The contents that were sent, all of them, in order.
+      # All contents that were sent, in order.
       sent:
         - receipt
         # The content that was sent.
         - content: receipt
-          # The channel on which it went out.
+          # The channel of the message.
           channel: email
-          # The locale in which it was written.
+          # The locale of the message.
           locale: de
-          # What its subject says.
+          # The expected subject.
           subject: Thank you
-          # What its preheader says.
+          # The expected preheader.
           preheader: We have your order
-          # What its title says.
+          # The expected title.
           title: Thank you
-          # What its body says.
+          # The expected body.
           body: We have your order
-          # What its HTML says.
+          # The expected HTML.
           html: <p>We have your order</p>
-          # Where its image lies.
+          # The expected image URL.
           image: https://shop.example/thanks.png
-          # Where its link leads.
+          # The expected link.
           link: https://shop.example/orders
-          # Who sends it.
+          # The expected sender.
           sender: shop@shop.example
-      # The events that were raised, all of them, in order.
+      # All events that were emitted, in order.
       emitted: [order_followed]
-      # Traits as they should be; null: not there.
+      # The expected traits. A null means absent.
       traits:
         orders: 1
-      # Variables of the instance as they should be; null: not there.
+      # The expected instance variables. A null means absent.
       vars:
         score: 7
 ---
 journey: shop/lapsed
 workspace: shop
 entry:
-  # Enters whoever comes to meet this condition on the customer, also by time alone.
+  # Enrolls a customer when this condition becomes true, including through the passage of time.
   - qualify: history.absent("order_placed", "30d")
-  # Asks everybody at these times: minute, hour, day, month and weekday, or a local date and time.
+  # Enrolls customers on a cron schedule (minute, hour, day, month, weekday), or at a local date and time.
   - schedule: 0 9 * * mon
-    # On whose clock, such as Europe/London; that of the journey unless set.
+    # The time zone, such as Europe/London. Defaults to the journey's time zone.
     zone: Europe/London
-    # Enters only whom this condition holds for then.
+    # Enrolls only customers who match this condition at that time.
     where: customer.lifecycle == "loyal"
-  # Enters whoever has completed this journey.
+  # Enrolls customers who complete this journey.
   - journey: shop/order
-    # Which ends count: ids of goals, `completed`, `exited` or `exited:<reason>`.
+    # The outcomes that count: goal ids, `completed`, `exited` or `exited:<reason>`.
     outcomes: [paid]
 steps:
   end_it:
     delay: 1d
 ---
-# The id of the content: small letters, digits and `_`, in parts divided by `/`.
+# The content id: lowercase letters, digits and `_`, in parts separated by `/`.
 content: receipt
-# Traits that travel with the message beside its text.
+# Traits that are sent with the message in addition to its text.
 traits: [first_name]
-# What is said, for each channel and locale.
+# The message text for each channel and locale.
 variants:
-  # The channel it is for, such as `email`, `sms` or `push`.
+  # The channel, such as `email`, `sms` or `push`.
   - channel: email
-    # Whom it is for, such as `de` or `de-CH`; those whom no other variant fits unless set.
+    # The locale, such as `de` or `de-CH`. Without it, this is the default variant.
     locale: de
     # The subject, a template.
     subject: Danke
-    # What mail programs show beside the subject, a template.
+    # The preview text that mail clients show next to the subject, a template.
     preheader: Ihre Bestellung ist da
     # The title, a template.
     title: Danke
@@ -490,335 +490,335 @@ variants:
     body: Ihre Bestellung ist da
     # The text in HTML, a template.
     html: <p>Ihre Bestellung ist da</p>
-    # The address of an image, a template.
+    # The image URL, a template.
     image: https://shop.example/thanks.png
-    # The address to which it leads, a template.
+    # The link URL, a template.
     link: https://shop.example/orders
-    # Who sends it, a template.
+    # The sender, a template.
     sender: shop@shop.example
   - channel: email
     body: We have your order
 ---
-# The id of the schema: small letters, digits and `_`, in parts divided by `/`.
+# The schema id: lowercase letters, digits and `_`, in parts separated by `/`.
 schema: shop
-# The workspace whose customers it is for; everybody unless set.
+# The workspace that it applies to. Defaults to all customers.
 workspace: shop
-# The events that are declared, by name.
+# The declared events, by name.
 events:
-  # What the event may carry.
+  # The properties that the event can have.
   order_placed:
     # The type of the property.
     total: double
     order_id: text
     departs_at: time
-# The traits that are declared; where there are any, others are refused.
+# The declared traits. If any are declared, others are rejected.
 traits:
   # The type of the trait.
   first_name: text
   vip: bool
   orders: int
 ---
-# The id of the policy: small letters, digits and `_`, in parts divided by `/`.
+# The policy id: lowercase letters, digits and `_`, in parts separated by `/`.
 policy: house
-# What customers agree to or refuse.
+# The purposes that customers opt in to or out of.
 purposes:
-  # A purpose, by the name that consent tools have for it.
+  # A purpose, named as in your consent tools.
   marketing:
-    # What holds while the customer has not answered.
+    # The consent that applies until the customer answers.
     default: denied
-    # The channels on which customers choose one by one.
+    # The channels for which customers give consent separately.
     channels: [email, push]
 # The purpose of journeys that name none, including published ones. Defaults to `service`.
 default_purpose: marketing
-# How customers are reached.
+# The channel settings.
 channels:
   # A channel.
   email:
-    # An expression for the customer's address; who has none is reached on the next channel.
+    # An expression for the customer's address. Without an address, the next channel is used.
     address: customer.traits.email
-    # How many messages go out there at most, over the whole cluster: by second, minute or hour.
+    # The cluster-wide rate limit of the channel, per second, minute or hour.
     rate: 500/s
-    # After which events an address is not used again.
+    # The events after which an address is suppressed.
     suppress_on: [bounced, complained]
-# How many messages customers get at most.
+# The frequency caps.
 caps:
-  # A cap, by a name of its own.
+  # A frequency cap, by name.
   gentle:
-    # How many messages there may be.
+    # The maximum number of messages.
     max: 3
     # A rolling window such as 7d, or calendar_day, calendar_week or calendar_month in the customer's time zone.
     per: 7d
-    # The purposes that count; all unless set.
+    # The purposes that count. Defaults to all.
     purposes: [marketing]
-    # The channels that count; all unless set.
+    # The channels that count. Defaults to all.
     channels: [email]
-    # The journeys that count, by id or by how ids begin, such as "promo/*"; all unless set.
+    # The journeys that count, by id or prefix pattern such as "promo/*". Defaults to all.
     journeys: ["promo/*"]
-    # What is counted by itself: each customer, or each purpose, journey or channel of one.
+    # The scope of the count: per customer, or per purpose, journey or channel of a customer.
     scope: customer
-    # Whether a message too many waits until it may go out, is refused, or waits for others in a digest.
+    # Whether a message over the cap is deferred, skipped or added to a digest.
     then: defer
-    # How long a message waits at most; 3d unless set.
+    # The maximum time that a message is deferred. Defaults to 3d.
     for: 5d
-    # Whether it covers only journeys that name it in their `policy`.
+    # Whether the cap applies only to journeys that name it in their `policy`.
     opt_in: true
   weekly:
     max: 5
-    # What is left of `max` for the unhappiest; it shrinks with `emotion.valence` below 0.
+    # The limit for the unhappiest customers. `max` shrinks toward it as `emotion.valence` falls below 0.
     shrinks_to: 2
     per: 7d
     then: digest
-    # What a digest says: it reads `messages`.
+    # The content of the digest, which reads `messages`.
     content: receipt
-# When nothing goes out.
+# The quiet hours, during which no messages are sent.
 quiet_hours:
-  # On whose clock: `customer`, or a zone such as Europe/London.
+  # The time zone: `customer`, or a name such as Europe/London.
   zone: customer
-  # The time at which they begin, such as "21:00".
+  # The start time, such as "21:00".
   from: "21:00"
-  # The time at which they end, such as "08:00".
+  # The end time, such as "08:00".
   to: "08:00"
-  # Whether a message waits until it may go out, or is refused.
+  # Whether a message is deferred or skipped.
   then: defer
-  # How long a message waits at most; 3d unless set.
+  # The maximum time that a message is deferred. Defaults to 3d.
   for: 1d
-  # Purposes for which they do not hold.
+  # The purposes that are exempt.
   except: [service]
-# Choices that a page or an app asks for.
+# Decisions that a page or an app requests.
 placements:
   # A placement, by its name.
   home/banner:
-    # What the customer has to have agreed to; `service` unless set.
+    # The purpose that the customer must have consented to. Defaults to `service`.
     purpose: service
-    # For consent and caps; `web` unless set.
+    # The channel used for consent and caps. Defaults to `web`.
     channel: web
-    # What there is to choose from; reports hold the others against the first.
+    # The arms to choose from. Reports compare the others with the first.
     arms: [sale, news]
-    # What each arm is worth where nothing is learned.
+    # The score of each arm, used without learning.
     score:
-      # An expression, or a number; 0 unless set.
+      # An expression or a number. Defaults to 0.
       sale: 1
-    # To whom each arm may be offered.
+    # The eligibility condition of each arm.
     when:
-      # A condition; everybody unless set.
+      # A condition. Defaults to all customers.
       news: customer.id != "test"
-    # Nothing is chosen where this condition does not hold.
+    # No arm is chosen if this condition is false.
     guard: emotion.valence > -0.5
     # Ranks by `score`, or learns from outcomes.
     learn: none
-    # What learning goes by.
+    # The features used for learning.
     features:
-      # An expression that gives a number, true or false.
+      # An expression that returns a number, true or false.
       orders: history.count("order_placed")
-    # The share that goes to any arm by chance; 5% of a learner's unless set.
+    # The share of choices that go to a random arm. Defaults to 5% with learning.
     explore: 5%
-    # How long an outcome counts; 1d unless set.
+    # The attribution window for outcomes. Defaults to 1d.
     window: 1h
     # An event that counts as an outcome of 1.
     reward: order_placed
-# Events that say how somebody feels.
+# Events that indicate a customer's emotions.
 signals:
   # The name of the event.
   - event: csat
-    # How strongly, from -1 to 1; 1 unless set.
+    # The strength, from -1 to 1. Defaults to 1.
     value: (event.properties.?score.orValue(3) - 3) / 2.0
-    # What that adds to each emotion, from -1 to 1.
+    # The weight for each emotion, from -1 to 1.
     weights:
-      # Good or bad.
+      # Positive or negative feeling.
       valence: 0.6
       # Trust.
       trust: 0.2
-      # How hard things are.
+      # Perceived effort.
       effort: -0.1
-      # Hurry.
+      # Urgency.
       urgency: 0.1
-# How struggle is told; `true` and `false` switch one on and off.
+# The struggle detectors. `true` and `false` turn a detector on and off.
 detectors:
-  # The same failure again.
+  # The same failure occurs repeatedly.
   repeated_failure:
-    # The events that it looks at, with `*` at either end.
+    # The events to match, with an optional `*` at either end.
     events: ["*"]
-    # Of its evidence, up to 1.
+    # The weight of the evidence, up to 1.
     weight: 0.5
-    # How many it takes.
+    # The number of occurrences required.
     times: 2
-    # Within which time.
+    # The time window.
     within: 1h
-  # The same `target` clicked again and again.
+  # The same `target` is clicked repeatedly.
   rage_clicks:
-    # The events that it looks at, with `*` at either end.
+    # The events to match, with an optional `*` at either end.
     events: ["*"]
-    # Of its evidence, up to 1.
+    # The weight of the evidence, up to 1.
     weight: 0.5
-    # How many it takes.
+    # The number of occurrences required.
     times: 4
-    # Within which time.
+    # The time window.
     within: 3s
-  # An event with `error`, `error_code` or a `status` from 500 on.
+  # An event with `error`, `error_code` or a `status` of 500 or above.
   error_codes:
-    # The events that it looks at, with `*` at either end.
+    # The events to match, with an optional `*` at either end.
     events: ["*"]
-    # Of its evidence, up to 1.
+    # The weight of the evidence, up to 1.
     weight: 0.5
-  # The same `topic` on one channel after another.
+  # The same `topic` is raised on several channels.
   channel_hopping:
-    # The events that it looks at, with `*` at either end.
+    # The events to match, with an optional `*` at either end.
     events: ["*"]
-    # Of its evidence, up to 1.
+    # The weight of the evidence, up to 1.
     weight: 0.5
-    # How many it takes.
+    # The number of occurrences required.
     times: 3
-    # Within which time.
+    # The time window.
     within: 3d
   # A `sentiment` below -0.5.
   negative_text:
-    # The events that it looks at, with `*` at either end.
+    # The events to match, with an optional `*` at either end.
     events: ["*"]
-    # Of its evidence, up to 1.
+    # The weight of the evidence, up to 1.
     weight: 0.5
-  # An event that does not follow another one in time.
+  # An expected event does not follow another one in time.
   no_progress:
-    # The event that begins the wait.
+    # The event that starts the wait.
     from: order_placed
-    # The one that has to come.
+    # The event that must follow.
     to: order_shipped
-    # Of its evidence, up to 1.
+    # The weight of the evidence, up to 1.
     weight: 0.5
-    # Within which time.
+    # The time window.
     within: 2d
-  # To and fro between two pages; off unless set.
+  # Navigation back and forth between two pages. Off by default.
   back_and_forth:
-    # The events that it looks at, with `*` at either end.
+    # The events to match, with an optional `*` at either end.
     events: ["*"]
-    # Of its evidence, up to 1.
+    # The weight of the evidence, up to 1.
     weight: 0.5
-    # How many it takes.
+    # The number of occurrences required.
     times: 2
-    # Within which time.
+    # The time window.
     within: 10m
-  # Longer on a page than 95 of 100 customers; off unless set.
+  # More time on a page than 95% of customers. Off by default.
   long_dwell:
-    # The events that it looks at, with `*` at either end.
+    # The events to match, with an optional `*` at either end.
     events: ["*"]
-    # Of its evidence, up to 1.
+    # The weight of the evidence, up to 1.
     weight: 0.5
-# What a struggle in one journey does to others.
+# How a struggle in one journey affects other journeys.
 contagion:
-  # The journey of the struggle.
+  # The journey in which the customer struggles.
   - struggle_in: shop/order
-    # From which score on; 0.7 unless set.
+    # The minimum struggle score. Defaults to 0.7.
     above: 0.7
     # Journeys that are paused with their timers.
     suspend: ["promo/*"]
-    # Journeys whose messages wait.
+    # Journeys whose messages are deferred.
     slow: ["news/*"]
-    # For how long at most; 3d unless set.
+    # The maximum duration. Defaults to 3d.
     for: 3d
-# What customers may be about to do, read as `intent.<name>`.
+# Customer intents, read as `intent.<name>`.
 intents:
-  # An intent, by a name of letters, digits and `_`.
+  # An intent. Its name has letters, digits and `_`.
   leave:
-    # Its evidence.
+    # The events that are evidence of the intent.
     events:
-      # What this event adds to the score, from -1 to 1.
+      # The amount that this event adds to the score, from -1 to 1.
       cancel_page_viewed: 0.5
-    # How fast the score fades; 1d unless set.
+    # How fast the score decays. Defaults to 1d.
     half_life: 2d
-# Journeys of which only the most important speaks while it runs.
+# Groups in which only the running journey with the highest priority sends messages.
 exclusive:
-  # A group of journeys, by a name of its own.
+  # A group of journeys, by name.
   offers:
-    # Its journeys, by id or by how ids begin, such as "promo/*".
+    # The group's journeys, by id or prefix pattern such as "promo/*".
     journeys: ["promo/*"]
-    # Whether a message of the others waits until it may go out, or is refused.
+    # Whether messages of the other journeys are deferred or skipped.
     then: defer
-    # How long a message waits at most; 3d unless set.
+    # The maximum time that a message is deferred. Defaults to 3d.
     for: 5d
 ---
 content: shop/receipt
-# The workspace whose customers it is for; everybody unless set.
+# The workspace that it applies to. Defaults to all customers.
 workspace: shop
 variants: [{ channel: email, body: Thank you }]
 ---
 policy: shop/house
-# The workspace whose customers it is for; everybody unless set.
+# The workspace that it applies to. Defaults to all customers.
 workspace: shop
 caps: { shop_weekly: { max: 2, per: 7d } }
 ---
-# The id of the segment: small letters, digits and `_`, in parts divided by `/`.
+# The segment id: lowercase letters, digits and `_`, in parts separated by `/`.
 segment: vip
-# The workspace whose customers it is for; everybody unless set.
+# The workspace that it applies to. Defaults to all customers.
 workspace: shop
 # The title on the customer's privacy page. Without it, the page omits the segment.
 public_title: Gold member
-# Who meets this condition is in it, also by time alone.
+# The membership condition. Membership can also change through the passage of time.
 when: history.sum("order_placed", "total", "365d") > 1000
 ---
-# What identifies a person, and who may say that two identifiers are one.
+# The traits that identify a customer, and the sources that can merge customers.
 identity: house
-# The workspace whose customers it is for; everybody unless set.
+# The workspace that it applies to. Defaults to all customers.
 workspace: shop
-# Traits by which candidates for a merge are found, the strongest first.
+# The traits used to find merge candidates, strongest first.
 identifiers:
   # The name of the trait.
   - trait: email
-    # What it holds; `code` unless set.
+    # The kind of identifier. Defaults to `code`.
     normalise: email
-# Sources whose `identify`, `alias` and `login` merge; those of others only make candidates.
+# Sources whose `identify`, `alias` and `login` events merge customers. Others only create candidates.
 verified: [backend]
 ---
-# Facts of the world that operators set with `journeyctl context set`, read as `context.<name>`.
+# Global variables that operators set with `journeyctl context set`, read as `context.<name>`.
 context:
-  # A fact, by a name of letters, digits and `_`.
+  # A global variable. Its name has letters, digits and `_`.
   call_centre_wait:
-    # Its type.
+    # The type of the variable.
     type: text
-    # What holds while nobody says otherwise.
+    # The value until an operator sets one.
     default: short
 ---
-# The id of the map: small letters, digits and `_`, in parts divided by `/`.
+# The map id: lowercase letters, digits and `_`, in parts separated by `/`.
 map: purchases
-# The workspace whose customers it is for; everybody unless set.
+# The workspace that it applies to. Defaults to all customers.
 workspace: shop
-# How the file is written.
+# The file format.
 format:
-  # What stands between columns: `whitespace`, or one character such as ",".
+  # The column delimiter: `whitespace`, or one character such as ",".
   delimiter: ","
-  # Whether a line names the columns.
+  # Whether the file has a header line.
   header: true
-  # What stands before decimals, where the file does not show it.
+  # The decimal separator, if it cannot be detected.
   decimal: "."
-  # How the file is encoded, such as windows-1252, where it does not show it.
+  # The file encoding, such as windows-1252, if it cannot be detected.
   encoding: windows-1252
-# Whose event it is: a column, or a text with columns in it, such as "{customer}".
+# The customer id: a column, or a text with column placeholders, such as "{customer}".
 customer_id: &column
   # A column, by its number from 1 or its name in the header.
   column: customer
-# When it happened.
+# The time of the event.
 occurred_at:
   # A column, by its number from 1 or its name in the header.
   column: day
-  # How it is written, such as "%d.%m.%Y %H:%M", unless it is a usual form.
+  # The time format, such as "%d.%m.%Y %H:%M". Common formats are detected.
   format: "%d.%m.%Y %H:%M"
-  # The zone of times that name none, such as Europe/London; UTC unless set.
+  # The time zone for times that have none, such as Europe/London. Defaults to UTC.
   zone: Europe/Berlin
-# The name of the event: a text, with columns in it if you like, such as "{kind}_made", or a column.
+# The event name: a column, or a text with optional column placeholders, such as "{kind}_made".
 name: *column
-# What tells the rows apart: "{row}", or a column that differs from row to row.
+# The event id: "{row}", or a column that is unique per row.
 id: *column
-# Where the event comes from: a text, with columns in it if you like, or a column.
+# The event source: a column, or a text with optional column placeholders.
 channel: *column
-# What the event carries.
+# The event's properties.
 properties:
-  # A column, or a text with columns in it, such as "{kind} of {customer}".
+  # A column, or a text with column placeholders, such as "{kind} of {customer}".
   paid_at:
     # A column, by its number from 1 or its name in the header.
     column: paid
-    # The type of the property; `text` unless set.
+    # The type of the property. Defaults to `text`.
     type: time
-    # How a time is written, such as "%d.%m.%Y %H:%M", unless it is a usual form.
+    # The time format, such as "%d.%m.%Y %H:%M". Common formats are detected.
     format: "%d.%m.%Y %H:%M"
-    # The zone of times that name none, such as Europe/London; UTC unless set.
+    # The time zone for times that have none, such as Europe/London. Defaults to UTC.
     zone: Europe/Berlin
   note: "{kind} of {customer}"
 ---
@@ -844,8 +844,8 @@ variants:
   - channel: push
     body: Welcome
   - channel: push
-    # For customers whose trait `tone` is this; `calm` also for those who struggle.
+    # For customers whose `tone` trait has this value. `calm` also applies to customers who struggle.
     tone: calm
-    # For customers whose `lifecycle` is this.
+    # For customers in this `lifecycle` stage.
     stage: new
     body: Take your time
