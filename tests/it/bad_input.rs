@@ -56,7 +56,7 @@ const DOCUMENTS: &[(&str, &[&str])] = &[
     ),
     (
         "content: c\nvariants: [ { channel: email, tone: calm, subject: s, body: b } ]\n",
-        &["everybody else", "tone"],
+        &["no default variant", "tone"],
     ),
 ];
 

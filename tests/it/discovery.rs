@@ -223,7 +223,10 @@ fn aggregates_are_told_and_exported() -> anyhow::Result<()> {
         &["PHONE (25) <b>hero ██ 100% saw, 48% clicked"],
     );
     let credit = told("credit --goal purchase --value total --rule first")?;
-    expect_all(&credit, &["goes to the first", "sale 12.0 120.00 25 37"]);
+    expect_all(
+        &credit,
+        &["attributed to the first", "sale 12.0 120.00 25 37"],
+    );
     expect_all(
         &told("topics --by day")?,
         &["2025-01-06 price 25 25 25 (100%) -0.50"],

@@ -570,7 +570,7 @@ fn a_journey_with_mistakes_is_not_simulated() -> anyhow::Result<()> {
     let arguments: Vec<&str> = shop.iter().map(String::as_str).collect();
     let output = Ctl::new(&programs(), "http://127.0.0.1:1").run(&arguments)?;
     assert_eq!(output.code, 1, "{output:?}");
-    for part in ["the journeys have mistakes", "shop.yaml:9", "remind"] {
+    for part in ["the journeys have errors", "shop.yaml:9", "remind"] {
         assert!(
             output.stderr.contains(part),
             "{part:?} is missing in {output:?}"

@@ -90,7 +90,7 @@ const IMPOSSIBLE: &[Case] = &[
     ),
     (
         &["journeyctl", "ingest", "{}/mine"],
-        &["{}/mine is a folder; name the files in it"],
+        &["{}/mine is a directory; specify the files in it"],
     ),
     (
         &["journeyctl", "ingest", "/dev/null", "--map", "{}/mine"],
@@ -116,7 +116,7 @@ const IMPOSSIBLE: &[Case] = &[
         &["journeyd", "start", "--listen", "localhost"],
         &[
             "invalid value 'localhost' for '--listen",
-            "write an IP address and a port, such as 127.0.0.1:7701",
+            "expected an IP address and a port, such as 127.0.0.1:7701",
         ],
     ),
 ];
@@ -236,7 +236,7 @@ fn a_pipe_is_read_as_a_file() -> anyhow::Result<()> {
     assert!(writer.join().is_ok_and(|written| written.is_ok()));
     assert_eq!(checked.code, 1);
     assert!(
-        checked.stdout.contains("there is no document in this file"),
+        checked.stdout.contains("this file contains no document"),
         "{checked:?}"
     );
     Ok(())

@@ -142,9 +142,9 @@ impl Study for CreditStudy {
 
     fn report(self, names: &Names) -> Credit {
         let whom = match self.rule {
-            CreditRule::Last => "to the last",
-            CreditRule::First => "to the first",
-            CreditRule::Even => "in equal parts to all",
+            CreditRule::Last => "to the last touchpoint",
+            CreditRule::First => "to the first touchpoint",
+            CreditRule::Even => "equally to all touchpoints",
         };
         let mut all = Vec::new();
         for (field, rows) in self.fields {
@@ -163,7 +163,7 @@ impl Study for CreditStudy {
         }
         Credit {
             rule: format!(
-                "each `{}` goes {whom} that the person touched within {} before it, and since her last one",
+                "each `{}` is attributed {whom} within {} before it and after the customer's previous one",
                 self.goal, self.within
             ),
             goals: self.all.goals,

@@ -56,7 +56,7 @@ impl Drafting<'_> {
             ),
             format!("journey: {id}"),
             format!(
-                "entry: [ {{ {} }} ]  # {} of those who reached it came by here",
+                "entry: [ {{ {} }} ]  # {} of the cases that reached the goal had this event",
                 self.event(first),
                 share(self.sums.steps[&first].n_reached, n_reached)
             ),
@@ -116,7 +116,7 @@ impl Drafting<'_> {
         let (here, next) = (milestones[idx], self.next(milestones, idx));
         let (n_came, n_stuck) = (self.n_over(here), self.n_stuck(milestones, idx));
         lines.push(format!(
-            "  {}:  # {n_came} came here, {} of them got no further",
+            "  {}:  # {n_came} reached this step, {} of them dropped off",
             self.step_id(milestones, idx),
             share(n_stuck, n_came)
         ));
@@ -132,7 +132,7 @@ impl Drafting<'_> {
         let is_hard = n_stuck * STUCK_ONE_IN >= n_came;
         let took_ms = self.took_ms(here, next, 90);
         lines.push(format!(
-            "      - {{ after: {}, next: {} }}  # nine of ten go on within {}",
+            "      - {{ after: {}, next: {} }}  # 90% continue within {}",
             round_up(took_ms),
             if is_hard { "help" } else { "end" },
             span(took_ms)

@@ -6,11 +6,13 @@ use std::io;
 #[derive(Debug, thiserror::Error)]
 pub enum DiscoveryError {
     /// Events that do not fit into memory could not be written or read back.
-    #[error("laying sorted events aside in the temporary folder (TMPDIR names another one)")]
+    #[error(
+        "cannot write sorted events to the temporary directory (set TMPDIR to use another one)"
+    )]
     LayingAside(#[from] io::Error),
     /// The sums would grow with the events.
     #[error(
-        "there are more than {n_max} different {what}; take fewer events, or a field with fewer values"
+        "there are more than {n_max} distinct {what}; select fewer events, or a field with fewer values"
     )]
     TooMany {
         /// Of what.

@@ -45,6 +45,6 @@ pub enum ReadError {
         n_times: usize,
     },
     /// What does not fit into memory could not be written.
-    #[error("laying rows aside in the temporary folder (TMPDIR names another one)")]
+    #[error("cannot write rows to the temporary directory (set TMPDIR to use another one)")]
     LayingAside(#[source] io::Error),
 }

@@ -19,7 +19,7 @@ pub struct LineFormat {
 #[derive(Debug, thiserror::Error)]
 pub enum MapError {
     /// It has mistakes, drawn with their places.
-    #[error("the map has mistakes:\n{0}")]
+    #[error("the map has errors:\n{0}")]
     Mistakes(String),
     /// It holds no `map` document, or several.
     #[error("{0} must hold exactly one `map` document")]

@@ -109,7 +109,7 @@ impl InputFile {
         if file.metadata().map_err(opening)?.is_dir() {
             return Err(ReadError::NoText {
                 file: Arc::clone(&self.name),
-                kind: "a folder; name the files in it",
+                kind: "a directory; specify the files in it",
             });
         }
         Ok(file)

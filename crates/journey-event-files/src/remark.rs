@@ -53,17 +53,16 @@ impl fmt::Display for Remark {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let file = &self.file;
         match &self.what {
-            What::FieldsLeftOut(fields) => write!(
-                formatter,
-                "{file}: fields that say nothing here were left out: {fields}"
-            ),
+            What::FieldsLeftOut(fields) => {
+                write!(formatter, "{file}: unused fields were ignored: {fields}")
+            }
             What::EncodingGuessed(encoding, remedy) => write!(
                 formatter,
-                "{file} is no UTF-8 and was read as {encoding}; if letters are wrong, set {remedy}"
+                "{file} is not UTF-8 and was read as {encoding}; if characters are wrong, set {remedy}"
             ),
             What::TotalsLeftOut(n_rows) => write!(
                 formatter,
-                "{file}: {n_rows} rows without a time were taken for totals and left out"
+                "{file}: {n_rows} rows without a time were treated as totals and skipped"
             ),
         }
     }

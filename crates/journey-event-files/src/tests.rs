@@ -163,15 +163,15 @@ fn files_that_hold_no_text_are_refused_by_name() {
     for (content, expected) in [
         (
             gzip(gzip(event("a"))),
-            "is gzip inside gzip; unpack it once (gunzip)",
+            "is gzip inside gzip; decompress it once (gunzip)",
         ),
         (
             b"PK\x03\x04....".to_vec(),
-            "is a zip archive; unpack it (unzip), or pack its files with gzip",
+            "is a zip archive; extract it (unzip), or compress its files with gzip",
         ),
         (
             vec![0x28, 0xb5, 0x2f, 0xfd, 0],
-            "is packed with zstd; unpack it (zstd -d), or pack it with gzip",
+            "is compressed with zstd; decompress it (zstd -d), or use gzip",
         ),
         (
             vec![0xd0, 0xcf, 0x11, 0xe0, 0xa1],
@@ -224,7 +224,7 @@ fn folders_and_missing_files_are_found_before_anything_is_read() {
     for (bad, expected) in [
         (
             InputFile::at(folder.path()),
-            "is a folder; name the files in it",
+            "is a directory; specify the files in it",
         ),
         (missing, "none: No such file"),
     ] {
@@ -339,7 +339,7 @@ fn columns_become_an_event_of_the_workspace() {
 fn a_map_with_mistakes_is_refused_with_their_places() {
     let mistaken = CDNOW_MAP.replace("occurred_at:", "occured_at:");
     let refused = mapped(&mistaken).unwrap_err().to_string();
-    for part in ["the map has mistakes", "map.yaml:5", "occurred_at"] {
+    for part in ["the map has errors", "map.yaml:5", "occurred_at"] {
         assert!(refused.contains(part), "{part:?} is missing in:\n{refused}");
     }
 }

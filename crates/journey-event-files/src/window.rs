@@ -21,19 +21,19 @@ const GZIP_MAGIC: &[u8] = &[0x1f, 0x8b];
 const NO_TEXT: [(&[u8], &str); 6] = [
     (
         &[0x28, 0xb5, 0x2f, 0xfd],
-        "packed with zstd; unpack it (zstd -d), or pack it with gzip",
+        "compressed with zstd; decompress it (zstd -d), or use gzip",
     ),
     (
         b"PK\x03\x04",
-        "a zip archive; unpack it (unzip), or pack its files with gzip",
+        "a zip archive; extract it (unzip), or compress its files with gzip",
     ),
     (
         &[0xfd, b'7', b'z', b'X'],
-        "packed with xz; unpack it (unxz), or pack it with gzip",
+        "compressed with xz; decompress it (unxz), or use gzip",
     ),
     (
         b"BZh",
-        "packed with bzip2; unpack it (bunzip2), or pack it with gzip",
+        "compressed with bzip2; decompress it (bunzip2), or use gzip",
     ),
     (b"PAR1", "a Parquet file; export it as JSON Lines"),
     (
@@ -92,7 +92,7 @@ impl Window {
             }
         }
         let kind = if is_gzip && start.starts_with(GZIP_MAGIC) {
-            Some("gzip inside gzip; unpack it once (gunzip)")
+            Some("gzip inside gzip; decompress it once (gunzip)")
         } else {
             let mut kinds = NO_TEXT.into_iter();
             let found = kinds.find(|(magic, _)| start.starts_with(magic));

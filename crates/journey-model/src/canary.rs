@@ -116,7 +116,7 @@ impl Canary {
     #[must_use]
     pub fn refusal(&self, journey: &JourneyId) -> String {
         format!(
-            "journey `{journey}` has a canary; end that first, by `journeyctl journey promote {journey}` or `journeyctl op revert {}`",
+            "journey `{journey}` has an active canary; end it first with `journeyctl journey promote {journey}` or `journeyctl op revert {}`",
             self.operation
         )
     }

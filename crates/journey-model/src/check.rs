@@ -222,7 +222,7 @@ impl<'s> File<'s> {
         let found = documents(&source.text, &mut problems);
         if found.is_empty() && problems.n_errors() == 0 {
             let advice = "begin with `journey: my_journey`";
-            problems.error(0..1, "there is no document in this file", advice);
+            problems.error(0..1, "this file contains no document", advice);
         }
         for document in found {
             let Some((kind, id_node)) = header(&document.root, &mut problems) else {
@@ -352,9 +352,9 @@ fn refuse_same_ids(files: &mut [File<'_>]) {
                     first_by_id.insert(key, place);
                 }
                 Some(first) => {
-                    let message = format!("there are two documents `{}: {id}`", part.kind);
+                    let message = format!("duplicate document `{}: {id}`", part.kind);
                     let advice =
-                        format!("the other is at {first}; give one another id, or leave it out");
+                        format!("the other definition is at {first}; rename or remove one of them");
                     file.problems.error(part.id_span.clone(), message, advice);
                 }
             }
@@ -370,8 +370,11 @@ fn refuse_other_owners(files: &mut [File<'_>], published: &Catalog) {
             let Some(id) = &part.id else { continue };
             let is_own = published.owners.of(part.kind, id) == part.workspace.as_ref();
             if !is_own && published.has(part.kind, id) {
-                let message = format!("the id `{id}` is taken by a {} for others", part.kind);
-                let advice = "give this one another id";
+                let message = format!(
+                    "the id `{id}` is already used by a {} outside this workspace",
+                    part.kind
+                );
+                let advice = "use a different id";
                 file.problems.error(part.id_span.clone(), message, advice);
             }
         }
@@ -391,7 +394,8 @@ fn refuse_same_events(files: &mut [File<'_>]) {
                     .entry((part.workspace.clone(), event.clone()))
                     .or_insert_with(|| schema.id.clone());
                 if *first != schema.id {
-                    let message = format!("event `{event}` is declared by schema `{first}` too");
+                    let message =
+                        format!("event `{event}` is already declared by schema `{first}`");
                     let advice = "declare it once";
                     file.problems.error(part.id_span.clone(), message, advice);
                 }

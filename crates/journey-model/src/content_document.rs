@@ -56,8 +56,8 @@ pub(crate) fn read_content(reader: &mut Reader<'_, '_>, root: &Node) -> Option<C
                 Some(locale) => format!(" and locale `{locale}`"),
                 None => String::new(),
             };
-            let message = format!("there are two variants for channel `{channel}`{whom}");
-            let advice = "keep one, or give one of them a `locale` of its own";
+            let message = format!("duplicate variant for channel `{channel}`{whom}");
+            let advice = "remove one variant, or give it a different `locale`";
             reader.problems.error(item.span.clone(), message, advice);
         }
         listed.push(variant);
@@ -94,8 +94,8 @@ pub(crate) fn read_content(reader: &mut Reader<'_, '_>, root: &Node) -> Option<C
 /// What to write instead; a field that stands elsewhere also as a whole.
 fn advice(meant: &str) -> String {
     let whole = match meant.split_once('.') {
-        Some(("traits", _)) => format!(" The whole is `customer.{meant}`"),
-        Some(("properties", _)) => format!(" The whole is `entry.{meant}`"),
+        Some(("traits", _)) => format!(" The full path is `customer.{meant}`"),
+        Some(("properties", _)) => format!(" The full path is `entry.{meant}`"),
         _ => String::new(),
     };
     format!("did you mean `{meant}`?{whole}")
@@ -120,7 +120,7 @@ fn read_traits(reader: &mut Reader<'_, '_>, node: &Node) -> BTreeSet<String> {
         if declared.is_some_and(|declared| !declared.contains(name)) {
             let near = nearest(name, declared.into_iter().flatten().map(String::as_str));
             let suggestion = near.map(|near| format!("did you mean `{near}`?"));
-            let message = format!("the schema declares no `{name}` for a customer");
+            let message = format!("the schema does not declare `{name}` for a customer");
             reader
                 .problems
                 .error_with(item.span.clone(), message, suggestion);
@@ -141,7 +141,7 @@ fn warn_of_bare_traits(reader: &mut Reader<'_, '_>, content: &Content, templates
             .get(&key)
             .and_then(|template| place_in(reader, template, read.range.clone()));
         let message = may_be_absent(&read.path, read.consequence());
-        let advice = format!("say what to take then: `{}`", read.safe_form());
+        let advice = format!("provide a default: `{}`", read.safe_form());
         reader
             .problems
             .warning(place.unwrap_or_default(), message, advice);
@@ -162,12 +162,12 @@ fn warn_of_missing_defaults(
         };
         if !variants.iter().all(has_plain) {
             let message = format!(
-                "channel `{channel}` has a variant for a `tone` or `stage`, and none for everybody else"
+                "channel `{channel}` has a variant for a `tone` or `stage`, but no default variant"
             );
             reader.problems.error(
                 node.span.clone(),
                 message,
-                "add one of the same locale with neither",
+                "add a variant with the same locale and no `tone` or `stage`",
             );
         }
         let Some(first) = variants.first().and_then(|first| first.locale.as_ref()) else {
@@ -175,8 +175,9 @@ fn warn_of_missing_defaults(
         };
         if variants.iter().all(|variant| variant.locale.is_some()) {
             let message = format!("channel `{channel}` has no variant without `locale`");
-            let advice =
-                format!("customers of any other locale get `{first}`, the first listed; add one");
+            let advice = format!(
+                "customers with any other locale get `{first}`, the first listed; add a default variant"
+            );
             reader.problems.warning(node.span.clone(), message, advice);
         }
     }
@@ -204,7 +205,7 @@ fn read_variant<'n>(reader: &mut Reader<'_, '_>, node: &'n Node) -> Option<ReadV
         Some(node) => read_locale(reader, node).map(Some),
     };
     if templates.is_empty() {
-        let message = "this variant says nothing";
+        let message = "this variant is empty";
         let advice = "add a `body`";
         reader.problems.error(span, message, advice);
         return None;
@@ -232,7 +233,9 @@ fn read_locale(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
     if canonical.as_deref() == Some(text) {
         return canonical;
     }
-    let message = format!("`{text}` is no locale: a language such as `en`, or `en-GB`, `zh-Hant`");
+    let message = format!(
+        "`{text}` is not a valid locale: use a language tag such as `en`, `en-GB` or `zh-Hant`"
+    );
     let suggestion = canonical.map(|meant| format!("did you mean `{meant}`?"));
     reader
         .problems

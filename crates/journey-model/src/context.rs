@@ -152,7 +152,7 @@ pub(crate) fn read_context(reader: &mut Reader<'_, '_>, root: &Node) -> Option<C
     let span = facts.span();
     let entries = facts.rest();
     if entries.len() > RULES_PER_LIST_MAX {
-        let message = format!("`context` has at most {RULES_PER_LIST_MAX} facts");
+        let message = format!("`context` can have at most {RULES_PER_LIST_MAX} global variables");
         reader.problems.error_only(span, message);
         return None;
     }
@@ -165,12 +165,16 @@ fn read_fact(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String, Cont
     let name = &entry.key.text;
     if !is_name(name) {
         let message = format!("`{name}` cannot be read in conditions");
-        let advice = "a name is letters, digits and `_`";
+        let advice = "use only letters, digits and `_` in the name";
         reader
             .problems
             .error(entry.key.span.clone(), message, advice);
     }
-    let mut fields = Fields::of(&entry.value, format!("fact `{name}`"), reader.problems)?;
+    let mut fields = Fields::of(
+        &entry.value,
+        format!("global variable `{name}`"),
+        reader.problems,
+    )?;
     let kind = fields.require("type", reader.problems);
     let default = fields.require("default", reader.problems);
     fields.finish(reader.problems);

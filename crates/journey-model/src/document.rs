@@ -142,22 +142,21 @@ pub(crate) fn header<'n>(
         match DocumentKind::from_word(word) {
             Some(DocumentKind::Control) => {
                 let message =
-                    "a `control` is not published: it holds what operators say of a journey";
-                let advice = "say it with `journeyctl journey pause`, `resume` or `stop`";
+                    "a `control` cannot be published: it stores operator commands for a journey";
+                let advice = "use `journeyctl journey pause`, `resume` or `stop`";
                 problems.error(entry.key.span.clone(), message, advice);
                 return None;
             }
             Some(DocumentKind::ContextValue) => {
-                let message = "a `context_value` is not published: it holds what operators say";
-                let advice = "say it with `journeyctl context set`";
+                let message =
+                    "a `context_value` cannot be published: it stores a value set by an operator";
+                let advice = "use `journeyctl context set`";
                 problems.error(entry.key.span.clone(), message, advice);
                 return None;
             }
             Some(DocumentKind::Operations) => {
-                let message =
-                    "`operations` are not published: they hold what operators ask of many";
-                let advice =
-                    "ask it with `journeyctl journey launch`, `accelerate` or `reschedule`";
+                let message = "`operations` cannot be published: they store bulk operations";
+                let advice = "use `journeyctl journey launch`, `accelerate` or `reschedule`";
                 problems.error(entry.key.span.clone(), message, advice);
                 return None;
             }
@@ -169,7 +168,7 @@ pub(crate) fn header<'n>(
     let first = entries.first();
     let near = first.and_then(|entry| nearest(&entry.key.text, words));
     let span = first.map_or_else(|| root.span.clone(), |entry| entry.key.span.clone());
-    let message = "this document does not say what it is";
+    let message = "this document does not declare its kind";
     let advice = match near {
         Some(word) => format!("did you mean `{word}`?"),
         None => format!("begin with one of {}, and an id", one_of(words)),

@@ -25,11 +25,12 @@ pub(crate) fn read_event_match(
         Some(node) => read_match_key(reader, node, event.as_ref(), is_keyed),
         None => {
             if let Some(node) = event_node.filter(|_| is_keyed) {
-                let message = "the journey has a `key`, and this event is heard whatever its key";
+                let message =
+                    "the journey has a `key`, but this event matches regardless of its key";
                 let advice = if reader.key_reads_event {
-                    "add `match_key: true`, or `match_key: false` if any key is meant"
+                    "add `match_key: true`, or `match_key: false` to match any key"
                 } else {
-                    "say where the event carries it, such as `match_key: event.properties.x`, or `match_key: false` if any key is meant"
+                    "specify the event's key, such as `match_key: event.properties.x`, or `match_key: false` to match any key"
                 };
                 reader.problems.warning(node.span.clone(), message, advice);
             }
@@ -54,15 +55,15 @@ fn read_match_key(
         return Some(MatchKey::Any);
     }
     if !is_keyed && !node.is_refused() {
-        let message = "`match_key` compares with the journey's `key`, and there is none";
+        let message = "`match_key` requires the journey to have a `key`";
         let advice = "add `key: …` to the journey, or use `where`";
         reader.problems.error(node.span.clone(), message, advice);
         return None;
     }
     if let NodeValue::Bool(true) = node.value {
         if !reader.key_reads_event {
-            let message = "`match_key: true` evaluates the `key` on this event, and the key reads `input` alone";
-            let advice = "say where the event carries it, such as `match_key: event.properties.x`";
+            let message = "`match_key: true` evaluates the `key` on this event, but the key only reads `input`";
+            let advice = "specify the event's key, such as `match_key: event.properties.x`";
             reader.problems.error(node.span.clone(), message, advice);
             return None;
         }

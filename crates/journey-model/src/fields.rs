@@ -59,7 +59,7 @@ impl<'n> Fields<'n> {
             | NodeValue::Text(_)
             | NodeValue::List(_) => {
                 let message = format!(
-                    "{what} is a map of fields, found {found}",
+                    "{what} must be a map of fields, found {found}",
                     found = node.description()
                 );
                 problems.error_only(node.span.clone(), message);
@@ -151,7 +151,7 @@ impl<'n> Fields<'n> {
             let message = format!("unknown field `{name}` in {}", self.what);
             let suggestion = match self.meant_by(name) {
                 Some(meant) => format!("did you mean `{meant}`?"),
-                None => format!("it may have {}", one_of(self.rules.known.iter().copied())),
+                None => format!("expected {}", one_of(self.rules.known.iter().copied())),
             };
             problems.error(entry.key.span.clone(), message, suggestion);
         }

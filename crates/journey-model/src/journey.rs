@@ -175,7 +175,7 @@ fn read_entry(reader: &mut Reader<'_, '_>, parts: &Parts<'_>) -> Vec<EntryRule> 
         .collect();
     let qualifies = |rule: &&EntryRule| rule.trigger == EntryTrigger::Qualify;
     if entry.iter().filter(qualifies).count() > 1 {
-        let message = "a journey has one `qualify` at most";
+        let message = "a journey can have only one `qualify` trigger";
         let advice = "join the conditions with `||`";
         reader.problems.error(node.span.clone(), message, advice);
     }
@@ -201,9 +201,8 @@ fn read_key(reader: &mut Reader<'_, '_>, node: &Node, entry: &[EntryRule]) -> Op
         EntryTrigger::Event { .. } | EntryTrigger::Api => None,
     });
     if let Some(kind) = keyless {
-        let message =
-            format!("an entry by `{kind}` brings nothing that a `key` could be read from");
-        let advice = "leave `key` out, or make it a journey of its own";
+        let message = format!("a `{kind}` trigger provides no data to compute a `key` from");
+        let advice = "remove `key`, or move the trigger to a separate journey";
         reader.problems.error(node.span.clone(), message, advice);
         return None;
     }
@@ -216,13 +215,13 @@ fn read_key(reader: &mut Reader<'_, '_>, node: &Node, entry: &[EntryRule]) -> Op
     let reads = key.dependencies();
     // Of two ways in, each must give a key.
     let lacking = match (reads.event, reads.input) {
-        (true, false) => Some(("input", "an enroll call brings no `event`")),
-        (false, true) => Some(("event", "an event brings no `input`")),
+        (true, false) => Some(("input", "an enroll call has no `event`")),
+        (false, true) => Some(("event", "an event has no `input`")),
         _ => None,
     };
     let has_both = entrances == Entrances::ANY && !reader.entry_events.is_empty();
     if let Some((other, reason)) = lacking.filter(|_| has_both) {
-        let message = format!("{reason}, so its entry would always be refused `key_invalid`");
+        let message = format!("{reason}, so its entry would always be rejected with `key_invalid`");
         let advice =
             format!("read `{other}` too, such as `has(input.x) ? input.x : event.properties.x`");
         reader.problems.error(node.span.clone(), message, advice);
@@ -239,8 +238,8 @@ fn read_goals(reader: &mut Reader<'_, '_>, node: Option<&Node>, is_keyed: bool) 
             continue;
         };
         if goals.iter().any(|known| known.id == goal.id) {
-            let message = format!("there are two goals `{}`", goal.id);
-            let advice = "give each goal an id of its own";
+            let message = format!("duplicate goal `{}`", goal.id);
+            let advice = "give each goal a unique id";
             reader.problems.error(item.span.clone(), message, advice);
         }
         goals.push(goal);
@@ -272,7 +271,7 @@ fn read_steps(
     let span = fields.span();
     let entries: Vec<&Entry> = fields.rest();
     if entries.is_empty() {
-        let message = "a journey has at least one step";
+        let message = "a journey needs at least one step";
         reader.problems.error_only(span, message);
         return (StepNames::default(), None);
     }

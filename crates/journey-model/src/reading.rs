@@ -184,11 +184,11 @@ impl<'a, 's> Reader<'a, 's> {
             return &[];
         };
         if items.is_empty() {
-            let message = format!("a list of {of} without any item");
+            let message = format!("the list of {of} is empty");
             self.problems.error(
                 node.span.clone(),
                 message,
-                "add one, or leave the field out",
+                "add an item, or remove the field",
             );
         }
         if items.len() > RULES_PER_LIST_MAX {

@@ -119,9 +119,9 @@ pub(crate) fn read_step(
     reader.is_caught = false;
     let kind = kind?;
     if let Some(entry) = timeout_entry.filter(|_| !authored(&kind).may_wait()) {
-        let message = format!("an instance never rests at `{}`", kind_entry.key.text);
+        let message = format!("an instance never waits at `{}`", kind_entry.key.text);
         let span = entry.key.span.clone();
-        let advice = "the `timeout` has no effect; leave it out";
+        let advice = "the `timeout` has no effect; remove it";
         reader.problems.warning(span, message, advice);
     }
     (reader.problems.n_errors() == n_errors).then_some(())?;
@@ -172,14 +172,14 @@ fn take_kind<'n>(reader: &mut Reader<'_, '_>, fields: &mut Fields<'n>) -> Option
             fields.what(),
             one_of(names).replace(" or ", " and ")
         );
-        let advice = "a step does one thing: make it several steps";
+        let advice = "a step has one action: split it into several steps";
         reader.problems.error(fields.span(), message, advice);
         return None;
     }
     if kinds.is_empty() {
         let misspelt = KINDS.into_iter().any(|kind| fields.has_near_to(kind));
         if !misspelt {
-            let message = format!("{} says not what it does", fields.what());
+            let message = format!("{} has no action", fields.what());
             let advice = format!("add one of {}", one_of(KINDS));
             reader.problems.error(fields.span(), message, advice);
         }

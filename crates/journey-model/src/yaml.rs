@@ -122,7 +122,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
     ) -> Result<(Event<'s>, Span), Stopped> {
         event.map_err(|error| {
             let at = error.marker().byte_offset().unwrap_or(0);
-            let message = format!("this is not YAML: {}", error.info());
+            let message = format!("invalid YAML: {}", error.info());
             match quoting::quoted_field(self.text, at) {
                 Some((field, range)) => {
                     let advice = format!("put the expression in quotes: `{field}`");
@@ -161,7 +161,8 @@ impl<'s> TreeBuilder<'s, '_, '_> {
             Event::Alias(anchor) => return self.alias(anchor, span),
             Event::UnresolvedAlias(name) => {
                 let advice = self.quote_advice(start_of(span), is_in_flow);
-                let message = format!("`*{name}` is read as a YAML alias, and nothing is named so");
+                let message =
+                    format!("`*{name}` is read as a YAML alias, but no anchor has that name");
                 self.problems.error(range_of(span), message, advice);
                 (NodeValue::Refused, Notation::Plain, 0, end_of(span))
             }
@@ -211,10 +212,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
             };
             if let Some(first) = places.get(&key.text) {
                 let line = self.text[..first.start].matches('\n').count() + 1;
-                let message = format!(
-                    "`{}` is written twice; the first is on line {line}",
-                    key.text
-                );
+                let message = format!("duplicate key `{}`; first defined on line {line}", key.text);
                 self.problems
                     .error(key.span, message, "keep one of the two");
                 continue;
@@ -239,7 +237,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
             }
         };
         if text == "<<" && node.notation == Notation::Plain {
-            let message = "merge keys `<<` are refused: YAML 1.2 has none".to_owned();
+            let message = "merge keys `<<` are not supported in YAML 1.2".to_owned();
             self.problems
                 .error(node.span.clone(), message, "write the fields out");
             return None;
@@ -253,7 +251,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
     /// A copy of what the anchor names, at the place of the alias.
     fn alias(&mut self, anchor: usize, span: &Span) -> Result<Node, Stopped> {
         let Some(mut node) = self.anchors.get(&anchor).cloned() else {
-            let message = "an alias inside the very thing it names is refused".to_owned();
+            let message = "a YAML alias cannot refer to a value that contains it".to_owned();
             self.problems.error_only(range_of(span), message);
             return Err(Stopped);
         };
@@ -271,7 +269,7 @@ impl<'s> TreeBuilder<'s, '_, '_> {
             return Ok(());
         }
         let message =
-            format!("this file has more than {YAML_NODES_MAX} values, aliases counted in full");
+            format!("this file has more than {YAML_NODES_MAX} values after expanding aliases");
         self.problems
             .error(range_of(span), message, "split it into several files");
         Err(Stopped)
@@ -283,11 +281,11 @@ impl<'s> TreeBuilder<'s, '_, '_> {
         };
         let written = &self.text[tag.clone()];
         let advice = if self.is_at_key || written.starts_with("!!") {
-            "leave the tag out; text that looks like a number is put in quotes".to_owned()
+            "remove the tag; quote text that looks like a number".to_owned()
         } else {
             self.quote_advice(tag.start, node.is_in_flow)
         };
-        let message = format!("`{written}` is read as a YAML tag; explicit tags are refused");
+        let message = format!("`{written}` is read as a YAML tag; explicit tags are not supported");
         self.problems.error(tag, message, advice);
         node.value = NodeValue::Refused;
     }

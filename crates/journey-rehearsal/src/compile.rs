@@ -18,7 +18,7 @@ pub struct Compiled {
 #[derive(Debug, thiserror::Error)]
 pub enum CompileError {
     /// Their authors' mistakes, with everything else that was found.
-    #[error("the journeys have mistakes:\n{}", .0.render())]
+    #[error("the journeys have errors:\n{}", .0.render())]
     Mistakes(Box<CheckReport>),
     /// They were checked and do not run: a fault of this program.
     #[error(transparent)]

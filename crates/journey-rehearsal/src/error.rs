@@ -15,13 +15,15 @@ pub enum RehearsalError {
     #[error(transparent)]
     File(#[from] ReadError),
     /// Events that do not fit into memory could not be written.
-    #[error("laying sorted events aside in the temporary folder (TMPDIR names another one)")]
+    #[error(
+        "cannot write sorted events to the temporary directory (set TMPDIR to use another one)"
+    )]
     LayingAside(#[source] io::Error),
     /// The partition failed.
     #[error(transparent)]
     Partition(#[from] PartitionError),
     /// An answer is given for a step that asks nothing.
-    #[error("no `call` and no `task` is named `{step}`; there are {asking:?}")]
+    #[error("no `call` or `task` step is named `{step}`; expected one of {asking:?}")]
     NothingAsked {
         /// The step.
         step: StepId,
@@ -39,13 +41,13 @@ pub enum RehearsalError {
         line: u64,
     },
     /// Nobody waited any more while the events were read.
-    #[error("it took too long: {n_events} events were read, and none was played")]
+    #[error("timed out: {n_events} events were read, and none was replayed")]
     StoppedReading {
         /// How many were read.
         n_events: u64,
     },
     /// Nobody waited any more while the journeys ran.
-    #[error("it took too long: {n_played} of {n_events} events were played, up to {at}")]
+    #[error("timed out: {n_played} of {n_events} events were replayed, up to {at}")]
     StoppedPlaying {
         /// How many were played.
         n_played: u64,
@@ -56,7 +58,7 @@ pub enum RehearsalError {
     },
     /// Nobody waited any more while an embedded test ran.
     #[error(
-        "it took too long: {n_done} of {n_tests} tests were done, and `{name}` of {journey} had come to {at}"
+        "timed out: {n_done} of {n_tests} tests finished, and `{name}` of {journey} had reached {at}"
     )]
     StoppedTesting {
         /// How many were done.

@@ -78,12 +78,12 @@ impl OffPolicy {
         };
         let propensity = number(said("propensity")?)
             .filter(|it| *it > 0.0 && *it <= 1.0)
-            .ok_or("its `propensity` is no number above 0, up to 1")?;
+            .ok_or("its `propensity` must be a number above 0 and at most 1")?;
         let (arm, r) = (
             said("arm")?,
-            number(said("reward")?).ok_or("its `reward` is no number")?,
+            number(said("reward")?).ok_or("its `reward` is not a number")?,
         );
-        arm.as_text().ok_or("its `arm` is no text")?;
+        arm.as_text().ok_or("its `arm` is not text")?;
         let customer = CustomerScope {
             id: &event.customer.customer,
             traits: &BTreeMap::new(),
@@ -110,7 +110,7 @@ impl OffPolicy {
         } else {
             number(&chosen)
                 .filter(|it| (0.0..=1.0).contains(it))
-                .ok_or("the policy gives neither an arm, nor a list of arms, nor a chance")?
+                .ok_or("the policy must return an arm, a list of arms or a probability")?
         };
         let w = chance / propensity;
         let terms = [1.0, r, r * r, w, w * r, w * w, w * w * r, w * w * r * r];

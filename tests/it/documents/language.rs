@@ -81,13 +81,7 @@ qqqqqq: 1
 
 /// The names in backticks where a text says what there is.
 fn offered(text: &str) -> impl Iterator<Item = &str> {
-    const BEFORE: [&str; 5] = [
-        "it may have ",
-        "there are ",
-        "here are ",
-        "it has ",
-        "add one of ",
-    ];
+    const BEFORE: [&str; 3] = [": expected ", "it has ", "add one of "];
     let after = BEFORE
         .into_iter()
         .filter_map(|mark| Some(text.split_once(mark)?.1));
@@ -96,6 +90,7 @@ fn offered(text: &str) -> impl Iterator<Item = &str> {
         .map(|(expected, _)| expected);
     let quoted = after
         .chain(expected)
+        .chain(text.strip_prefix("expected "))
         .flat_map(|part| part.split('`').skip(1).step_by(2));
     let is_name = |name: &&str| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     quoted.filter(is_name)

@@ -50,7 +50,9 @@ async fn an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash() -> anyh
         .ctl
         .run(&["journey", "publish", &other, "--plan", id])?;
     assert!(
-        refused.stderr.contains("the plan does not match these files"),
+        refused
+            .stderr
+            .contains("the plan does not match these files"),
         "{refused:?}"
     );
 

@@ -103,12 +103,15 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
     let denied = ("JourneyService/PublishJourneys", Code::PermissionDenied);
     let for_all = SHOPS.replace("workspace: shop", "");
     let told = tried.refused(denied, publish(&shop, &for_all).await);
-    assert!(told.contains("write `workspace: shop` into it"), "{told}");
+    assert!(
+        told.contains("add `workspace: shop` to the document"),
+        "{told}"
+    );
     let taken_id = ("JourneyService/PublishJourneys", Code::InvalidArgument);
     let taken = OTHERS.replace("other", "shop");
     let told = tried.refused(taken_id, publish(&shop, &taken).await);
     assert!(
-        told.contains("the id `theirs` is taken by a journey for others"),
+        told.contains("the id `theirs` is already used by a journey outside this workspace"),
         "{told}"
     );
     let files = vec![wire::SourceFile {

@@ -148,7 +148,7 @@ tests:
     let work = move |is_over| rehearse(text, Vec::new(), &reader, &is_over);
     let rehearsal = runner.run(work).await.unwrap().unwrap();
     let reason = rehearsal.verdicts.unwrap_err();
-    assert!(reason.contains("took too long"), "{reason}");
+    assert!(reason.contains("timed out"), "{reason}");
     assert!(reason.contains("it never ends"), "{reason}");
 }
 

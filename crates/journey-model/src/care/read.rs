@@ -19,7 +19,7 @@ pub(crate) fn read_care(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) ->
     let mut rules = CareRules {
         is_used: parts.iter().any(Option::is_some),
         signals: listed(reader, signals, "signals", read_signal),
-        contagion: listed(reader, contagion, "rules of contagion", read_contagion),
+        contagion: listed(reader, contagion, "contagion rules", read_contagion),
         intents: named(reader, intents, "intents", read_intent),
         ..CareRules::default()
     };
@@ -68,7 +68,7 @@ fn read_share(reader: &mut Reader<'_, '_>, node: &Node, min: f64) -> Option<f64>
     if !(min..=1.0).contains(&number) {
         reader.problems.error_only(
             node.span.clone(),
-            format!("{number} does not lie between {min} and 1"),
+            format!("{number} is not between {min} and 1"),
         );
         return None;
     }
@@ -88,7 +88,7 @@ fn read_signal(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Signal> {
     {
         reader.problems.warning(
             node.span.clone(),
-            format!("a signal is for one event, and `{event}` is taken as its name"),
+            format!("a signal applies to one event, and `{event}` is read as a single event name"),
             "write a signal for each event",
         );
     }
@@ -125,7 +125,7 @@ fn read_detector(
         if is_on && detector == Detector::NoProgress {
             reader.problems.error(
                 node.span.clone(),
-                "`no_progress` has to know what progress is",
+                "`no_progress` needs a definition of progress",
                 "write `{ from: ordered, to: activated, within: 2d }`",
             );
         }
@@ -176,14 +176,14 @@ fn read_event_pattern(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String
     if pattern.trim_matches('*').contains('*') {
         reader.problems.error_only(
             node.span.clone(),
-            "`*` stands at the beginning or the end of a name: `\"*_failed\"`",
+            "`*` is only allowed at the start or end of a name: `\"*_failed\"`",
         );
     }
     Some(pattern)
 }
 
 fn read_contagion(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Contagion> {
-    let mut fields = Fields::of(node, "a rule of contagion", reader.problems)?;
+    let mut fields = Fields::of(node, "a contagion rule", reader.problems)?;
     let journey = fields
         .require("struggle_in", reader.problems)
         .and_then(|node| reader.id(node));
@@ -218,7 +218,7 @@ fn read_intent(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(String, In
     if !is_name(&name) {
         reader.problems.error_only(
             entry.key.span.clone(),
-            "the name of an intent has letters, digits and `_`",
+            "an intent name can only contain letters, digits and `_`",
         );
     }
     let mut fields = Fields::of(&entry.value, format!("intent `{name}`"), reader.problems)?;

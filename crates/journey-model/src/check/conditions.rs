@@ -45,9 +45,9 @@ pub(super) fn refuse_too_many(files: &mut [File<'_>], published: &Catalog) {
                 continue;
             }
             let message = format!(
-                "every customer would be held against more than {CONDITIONS_MAX} conditions"
+                "more than {CONDITIONS_MAX} conditions would be evaluated for every customer"
             );
-            let advice = "segments and entries by `qualify` count together: ask for some of them in a `where` or a `split` instead";
+            let advice = "segments and `qualify` triggers share this limit: move some conditions to a `where` or a `split`";
             file.problems.error(part.id_span.clone(), message, advice);
         }
     }

@@ -35,8 +35,10 @@ pub(super) fn refuse_lost_facts(files: &mut [File<'_>], published: &Catalog) {
                 if !told.insert(*name) {
                     continue;
                 }
-                let message = format!("`{journey}` reads `context.{name}`, which is gone");
-                let advice = "there is one `context` for all facts of the world: keep it there";
+                let message =
+                    format!("`{journey}` reads `context.{name}`, which is no longer declared");
+                let advice =
+                    "one `context` document declares all global variables: keep the variable in it";
                 file.problems.error(part.id_span.clone(), message, advice);
             }
         }

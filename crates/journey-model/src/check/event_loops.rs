@@ -51,8 +51,8 @@ fn warn_among(files: &mut [File<'_>], published: &Catalog, workspace: &Option<Wo
         for part in file.parts.iter().filter(|it| it.workspace == *workspace) {
             let named = |found: &&Loop| part.id.as_deref() == Some(found.journey.as_str());
             for found in loops.iter().filter(named) {
-                let message = format!("{} raise events that lead back to them", found.steps);
-                let advice = "an instance parks where events raise events more than 16 deep; see that something on the way takes time or ends it";
+                let message = format!("{} emit events that trigger them again", found.steps);
+                let advice = "an instance is parked when a chain of emitted events is more than 16 deep; add a wait or an exit to the loop";
                 file.problems.warning(part.id_span.clone(), message, advice);
             }
         }

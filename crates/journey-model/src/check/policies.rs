@@ -36,11 +36,9 @@ pub(super) fn refuse_same_names(files: &mut [File<'_>], published: &Catalog) {
                 let key = (part.workspace.clone(), kind, name);
                 match owners.get(&key) {
                     Some(other) if *other != policy.id => {
-                        let message = format!(
-                            "policy `{other}` says something of the {kind} `{}` too",
-                            key.2
-                        );
-                        let advice = "say it once: each name stands in one policy";
+                        let message =
+                            format!("policy `{other}` also defines the {kind} `{}`", key.2);
+                        let advice = "define each name in only one policy";
                         file.problems.error(part.id_span.clone(), message, advice);
                     }
                     Some(_) => {}
@@ -81,10 +79,11 @@ pub(super) fn refuse_lost_caps(files: &mut [File<'_>], published: &Catalog) {
                 let user = newest.filter_map(|journey| published.newest_plan(journey));
                 let user = { user }.find(|plan| plan.policy.caps.contains(cap));
                 if let Some(plan) = user {
-                    let message =
-                        format!("`{}` names the cap `{cap}`, which is gone", plan.journey);
-                    let advice =
-                        "keep the cap, or publish the journey without it together with this";
+                    let message = format!(
+                        "`{}` uses the cap `{cap}`, which is no longer defined",
+                        plan.journey
+                    );
+                    let advice = "keep the cap, or also publish a version of the journey that does not use it";
                     file.problems.error(part.id_span.clone(), message, advice);
                 }
             }
@@ -102,7 +101,7 @@ pub(super) fn refuse_own_rates(files: &mut [File<'_>]) {
             let mut channels = policy.rules.channels.iter();
             if let Some((channel, _)) = channels.find(|(_, rule)| rule.rate.is_some()) {
                 let message = format!("the `rate` of `{channel}` is shared by all workspaces");
-                let advice = "say it in a policy without `workspace`";
+                let advice = "set it in a policy without `workspace`";
                 file.problems.error(part.id_span.clone(), message, advice);
             }
         }
@@ -128,9 +127,9 @@ pub(super) fn warn_of_idle_caps(files: &mut [File<'_>]) {
                 });
                 if let Some((other, _)) = stricter {
                     let message = format!(
-                        "cap `{id}` never holds anything back: `{other}` allows no more over a longer time"
+                        "cap `{id}` has no effect: `{other}` is at least as strict over a longer period"
                     );
-                    let advice = "leave it out, or lower its `max`";
+                    let advice = "remove it, or lower its `max`";
                     file.problems.warning(part.id_span.clone(), message, advice);
                 }
             }
@@ -223,18 +222,18 @@ pub(super) fn check_contagion(files: &mut [File<'_>], published: &Catalog) {
                     .map(|at| format!("`{}`", rules[*at].1.struggle_in))
                     .collect();
                 let message = format!(
-                    "contagion goes round: struggles in {} hold one another back",
+                    "contagion cycle: struggles in {} block each other",
                     names.join(" and ")
                 );
                 file.problems.error(
                     part.id_span.clone(),
                     message,
-                    "let one of them speak, so that somebody helps",
+                    "remove one rule of the cycle, so that one journey can still send messages",
                 );
             }
             for rule in &policy.rules.care.contagion {
                 for message in idle_parts(rule, &journeys) {
-                    let advice = "mend the name, or publish the journey";
+                    let advice = "fix the name, or publish the journey";
                     file.problems.warning(part.id_span.clone(), message, advice);
                 }
             }
@@ -248,7 +247,7 @@ fn idle_parts(rule: &Contagion, journeys: &BTreeSet<JourneyId>) -> Vec<String> {
     let mut messages = Vec::new();
     if !journeys.contains(source) {
         messages.push(format!(
-            "`struggle_in` names `{source}`, and there is no such journey"
+            "`struggle_in` refers to `{source}`, which matches no journey"
         ));
     }
     for (field, patterns) in [("suspend", &rule.suspend), ("slow", &rule.slow)] {
@@ -259,9 +258,9 @@ fn idle_parts(rule: &Contagion, journeys: &BTreeSet<JourneyId>) -> Vec<String> {
                 .iter()
                 .any(|it| it != source && pattern.matches(it))
         });
-        messages.extend(
-            idle.map(|it| format!("`{field}` names `{it}`, which is no journey beside `{source}`")),
-        );
+        messages.extend(idle.map(|it| {
+            format!("`{field}` refers to `{it}`, which matches no journey other than `{source}`")
+        }));
     }
     messages
 }

@@ -24,12 +24,12 @@ pub(super) fn refuse_lost_channels(files: &mut [File<'_>], published: &Catalog) 
                     continue;
                 }
                 let message = format!(
-                    "`{journey}` version {} sends this content on {}, which it has no longer",
+                    "`{journey}` version {} sends this content on {}, for which it no longer has a variant",
                     plan.version,
                     list(&lost)
                 );
                 if is_newest && !replaced.contains(journey) {
-                    let advice = "keep the variant, or publish the journey without the channel together with it";
+                    let advice = "keep the variant, or also publish a version of the journey without the channel";
                     file.problems.error(span.clone(), message, advice);
                 } else {
                     let advice = "instances that still run on that version skip the channel";

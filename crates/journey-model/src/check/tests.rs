@@ -148,12 +148,12 @@ fn a_content_cannot_lose_a_channel_that_a_published_journey_sends_on() {
     let sources = [Source::new("c.yaml", content)];
     let report = check(&sources, &catalog);
     insta::assert_snapshot!(report.render(), @r"
-    error: `meter_reading_help` version 1 sends this content on `push`, `sms`, which it has no longer
+    error: `meter_reading_help` version 1 sends this content on `push`, `sms`, for which it no longer has a variant
      --> c.yaml:1:10
       |
     1 | content: meter_video
       |          ^^^^^^^^^^^
-      = keep the variant, or publish the journey without the channel together with it
+      = keep the variant, or also publish a version of the journey without the channel
     ");
     // Together with a version of the journey that does without, it is only told.
     let journey = good::METER.replace("[push, sms, email]", "[email]");
@@ -180,19 +180,19 @@ fn a_content_cannot_begin_to_read_what_instances_of_a_published_journey_lack() {
     let content = "content: c\nvariants: [ { channel: sms, body: '{{ entry.id }}' } ]\n";
     let report = check(&[Source::new("c.yaml", content)], &catalog);
     insta::assert_snapshot!(report.render(), @r"
-    error: `by_call` version 1 sends this content, and it reads `entry` on `sms`, which instances lack that are entered by enroll calls alone: those bring `input`
+    error: `by_call` version 1 sends this content, and it reads `entry` on `sms`, but this journey is only entered by enroll calls, which provide `input`
      --> c.yaml:1:10
       |
     1 | content: c
       |          ^
-      = write that part of it inside `{% if entry is defined %}…{% endif %}`
+      = wrap that part in `{% if entry is defined %}…{% endif %}`
 
-    warning: `by_both` version 1 sends this content, and it reads `entry` on `sms`, which instances lack that enter by an enroll call: their message would fail
+    warning: `by_both` version 1 sends this content, and it reads `entry` on `sms`, which is missing in instances started by an enroll call: their message would fail
      --> c.yaml:1:10
       |
     1 | content: c
       |          ^
-      = write that part of it inside `{% if entry is defined %}…{% endif %}`
+      = wrap that part in `{% if entry is defined %}…{% endif %}`
     ");
     assert!(!report.is_publishable());
     let guarded = content.replace(
@@ -222,7 +222,7 @@ fn a_loop_that_only_answers_of_workers_slow_down_is_named() {
              on: {{ update: {{ vars.n: 1 }}, next: ask }}\n---\n{content}"
         ));
         assert!(report.is_publishable(), "{}", report.render());
-        let expected = "steps `ask`, `on` go round as fast as workers answer";
+        let expected = "steps `ask`, `on` run in a loop as fast as workers respond";
         assert!(report.render().contains(expected), "{}", report.render());
     }
 }
@@ -307,17 +307,17 @@ steps: { s: { delay: 1d } }
         (
             "5.0",
             "5",
-            "warning: whole numbers are divided without a remainder",
+            "warning: integer division discards the remainder",
         ),
         (
             "[offer]",
             "[ofer]",
-            "warning: `slow` names `ofer`, which is no journey beside `reset`",
+            "warning: `slow` refers to `ofer`, which matches no journey other than `reset`",
         ),
         (
             "event: rated",
             "event: '*_rated'",
-            "warning: a signal is for one event",
+            "warning: a signal applies to one event",
         ),
         (
             "false",

@@ -60,7 +60,7 @@ fn misfit<'p>(
         Some(Misfit {
             message: start.misfit(plan_of(&start.journey)?)?,
             span: field(written, "start_journey")?.span.clone(),
-            advice: "give it one".to_owned(),
+            advice: "add it to that journey".to_owned(),
             is_error: true,
         })
     } else if let StepKind::Emit(emit) = &step.kind
@@ -70,10 +70,11 @@ fn misfit<'p>(
         (!is_heard).then_some(Misfit {
             span: field(written, "signal_journey")?.span.clone(),
             message: format!(
-                "no wait, exit or goal of journey `{journey}` asks for `{}`",
+                "no wait, exit or goal of journey `{journey}` listens for `{}`",
                 emit.event
             ),
-            advice: "a signal reaches only who is inside; `emit` lets people enter".to_owned(),
+            advice: "a signal only reaches running instances; use `emit` to trigger an entry"
+                .to_owned(),
             is_error: false,
         })
     } else {
@@ -83,8 +84,8 @@ fn misfit<'p>(
         if awaited.journey == plan.journey {
             return Some(Misfit {
                 span: written.span.clone(),
-                message: "a journey that awaits itself never goes on".to_owned(),
-                advice: "name another one".to_owned(),
+                message: "a journey that awaits itself waits forever".to_owned(),
+                advice: "await a different journey".to_owned(),
                 is_error: true,
             });
         }
@@ -110,7 +111,7 @@ fn unknown_outcome(listed: &Node, awaited: &Plan) -> Option<Misfit> {
         Some(Misfit {
             span: node.span.clone(),
             message: format!("journey `{}` never ends as `{outcome}`", awaited.journey),
-            advice: format!("it ends as {}", one_of(known.iter().copied())),
+            advice: format!("expected {}", one_of(known.iter().copied())),
             is_error: false,
         })
     })

@@ -31,7 +31,7 @@ impl BareRead {
     pub(crate) const fn consequence(&self) -> &'static str {
         match self.purpose {
             Purpose::Write | Purpose::Walk => "the message would fail",
-            Purpose::Ask => "it would count as false",
+            Purpose::Ask => "it would evaluate to false",
         }
     }
 

@@ -142,7 +142,7 @@ fn syntax_finding(source: &str, error: &minijinja::Error) -> Finding {
         .filter(|range| source.get(range.clone()).is_some());
     let range = range.unwrap_or_else(|| line_range(source, error.line().unwrap_or(1)));
     let words = error.detail().unwrap_or("it cannot be read");
-    finding(range, format!("not a template: {words}"))
+    finding(range, format!("invalid template: {words}"))
 }
 
 fn line_range(source: &str, line: usize) -> Range<usize> {
@@ -196,7 +196,7 @@ fn check_path(
             {
                 return Some(Finding {
                     range: place(&[root, "traits", name]),
-                    message: format!("the schema declares no `{name}` for a customer"),
+                    message: format!("the schema does not declare `{name}` for a customer"),
                     suggestion: nearest(name, declared.iter().map(String::as_str))
                         .map(str::to_owned),
                 });
@@ -236,7 +236,7 @@ fn unknown_root(path: &str, tags: &[Tag<'_>]) -> Finding {
     match (root, &parts[1..]) {
         ("event", fields) => {
             let message =
-                "there is no event at hand when a message is granted: `entry` is the entering event"
+                "there is no current event when a message is rendered: use `entry` for the triggering event"
                     .to_owned();
             let is_own = fields
                 .first()
@@ -263,7 +263,7 @@ fn unknown_root(path: &str, tags: &[Tag<'_>]) -> Finding {
             ),
         ),
         (_, fields) => {
-            let message = format!("unknown variable `{root}`: there are {}", one_of(known));
+            let message = format!("unknown variable `{root}`: expected {}", one_of(known));
             // A name of one letter is the variable of a loop that is not there.
             let is_trait = fields.is_empty() && root.len() > 1;
             // `contact` is near to `context`, and what other tools call the customer.

@@ -53,7 +53,7 @@ fn unknown_statement(statement: &Token<'_>) -> Finding {
     Finding {
         range: statement.range(),
         message: format!(
-            "the statement `{name}` is not available in content: there are `if` and `for`; what must be computed is computed by an `update` step"
+            "the statement `{name}` is not available in content: only `if` and `for` are supported; compute values in an `update` step"
         ),
         suggestion: foreign
             .map(|(_, ours)| *ours)
@@ -79,7 +79,7 @@ fn check_token(
         }
         (TokenKind::Word, name) if before == Some("is") && name != "not" => {
             let suggestion = nearest(name, TESTS).map(str::to_owned);
-            let message = format!("unknown test `{name}`: there are {}", one_of(TESTS));
+            let message = format!("unknown test `{name}`: expected {}", one_of(TESTS));
             (!TESTS.contains(&name)).then(|| Finding {
                 range: token.range(),
                 message,
@@ -93,7 +93,7 @@ fn check_token(
         (TokenKind::Word, name) if is_called && !OPERATOR_WORDS.contains(&name) => Some(finding(
             token.range(),
             format!(
-                "`{name}(…)`: nothing can be called in content, filters are written `value | {name}`"
+                "`{name}(…)`: function calls are not available in content; write filters as `value | {name}`"
             ),
         )),
         // Repetition would make a text of any length out of a number.
@@ -105,7 +105,7 @@ fn check_token(
         (TokenKind::Sign, "~" | "+") if is_for => Some(finding(
             token.range(),
             format!(
-                "`{}` is not available in a `for`: walk a path such as `vars.items`",
+                "`{}` is not available in a `for`: iterate over a path such as `vars.items`",
                 token.text
             ),
         )),
@@ -124,7 +124,7 @@ fn unknown_filter(token: &Token<'_>) -> Finding {
     // The list is long: it is told where no name is near.
     let message = match &suggestion {
         Some(_) => format!("unknown filter `{name}`"),
-        None => format!("unknown filter `{name}`: there are {}", one_of(FILTERS)),
+        None => format!("unknown filter `{name}`: expected {}", one_of(FILTERS)),
     };
     Finding {
         range: token.range(),
@@ -144,14 +144,14 @@ fn check_arguments(filter: &Token<'_>, after: &[Token<'_>]) -> Option<Finding> {
     let wrong = |message: String| Some(finding(argument.unwrap_or(filter).range(), message));
     match (filter.text, argument) {
         ("date" | "time", Some(_)) => wrong(format!(
-            "`{}` takes no format: it writes as the customer's language does",
+            "`{}` takes no format: it uses the customer's locale",
             filter.text
         )),
-        ("money", None) => wrong("`money` names its currency: `money(\'EUR\')`".to_owned()),
+        ("money", None) => wrong("`money` needs a currency: `money(\'EUR\')`".to_owned()),
         ("money", Some(_)) => {
             let code = literal?.text.trim_matches(['"', '\'']);
             let message =
-                format!("`{code}` is no currency: write its code, such as `money(\'EUR\')`");
+                format!("`{code}` is not a currency code: use a code such as `money(\'EUR\')`");
             if is_currency(code) {
                 None
             } else {
@@ -161,9 +161,8 @@ fn check_arguments(filter: &Token<'_>, after: &[Token<'_>]) -> Option<Finding> {
         ("number", Some(_)) => {
             let n_decimals = literal?.text.parse();
             let is_fine = n_decimals.is_ok_and(|n_decimals: usize| n_decimals <= DECIMALS_MAX);
-            let message = format!(
-                "`number` takes how many digits stand behind the point, 0 to {DECIMALS_MAX}"
-            );
+            let message =
+                format!("`number` takes the number of decimal places, 0 to {DECIMALS_MAX}");
             if is_fine { None } else { wrong(message) }
         }
         _ => None,

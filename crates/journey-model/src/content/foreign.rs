@@ -122,7 +122,7 @@ fn handlebars(tag: &Tag<'_>) -> Option<Finding> {
     };
     Some(Finding {
         range: tag.range.clone(),
-        message: "this is written as in Handlebars".to_owned(),
+        message: "this is Handlebars syntax".to_owned(),
         suggestion: Some(meant),
     })
 }
@@ -140,8 +140,7 @@ fn argument_behind_colon(tag: &Tag<'_>) -> Option<Finding> {
     let known = FILTERS.iter().find(|(name, _)| *name == filter.text);
     let name = known.map_or(filter.text, |(_, ours)| *ours);
     let (message, meant) = if ["date", "time"].contains(&name) {
-        let message =
-            format!("`{name}` takes no format: it writes as the customer's language does");
+        let message = format!("`{name}` takes no format: it uses the customer's locale");
         (message, name.to_owned())
     } else {
         let message = "a filter takes its arguments in parentheses".to_owned();
@@ -175,7 +174,7 @@ fn braced_name(tag: &Tag<'_>) -> Option<Finding> {
     let meant = place.and_then(|place| path_meant(&[place.text, name]));
     Some(Finding {
         range: place.unwrap_or(&tokens[at]).start..tokens[at + 3].range().end,
-        message: "names stand without `${…}`".to_owned(),
+        message: "write names without `${…}`".to_owned(),
         suggestion: Some(meant.unwrap_or_else(|| format!("customer.traits.{name}"))),
     })
 }

@@ -50,12 +50,12 @@ pub(crate) fn lacks(needs: &Needs, entrances: Entrances) -> Vec<Lack> {
         lacks.push(Lack {
             what: "`entry`",
             why: if is_sure {
-                "which instances lack that are entered by enroll calls alone: those bring `input`"
+                "but this journey is only entered by enroll calls, which provide `input`"
             } else {
-                "which instances lack that enter by an enroll call: their message would fail"
+                "which is missing in instances started by an enroll call: their message would fail"
             },
             is_sure,
-            advice: "write that part of it inside `{% if entry is defined %}…{% endif %}`",
+            advice: "wrap that part in `{% if entry is defined %}…{% endif %}`",
         });
     }
     if needs.input && entrances.event {
@@ -63,12 +63,12 @@ pub(crate) fn lacks(needs: &Needs, entrances: Entrances) -> Vec<Lack> {
         lacks.push(Lack {
             what: "`input`",
             why: if is_sure {
-                "which only an enroll call brings, and there is no entry `api: enroll`"
+                "which only an enroll call provides, but the journey has no `api: enroll` trigger"
             } else {
-                "which instances lack that enter by an event: their message would fail"
+                "which is missing in instances started by an event: their message would fail"
             },
             is_sure,
-            advice: "say what to write without it: `{{ input.x | default('…') }}`",
+            advice: "provide a default: `{{ input.x | default('…') }}`",
         });
     }
     lacks

@@ -179,7 +179,7 @@ fn unknown_variables_fail_at_publish_with_a_suggestion() {
     let table = [
         (
             "Hi\n {{ custmer.x }}",
-            "2: custmer: unknown variable `custmer`: there are `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local`, `context` or `now` => customer\n",
+            "2: custmer: unknown variable `custmer`: expected `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local`, `context` or `now` => customer\n",
         ),
         (
             "{{ customer.first_name }}",
@@ -195,7 +195,7 @@ fn unknown_variables_fail_at_publish_with_a_suggestion() {
         ),
         (
             "{{ event.name }}",
-            "1: event: there is no event at hand when a message is granted: `entry` is the entering event => entry\n",
+            "1: event: there is no current event when a message is rendered: use `entry` for the triggering event => entry\n",
         ),
         (
             "{{ emotion.valence }}",
@@ -215,7 +215,7 @@ fn unknown_variables_fail_at_publish_with_a_suggestion() {
         ),
         (
             "{{ a }} {{ b }}",
-            "1: a: unknown variable `a`: there are `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local`, `context` or `now`\n1: b: unknown variable `b`: there are `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local`, `context` or `now`\n",
+            "1: a: unknown variable `a`: expected `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local`, `context` or `now`\n1: b: unknown variable `b`: expected `customer`, `entry`, `input`, `instance`, `vars`, `messages`, `local`, `context` or `now`\n",
         ),
     ];
     for (source, wanted) in table {
@@ -228,7 +228,7 @@ fn unknown_variables_fail_at_publish_with_a_suggestion() {
     let declared = told_at("{{ customer.traits.firstname }}", &site);
     assert_eq!(
         declared,
-        "1: firstname: the schema declares no `firstname` for a customer => first_name\n"
+        "1: firstname: the schema does not declare `firstname` for a customer => first_name\n"
     );
     assert_eq!(told_at("{{ customer.traits.first_name }}", &site), "");
 }
@@ -244,7 +244,7 @@ fn a_document_places_the_problems_of_its_templates_in_the_file() {
         " --> a.yaml:4:23\n",
         "did you mean `customer`?",
         " --> a.yaml:7:19\n",
-        "did you mean `traits.first_name`? The whole is `customer.traits.first_name`",
+        "did you mean `traits.first_name`? The full path is `customer.traits.first_name`",
         " --> a.yaml:7:32\n",
         "did you mean `upper`?",
     ] {
@@ -278,7 +278,7 @@ fn what_content_cannot_do_is_refused_by_name() {
         ("{% macro f() %}{% endmacro %}", "macro: the statement", ""),
         (
             "{{ range(9) }}",
-            "range: `range(…)`: nothing can be called",
+            "range: `range(…)`: function calls are not available",
             "",
         ),
         (
@@ -297,9 +297,9 @@ fn what_content_cannot_do_is_refused_by_name() {
             "recursive: a `for` cannot be recursive",
             "",
         ),
-        ("line\n{% if x %}", "2: ", "not a template: "),
-        ("{{ customer.id", "1: ", "not a template: "),
-        ("{{ 1 + }}", "1: ", "not a template: "),
+        ("line\n{% if x %}", "2: ", "invalid template: "),
+        ("{{ customer.id", "1: ", "invalid template: "),
+        ("{{ 1 + }}", "1: ", "invalid template: "),
     ];
     for (source, wanted, also) in table {
         let told = told(source);

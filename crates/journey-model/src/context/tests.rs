@@ -78,9 +78,11 @@ steps: { s: { delay: 1d } }
     assert!(told(&misspelt, &both).contains("did you mean `storm`?"));
     assert!(told(journey, &Catalog::default()).contains("no `context` document declares `storm`"));
     let without = "context: { level: { type: int, default: 1 } }";
-    assert!(told(without, &both).contains("`a` reads `context.storm`, which is gone"));
+    assert!(
+        told(without, &both).contains("`a` reads `context.storm`, which is no longer declared")
+    );
     let wrong = "context: { level: { type: int, default: high } }";
     assert!(told(wrong, &both).contains("int is expected, found text"));
     let qualify = journey.replace("event: e, where", "qualify");
-    assert!(told(&qualify, &both).contains("asked of every customer at all times"));
+    assert!(told(&qualify, &both).contains("evaluated continuously for every customer"));
 }

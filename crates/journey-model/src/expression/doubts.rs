@@ -195,17 +195,17 @@ impl Doubting<'_> {
         }
         let consequence = match self.absence {
             Absence::Fails => "the step would fail",
-            Absence::CountsAsFalse | Absence::IsCaught => "the condition would not hold",
+            Absence::CountsAsFalse | Absence::IsCaught => "the condition would be false",
         };
         let advice = match (usage.instead, path.place) {
             (Some(instead), _) => {
-                format!("say what to take then: `{}`", path.with_default(instead))
+                format!("provide a default: `{}`", path.with_default(instead))
             }
             (None, OpenPlace::Entry) => {
                 let asked = written.replacen("entry", "event", 1);
-                format!("let nobody enter without it: `where: has({asked})`")
+                format!("require it on entry: `where: has({asked})`")
             }
-            (None, _) => format!("leave the step out then: `only_if: has({written})`"),
+            (None, _) => format!("skip the step in that case: `only_if: has({written})`"),
         };
         let message = may_be_absent(&written, consequence);
         self.tell(expr, message, advice, Some(written));
@@ -214,11 +214,11 @@ impl Doubting<'_> {
     /// Two texts are ordered letter by letter and joined, also where both spell numbers.
     fn tell_of_texts(&mut self, operator: &str, left: &IdedExpr, right: &IdedExpr) {
         let example = match operator {
-            operators::ADD => "joined: `\"2\" + \"3\"` is `\"23\"`",
+            operators::ADD => "concatenated: `\"2\" + \"3\"` is `\"23\"`",
             operators::LESS
             | operators::LESS_EQUALS
             | operators::GREATER
-            | operators::GREATER_EQUALS => "ordered letter by letter: `\"9\"` comes after `\"10\"`",
+            | operators::GREATER_EQUALS => "compared alphabetically: `\"9\"` comes after `\"10\"`",
             _ => return,
         };
         let (left, right) = (without_default(left), without_default(right));
@@ -227,8 +227,9 @@ impl Doubting<'_> {
             return;
         };
         let message =
-            format!("where `{left_path}` and `{right_path}` are both text they are {example}");
-        let advice = "declare them in a schema, or say what they are: `double(…)`, `timestamp(…)`, `string(…)`";
+            format!("if `{left_path}` and `{right_path}` are both text, they are {example}");
+        let advice =
+            "declare them in a schema, or convert them: `double(…)`, `timestamp(…)`, `string(…)`";
         self.tell(left, message, advice.to_owned(), None);
     }
 
@@ -244,7 +245,7 @@ impl Doubting<'_> {
         };
         let is_whole = matches!(literal, LiteralValue::Int(_));
         if operator == operators::DIVIDE && is_whole && self.site.position == Position::Signal {
-            let message = "whole numbers are divided without a remainder: `1 / 2` is 0".to_owned();
+            let message = "integer division discards the remainder: `1 / 2` is 0".to_owned();
             self.tell(right, message, format!("write `{number}.0`"), None);
         }
         let orders = [
@@ -294,7 +295,7 @@ impl Doubting<'_> {
         if find_zone(zone).is_none() {
             self.found.problems.push(ExpressionProblem {
                 range: self.parsed.range(argument.id),
-                message: format!("`{zone}` is no time zone"),
+                message: format!("`{zone}` is not a time zone"),
                 suggestion: nearest_zone(zone),
             });
         }

@@ -151,7 +151,7 @@ impl Lowering<'_> {
             {
                 self.report(
                     self.parsed.range(entry.key.id),
-                    "keys of a map are text, such as `{'a': 1}`",
+                    "map keys must be text, such as `{'a': 1}`",
                     None,
                 );
                 continue;
@@ -185,13 +185,13 @@ impl Lowering<'_> {
                 let suggestion = Some(digits.to_owned());
                 self.report(
                     range,
-                    "there are no unsigned numbers here: write it without `u`",
+                    "unsigned numbers are not supported: remove the `u`",
                     suggestion,
                 );
                 return None;
             }
             LiteralValue::Bytes(_) => {
-                return self.refuse(self.parsed.range(id), "there are no byte strings here");
+                return self.refuse(self.parsed.range(id), "byte strings are not supported");
             }
         };
         Some(Node::Literal(value))

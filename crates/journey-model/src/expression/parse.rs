@@ -64,14 +64,15 @@ fn syntax_problems(source: &str, errors: &[ParseError]) -> Vec<ExpressionProblem
     };
     if errors.iter().any(|error| error.msg == "UNKNOWN") || errors.iter().any(is_too_deep) {
         let message =
-            format!("the expression nests deeper than {PARSE_DEPTH_MAX} levels, or is none");
+            format!("the expression is invalid, or nests deeper than {PARSE_DEPTH_MAX} levels");
         return whole(&message, None);
     }
     if let Some(problem) = foreign_operator(source) {
         return vec![problem];
     }
     if is_prose(source) {
-        let message = "this is no expression; literal text is quoted inside the YAML text";
+        let message =
+            "this is not an expression; literal text needs its own quotes inside the YAML string";
         return whole(message, Some(quoted(source.trim())));
     }
     // Complaints about the parser's own tree follow from the slip that is reported beside them.
@@ -109,12 +110,12 @@ fn syntax_problem(source: &str, error: &ParseError) -> ExpressionProblem {
             range.end = source.len();
             "the text has no closing quote".to_owned()
         } else {
-            format!("`{}` means nothing here", &source[range.clone()])
+            format!("unexpected `{}`", &source[range.clone()])
         }
     } else if words.contains("has() macro") {
         HAS_USAGE.to_owned()
     } else if words == "invalid int literal" {
-        "the number does not fit an int; with a fraction it is a double".to_owned()
+        "the number does not fit an int; add a decimal part to make it a double".to_owned()
     } else {
         // What the parser would have accepted is a long list of token names that helps nobody.
         let words = words.split(" expecting ").next().unwrap_or(words);
@@ -163,7 +164,7 @@ fn foreign_operator(source: &str) -> Option<ExpressionProblem> {
     Some(ExpressionProblem {
         range: start..start + wrong.trim().len(),
         message: format!(
-            "`{}` is no operator of CEL: write `{}`",
+            "`{}` is not a CEL operator: write `{}`",
             wrong.trim(),
             right.trim()
         ),

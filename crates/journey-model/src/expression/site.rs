@@ -187,13 +187,13 @@ impl<'a> Site<'a> {
         match (self.position, root) {
             (Position::Key, _) => refusal_in_key(self.entrances, root),
             (Position::EntryWhere, Root::Input) => {
-                Some("an event brings no `input`: what it carries is `event.properties`")
+                Some("an event has no `input`: use `event.properties`")
             }
             (Position::ScheduleWhere, Root::Event | Root::Entry | Root::Input) => {
-                Some("the clock brings nothing along: ask for the customer")
+                Some("a schedule provides no data: use the customer's data")
             }
             (Position::EnrollWhere, Root::Event | Root::Entry) => {
-                Some("an enroll call brings no event: what it carries is `input`")
+                Some("an enroll call has no event: use `input`")
             }
             (
                 Position::MatchKey
@@ -207,13 +207,13 @@ impl<'a> Site<'a> {
                 | Position::Address,
                 _,
             ) => refusal(self.position, root),
-            (_, Root::Input) if !api => {
-                Some("only an enroll call brings it, and this journey has no entry `api: enroll`")
-            }
+            (_, Root::Input) if !api => Some(
+                "only an enroll call provides it, and this journey has no `api: enroll` trigger",
+            ),
             (_, Root::Entry) if !event && api => {
-                Some("this journey is entered by enroll calls alone: what they brought is `input`")
+                Some("this journey is only entered by enroll calls: use `input`")
             }
-            (_, Root::Entry) if !event => Some("no event lets anybody into this journey"),
+            (_, Root::Entry) if !event => Some("this journey has no event trigger"),
             (position, root) => refusal(position, root),
         }
     }
@@ -221,7 +221,7 @@ impl<'a> Site<'a> {
     /// Why a place may not be named here though its root may.
     pub(crate) fn refusal_of(&self, place: Place) -> Option<&'static str> {
         let is_circle = self.position == Position::Segment && place == Place::CustomerSegments;
-        is_circle.then_some("a segment is not made of others: write what those ask for")
+        is_circle.then_some("a segment cannot refer to other segments: repeat their conditions")
     }
 
     /// What a schema declares below `event.properties` or `entry.properties`.
@@ -237,11 +237,11 @@ impl<'a> Site<'a> {
 const fn refusal_in_key(entrances: Entrances, root: Root) -> Option<&'static str> {
     match (root, entrances.event, entrances.api) {
         (Root::Event, true, _) | (Root::Input, _, true) => None,
-        (_, _, false) => Some("the `key` of a journey sees `event` alone"),
+        (_, _, false) => Some("the `key` of a journey can only read `event`"),
         (_, false, true) => {
-            Some("the `key` of a journey entered by enroll calls sees `input` alone")
+            Some("the `key` of a journey entered by enroll calls can only read `input`")
         }
-        (_, true, true) => Some("the `key` of a journey sees `event` and `input` alone"),
+        (_, true, true) => Some("the `key` of a journey can only read `event` and `input`"),
     }
 }
 
@@ -256,14 +256,14 @@ const fn refusal(position: Position, root: Root) -> Option<&'static str> {
         (Position::LoggedPolicy, _) => Some(
             "the log has only `event`, with `features`, `context` and `offered` among its properties",
         ),
-        (Position::Signal, _) => Some("the `value` of a signal sees `event` alone"),
-        (Position::Address, _) => Some("an address is read off the customer alone"),
+        (Position::Signal, _) => Some("the `value` of a signal can only read `event`"),
+        (Position::Address, _) => Some("an address can only read the customer's data"),
         (Position::MatchKey, _) => {
-            Some("`match_key` is compared with the instance's key and sees `event` alone")
+            Some("`match_key` is compared with the instance's key and can only read `event`")
         }
-        (Position::HistoryFilter, _) => Some("the filter of a `history` call sees `event` alone"),
+        (Position::HistoryFilter, _) => Some("a `history` filter can only read `event`"),
         (Position::EntryWhere, Root::Entry) => {
-            Some("before the entry the event at hand is named `event`")
+            Some("before entry, the triggering event is named `event`")
         }
         (
             Position::EntryWhere
@@ -272,35 +272,35 @@ const fn refusal(position: Position, root: Root) -> Option<&'static str> {
             | Position::Qualify,
             Root::Instance | Root::Vars,
         ) => Some("there is no instance before the entry"),
-        (Position::Qualify, Root::Event | Root::Entry | Root::Input) => {
-            Some("`qualify` is about the customer: for an event use `event: …` with `where`")
-        }
+        (Position::Qualify, Root::Event | Root::Entry | Root::Input) => Some(
+            "`qualify` is a condition on the customer: to match an event, use `event: …` with `where`",
+        ),
         (Position::Qualify, Root::Now | Root::Local) => Some(
-            "`qualify` is not woken by the clock: ask for a window, such as `history.absent('purchase', '30d')`",
+            "`qualify` is not re-evaluated as time passes: use a window, such as `history.absent('purchase', '30d')`",
         ),
         (Position::Segment, Root::Event | Root::Entry | Root::Input) => {
-            Some("a segment is about the customer: what they did is in `history`")
+            Some("a segment is a condition on the customer: use `history` for past events")
         }
         (Position::Segment, Root::Instance | Root::Vars) => {
-            Some("a segment is about the customer, and belongs to no journey")
+            Some("a segment is a condition on the customer and belongs to no journey")
         }
         (Position::Segment, Root::Now | Root::Local) => Some(
-            "a segment is not woken by the clock: ask for a window, such as `history.absent('purchase', '30d')`",
+            "a segment is not re-evaluated as time passes: use a window, such as `history.absent('purchase', '30d')`",
         ),
         (Position::Segment | Position::Qualify, Root::Context) => Some(
-            "it is asked of every customer at all times: ask for it in a `where`, a `split` or the `when` of a wait",
+            "this condition is evaluated continuously for every customer: use the value in a `where`, a `split` or the `when` of a wait",
         ),
-        (Position::WaitWhen | Position::ExitWhen, Root::Event) => {
-            Some("a `when` is about the customer: for an event use `event: …` with `where`")
-        }
+        (Position::WaitWhen | Position::ExitWhen, Root::Event) => Some(
+            "a `when` is a condition on the customer: to match an event, use `event: …` with `where`",
+        ),
         (Position::WaitWhen, Root::Now | Root::Local) => {
-            Some("a `when` is not woken by the clock: use `after` or `at`")
+            Some("a `when` is not re-evaluated as time passes: use `after` or `at`")
         }
         (Position::ExitWhen, Root::Now | Root::Local) => Some(
-            "a `when` is not woken by the clock: use a goal with `within` or a wait with `after`",
+            "a `when` is not re-evaluated as time passes: use a goal with `within` or a wait with `after`",
         ),
         (Position::Instant | Position::Step, Root::Event) => Some(
-            "there is no event at hand here: `entry` is the entering event, and `history.*` what came since",
+            "there is no current event: use `entry` for the triggering event, or `history.*` for later events",
         ),
         (
             Position::EntryWhere
@@ -322,12 +322,14 @@ const fn refusal_of_learned(position: Position, root: Root) -> Option<&'static s
     match (position, root) {
         (Position::Step, Root::Prediction) => None,
         (_, Root::Prediction) => {
-            Some("it is made when a step runs: ask for it in a `split`, an `only_if` or a `decide`")
+            Some("it is computed when a step runs: use it in a `split`, an `only_if` or a `decide`")
         }
         (
             Position::Segment | Position::Qualify | Position::WaitWhen | Position::ExitWhen,
             Root::Habits,
-        ) => Some("habits wake nothing: ask for them in a `where`, a `split` or a `decide`"),
+        ) => Some(
+            "habits do not trigger re-evaluation: use them in a `where`, a `split` or a `decide`",
+        ),
         _ => None,
     }
 }

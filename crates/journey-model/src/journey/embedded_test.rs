@@ -110,7 +110,7 @@ fn read_customer(reader: &mut Reader<'_, '_>, node: &Node, tested: Tested<'_>) -
     });
     let is_held_out = held_out.map_or(Some(false), |entry| reader.flag(&entry.value));
     if let (Some(entry), Some(true), false) = (held_out, is_held_out, tested.has_holdout) {
-        let message = "this journey holds nobody out";
+        let message = "this journey has no holdout";
         let advice = "add `policy: { holdout: 5% }` to it";
         let span = entry.key.span.clone();
         reader.problems.error(span, message, advice);
@@ -172,7 +172,7 @@ fn read_instant(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Timestamp> {
     let text = reader.text(node, "an instant, as text,")?;
     let instant = Timestamp::parse(text);
     if instant.is_none() {
-        let message = format!("`{text}` is no RFC 3339 instant");
+        let message = format!("`{text}` is not an RFC 3339 time");
         let advice = format!("such as `{START}`");
         reader.problems.error(node.span.clone(), message, advice);
     }
@@ -180,7 +180,7 @@ fn read_instant(reader: &mut Reader<'_, '_>, node: &Node) -> Option<Timestamp> {
 }
 
 fn read_given(reader: &mut Reader<'_, '_>, node: &Node, names: &StepNames) -> Option<Given> {
-    let mut fields = Fields::of(node, "what is `given`", reader.problems)?;
+    let mut fields = Fields::of(node, "an item of `given`", reader.problems)?;
     fields.alternatives(&["event", "outcome", "enroll"]);
     let at = fields.require("at", reader.problems);
     let outcome = fields.take("outcome");
@@ -196,10 +196,10 @@ fn read_given(reader: &mut Reader<'_, '_>, node: &Node, names: &StepNames) -> Op
     let at = at.and_then(|node| reader.duration(node));
     let kind = match (event, outcome, enroll) {
         (Some(_), Some(_), _) | (Some(_), _, Some(_)) | (_, Some(_), Some(_)) => {
-            let message = "an `event`, an `outcome` and an `enroll` are things of their own";
+            let message = "an item of `given` can have only one of `event`, `outcome` and `enroll`";
             reader
                 .problems
-                .error(span, message, "tell them one after the other");
+                .error(span, message, "list them as separate items");
             None
         }
         (None, Some(node), None) => read_outcome(reader, node, names),
@@ -222,7 +222,7 @@ fn read_given(reader: &mut Reader<'_, '_>, node: &Node, names: &StepNames) -> Op
 
 fn read_enroll(reader: &mut Reader<'_, '_>, node: &Node) -> Option<GivenKind> {
     if !reader.entrances.api {
-        let message = "this journey has no entry by `api`";
+        let message = "this journey has no `api` trigger";
         let advice = "add it: `entry: [ { api: enroll } ]`";
         reader.problems.error(node.span.clone(), message, advice);
         return None;
@@ -274,7 +274,7 @@ fn read_expect(reader: &mut Reader<'_, '_>, node: &Node, names: &StepNames) -> O
     };
     let [traits, vars] = maps.map(|node| {
         node.map_or(Some(BTreeMap::new()), |node| {
-            literal_map(reader, node, "what is expected")
+            literal_map(reader, node, "the `expect` of a test")
         })
     });
     let expect = Expectation {
@@ -291,7 +291,7 @@ fn read_expect(reader: &mut Reader<'_, '_>, node: &Node, names: &StepNames) -> O
     };
     if expect == Expectation::default() {
         let message = "a test that expects nothing cannot fail";
-        let advice = "say what should be: `expect: { state: completed }`";
+        let advice = "add an expectation: `expect: { state: completed }`";
         reader.problems.error(span, message, advice);
     }
     Some(expect)
@@ -346,7 +346,7 @@ fn read_message(
     fields.finish(reader.problems);
     let mut said = BTreeMap::new();
     for Entry { key, value } in told {
-        let text = reader.text(value, "what the customer reads, as text,")?;
+        let text = reader.text(value, "the message content, as text,")?;
         said.insert(key.text.clone(), text.to_owned());
     }
     Some((reader.line(content?)?, said))

@@ -96,8 +96,8 @@ fn read_api(
 ) -> Option<EntryRule> {
     let way = reader.word(api, &API);
     if of_event.is_some() {
-        let message = "an entry by `api` has no `event` and no `max_age`";
-        let advice = "make it two entries: `[ { event: … }, { api: enroll } ]`";
+        let message = "an `api` trigger cannot have `event` or `max_age`";
+        let advice = "use two triggers: `[ { event: … }, { api: enroll } ]`";
         reader.problems.error(span, message, advice);
         return None;
     }
@@ -126,7 +126,7 @@ fn read_schedule(
             condition: condition.map_or(Some(None), |condition| condition.map(Some))?,
         }),
         Err(problem) => {
-            let advice = "for example `0 9 * * mon`, or `2026-05-01 09:00` for once";
+            let advice = "for example `0 9 * * mon`, or `2026-05-01 09:00` for a single run";
             reader
                 .problems
                 .error(schedule.span.clone(), problem, advice);

@@ -26,7 +26,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node, is_keyed: bool) -> 
             reader.condition(node, site).map(ExitTrigger::When)
         }),
         ["event", "when"] => {
-            let message = "an exit rule has either `event` or `when`";
+            let message = "an exit rule cannot have both `event` and `when`";
             let advice = "make it two rules, or put the condition into `where`";
             reader.problems.error(fields.span(), message, advice);
             return None;
@@ -44,8 +44,8 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node, is_keyed: bool) -> 
     };
     if REASONS_RESERVED.contains(&reason.as_str()) {
         let place = reason_node.map_or_else(|| node.span.clone(), |node| node.span.clone());
-        let message = format!("the reason `{reason}` is given by the engine itself");
-        let advice = "choose another word";
+        let message = format!("the reason `{reason}` is reserved");
+        let advice = "use a different reason";
         reader.problems.error(place, message, advice);
         return None;
     }

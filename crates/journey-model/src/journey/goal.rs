@@ -42,7 +42,7 @@ fn read_id(reader: &mut Reader<'_, '_>, node: &Node) -> Option<String> {
         return None;
     }
     if OUTCOMES_RESERVED.contains(&text) {
-        let message = format!("the outcome `{text}` is given by the engine itself");
+        let message = format!("the outcome `{text}` is reserved");
         let advice = "give the goal another id";
         reader.problems.error(node.span.clone(), message, advice);
         return None;

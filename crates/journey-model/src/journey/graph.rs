@@ -16,8 +16,8 @@ pub(super) fn check(
     for (step_idx, step) in steps.iter().enumerate() {
         check_branches(reader, names, steps, step_idx);
         if !reached[step_idx] {
-            let message = format!("no way leads to step `{}`", step.id);
-            let advice = "lead a `next` to it, or leave it out";
+            let message = format!("step `{}` is unreachable", step.id);
+            let advice = "point a `next` to it, or remove it";
             reader.problems.error(names.span(step_idx), message, advice);
         }
     }
@@ -41,7 +41,7 @@ fn check_branches(reader: &mut Reader<'_, '_>, names: &StepNames, steps: &[Step]
     let is_in_branch = |idx: StepIdx| idx.is_reached_from(&parallel.branches, steps);
     if u16::try_from(at).is_ok_and(|own| is_in_branch(StepIdx(own))) {
         let message = format!("a branch of `{}` leads back to it", step.id);
-        let advice = "end the branch with `next: join`, and go round behind the `parallel`";
+        let advice = "end the branch with `next: join`, and loop after the `parallel`";
         reader.problems.error(names.span(at), message, advice);
     } else if let Target::Step(next) = step.next
         && is_in_branch(next)
@@ -68,11 +68,11 @@ fn report_loop(reader: &mut Reader<'_, '_>, names: &StepNames, steps: &[Step], m
         .iter()
         .any(|member| rest_of(&steps[*member]) != Rest::Never);
     if has_way_out || may_rest {
-        let message = format!("{going} round, at times without resting");
-        let advice = "an instance parks after 4,352 steps in one turn, and before the 11th message of one step: see that something in the loop takes time or ends it";
+        let message = format!("{going} in a loop that does not always wait");
+        let advice = "an instance is parked after 4,352 steps in one turn, or before the 11th message of one step: make sure that the loop waits or ends";
         reader.problems.warning(span, message, advice);
     } else {
-        let message = format!("{going} round for ever without resting");
+        let message = format!("{going} in an infinite loop without waiting");
         let advice = "add a `delay` or `wait_until` to the loop, or a `split` that leaves it";
         reader.problems.error(span, message, advice);
     }
@@ -90,8 +90,11 @@ fn report_answered_loop(
     if !members.iter().any(is_answered) {
         return;
     }
-    let message = format!("{} round as fast as workers answer", going(steps, members));
-    let advice = "an answer within 10 s is no wait: an instance parks after 4,352 such steps, and before the 11th message of one step; add a `delay` to the loop";
+    let message = format!(
+        "{} in a loop as fast as workers respond",
+        going(steps, members)
+    );
+    let advice = "a response within 10 s does not count as a wait: an instance is parked after 4,352 such steps, or before the 11th message of one step; add a `delay` to the loop";
     let span = names.span(members[0]);
     reader.problems.warning(span, message, advice);
 }
@@ -103,8 +106,8 @@ fn going(steps: &[Step], members: &[usize]) -> String {
         .map(|member| format!("`{}`", steps[*member].id));
     let ids: Vec<String> = ids.collect();
     match ids.as_slice() {
-        [only] => format!("step {only} goes"),
-        _ => format!("steps {} go", ids.join(", ")),
+        [only] => format!("step {only} runs"),
+        _ => format!("steps {} run", ids.join(", ")),
     }
 }
 

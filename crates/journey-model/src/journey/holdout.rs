@@ -25,13 +25,13 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<u16> {
         return None;
     };
     let Some(share) = share_of(text) else {
-        let message = format!("`{text}` is no share of customers");
+        let message = format!("`{text}` is not a valid share of customers");
         let advice = "write a percentage with two decimals at most, such as `5%` or `0.25%`";
         reader.problems.error(node.span.clone(), message, advice);
         return None;
     };
     if share >= HOLDOUT_WHOLE {
-        let message = "a journey that holds everybody out does nothing";
+        let message = "a holdout of all customers disables the journey";
         let advice = "write less than `100%`, or close it with `journeyctl journey stop`";
         reader.problems.error(node.span.clone(), message, advice);
         return None;

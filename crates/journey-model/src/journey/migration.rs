@@ -79,7 +79,7 @@ fn read_choice(
         return names.step_idx(reader, node).map(MigrationChoice::Migrate);
     };
     if names.checked_id(text).is_some() {
-        let message = format!("`{text}` is both a step and a word of `migrate`");
+        let message = format!("`{text}` is both a step id and a `migrate` keyword");
         reader
             .problems
             .error(node.span.clone(), message, "give the step another id");

@@ -95,13 +95,13 @@ fn warn_of_unknown(reader: &mut Reader<'_, '_>, node: &Node, purpose: &str) {
         return;
     }
     let message = format!(
-        "no policy says anything of the purpose `{purpose}`: nothing goes out until a customer grants it"
+        "no policy declares the purpose `{purpose}`: messages are skipped until a customer consents"
     );
     let near = nearest(purpose, purposes.iter().map(String::as_str));
     let advice = match near {
         Some(near) => format!("did you mean `{near}`?"),
         None => format!(
-            "say so in a document `policy: house` with `purposes: {{ {purpose}: {{ default: denied }} }}`"
+            "declare it in a document `policy: house` with `purposes: {{ {purpose}: {{ default: denied }} }}`"
         ),
     };
     reader.problems.warning(node.span.clone(), message, advice);

@@ -49,7 +49,7 @@ pub(super) fn read(
     if reentry.again == Again::WhileQualified {
         let qualifies = entry.iter().any(|it| it.trigger == EntryTrigger::Qualify);
         let lacking = if !qualifies {
-            Some(("an entry `qualify`", "add `{ qualify: … }` to `entry`"))
+            Some(("a `qualify` trigger", "add `{ qualify: … }` to `entry`"))
         } else if reentry.min_gap < QUALIFIED_GAP_MIN {
             Some(("a `min_gap` of at least 1m", "add `min_gap: 1d`"))
         } else {

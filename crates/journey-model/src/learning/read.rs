@@ -82,8 +82,8 @@ pub(crate) fn read_point(
     if let Some(score) = score.filter(|_| learn != Learn::None) {
         reader.problems.warning(
             score.span.clone(),
-            "a learner ranks by outcomes, and by `score` only among equals",
-            "say what it should go by in `features`",
+            "a learner ranks by outcomes, and uses `score` only to break ties",
+            "list its inputs in `features`",
         );
     }
     let usual_share = if learn == Learn::None { 0.0 } else { 0.05 };
@@ -125,10 +125,10 @@ fn by_arm<T>(
         .into_iter()
         .filter_map(|Entry { key, value }| {
             if !arms.contains(&key.text) {
-                let advice = format!("there are {}", one_of(arms.iter().map(String::as_str)));
+                let advice = format!("expected {}", one_of(arms.iter().map(String::as_str)));
                 reader.problems.error(
                     key.span.clone(),
-                    format!("`{}` is none of the `arms`", key.text),
+                    format!("`{}` is not one of the `arms`", key.text),
                     advice,
                 );
             }

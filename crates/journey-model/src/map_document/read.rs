@@ -177,7 +177,7 @@ impl ColumnReader<'_, '_, '_> {
 
     fn check_column(&mut self, node: &Node, column: &ColumnRef) {
         if let (ColumnRef::Name(name), false) = (column, self.has_header) {
-            let message = format!("there is no header in which a column is called `{name}`");
+            let message = format!("column `{name}` cannot be found by name without a header");
             let advice = "name the column by its number, from 1, or set `header: true`";
             let span = node.span.clone();
             self.reader.problems.error(span, message, advice);
@@ -215,8 +215,8 @@ impl ColumnReader<'_, '_, '_> {
             .map_err(|error| error.to_string())
             .and_then(|text| time_format.parse_unix_ms(&text, None));
         if let Err(problem) = read_back {
-            let message = format!("`{format}` cannot be used to read an instant: {problem}");
-            let advice = "formats are those of strptime, such as `%Y%m%d` or `%d/%m/%Y %H:%M:%S`";
+            let message = format!("`{format}` cannot be used to parse a time: {problem}");
+            let advice = "use a strptime format, such as `%Y%m%d` or `%d/%m/%Y %H:%M:%S`";
             let span = node.span.clone();
             self.reader.problems.error(span, message, advice);
             return None;
@@ -229,8 +229,8 @@ impl ColumnReader<'_, '_, '_> {
         for name in ["format", "zone"] {
             let entry = fields.take_entry(name);
             if let Some(entry) = entry.filter(|_| kind.is_some()) {
-                let message = format!("`{name}` says how times are written");
-                let advice = "add `type: time`, or leave it out";
+                let message = format!("`{name}` only applies to times");
+                let advice = "add `type: time`, or remove it";
                 let span = entry.key.span.clone();
                 self.reader.problems.error(span, message, advice);
             }
@@ -255,8 +255,8 @@ impl ColumnReader<'_, '_, '_> {
             let span = node.span.clone();
             self.reader.problems.error(span, message, advice);
         } else if template.has(&TemplatePart::Line) {
-            let message = "an id made of `{line}` changes where the file grows at its top: its events would be taken in again";
-            let advice = "write `{row}`, which names the row by what it holds";
+            let message = "an id based on `{line}` changes when rows are added at the top of the file: events would be ingested again";
+            let advice = "write `{row}`, which identifies the row by its content";
             let span = node.span.clone();
             self.reader.problems.warning(span, message, advice);
         }

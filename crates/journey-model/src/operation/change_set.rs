@@ -94,7 +94,7 @@ fn read_change(reader: &mut Reader<'_, '_>, node: &Node) -> Option<DirectiveText
             reader.problems.error(
                 node.span.clone(),
                 message,
-                "say whom it means, or leave it out",
+                "specify the customers, or remove the field",
             );
         }
         Some(text.to_owned())
@@ -140,7 +140,7 @@ fn read_launch(
         let advice = "write `where` or `segment`, or else `everybody: true`";
         reader
             .problems
-            .error(fields.span(), "a launch says whom it is for", advice);
+            .error(fields.span(), "a launch needs an audience", advice);
     }
     let over = fields
         .take("over")

@@ -70,7 +70,7 @@ impl<'c> OperationDraft<'c> {
             Verb::Launch { .. } => {
                 if let Some(refusal) = self.control(&journey).refusal() {
                     return Err(format!(
-                        "journey `{journey}` is {refusal} and lets nobody in; resume it first"
+                        "journey `{journey}` is {refusal} and accepts no entries; resume it first"
                     ));
                 }
             }
@@ -80,7 +80,7 @@ impl<'c> OperationDraft<'c> {
             // A slip in the year would end every wait at once, and what that sends stays sent.
             Verb::WaitUntil(at) if at < self.operation.said.at => {
                 return Err(format!(
-                    "{at} has passed, so every wait would end now; if that is meant, ask `accelerate` to `0s`"
+                    "{at} has passed, so every wait would end now; if that is intended, use `accelerate` to `0s`"
                 ));
             }
             Verb::WaitLonger(_)
@@ -301,7 +301,7 @@ impl<'c> OperationDraft<'c> {
         let filters = &mut self.control(journey).filters;
         if filters.len() >= FILTERS_PER_JOURNEY_MAX {
             return Err(format!(
-                "journey `{journey}` is paused or stopped by {FILTERS_PER_JOURNEY_MAX} filters, which is the most; revert one, or resume the journey"
+                "journey `{journey}` is paused or stopped by {FILTERS_PER_JOURNEY_MAX} filters, which is the limit; revert one, or resume the journey"
             ));
         }
         filters.push((number, directive.clone()));
@@ -316,7 +316,7 @@ impl<'c> OperationDraft<'c> {
         let control = self.control(journey);
         if let Some(refusal) = control.refusal().filter(|_| !directive.is_of_all()) {
             return Err(format!(
-                "journey `{journey}` is {refusal} as a whole; resume all of it, and pause those who are to wait in the same change-set"
+                "journey `{journey}` is {refusal} as a whole; resume all of it, and pause the customers who should wait in the same change-set"
             ));
         }
         control.lift(now);
@@ -364,7 +364,7 @@ impl<'c> OperationDraft<'c> {
         let operation = operation.ok_or_else(|| format!("no operation {number} is remembered"))?;
         if let Some(first) = operation.reverts() {
             return Err(format!(
-                "operation {number} is itself a revert; ask again what operation {first} asked"
+                "operation {number} is itself a revert; repeat operation {first} instead"
             ));
         }
         if operation.directives.iter().any(|it| {
@@ -389,7 +389,7 @@ impl<'c> OperationDraft<'c> {
             && operation.directives.iter().any(|it| it.verb.expires());
         if is_late {
             return Err(format!(
-                "operation {number} is older than {REVERTIBLE_FOR}: how things were before it is not kept any more"
+                "operation {number} is older than {REVERTIBLE_FOR}: the previous state is no longer stored"
             ));
         }
         Ok(operation)
@@ -405,7 +405,7 @@ impl<'c> OperationDraft<'c> {
         let hash = |version| self.catalog.plan(journey, version).map(|plan| &plan.hash);
         if hash(newest) != hash(version) {
             return Err(format!(
-                "journey `{journey}` has changed since, to version {newest}; revert that first, or publish what is to hold"
+                "journey `{journey}` has changed since, to version {newest}; revert that first, or publish the version that you want"
             ));
         }
         self.control(journey).canary = None;

@@ -60,7 +60,7 @@ fn no_mistake_in_a_change_set_means_everybody() {
         ("{ pause: a, wher: x }", "did you mean `where`?"),
         ("{ pause: a, where: '' }", "`where` is empty"),
         ("{ pause: a, where: }", "found nothing"),
-        ("{ launch: a }", "a launch says whom it is for"),
+        ("{ launch: a }", "a launch needs an audience"),
         ("{ pause: a, stop: b }", "exactly one of"),
         ("{ accelerate: a, to: 1h, by: 5% }", "exactly one of"),
         ("{ reschedule: a, to: 60d }", "write `+60d`"),

@@ -76,12 +76,12 @@ impl StartStep {
     #[must_use]
     pub fn misfit(&self, plan: &super::Plan) -> Option<String> {
         let lack = match plan.api_entries().next() {
-            None => "no entry `api: enroll`",
+            None => "no `api: enroll` trigger",
             Some(_) if self.key.is_some() && plan.key.is_none() => "no `key`",
             Some(_) => return None,
         };
         Some(format!(
-            "journey `{}` cannot be started so: it has {lack}",
+            "journey `{}` cannot be started by this step: it has {lack}",
             self.journey
         ))
     }

@@ -53,14 +53,14 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(CapId,
         if action == Some(HoldAction::Digest) {
             return read_content(reader, &entry.value);
         }
-        let message = "`content` says several messages at once, and this cap gathers none";
-        let advice = "leave it out, or write `then: digest`";
+        let message = "`content` is the text of a digest, but this cap creates no digest";
+        let advice = "remove it, or write `then: digest`";
         let span = entry.key.span.clone();
         reader.problems.error(span, message, advice);
         None
     });
     if action == Some(HoldAction::Digest) && content.is_none() {
-        let message = format!("cap `{name}` gathers messages, and nothing says them");
+        let message = format!("cap `{name}` creates a digest, but has no content for it");
         let advice = "add `content: …`, which reads `messages`";
         let span = entry.key.span.clone();
         reader.problems.error(span, message, advice);
@@ -83,7 +83,8 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, entry: &Entry) -> Option<(CapId,
 fn read_least(reader: &mut Reader<'_, '_>, node: &Node, max: Option<i64>) -> Option<u32> {
     let least = reader.whole_number(node, 1, CAP_MAX)?;
     if let Some(max) = max.filter(|max| least >= *max) {
-        let message = format!("a cap shrinks to less than its `max`, which is {max}");
+        let message =
+            format!("the reduced limit of a cap must be less than its `max`, which is {max}");
         reader.problems.error_only(node.span.clone(), message);
         return None;
     }
@@ -110,7 +111,7 @@ fn read_window(
     }
     let span = reader.positive_duration(node)?;
     if span > CAP_SPAN_MAX {
-        let message = format!("a cap looks back {CAP_SPAN_MAX} at most");
+        let message = format!("the window of a cap can be at most {CAP_SPAN_MAX}");
         reader.problems.error_only(node.span.clone(), message);
         return None;
     }

@@ -35,8 +35,8 @@ pub(crate) fn read_quiet_hours(reader: &mut Reader<'_, '_>, node: &Node) -> Opti
     let to = to.and_then(|node| reader.daily_time(node));
     let (from, to) = (from?, to?);
     if from == to {
-        let message = "quiet hours that end where they begin";
-        let advice = "to say nothing at all, pause the journeys: `journeyctl journey pause`";
+        let message = "quiet hours cannot start and end at the same time";
+        let advice = "to stop all messages, pause the journeys: `journeyctl journey pause`";
         reader.problems.error(node.span.clone(), message, advice);
         return None;
     }
@@ -81,8 +81,8 @@ fn read_one_of(
         (Then::Skip, None) => Some(HoldAction::Skip),
         (Then::Digest, None) => Some(HoldAction::Digest),
         (Then::Skip | Then::Digest, Some(entry)) => {
-            let message = "`for` says how long a message waits, and only `then: defer` lets it";
-            let advice = "leave `for` out, or write `then: defer`";
+            let message = "`for` limits how long a message is deferred, and requires `then: defer`";
+            let advice = "remove `for`, or write `then: defer`";
             let span = entry.key.span.clone();
             reader.problems.error(span, message, advice);
             None

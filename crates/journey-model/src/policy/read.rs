@@ -194,7 +194,7 @@ fn check_purpose(
     if is_line && text.len() <= PURPOSE_SIZE_BYTES_MAX {
         return Some(text.to_owned());
     }
-    let message = format!("a name here is one line of 1 to {PURPOSE_SIZE_BYTES_MAX} bytes");
+    let message = format!("the name must be one line of 1 to {PURPOSE_SIZE_BYTES_MAX} bytes");
     reader.problems.error_only(span.clone(), message);
     None
 }
@@ -209,8 +209,8 @@ pub(crate) fn read_patterns(reader: &mut Reader<'_, '_>, node: &Node) -> Vec<Jou
         if let Some(pattern) = JourneyPattern::parse(text) {
             patterns.push(pattern);
         } else {
-            let message = format!("`{text}` names no journeys");
-            let advice = "write the id of a journey, or what several begin with: `promo/*`";
+            let message = format!("`{text}` is not a journey id or pattern");
+            let advice = "write a journey id, or a prefix pattern such as `promo/*`";
             reader.problems.error(item.span.clone(), message, advice);
         }
     }

@@ -163,19 +163,19 @@ fn what_cannot_be_meant_is_told() {
         ),
         (
             "policy: p\ncaps: { a: { max: 1, per: 3w, then: digest } }\n",
-            "cap `a` gathers messages, and nothing says them",
+            "cap `a` creates a digest, but has no content for it",
         ),
         (
             "policy: p\ncaps: { a: { max: 1, per: 9000h } }\n",
-            "a cap looks back 366d at most",
+            "the window of a cap can be at most 366d",
         ),
         (
             "policy: p\nquiet_hours: { from: \"21:00\", to: \"21:00\" }\n",
-            "quiet hours that end where they begin",
+            "quiet hours cannot start and end at the same time",
         ),
         (
             "policy: p\nchannels: { email: { address: event.properties.mail } }\n",
-            "`event` cannot be used here: an address is read off the customer alone",
+            "`event` cannot be used here: an address can only read the customer's data",
         ),
         (
             "policy: p\nchannels: { email: { rate: 500 per second } }\n",
@@ -183,15 +183,15 @@ fn what_cannot_be_meant_is_told() {
         ),
         (
             "policy: p\ncaps: { daily: { max: 4, per: 1d }, weekly: { max: 3, per: 7d } }\n",
-            "cap `daily` never holds anything back: `weekly` allows no more over a longer time",
+            "cap `daily` has no effect: `weekly` is at least as strict over a longer period",
         ),
         (
             "policy: p\nexclusive: { a: { journeys: [\"Promo Spring\"] } }\n",
-            "`Promo Spring` names no journeys",
+            "`Promo Spring` is not a journey id or pattern",
         ),
         (
             "policy: p\npurposes: { ads: { default: denied } }\n---\npolicy: q\npurposes: { ads: { default: granted } }\n",
-            "policy `p` says something of the purpose `ads` too",
+            "policy `p` also defines the purpose `ads`",
         ),
     ] {
         assert_eq!(problem(wrong), said);
@@ -211,7 +211,7 @@ fn a_journey_names_caps_and_purposes_that_are_there() {
     );
     assert_eq!(
         problem(&journey("{ purpose: marketting }")),
-        "no policy says anything of the purpose `marketting`: nothing goes out until a customer grants it"
+        "no policy declares the purpose `marketting`: messages are skipped until a customer consents"
     );
     let good = catalog(&journey(
         "{ purpose: marketing, priority: 70, caps: [service_daily] }",

@@ -30,7 +30,7 @@ impl Reader<'_, '_> {
             }
         };
         if text.starts_with('-') {
-            let message = "time does not run backwards here: a duration is not negative";
+            let message = "a duration cannot be negative";
             self.problems.error_only(node.span.clone(), message);
             return None;
         }
@@ -139,10 +139,10 @@ impl Reader<'_, '_> {
         if is_zone(text) {
             return Some(text.to_owned());
         }
-        let message = format!("`{text}` is no zone of the IANA database");
+        let message = format!("`{text}` is not an IANA time zone");
         let suggestion = match nearest_zone(text) {
             Some(zone) => format!("did you mean `{zone}`?"),
-            None => "zones are named like `Europe/London`".to_owned(),
+            None => "use a name such as `Europe/London`".to_owned(),
         };
         self.problems.error(node.span.clone(), message, suggestion);
         None
@@ -191,8 +191,8 @@ impl Reader<'_, '_> {
         if from == to {
             self.problems.error(
                 node.span.clone(),
-                "a window that ends where it begins",
-                "for the whole day leave `hours` out",
+                "a window cannot start and end at the same time",
+                "for the whole day, omit `hours`",
             );
             return None;
         }

@@ -114,8 +114,8 @@ fn read_field(text: &str, form: &FieldForm) -> Result<u64, String> {
         let (range, step) = match part.split_once('/') {
             Some((range, step)) => {
                 let step = step.parse().ok().filter(|step| *step > 0);
-                let step =
-                    step.ok_or_else(|| format!("`{part}` is no {name}: `/` takes a number"))?;
+                let step = step
+                    .ok_or_else(|| format!("`{part}` is not a valid {name}: `/` takes a number"))?;
                 (range, step)
             }
             None => (part, 1),
@@ -130,7 +130,9 @@ fn read_field(text: &str, form: &FieldForm) -> Result<u64, String> {
             }
         };
         if from > to {
-            return Err(format!("`{part}` is no {name}: it ends before it begins"));
+            return Err(format!(
+                "`{part}` is not a valid {name}: the range ends before it begins"
+            ));
         }
         let range = (from..=to).step_by(step);
         values |= range.fold(0_u64, |values, value| values | (1 << value));
@@ -146,5 +148,5 @@ fn read_value(text: &str, (name, low, high, words): &FieldForm) -> Result<u8, St
     let value = word.map(|position| position + low).or(text.parse().ok());
     value
         .filter(|value| (low..=high).contains(&value))
-        .ok_or_else(|| format!("`{text}` is no {name}: {low} to {high} are"))
+        .ok_or_else(|| format!("`{text}` is not a valid {name}: expected {low} to {high}"))
 }

@@ -90,16 +90,19 @@ fn what_is_no_schedule_is_refused_with_the_field() {
             "9 * * mon",
             "five fields are expected, minute, hour, day, month and weekday, found 4",
         ),
-        ("60 9 * * *", "`60` is no minute: 0 to 59 are"),
+        ("60 9 * * *", "`60` is not a valid minute: expected 0 to 59"),
         (
             "0 9 * * monday",
-            "`monday` is no day of the week: 0 to 7 are",
+            "`monday` is not a valid day of the week: expected 0 to 7",
         ),
         (
             "0 18-9 * * *",
-            "`18-9` is no hour: it ends before it begins",
+            "`18-9` is not a valid hour: the range ends before it begins",
         ),
-        ("*/0 * * * *", "`*/0` is no minute: `/` takes a number"),
+        (
+            "*/0 * * * *",
+            "`*/0` is not a valid minute: `/` takes a number",
+        ),
         ("0 9 31 feb *", "there is no such day in any year"),
         ("2026-02-30 09:00", "five fields"),
         ("", "five fields"),

@@ -61,8 +61,9 @@ fn read_types(
     let mut types = BTreeMap::new();
     for Entry { key, value } in fields.rest() {
         if matches!(value.value, crate::yaml::NodeValue::Map(_)) {
-            let message = format!("a schema declares no types inside `{}`", key.text);
-            let suggestion = "leave the property out of the schema's event, or send it flat";
+            let message = format!("a schema cannot declare types inside `{}`", key.text);
+            let suggestion =
+                "remove the property from the schema's event, or send it as top-level properties";
             reader
                 .problems
                 .error(value.span.clone(), message, suggestion);

@@ -24,14 +24,12 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<CallStep>
         (None, Some(connector)) => read_connector(reader, connector).map(Destination::Connector),
         (Some(_), Some(_)) => {
             let message = "a `call` goes to a `worker` or to a `webhook`, not to both";
-            reader
-                .problems
-                .error(span, message, "leave one of them out");
+            reader.problems.error(span, message, "remove one of them");
             None
         }
         (None, None) => {
             if !is_misspelt {
-                let message = "a `call` says not whom it calls";
+                let message = "a `call` has no target";
                 let advice = "add `worker: queue` or `webhook: connector`";
                 reader.problems.error(span, message, advice);
             }
@@ -56,11 +54,11 @@ fn read_connector(reader: &mut Reader<'_, '_>, node: &Node) -> Option<ConnectorI
         let suggestion = match nearest(id.as_str(), names()) {
             Some(meant) => format!("did you mean `{meant}`?"),
             None if connectors.is_empty() => {
-                "this node has none; declare it in the node's configuration, under `[connectors]`"
+                "this node has no connectors; declare one in the node's configuration, under `[connectors]`"
                     .to_owned()
             }
             None => format!(
-                "there is {}; declare others in the node's configuration, under `[connectors]`",
+                "expected {}; declare other connectors in the node's configuration, under `[connectors]`",
                 one_of(names())
             ),
         };

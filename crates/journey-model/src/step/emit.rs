@@ -92,7 +92,7 @@ fn check_declared(
     };
     match (schema.properties().get(name), source) {
         (None, _) => {
-            let message = format!("event `{event}` declares no property `{name}`");
+            let message = format!("event `{event}` does not declare the property `{name}`");
             let near = nearest(name, schema.names().iter().map(String::as_str));
             let suggestion = near.map(|meant| format!("did you mean `{meant}`?"));
             reader

@@ -34,9 +34,8 @@ pub(super) fn read(
     let control = control.map(|entry| read_arm(reader, entry, context));
     let n_arms = arms.len() + usize::from(control.is_some());
     if n_arms < 2 {
-        let message = format!("an experiment compares two arms or more, this one has {n_arms}");
-        let advice =
-            "add another arm, or `control: { weight: 50, next: end }` for those who get none";
+        let message = format!("an experiment needs at least two arms, this one has {n_arms}");
+        let advice = "add another arm, or a control group: `control: { weight: 50, next: end }`";
         reader.problems.error(span, message, advice);
     }
     if reader.problems.n_errors() > n_errors {
@@ -51,7 +50,7 @@ fn read_arms(
     context: &KindContext<'_>,
 ) -> Option<Vec<ExperimentArm>> {
     if let NodeValue::List(_) = node.value {
-        let message = "the arms of an experiment have names, found a list";
+        let message = "`arms` must be a map of named arms, found a list";
         let advice =
             "write `arms: { a: { weight: 50, next: step }, b: { weight: 50, next: other } }`";
         reader.problems.error(node.span.clone(), message, advice);
@@ -64,12 +63,12 @@ fn read_arms(
             entries.len()
         );
         let advice =
-            "each needs thousands of customers before it tells anything: try fewer at once";
+            "each arm needs thousands of customers for a significant result: test fewer at once";
         reader.problems.error(node.span.clone(), message, advice);
         return None;
     }
     if let Some(entry) = entries.iter().find(|entry| entry.key.text == CONTROL) {
-        let message = "`control` stands beside `arms`, not among them";
+        let message = "`control` belongs next to `arms`, not inside it";
         let advice = "write `experiment: { arms: { … }, control: { … } }`";
         let span = entry.key.span.clone();
         reader.problems.error(span, message, advice);
@@ -120,7 +119,7 @@ fn read_weight(reader: &mut Reader<'_, '_>, node: &Node) -> Option<u64> {
         NodeValue::Int(number) => *number as f64,
         NodeValue::Double(number) => *number,
         NodeValue::Text(text) if text.trim_end().ends_with('%') => {
-            let message = format!("a weight is a number, not a share, found `{text}`");
+            let message = format!("a weight must be a number, not a percentage, found `{text}`");
             let number = text.trim_end().trim_end_matches('%').trim_end();
             let advice = format!(
                 "write `weight: {number}`: an arm gets customers in proportion to the weights of all"
@@ -139,15 +138,14 @@ fn read_weight(reader: &mut Reader<'_, '_>, node: &Node) -> Option<u64> {
         }
     };
     if number == 0.0 {
-        let message = "no customer ever gets an arm with a weight of 0";
-        let advice = "leave the arm out, or give it a weight above 0";
+        let message = "an arm with a weight of 0 gets no customers";
+        let advice = "remove the arm, or give it a weight above 0";
         reader.problems.error(node.span.clone(), message, advice);
         return None;
     }
     if !(WEIGHT_MIN..=WEIGHT_MAX).contains(&number) {
-        let message = format!("a weight is a number from {WEIGHT_MIN} to {WEIGHT_MAX}");
-        let advice =
-            "only how weights stand to one another counts: 50 and 50 is the same as 1 and 1";
+        let message = format!("a weight must be a number from {WEIGHT_MIN} to {WEIGHT_MAX}");
+        let advice = "weights are relative: 50 and 50 is the same as 1 and 1";
         reader.problems.error(node.span.clone(), message, advice);
         return None;
     }

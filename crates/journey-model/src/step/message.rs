@@ -34,7 +34,7 @@ pub(super) fn read(
         .take("placement")
         .and_then(|node| reader.word(node, &[("best", ())]));
     if let Some(misplaced) = fields.take_misplaced("refused") {
-        let message = "`refused` stands beside `message`, not inside it";
+        let message = "`refused` belongs next to `message`, not inside it";
         let advice = "move it to the step, next to `next`";
         let span = misplaced.key.span.clone();
         reader.problems.error(span, message, advice);
@@ -131,7 +131,7 @@ fn check_variant(
         Some(meant) => format!("did you mean `{meant}`?"),
         None => {
             let known = one_of(names());
-            format!("it has {known}; add a variant or leave the channel out")
+            format!("it has {known}; add a variant or remove the channel")
         }
     };
     let message = format!("content `{content}` has no variant for channel `{channel}`");
@@ -156,7 +156,7 @@ fn doubt(
         let declared = reader.entry_properties();
         let is_promised = declared.is_some_and(|declared| declared.contains(name));
         let lack = "which may be absent: the message would fail";
-        let advice = format!("say what to take then: `{}`", read.safe_form());
+        let advice = format!("provide a default: `{}`", read.safe_form());
         ((!is_promised).then_some(lack), advice)
     } else {
         return;

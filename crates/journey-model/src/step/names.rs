@@ -41,7 +41,7 @@ impl StepNames {
             };
             let id = match StepId::new(&key.text) {
                 Ok(_) if key.text == END => {
-                    let message = "`end` is built in and cannot be a step of its own";
+                    let message = "`end` is reserved and cannot be a step id";
                     let advice = "give the step another id";
                     reader.problems.error(key.span.clone(), message, advice);
                     None

@@ -29,7 +29,7 @@ pub(super) fn read(
     for item in items {
         let follows_else = arms.last().is_some_and(|arm| arm.condition.is_none());
         if follows_else {
-            let message = "no arm is ever taken after `else`";
+            let message = "arms after `else` are unreachable";
             let advice = "put `else` last";
             reader.problems.error(item.span.clone(), message, advice);
         }
@@ -60,7 +60,7 @@ fn read_arm(
         }
         (None, Some(otherwise)) => {
             if let Some(next) = next {
-                let message = "`else` names its step itself";
+                let message = "`else` takes the target step as its value";
                 let advice = "write `{ else: step }` without `next`";
                 reader.problems.error(next.span.clone(), message, advice);
             }
@@ -71,7 +71,7 @@ fn read_arm(
             })
         }
         _ => {
-            let message = "an arm of `split` has either `when` or `else`";
+            let message = "an arm of `split` needs exactly one of `when` and `else`";
             let advice = "write `{ when: condition, next: step }` or `{ else: step }`";
             reader.problems.error(fields.span(), message, advice);
             None

@@ -19,8 +19,8 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<TaskStep>
     fields.finish(reader.problems);
     let queue: Option<QueueId> = queue.and_then(|node| reader.id(node));
     if let (None, Some(escalate)) = (sla, escalate) {
-        let message = "`escalate` without `sla` never happens";
-        let advice = "add `sla: 4h`: the task is offered to the other queue when that has passed";
+        let message = "`escalate` has no effect without `sla`";
+        let advice = "add `sla: 4h`: the task is offered to the other queue after that time";
         let span = escalate.key.span.clone();
         reader.problems.error(span, message, advice);
         return None;
@@ -50,7 +50,7 @@ fn read_escalate(
     let escalate: QueueId = reader.id(node)?;
     if queue == Some(&escalate) {
         let message = format!("the task is in queue `{escalate}` already");
-        let advice = "name another queue, or leave `escalate` out";
+        let advice = "use a different queue, or remove `escalate`";
         let span = node.span.clone();
         reader.problems.error(span, message, advice);
         return None;

@@ -62,7 +62,7 @@ fn read_place(reader: &mut Reader<'_, '_>, key: &Key) -> Option<Place> {
             let message = format!("an `update` cannot write `{root}`");
             let advice = match root {
                 "consent" => "`emit` the event `consent` with `purpose` and `granted`",
-                _ => "write a trait, and let the `when` of the segment ask for it",
+                _ => "write a trait, and use it in the segment's `when`",
             };
             reader.problems.error(key.span.clone(), message, advice);
             None
@@ -73,7 +73,7 @@ fn read_place(reader: &mut Reader<'_, '_>, key: &Key) -> Option<Place> {
         }
         "vars" if is_name(name) => Some(Place::Var(name.to_owned())),
         _ => {
-            let message = format!("`{text}` is no place that an `update` can write");
+            let message = format!("`{text}` is not a valid target of an `update`");
             let suggestion = match nearest(root, ["traits", "vars", "interests", "lifecycle"]) {
                 Some("lifecycle") => "did you mean `lifecycle`?".to_owned(),
                 Some(root) if is_name(name) => format!("did you mean `{root}.{name}`?"),
@@ -114,10 +114,10 @@ fn check_type(reader: &mut Reader<'_, '_>, place: &Place, source: &ValueSource, 
             Some(_) | None => return,
         },
         Place::Lifecycle if !matches!(value, Value::Null) => {
-            format!("a lifecycle stage is text, found {}", value.kind())
+            format!("a lifecycle stage must be text, found {}", value.kind())
         }
         Place::Interest(_) if !matches!(value, Value::Null | Value::Int(_) | Value::Double(_)) => {
-            format!("an interest is a number, found {}", value.kind())
+            format!("an interest must be a number, found {}", value.kind())
         }
         Place::Lifecycle | Place::Var(_) | Place::Interest(_) => return,
     };

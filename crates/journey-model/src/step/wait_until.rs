@@ -35,7 +35,7 @@ pub(super) fn read(
     if !can_wake && !context.has_timeout {
         reader.problems.error(
             node.span.clone(),
-            "this wait can never be woken: nothing its conditions depend on changes while it waits",
+            "this wait can never end: nothing that its conditions depend on changes during the wait",
             "add a branch `{ after: 2d, next: … }`, an `event`, or a `timeout` to the step",
         );
         return None;
@@ -69,14 +69,14 @@ fn read_branch(
                 fields.take(name);
             }
             if !misspelt {
-                let message = "a branch of `wait_until` says what it waits for";
+                let message = "this branch of `wait_until` has nothing to wait for";
                 reader.problems.error(fields.span(), message, FORMS);
             }
             None
         }
         _ => {
-            let message = "a branch of `wait_until` waits for one thing";
-            let advice = "make it several branches; the first that holds is taken";
+            let message = "a branch of `wait_until` can wait for only one thing";
+            let advice = "split it into several branches; the first that matches is taken";
             reader.problems.error(fields.span(), message, advice);
             return None;
         }
@@ -112,12 +112,12 @@ fn read_when(reader: &mut Reader<'_, '_>, fields: &mut Fields<'_>) -> Option<Wai
     if !can_change(condition.dependencies()) {
         let message = "nothing that this `when` depends on changes while the instance waits";
         if rising {
-            let advice = "with `rising: true` it never holds; leave the branch out";
+            let advice = "with `rising: true` it never matches; remove the branch";
             reader.problems.error(node.span.clone(), message, advice);
             return None;
         }
         let advice =
-            "it is decided when the wait begins; a `split` before the wait says so more clearly";
+            "it is only evaluated when the wait begins; a `split` before the wait is clearer";
         reader.problems.warning(node.span.clone(), message, advice);
     }
     Some(WaitTrigger::When { condition, rising })

@@ -62,7 +62,7 @@ impl Node {
             NodeValue::Text(text) => format!("the text `{}`", shortened(text)),
             NodeValue::List(_) => "a list".to_owned(),
             NodeValue::Map(_) => "a map".to_owned(),
-            NodeValue::Refused => "what was refused".to_owned(),
+            NodeValue::Refused => "an invalid value".to_owned(),
         }
     }
 

@@ -126,7 +126,7 @@ fn an_alias_bomb_is_refused() {
     assert_eq!(diagnostics.len(), 1);
     assert_eq!(
         diagnostics[0].message,
-        "this file has more than 250000 values, aliases counted in full"
+        "this file has more than 250000 values after expanding aliases"
     );
 }
 

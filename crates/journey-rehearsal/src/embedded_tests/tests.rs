@@ -289,7 +289,7 @@ tests:
     let ended = run_tests(&compiled, &is_over);
     let ended = ended.unwrap_err().to_string();
     let expected =
-        "it took too long: 1 of 2 tests were done, and `long` of restless had come to 2026-01-05T";
+        "timed out: 1 of 2 tests finished, and `long` of restless had reached 2026-01-05T";
     assert!(ended.starts_with(expected), "{ended}");
 }
 

@@ -162,7 +162,7 @@ impl World {
         };
         if let Answer::Rejected(rejection) = self.partition.ingest(event, IngestMode::Live)? {
             return Err(Fault::OfTest(format!(
-                "an event of the test is refused: {rejection}"
+                "an event of the test was rejected: {rejection}"
             )));
         }
         Ok(())
@@ -181,7 +181,7 @@ impl World {
             .submit(vec![(self.customer.clone(), command)])?;
         if let Some(Answer::Rejected(rejection)) = answers.into_iter().next() {
             return Err(Fault::OfTest(format!(
-                "an enroll call of the test is refused: {rejection}"
+                "an enroll call of the test was rejected: {rejection}"
             )));
         }
         Ok(())

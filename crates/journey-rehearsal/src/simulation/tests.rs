@@ -64,13 +64,13 @@ fn played(
 #[test]
 fn journeys_that_never_rest_end_when_nobody_waits_any_more() {
     let refused = played(&[events(20)], None, after(400)).unwrap_err();
-    let expected = "it took too long: 20 of 20 events were played, up to 2026-01-05T";
+    let expected = "timed out: 20 of 20 events were replayed, up to 2026-01-05T";
     assert!(refused.starts_with(expected), "{refused}");
 }
 
 /// The first number of a refusal that says how far it came.
 fn n_done(refused: &str) -> u64 {
-    let rest = refused.strip_prefix("it took too long: ").unwrap();
+    let rest = refused.strip_prefix("timed out: ").unwrap();
     rest.split(' ').next().unwrap().parse().unwrap()
 }
 
@@ -78,7 +78,7 @@ fn n_done(refused: &str) -> u64 {
 fn between_events_it_is_asked_whether_anybody_waits() {
     let refused = played(&[events(200)], None, after(500)).unwrap_err();
     assert!((1..200).contains(&n_done(&refused)), "{refused}");
-    let rest = " of 200 events were played, up to 2026-01-05T09:00:00Z";
+    let rest = " of 200 events were replayed, up to 2026-01-05T09:00:00Z";
     assert!(refused.ends_with(rest), "{refused}");
 }
 
@@ -86,7 +86,7 @@ fn between_events_it_is_asked_whether_anybody_waits() {
 fn reading_ends_when_nobody_waits_any_more() {
     let refused = played(&[events(200)], None, after(100)).unwrap_err();
     assert!((1..100).contains(&n_done(&refused)), "{refused}");
-    assert!(refused.ends_with(" events were read, and none was played"));
+    assert!(refused.ends_with(" events were read, and none was replayed"));
     let refused = played(&[events(200)], None, after(0)).unwrap_err();
     assert_eq!(n_done(&refused), 0, "{refused}");
 }

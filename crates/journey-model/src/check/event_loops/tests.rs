@@ -28,7 +28,7 @@ fn warnings(text: &str, published: &Catalog) -> String {
 #[test]
 fn journeys_that_raise_events_for_one_another_are_named() {
     let none = Catalog::default();
-    let expected = "steps `say` of ping, `answer` of pong raise events that lead back to them";
+    let expected = "steps `say` of ping, `answer` of pong emit events that trigger them again";
     assert_eq!(warnings(&format!("{PING}---{PONG}"), &none), expected);
     assert_eq!(warnings(PING, &none), "");
     // What is published counts too, at the journey that closes the loop.
@@ -42,7 +42,7 @@ fn journeys_that_raise_events_for_one_another_are_named() {
 #[test]
 fn a_journey_that_enters_itself_is_named() {
     let text = "journey: echo\nentry: [ { event: x } ]\nsteps: { say: { emit: { event: x } } }\n";
-    let expected = "steps `say` of echo raise events that lead back to them";
+    let expected = "steps `say` of echo emit events that trigger them again";
     assert_eq!(warnings(text, &Catalog::default()), expected);
 }
 

@@ -54,8 +54,8 @@ fn forms_of_other_tools_are_told_in_ours() {
 fn arguments_that_would_fail_every_message_are_refused() {
     for (source, part) in [
         ("{{ now | date('%d') }}", "`date` takes no format"),
-        ("{{ 3 | money }}", "`money` names its currency"),
-        ("{{ 3 | money('euro') }}", "`euro` is no currency"),
+        ("{{ 3 | money }}", "`money` needs a currency"),
+        ("{{ 3 | money('euro') }}", "`euro` is not a currency code"),
         ("{{ 3 | number(12) }}", "0 to 9"),
         ("{{ 3 | number('x') }}", "0 to 9"),
     ] {

@@ -171,7 +171,7 @@ impl Lowering<'_> {
                 None => self.refuse(
                     range,
                     format!(
-                        "`{text}` is no time: write it as RFC 3339, such as `2026-01-05T09:00:00Z`"
+                        "`{text}` is not a valid time: use RFC 3339, such as `2026-01-05T09:00:00Z`"
                     ),
                 ),
             };
@@ -206,7 +206,7 @@ impl Lowering<'_> {
         };
         self.report(
             range,
-            format!("`duration` is not available: a span of time is written `{example}`"),
+            format!("`duration` is not available: write a duration as `{example}`"),
             Some("span".to_owned()),
         );
         None
@@ -218,7 +218,7 @@ impl Lowering<'_> {
         let (text, pattern) = match (&call.target, call.args.as_slice()) {
             (Some(target), [pattern]) => (target.as_ref(), pattern),
             (None, [text, pattern]) => (text, pattern),
-            _ => return self.refuse(range, "it is called as `text.matches('pattern')`"),
+            _ => return self.refuse(range, "call it as `text.matches('pattern')`"),
         };
         let text = self.lower(text);
         let Some(source) = literal_text(pattern) else {
@@ -267,10 +267,7 @@ impl Lowering<'_> {
             }),
             _ => {
                 let range = self.parsed.function_range(id);
-                self.refuse(
-                    range,
-                    "there are `optional.of(value)` and `optional.none()`",
-                )
+                self.refuse(range, "expected `optional.of(value)` or `optional.none()`")
             }
         }
     }
@@ -325,11 +322,11 @@ impl Lowering<'_> {
 fn usage(signature: &Signature) -> String {
     let name = signature.name;
     match (signature.style, signature.n_arguments) {
-        (Style::Global | Style::Both, _) => format!("it is called as `{name}(value)`"),
-        (Style::Method, (1, 1)) => format!("it is called as `value.{name}()`"),
+        (Style::Global | Style::Both, _) => format!("call it as `{name}(value)`"),
+        (Style::Method, (1, 1)) => format!("call it as `value.{name}()`"),
         (Style::Method, (1, _)) => {
-            format!("it is called as `time.{name}()` or `time.{name}('Europe/London')`")
+            format!("call it as `time.{name}()` or `time.{name}('Europe/London')`")
         }
-        (Style::Method, _) => format!("it is called as `value.{name}(other)`"),
+        (Style::Method, _) => format!("call it as `value.{name}(other)`"),
     }
 }

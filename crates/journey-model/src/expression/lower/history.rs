@@ -206,7 +206,7 @@ impl Lowering<'_> {
         let range = self.parsed.range(argument.id);
         match TimeSpan::parse(&text) {
             Ok(window) if window <= TimeSpan::ZERO => {
-                self.report(range, "the window must be longer than nothing", None);
+                self.report(range, "the window must be longer than zero", None);
                 None
             }
             Ok(window) if window > WINDOW_MAX => {
@@ -268,7 +268,7 @@ impl Lowering<'_> {
         let suggestion = is_name.then(|| crate::expression::parse::quoted(name));
         self.report(
             range,
-            format!("{what} must be literal text: publish decides what is counted and watched"),
+            format!("{what} must be literal text: aggregates and subscriptions are fixed at publish time"),
             suggestion,
         );
         None

@@ -44,15 +44,15 @@ impl Lowering<'_> {
             Root::Context => Some(Node::Place(Place::Context)),
             Root::Intent => Some(Node::Place(Place::Care(CareField::Intent))), Root::History => self.refuse(
                 range,
-                "`history` is no value: call `history.count('name')`, `absent`, `first`, `last` or `sum`",
+                "`history` is not a value: call `history.count('name')`, `absent`, `first`, `last` or `sum`",
             ),
             Root::Journeys => self.refuse(
                 range,
-                "`journeys` is no value: call `journeys.active('id')`, `state` or `outcome`",
+                "`journeys` is not a value: call `journeys.active('id')`, `state` or `outcome`",
             ),
             Root::Event | Root::Entry | Root::Instance | Root::Customer | Root::Local | Root::Emotion | Root::Struggle | Root::Prediction | Root::Habits | Root::Hesitation => {
                 let fields = one_of(fields_of(root));
-                self.refuse(range, format!("`{name}` is no value by itself: name a field, {fields}"))
+                self.refuse(range, format!("`{name}` is not a value by itself: add a field, {fields}"))
             }
         }
     }
@@ -167,7 +167,7 @@ impl Lowering<'_> {
                 (self.site.properties_of(false), "this event")
             }
             Node::Place(Place::Entry(EventField::Properties)) => {
-                (self.site.properties_of(true), "the entering event")
+                (self.site.properties_of(true), "the triggering event")
             }
             Node::Place(Place::CustomerTraits) => (self.site.traits, "a customer"),
             Node::Place(Place::Context) => return self.check_context(field, id),
@@ -181,7 +181,7 @@ impl Lowering<'_> {
         let suggestion = nearest(field, declared.iter().map(String::as_str)).map(str::to_owned);
         self.report(
             self.parsed.field_range(id, field),
-            format!("the schema declares no `{field}` for {what}"),
+            format!("the schema does not declare `{field}` for {what}"),
             suggestion,
         );
     }
@@ -199,7 +199,7 @@ impl Lowering<'_> {
                 "no `context` document declares `{field}`: publish one, `context: {{ {field}: {{ type: text, default: none }} }}`"
             )
         } else {
-            format!("the `context` document declares no `{field}`")
+            format!("the `context` document does not declare `{field}`")
         };
         let near = nearest(field, declared.iter().map(String::as_str));
         let range = self.parsed.field_range(id, field);
@@ -284,11 +284,11 @@ impl Lowering<'_> {
             None
         };
         let hint = if near.is_none() && stands_alone {
-            "; literal text is quoted"
+            "; put literal text in quotes"
         } else {
             ""
         };
-        let message = format!("unknown name `{name}`: here are {}{hint}", one_of(known));
+        let message = format!("unknown name `{name}`: expected {}{hint}", one_of(known));
         self.report(range, message, suggestion);
         None
     }

@@ -57,7 +57,7 @@ fn unknown_names_come_with_what_was_meant() {
         (
             "gold",
             &[
-                "gold: unknown name `gold`: here are `event`, `entry`, `input`, `instance`, `vars`, `customer`, `history`, `journeys`, `context`, `now`, `local`, `emotion`, `struggle`, `hesitation`, `intent` or `habits`; literal text is quoted => 'gold'",
+                "gold: unknown name `gold`: expected `event`, `entry`, `input`, `instance`, `vars`, `customer`, `history`, `journeys`, `context`, `now`, `local`, `emotion`, `struggle`, `hesitation`, `intent` or `habits`; put literal text in quotes => 'gold'",
             ],
         ),
         ("custmer.traits.x", &["=> customer"]),
@@ -77,13 +77,13 @@ fn unknown_names_come_with_what_was_meant() {
         ("'Ü' +\n gold + silver.x", &["gold: ", "silver: "]),
         ("x.y.z", &["x: unknown name `x`"]),
         (".event.name", &["write `event` without the leading dot"]),
-        ("event", &["name a field"]),
+        ("event", &["add a field"]),
         ("event == entry", &["event: ", "entry: "]),
         ("now.foo", &["`now` is a time and has no fields"]),
         ("event.name.x", &["x: `event.name` has no fields"]),
-        ("history", &["`history` is no value"]),
+        ("history", &["`history` is not a value"]),
         ("history.count", &["`history.count` is a function"]),
-        ("journeys", &["`journeys` is no value"]),
+        ("journeys", &["`journeys` is not a value"]),
     ]);
 }
 
@@ -92,15 +92,15 @@ fn each_position_says_why_a_name_cannot_be_used() {
     let at = |position, source: &str| told(source, &Site::at(position));
     assert_eq!(
         at(Position::WaitWhen, "now > event.occurred_at"),
-        "now: `now` cannot be used here: a `when` is not woken by the clock: use `after` or `at`\n\
-         event: `event` cannot be used here: a `when` is about the customer: for an event use `event: …` with `where`\n"
+        "now: `now` cannot be used here: a `when` is not re-evaluated as time passes: use `after` or `at`\n\
+         event: `event` cannot be used here: a `when` is a condition on the customer: to match an event, use `event: …` with `where`\n"
     );
-    assert!(at(Position::ExitWhen, "local.hour > 3").contains("not woken by the clock"));
-    assert!(at(Position::Instant, "event.occurred_at").contains("there is no event at hand here"));
-    assert!(at(Position::Step, "event.name == 'x'").contains("`entry` is the entering event"));
-    assert!(at(Position::Key, "customer.id").contains("sees `event` and `input` alone"));
-    assert!(at(Position::MatchKey, "entry.properties.x").contains("sees `event` alone"));
-    assert!(at(Position::HistoryFilter, "now").contains("sees `event` alone"));
+    assert!(at(Position::ExitWhen, "local.hour > 3").contains("not re-evaluated as time passes"));
+    assert!(at(Position::Instant, "event.occurred_at").contains("there is no current event"));
+    assert!(at(Position::Step, "event.name == 'x'").contains("`entry` for the triggering event"));
+    assert!(at(Position::Key, "customer.id").contains("only read `event` and `input`"));
+    assert!(at(Position::MatchKey, "entry.properties.x").contains("only read `event`"));
+    assert!(at(Position::HistoryFilter, "now").contains("only read `event`"));
     assert!(at(Position::EntryWhere, "vars.x").contains("no instance before the entry"));
     assert!(at(Position::EntryWhere, "entry.name == ''").contains("is named `event`"));
     let allowed = [
@@ -156,15 +156,15 @@ fn what_an_instance_can_look_back_on_depends_on_the_ways_into_its_journey() {
     let (by_event, by_api) = ((true, false), (false, true));
     let no_entry = at(Position::Step, by_event, "input.x");
     assert!(
-        no_entry.contains("this journey has no entry `api: enroll`"),
+        no_entry.contains("this journey has no `api: enroll` trigger"),
         "{no_entry}"
     );
-    assert!(at(Position::Step, by_api, "entry.id").contains("entered by enroll calls alone"));
-    assert!(at(Position::Key, by_event, "input.x").contains("sees `event` alone"));
-    assert!(at(Position::Key, by_api, "event.id").contains("sees `input` alone"));
-    assert!(at(Position::Key, (true, true), "vars.x").contains("sees `event` and `input` alone"));
-    assert!(at(Position::EntryWhere, by_api, "input.x").contains("an event brings no `input`"));
-    assert!(at(Position::EnrollWhere, by_api, "event.id").contains("brings no event"));
+    assert!(at(Position::Step, by_api, "entry.id").contains("only entered by enroll calls"));
+    assert!(at(Position::Key, by_event, "input.x").contains("only read `event`"));
+    assert!(at(Position::Key, by_api, "event.id").contains("only read `input`"));
+    assert!(at(Position::Key, (true, true), "vars.x").contains("only read `event` and `input`"));
+    assert!(at(Position::EntryWhere, by_api, "input.x").contains("an event has no `input`"));
+    assert!(at(Position::EnrollWhere, by_api, "event.id").contains("has no event"));
     assert!(at(Position::EnrollWhere, by_api, "vars.x").contains("no instance before the entry"));
     for position in [
         Position::Step,
@@ -190,7 +190,7 @@ const WRONG_CALLS: &[(&str, &[&str])] = &[
     (
         "history.count(purchase)",
         &[
-            "purchase: the event name must be literal text: publish decides what is counted and watched => 'purchase'",
+            "purchase: the event name must be literal text: aggregates and subscriptions are fixed at publish time => 'purchase'",
         ],
     ),
     (
@@ -204,7 +204,7 @@ const WRONG_CALLS: &[(&str, &[&str])] = &[
             "in the filter at `entry`",
         ],
     ),
-    ("history.count('a', '0s')", &["longer than nothing"]),
+    ("history.count('a', '0s')", &["longer than zero"]),
     ("history.count('a', '523w')", &["at most 10 years"]),
     (
         "history.count('a', '1d', 'event.properties.x >')",
@@ -212,7 +212,7 @@ const WRONG_CALLS: &[(&str, &[&str])] = &[
     ),
     (
         "history.count('a', '1d', 'evnt.properties.x')",
-        &["in the filter at `evnt`: unknown name `evnt`: here are `event`; write `event`"],
+        &["in the filter at `evnt`: unknown name `evnt`: expected `event`; write `event`"],
     ),
     (
         "history.count()",
@@ -233,23 +233,21 @@ const WRONG_CALLS: &[(&str, &[&str])] = &[
     ("journeys.state()", &["takes one journey id"]),
     (
         "duration('2d')",
-        &[
-            "duration: `duration` is not available: a span of time is written `span(\"2d\")` => span",
-        ],
+        &["duration: `duration` is not available: write a duration as `span(\"2d\")` => span"],
     ),
     ("span('5 parsecs')", &["'5 parsecs': "]),
-    ("timestamp('today')", &["'today': `today` is no time"]),
+    (
+        "timestamp('today')",
+        &["'today': `today` is not a valid time"],
+    ),
     (
         "foo(gold, 1)",
         &["foo: unknown function `foo`", "gold: unknown name"],
     ),
     ("'a'.startWith('b')", &["=> startsWith"]),
     ("len(vars.x)", &["=> size"]),
-    ("size()", &["it is called as `size(value)`"]),
-    (
-        "'a'.contains()",
-        &["it is called as `value.contains(other)`"],
-    ),
+    ("size()", &["call it as `size(value)`"]),
+    ("'a'.contains()", &["call it as `value.contains(other)`"]),
     ("now.getHours(1, 2)", &["time.getHours('Europe/London')"]),
     ("[1].exists(x)", &["items.exists(item, item > 1)"]),
     ("has(vars)", &["`has` takes one path"]),
@@ -263,9 +261,9 @@ const WRONG_CALLS: &[(&str, &[&str])] = &[
         "'a'.matches('(\\\\w{500}){500}')",
         &["the pattern does not compile"],
     ),
-    ("{1: 2}", &["keys of a map are text"]),
+    ("{1: 2}", &["map keys must be text"]),
     ("1u", &["=> 1"]),
-    ("b'a'", &["no byte strings"]),
+    ("b'a'", &["byte strings are not supported"]),
     ("Foo{a: 1}", &["no message type `Foo`"]),
 ];
 
@@ -282,10 +280,10 @@ fn slips_of_syntax_are_placed_and_explained() {
         ("1 +", &["the expression ends too early"]),
         ("(1", &["the expression ends too early"]),
         ("'a", &["'a: the text has no closing quote"]),
-        ("a = b", &["=: `=` is no operator of CEL: write `==` => =="]),
+        ("a = b", &["=: `=` is not a CEL operator: write `==` => =="]),
         (
             "event.name == 'x = y' and true",
-            &["and: `and` is no operator of CEL: write `&&` => &&"],
+            &["and: `and` is not a CEL operator: write `&&` => &&"],
         ),
         ("event.name === 'x'", &["===: "]),
         ("vars.a <> vars.b", &["<>: "]),
@@ -293,10 +291,10 @@ fn slips_of_syntax_are_placed_and_explained() {
         (
             "hello world",
             &[
-                "hello world: this is no expression; literal text is quoted inside the YAML text => 'hello world'",
+                "hello world: this is not an expression; literal text needs its own quotes inside the YAML string => 'hello world'",
             ],
         ),
-        ("vars.x @ 1", &["@: `@` means nothing here", "1: "]),
+        ("vars.x @ 1", &["@: unexpected `@`", "1: "]),
         ("1 + + 2 &", &["+: ", "&: "]),
         ("vars.😀", &["😀: "]),
         ("if (true) 1", &["reserved identifier", "1: "]),
@@ -359,7 +357,7 @@ fn what_is_known_of_the_site_is_checked() {
             ),
             (
                 "event.properties.valeu > 1",
-                &["valeu: the schema declares no `valeu` for this event => value"],
+                &["valeu: the schema does not declare `valeu` for this event => value"],
             ),
             ("has(event.properties.valeu)", &["=> value"]),
             ("event.properties.?valeu.orValue(0) > 1", &["=> value"]),

@@ -106,20 +106,20 @@ fn is_structural(message: &str) -> bool {
     let is_lack = [
         " lacks `",
         "needs one of",
-        "says not what it does",
-        "says not whom it calls",
-        "says what it waits for",
-        "has either `when` or `else`",
+        "has no action",
+        "has no target",
+        "has nothing to wait for",
+        "needs exactly one of `when` and `else`",
         "without `days` and `hours`",
-        "this variant says nothing",
-        "does not say what it is",
+        "this variant is empty",
+        "does not declare its kind",
     ];
     let names_words = message.starts_with('`') && !message.contains("as text");
     let has_other_type = message.contains(" expected here, found ")
         && (names_words || !message.ends_with(&format!("the text `{NO_WORD}`")));
     message.starts_with("unknown field `")
         || has_other_type
-        || message.contains(" is a map of fields, found ")
+        || message.contains(" must be a map of fields, found ")
         || message.starts_with("a duration needs a unit")
         || is_lack.iter().any(|lack| message.contains(lack))
 }
