@@ -1,4 +1,4 @@
-# Whoever drains machines takes one pod at a time.
+# Draining Kubernetes nodes evicts at most one pod at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -6,7 +6,7 @@ resources:
   - services.yaml
   - budget.yaml
   - network-policy.yaml
-# Another configuration has another name, so its change restarts the pods, one after the other.
+# The ConfigMap name includes a hash of its content, so a configuration change triggers a rolling restart.
 configMapGenerator:
   - name: journeyd
     files:

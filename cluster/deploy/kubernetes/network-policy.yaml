@@ -1,4 +1,4 @@
-# Nodes speak with each other on a port of their own; the API, health and the console are for this namespace.
+# Only nodes can reach the peer port. The API, health checks and the console are open to this namespace.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,4 +1,4 @@
-# The names of the pods, for each other. They are there before a pod is ready: nodes get ready by finding each other.
+# DNS names for peer discovery. They resolve before a pod is ready, because nodes must find each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -15,7 +15,7 @@ spec:
       port: 7703
       targetPort: peers
 ---
-# One address for clients. They hear of all nodes from any one, and go to them directly then.
+# A single address for clients. A client discovers all nodes from any one node, then connects to them directly.
 apiVersion: v1
 kind: Service
 metadata:

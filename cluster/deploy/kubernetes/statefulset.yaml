@@ -7,7 +7,7 @@ metadata:
 spec:
   serviceName: journeyd
   replicas: 3
-  # A cluster is founded when all are there, and one that was down comes back by a majority.
+  # Start pods in parallel: creating a cluster requires all nodes, and restarting one requires a majority.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -19,7 +19,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # What preStop may take, and then the node: it hands over what it leads and writes its state.
+      # Covers the preStop hook, then the node's shutdown: transferring leadership and writing its state.
       terminationGracePeriodSeconds: 150
       securityContext:
         runAsNonRoot: true
@@ -48,7 +48,7 @@ spec:
           args:
             - start
             - --config=/etc/journeyd/node.toml
-            # The address of this start: the others hear of it from the pod itself, before any DNS does.
+            # The pod's current address. The pod announces it to the other nodes before DNS is updated.
             - --advertise=$(POD_IP):7701
             - --peer-advertise=$(POD_IP):7703
           env:
@@ -56,14 +56,15 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
-            # For preStop, and for whoever calls journeyctl in the pod.
+            # Used by the preStop hook, and by operators who run journeyctl in the pod.
             - name: JOURNEYCTL_ADDRESS
               value: https://localhost:7701
             - name: JOURNEYCTL_CA_FILE
               value: /etc/journeyd/tls/ca.crt
             - name: JOURNEYCTL_TOKEN_FILE
               value: /etc/journeyd/auth/admin.token
-            # Replicas are spread over zones. Kubernetes tells pods their zone from 1.35 on; before, it is empty, one zone.
+            # Replicas are spread across zones. Kubernetes 1.35 and later exposes the zone to pods.
+            # On earlier versions the value is empty, so all pods count as one zone.
             - name: JOURNEY__CLUSTER__ZONE
               valueFrom:
                 fieldRef:
@@ -93,8 +94,9 @@ spec:
           lifecycle:
             preStop:
               exec:
-                # A rollout goes on when a pod is ready, which is before its replicas have caught up. So the next pod waits here
-                # until the others can do without it, for a minute at most: where all are stopped, nobody comes.
+                # A rollout continues once a pod is ready, before its replicas have caught up. The next pod therefore
+                # waits here until it is safe to stop. The wait is limited to one minute, because it would never end
+                # if all pods are being stopped.
                 command: [/usr/bin/journeyctl, node, restart-safe, this, --wait, --timeout=60s]
           securityContext:
             allowPrivilegeEscalation: false
