@@ -227,7 +227,7 @@ impl PeerArguments {
 /// Parses a listen address. Host names are not resolved.
 fn socket_address(text: &str) -> Result<SocketAddr, String> {
     text.parse()
-        .map_err(|_| "write an IP address and a port, such as 127.0.0.1:7701".to_owned())
+        .map_err(|_| "expected an IP address and a port, such as 127.0.0.1:7701".to_owned())
 }
 
 /// Returns a parser for an integer in `range`. Its error message suggests `example`.
@@ -245,7 +245,7 @@ fn number<N: TryFrom<u64>>(
             } else {
                 format!("{least} to {most}")
             };
-            format!("write a whole number, {bounds}, such as {example}")
+            format!("expected a whole number, {bounds}, such as {example}")
         })
     }
 }

@@ -28,7 +28,7 @@ pub(crate) fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
     } else {
         anyhow::ensure!(
             !certificate.exists(),
-            "{} is there and ca.key is not: bring the key, or name another folder with --dir",
+            "{} exists but ca.key does not: restore the key, or choose another directory with --dir",
             certificate.display()
         );
         let (authority, made) = Authority::new(system_now(), AUTHORITY_DAYS)?;
@@ -36,7 +36,7 @@ pub(crate) fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
         write(&certificate, &made.certificate, READABLE)?;
         writeln!(
             out,
-            "made the authority {}; keep {} where no node runs",
+            "created the certificate authority {}; keep {} on a machine that runs no node",
             certificate.display(),
             key.display()
         )?;
@@ -45,12 +45,12 @@ pub(crate) fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
     let token = dir.join("admin.token");
     if !token.exists() {
         write(&token, &format!("{}\n", random_token()), OWNER_ONLY)?;
-        writeln!(out, "made the admin token {}", token.display())?;
+        writeln!(out, "created the admin token {}", token.display())?;
     }
     for node in &arguments.nodes {
         let names: Vec<String> = node.split(',').map(|name| name.trim().to_owned()).collect();
         let name = names.first().filter(|name| is_file_name(name));
-        let name = name.with_context(|| format!("`{node}` begins with no name of a node"))?;
+        let name = name.with_context(|| format!("`{node}` does not begin with a node name"))?;
         let made = authority.issue(&names, system_now(), arguments.days)?;
         let IssuedCertificate { certificate, key } = made;
         let (certificate_file, key_file) = (

@@ -109,7 +109,7 @@ pub(crate) async fn run(arguments: &DemoArguments, config: &Config) -> anyhow::R
     }
     node.stop().await?;
     logging::say(&format!(
-        "{summary}\nstopped; everything acknowledged is in {}, run the demo again and it goes on",
+        "{summary}\nstopped; all acknowledged data is in {}; run the demo again to continue",
         config.data_dir.display()
     ));
     ended
@@ -166,19 +166,19 @@ fn announce(address: &str, console: Option<&str>, arguments: &DemoArguments, con
     let data_dir = config.data_dir.display();
     let rate = arguments.rate;
     let worker = match &arguments.mail {
-        Some(catcher) => format!("takes and acknowledges every push message; e-mails go to {catcher}"),
-        None => "takes and acknowledges every message; `--mail 127.0.0.1:1025` sends e-mails to a catcher there".to_owned(),
+        Some(catcher) => format!("accepts and acknowledges every push message; e-mails go to {catcher}"),
+        None => "accepts and acknowledges every message; `--mail 127.0.0.1:1025` sends e-mails to a mail catcher at that address".to_owned(),
     };
-    let console = console.unwrap_or("off, since --http-listen is");
+    let console = console.unwrap_or("off, because --http-listen is off");
     logging::say(&format!(
         "journeyd demo: one durable node at {address}, data in {data_dir}
   journeys  welcome, abandoned_cart, win_back; their waits are 15 to 45 seconds so that you can watch them;
-            nine more samples and the policy of the house are published beside them
-  shop      {rate} events per second of made-up customers; every ack is after an fsync
+            nine more samples and the sample policy are also published
+  shop      {rate} events per second from simulated customers; every ack is after an fsync
   worker    {worker}
   try       journeyctl --address {address} journey counts abandoned_cart
   console   {console}
-  stop      Ctrl-C; a restart goes on where it was\n"
+  stop      Ctrl-C; a restart resumes where it stopped\n"
     ));
 }
 

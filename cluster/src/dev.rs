@@ -70,7 +70,7 @@ pub(crate) async fn run(arguments: &DevArguments, leading: &[OsString]) -> anyho
     let (folder, _removed_at_the_end) = folder(arguments)?;
     anyhow::ensure!(
         arguments.port > 0 || !folder.join("n1").exists(),
-        "--port 0 takes other ports each time, and the nodes in {} are known by theirs; give the port",
+        "--port 0 picks different ports each time, but the nodes in {} are known by their ports; specify the port",
         folder.display()
     );
     let plans = plan::plans(arguments, &folder)?;
@@ -102,7 +102,7 @@ pub(crate) async fn run(arguments: &DevArguments, leading: &[OsString]) -> anyho
     stopped?;
     screen::say(&if arguments.data_dir.is_some() {
         format!(
-            "stopped; the data is in {}, run it again and it goes on",
+            "stopped; the data is in {}; run the command again to continue",
             folder.display()
         )
     } else {
@@ -116,11 +116,11 @@ pub(crate) async fn run(arguments: &DevArguments, leading: &[OsString]) -> anyho
 fn folder(arguments: &DevArguments) -> anyhow::Result<(PathBuf, Option<tempfile::TempDir>)> {
     if let Some(folder) = &arguments.data_dir {
         std::fs::create_dir_all(folder)
-            .with_context(|| format!("creating the folder {}", folder.display()))?;
+            .with_context(|| format!("creating the directory {}", folder.display()))?;
         return Ok((folder.clone(), None));
     }
     let folder = tempfile::Builder::new().prefix("journeyd-dev-").tempdir();
-    let folder = folder.context("creating a temporary folder; give one with --data-dir")?;
+    let folder = folder.context("creating a temporary directory; specify one with --data-dir")?;
     Ok((folder.path().to_path_buf(), Some(folder)))
 }
 
@@ -163,7 +163,7 @@ impl DevCluster {
             let name = &self.nodes[at].plan.name;
             anyhow::ensure!(
                 monotonic_now() < deadline,
-                "{name} does not serve after {} s; see {}",
+                "{name} is not serving after {} s; see {}",
                 READY_MAX.as_secs(),
                 self.nodes[at].plan.log.display()
             );
@@ -218,7 +218,7 @@ impl DevCluster {
         let node = &mut self.nodes[ended.at];
         node.process = None;
         anyhow::bail!(
-            "{} ended before the cluster was there, by {}; the end of its log:\n{}",
+            "{} ended before the cluster was ready, by {}; the end of its log:\n{}",
             node.plan.name,
             ended.how,
             node.plan.end_of_log()
@@ -242,7 +242,7 @@ impl DevCluster {
             tokio::select! {
                 biased;
                 ended = self.ended.recv() => {
-                    let ended = ended.context("nobody tells of ends any more")?;
+                    let ended = ended.context("the channel that reports node exits has closed")?;
                     let node = &mut self.nodes[ended.at];
                     node.process = None;
                     screen::ended(&node.plan, &ended.how, node.is_told);
@@ -265,7 +265,7 @@ impl DevCluster {
         let Some(at) = found else {
             let names: Vec<&str> = self.nodes.iter().map(|node| &*node.plan.name).collect();
             let names = names.join(", ");
-            screen::say(&format!("there is no {name}; there are {names}"));
+            screen::say(&format!("there is no {name}; the nodes are {names}"));
             return Ok(());
         };
         let node = &mut self.nodes[at];
@@ -273,7 +273,7 @@ impl DevCluster {
             (NodeAction::Start, None) => self.start(at)?,
             (NodeAction::Start, Some(_)) => screen::say(&format!("{name} runs")),
             (NodeAction::Stop | NodeAction::Kill, None) => {
-                screen::say(&format!("{name} does not run"))
+                screen::say(&format!("{name} is not running"))
             }
             (NodeAction::Stop, Some(process)) => {
                 node.is_told = true;

@@ -49,7 +49,7 @@ pub(crate) fn filter_of(level: &str) -> EnvFilter {
 /// When it is none, with what to write.
 pub(crate) fn set(level: &str, span: Option<Duration>) -> Result<String, String> {
     let Some(own) = LEVEL.get() else {
-        return Err("this process logs nothing".to_owned());
+        return Err("logging is not enabled in this process".to_owned());
     };
     let level = if level.is_empty() {
         &own.configured

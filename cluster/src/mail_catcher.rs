@@ -22,7 +22,7 @@ impl MailCatcher {
         match port {
             Some(1..) => Ok(Self(text.to_owned())),
             Some(0) | None => {
-                Err("write where a mail catcher listens, such as 127.0.0.1:1025".to_owned())
+                Err("expected the address of a mail catcher, such as 127.0.0.1:1025".to_owned())
             }
         }
     }
@@ -35,8 +35,8 @@ impl MailCatcher {
         let connected = connected.and_then(|connected| connected.map_err(anyhow::Error::from));
         connected.map(drop).with_context(|| {
             format!(
-                "--mail {address}: nobody takes mail there; start a catcher first, such as \
-                 `python3 -m aiosmtpd -n -l {address}` (pip install aiosmtpd)"
+                "--mail {address}: no mail server is listening there; start a catcher first, \
+                 such as `python3 -m aiosmtpd -n -l {address}` (pip install aiosmtpd)"
             )
         })
     }

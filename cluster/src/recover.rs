@@ -99,7 +99,7 @@ pub(crate) async fn run(recover: Recover) -> anyhow::Result<()> {
     } = recover;
     ensure!(
         data_dir.join("FORMAT").exists(),
-        "{} is no node's data folder",
+        "{} is not a node's data directory",
         data_dir.display()
     );
     let config = Config::default();
@@ -119,23 +119,23 @@ pub(crate) async fn run(recover: Recover) -> anyhow::Result<()> {
     here.retain(|group| group.claim == Claim::Here);
     if here.is_empty() && !node.was_cut_off()? {
         bail!(
-            "nothing here is to go on without {}: start this node, and `journeyctl cluster health` says what is missing",
+            "no group on this node needs recovery without {}: start this node, and `journeyctl cluster health` shows what is missing",
             named(&lost)
         );
     }
     if !accepts_loss {
         bail!(
-            "nothing was changed. With --accept-loss these go on with what node {} has: what was acknowledged and only {} had is lost. \
-             Make sure that these never start again, and copy this folder first",
+            "nothing was changed. With --accept-loss these groups continue with the data of node {}: acknowledged data \
+             that only {} had is lost. Make sure that the lost nodes never start again, and copy this directory first",
             node.member.node,
             named(&lost)
         );
     }
     node.recover(&here, &lost).await?;
     logging::say(&format!(
-        "node {} has the only vote in {} groups now. Start it: the cluster hears of it then\n\
-         never again start {}: they would decide against it\n\
-         then: start new nodes with empty folders, and `journeyctl node remove` the lost ones once their replicas are rebuilt",
+        "node {} has the only vote in {} groups now. Start it to notify the cluster\nnever start \
+         {} again: they would make conflicting decisions\nthen: start new nodes with empty data \
+         directories, and `journeyctl node remove` the lost ones once their replicas are rebuilt",
         node.member.node,
         here.len(),
         named(&lost)
@@ -148,7 +148,8 @@ impl StoppedNode {
         let state = folder.state();
         let identity = NodeIdentity::read(&state)?;
         let member = identity.and_then(|identity| identity.member);
-        let member = member.context("this folder is that of a node that is in no cluster")?;
+        let member =
+            member.context("this data directory belongs to a node that is not in a cluster")?;
         let log = LogStorage::open(folder.log(), folder.keys())?;
         let read = read_metadata((&log, Arc::clone(&state)), member.metadata_replica);
         let (metadata, metadata_kept) = read.await?;
@@ -172,11 +173,11 @@ impl StoppedNode {
         let known = others.join(", ");
         if lost.is_empty() {
             bail!(
-                "say with --lost which nodes are gone for good; this is node {own}, and it knows {known}"
+                "specify the permanently lost nodes with --lost; this is node {own}, and it knows {known}"
             );
         }
         for node in lost {
-            ensure!(*node != own, "node {own} is this one: it is not lost");
+            ensure!(*node != own, "node {own} is this node: it is not lost");
             let is_known = self.metadata.node(*node).is_some();
             ensure!(is_known, "there is no node {node}; this one knows {known}");
         }
@@ -251,7 +252,9 @@ impl StoppedNode {
     fn line_of(&self, group: &LostGroup) -> String {
         let name = described(group.group);
         match group.claim {
-            Claim::Here => format!("{name}: most voters are lost; it can go on with what is here"),
+            Claim::Here => {
+                format!("{name}: most voters are lost; it can continue with this node's data")
+            }
             Claim::There(replica) => {
                 let node = self.metadata.node_of_replica(group.group, replica);
                 let node =
@@ -259,7 +262,7 @@ impl StoppedNode {
                 format!("{name}: most voters are lost; {node} has it too: recover it there")
             }
             Claim::Nobody => {
-                format!("{name}: all voters are lost, and with them what it was; restore a backup")
+                format!("{name}: all voters are lost, and its data with them; restore a backup")
             }
         }
     }

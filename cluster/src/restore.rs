@@ -99,9 +99,9 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
     };
     let incarnation = restoring.restore().await?;
     logging::say(&format!(
-        "restored: everything that was acknowledged before {} is there, in life {incarnation} of the cluster\n\
-         start it:   journeyd start --data-dir {}\n\
-         never again start a node of the former cluster: both would deliver",
+        "restored: everything that was acknowledged before {} is present, in incarnation \
+         {incarnation} of the cluster\nstart it:   journeyd start --data-dir {}\nnever \
+         start a node of the former cluster again: both would deliver messages",
         manifest.began_at,
         data_dir.display()
     ));
@@ -173,7 +173,7 @@ impl Restoring {
             next = records.next_record().await?;
             ensure!(
                 !is_end || next.is_none(),
-                "something follows its last record"
+                "it has data after its last record"
             );
         }
         tokio::task::spawn_blocking(move || receiver.install()).await??;
@@ -189,7 +189,7 @@ impl Restoring {
             let kind = kinds.find(|kind| kind.word() == setting.kind);
             let unknown = || {
                 format!(
-                    "this release knows no settings of the kind `{}`",
+                    "this release does not support settings of the kind `{}`",
                     setting.kind
                 )
             };

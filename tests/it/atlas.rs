@@ -46,7 +46,7 @@ async fn every_line_says_why_and_its_command_can_be_typed() -> anyhow::Result<()
 
     // The sample is of this node's replicas, which may be a moment behind.
     let sampled = [
-        "`upsell` shares about 75% of its people with `reading` (30 of 40 looked at)",
+        "`upsell` shares about 75% of its customers with `reading` (30 of 40 sampled)",
         "1. write a journey for segment in_debt: about 25 of its 25 customers are in no journey",
     ];
     let shown = wait_until("everybody to be in the sample", || async {
@@ -58,7 +58,7 @@ async fn every_line_says_why_and_its_command_can_be_typed() -> anyhow::Result<()
     for told in [
         "reading metering running 40 30 0 read (25%) wait (30)",
         "1. resume upsell: paused since",
-        "2. retry visit: 10 parked until somebody helps, most often at `wait`",
+        "2. retry visit: 10 parked until an operator acts, most often at `wait`",
         "1. accelerate reading: 30 waiting at `wait`, which takes 3d; 10 of 40",
         "2. launch help:",
     ] {

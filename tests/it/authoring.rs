@@ -168,7 +168,7 @@ variants: [ { channel: email, subject: Hi, body: 'Hello {{ customer.traits.first
     // Nobody is there who could lack anything.
     let nobody = world.ctl.run(&check)?.stdout;
     assert!(
-        nobody.contains("may be absent") && !nobody.contains("looked at"),
+        nobody.contains("may be absent") && !nobody.contains("sampled"),
         "{nobody}"
     );
     for number in 0..8 {
@@ -183,8 +183,8 @@ variants: [ { channel: email, subject: Hi, body: 'Hello {{ customer.traits.first
     for words in [&check[..], &published[..]] {
         let said = world.ctl.run(words)?.stdout;
         for part in [
-            "`customer.traits.plan` may be absent: the message would fail; about 0% of the customers have none (0 of 8 looked at)",
-            "`customer.traits.first_name` may be absent: the message would fail; about 75% of the customers have none (6 of 8 looked at)",
+            "`customer.traits.plan` may be absent: the message would fail; about 0% of the customers have none (0 of 8 sampled)",
+            "`customer.traits.first_name` may be absent: the message would fail; about 75% of the customers have none (6 of 8 sampled)",
         ] {
             assert!(said.contains(part), "{part} is missing in:\n{said}");
         }

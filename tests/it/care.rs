@@ -75,7 +75,7 @@ async fn the_curve_outlives_a_crash_and_an_overdue_task_escalates_and_is_done_on
             .ctl
             .run(&["queue", "done", &task.id])?
             .stderr
-            .contains("not open any more")
+            .contains("no longer open")
     );
     Ok(())
 }

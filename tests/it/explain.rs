@@ -61,7 +61,7 @@ async fn a_customer_is_explained_inside_and_outside() -> anyhow::Result<()> {
     for part in [
         "Enters by event `asked` if `event.properties.plan == 'gold'`",
         "The last event `asked` came on",
-        "not let in by event `asked`: the condition was false",
+        "entry rejected for event `asked`: the condition was false",
         "the condition could not be evaluated: no field `plan`",
     ] {
         assert!(told(&bob).contains(part), "{part:?} is missing in {bob}");

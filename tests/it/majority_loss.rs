@@ -62,11 +62,16 @@ async fn one_folder_goes_on_when_two_nodes_are_lost_with_their_disks() -> anyhow
     let lost = format!("{},{}", ids[1], ids[2]);
     let unnamed = recover(&["--data-dir", &folder])?;
     assert!(
-        unnamed.stderr.contains("which nodes are gone for good"),
+        unnamed
+            .stderr
+            .contains("specify the permanently lost nodes"),
         "{unnamed:?}"
     );
     let one = recover(&["--data-dir", &folder, "--lost", &ids[1]])?;
-    assert!(one.stderr.contains("nothing here is to go on"), "{one:?}");
+    assert!(
+        one.stderr.contains("no group on this node needs recovery"),
+        "{one:?}"
+    );
     let asked = recover(&["--data-dir", &folder, "--lost", &lost])?;
     assert!(asked.stderr.contains("nothing was changed"), "{asked:?}");
     assert_eq!((unnamed.code, one.code, asked.code), (1, 1, 1));

@@ -431,7 +431,10 @@ async fn the_level_of_the_log_is_set_while_the_node_runs() -> anyhow::Result<()>
     assert!(reset.stdout.contains("node 1 logs info"), "{reset:?}");
     let wrong = world.ctl.run(&["log-level", "set", "loud"])?;
     assert_eq!(wrong.code, 1, "{wrong:?}");
-    assert!(wrong.stderr.contains("`loud` is no level"), "{wrong:?}");
+    assert!(
+        wrong.stderr.contains("`loud` is not a log level"),
+        "{wrong:?}"
+    );
     let nobody = world
         .ctl
         .run(&["log-level", "set", "debug", "--node", "77"])?;

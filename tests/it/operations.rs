@@ -184,7 +184,7 @@ async fn waits_move_and_come_back_exactly() -> anyhow::Result<()> {
         ("op cancel 4", "nothing is left to cancel"),
         ("journey promote closed", "has no canary"),
         ("event export --to /nowhere/a.csv", "JSON Lines or Parquet"),
-        ("journey stop closed --step rest", "does not go with"),
+        ("journey stop closed --step rest", "cannot be used with"),
     ] {
         let refused = run(words)?;
         assert_eq!(refused.code, 1, "{words}: {refused:?}");

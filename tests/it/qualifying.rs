@@ -37,7 +37,7 @@ async fn whoever_comes_to_qualify_enters_and_nobody_who_did_before() -> anyhow::
     };
     let before = facts("ann").unwrap();
     let published = publish(&world.client, VIP).await?;
-    assert!(published.notes[0].contains("nobody who does already"));
+    assert!(published.notes[0].contains("not customers who already qualify"));
     // Nothing happens to them, and everybody is held against the condition all the same.
     wait_until("ann to be visited", async || {
         facts("ann").filter(|after| *after > before)

@@ -110,13 +110,13 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
         && path.starts_with(&config.data_dir)
     {
         problems.push(format!(
-            "backup.key-file = {} lies in the data folder: it would be lost with what it is to bring back",
+            "backup.key-file = {} is inside the data directory: it would be lost with the data that it is needed to restore",
             path.display()
         ));
     }
     if let Some(every) = every {
         if !(EVERY_MIN..=EVERY_MAX).contains(every) {
-            problems.push(format!("backup.every = {every} is not in 1m to 365d"));
+            problems.push(format!("backup.every = {every} must be from 1m to 365d"));
         }
         if to.is_none() || key_file.is_none() {
             let needs = "backup.every is set, and needs backup.to and backup.key-file";
@@ -126,16 +126,17 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
     if let Some(full_every) = full_every {
         if !(EVERY_MIN..=EVERY_MAX).contains(full_every) {
             problems.push(format!(
-                "backup.full-every = {full_every} is not in 1m to 365d"
+                "backup.full-every = {full_every} must be from 1m to 365d"
             ));
         }
         if every.is_none_or(|every| every > *full_every) {
-            let needs = "backup.full-every is set, and needs a backup.every that is no longer";
+            let needs =
+                "backup.full-every is set, and needs a backup.every that is equal or shorter";
             problems.push(needs.to_owned());
         }
     }
     if !(1..=KEEP_MAX).contains(keep) {
-        problems.push(format!("backup.keep = {keep} is not in 1 to {KEEP_MAX}"));
+        problems.push(format!("backup.keep = {keep} must be from 1 to {KEEP_MAX}"));
     }
     problems
 }

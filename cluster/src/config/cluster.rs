@@ -67,7 +67,7 @@ impl<'de> Deserialize<'de> for ClusterId {
         let number = number.filter(|number| *number > 0 && text.len() <= 16);
         number.map(Self).ok_or_else(|| {
             de::Error::custom(format!(
-                "`{text}` is no cluster id; write up to 16 hexadecimal digits, not all of them 0"
+                "`{text}` is not a cluster id; use up to 16 hexadecimal digits, not all of them 0"
             ))
         })
     }
@@ -148,7 +148,7 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
             .map(|(_, port)| port.parse::<u16>());
         let is_fine = matches!(port, Some(Ok(1..))) && address.len() <= ADDRESS_SIZE_BYTES_MAX;
         if !is_fine {
-            problems.push(format!("cluster.{key} = `{address}` is no `host:port`"));
+            problems.push(format!("cluster.{key} = `{address}` is not a `host:port`"));
         }
     }
     if cluster.zone.len() > ZONE_SIZE_BYTES_MAX {
@@ -158,19 +158,19 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
     }
     if !(1..=NODE_WEIGHT_MAX).contains(&cluster.weight) {
         problems.push(format!(
-            "cluster.weight = {} is not in 1 to {NODE_WEIGHT_MAX}",
+            "cluster.weight = {} must be from 1 to {NODE_WEIGHT_MAX}",
             cluster.weight
         ));
     }
     if !(5_000..=604_800_000).contains(&cluster.down_after.get()) {
         problems.push(format!(
-            "cluster.down-after = {} is not in 5s to 7d",
+            "cluster.down-after = {} must be from 5s to 7d",
             cluster.down_after
         ));
     }
     if !(5_000..=365 * 86_400_000).contains(&cluster.compare_replicas_every.get()) {
         problems.push(format!(
-            "cluster.compare-replicas-every = {} is not in 5s to 365d",
+            "cluster.compare-replicas-every = {} must be from 5s to 365d",
             cluster.compare_replicas_every
         ));
     }
@@ -200,7 +200,7 @@ fn hidden_addresses(config: &Config) -> Vec<String> {
         let is_any = address.is_some_and(|address| address.ip().is_unspecified());
         if is_any && advertised.is_none() {
             problems.push(format!(
-                "{key} is every address of this machine, and other nodes need to know one: set cluster.{advertise}"
+                "{key} is a wildcard address, and other nodes need a specific one: set cluster.{advertise}"
             ));
         }
     }

@@ -85,12 +85,12 @@ impl JwtConfig {
     pub(super) fn problems(&self) -> Vec<String> {
         let unknown = self.roles.values().filter(|role| role_of(role).is_none());
         let unknown = unknown.map(|role| {
-            format!("auth.jwt.roles: there is no role `{role}`; there are ingest, worker, author, operator, care and admin")
+            format!("auth.jwt.roles: there is no role `{role}`; the roles are ingest, worker, author, operator, care and admin")
         });
         let mut problems: Vec<String> = unknown.collect();
         if self.keys.starts_with("http://") {
             problems.push(
-                "auth.jwt.keys must begin with https://: whoever changes the keys on their way could be anybody"
+                "auth.jwt.keys must begin with https://: an attacker who replaces the keys in transit could impersonate any user"
                     .to_owned(),
             );
         }

@@ -150,12 +150,12 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
     if let Some(jwt) = &config.auth.jwt {
         problems.extend(jwt.problems());
         if !has_auth {
-            let text = "auth.jwt needs auth.admin-token-file as well: nodes know each other by it";
+            let text = "auth.jwt needs auth.admin-token-file as well: nodes use it to authenticate each other";
             problems.push(text.to_owned());
         }
     }
     if config.auth.approve_publish && !has_auth {
-        let text = "auth.approve-publish needs auth.admin-token-file as well: without tokens nobody is somebody else";
+        let text = "auth.approve-publish needs auth.admin-token-file as well: without tokens, the approver cannot be distinguished from the publisher";
         problems.push(text.to_owned());
     }
     let listens = [
@@ -179,8 +179,8 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
             (false, false) => "TLS ([tls]) and a token ([auth])",
         };
         problems.push(format!(
-            "{key} = {address} is not a loopback address and needs {lacks}, or everyone who reaches it could read and write \
-             everything; `journeyd certs` makes both. If that is meant, add --insecure-listen"
+            "{key} = {address} is not a loopback address and needs {lacks}, or anyone who can reach it could \
+             read and write all data; `journeyd certs` creates both. If this is intended, add --insecure-listen"
         ));
     }
     problems

@@ -126,7 +126,7 @@ pub(crate) fn options(configs: &SourceConfigs) -> Result<Vec<SourceOptions>, Vec
         sources.extend(config.options(name, &mut own));
         let folder = config.path.as_ref().and_then(|it| it.canonicalize().ok());
         if let Some(other) = folder.and_then(|folder| folders.insert(folder, name)) {
-            own.push(format!("path: `{other}` reads this folder already"));
+            own.push(format!("path: `{other}` already reads this directory"));
         }
         problems.extend(own.iter().map(|it| format!("sources.{name}.{it}")));
     }

@@ -48,70 +48,75 @@ fn a_share_is_read_in_millionths() {
     }
 }
 
+/// Invalid configurations, each with a fragment of the expected error.
+const MISTAKES: &[(&str, &str)] = &[
+    ("partition = 4", "unknown field `partition`"),
+    ("partitions = 0", "partitions = 0 must be from 1 to 256"),
+    ("listen = \"0.0.0.0:7701\"", "--insecure-listen"),
+    (
+        "[raft]\nheartbeat-interval = \"100ms\"",
+        "below 3 heartbeats",
+    ),
+    (
+        "[raft]\nheartbeat-interval = \"5 parsecs\"",
+        "unknown unit `parsecs`",
+    ),
+    ("[storage]\nlog-cache = \"big\"", "`big` is not a size"),
+    (
+        "[storage]\nlog-cache = \"1MiB\"",
+        "storage.log-cache is below 8MiB",
+    ),
+    (
+        "http-listen = \"0.0.0.0:7702\"",
+        "http-listen = 0.0.0.0:7702",
+    ),
+    ("http-listen = \"here\"", "`here` is not an address"),
+    ("[disk]\nlow = \"much\"", "neither a percentage nor a size"),
+    ("[disk]\nlow = \"5%\"", "disk.low is not above disk.high"),
+    ("[limits]\nrequests-per-partition = 1", "from 2 to 4096"),
+    ("[limits]\nevents-in-flight = 1", "from 64 to 1000000"),
+    (
+        "[limits.workspaces]\nacme = 0",
+        "rate of workspace `acme` is 0",
+    ),
+    ("partitions = ", "partitions"),
+    (
+        "[storage]\ncustomer-cache = \"2TiB\"",
+        "storage.customer-cache is above 1024GiB",
+    ),
+    ("[log]\nlevel = \"waring\"", "`waring` is not a log level"),
+    (
+        "[log]\nlevel = \"info,a=b\"",
+        "`info,a=b` is not a log filter",
+    ),
+    ("[traces]\nshare = \"101%\"", "`101%` is not a percentage"),
+    ("[traces]\nshare = \"0.1\"", "`0.1` is not a percentage"),
+    (
+        "[traces]\nendpoint = \"localhost:4317\"",
+        "traces.endpoint: `localhost:4317` is no address of a collector",
+    ),
+    (
+        "[cluster]\njoin = \"a:7703\"",
+        "cluster.join is set and cluster.peer-listen is not",
+    ),
+    ("[cluster]\nid = \"none\"", "`none` is not a cluster id"),
+    (
+        "[cluster]\nweight = 0",
+        "cluster.weight = 0 must be from 1 to 1000",
+    ),
+    (
+        "[cluster]\npeer-listen = \"127.0.0.1:7703\"\njoin = [\"here\"]",
+        "cluster.join = `here` is not a `host:port`",
+    ),
+    (
+        "insecure-listen = true\n[cluster]\npeer-listen = \"0.0.0.0:7703\"",
+        "set cluster.peer-advertise",
+    ),
+];
+
 #[test]
 fn mistakes_are_named() {
-    let cases = [
-        ("partition = 4", "unknown field `partition`"),
-        ("partitions = 0", "partitions = 0 is not in 1 to 256"),
-        ("listen = \"0.0.0.0:7701\"", "--insecure-listen"),
-        (
-            "[raft]\nheartbeat-interval = \"100ms\"",
-            "below 3 heartbeats",
-        ),
-        (
-            "[raft]\nheartbeat-interval = \"5 parsecs\"",
-            "unknown unit `parsecs`",
-        ),
-        ("[storage]\nlog-cache = \"big\"", "`big` is no size"),
-        (
-            "[storage]\nlog-cache = \"1MiB\"",
-            "storage.log-cache is below 8MiB",
-        ),
-        (
-            "http-listen = \"0.0.0.0:7702\"",
-            "http-listen = 0.0.0.0:7702",
-        ),
-        ("http-listen = \"here\"", "`here` is no address"),
-        ("[disk]\nlow = \"much\"", "neither a share nor a size"),
-        ("[disk]\nlow = \"5%\"", "disk.low is not above disk.high"),
-        ("[limits]\nrequests-per-partition = 1", "not in 2 to 4096"),
-        ("[limits]\nevents-in-flight = 1", "not in 64 to 1000000"),
-        (
-            "[limits.workspaces]\nacme = 0",
-            "rate of workspace `acme` is 0",
-        ),
-        ("partitions = ", "partitions"),
-        (
-            "[storage]\ncustomer-cache = \"2TiB\"",
-            "storage.customer-cache is above 1024GiB",
-        ),
-        ("[log]\nlevel = \"waring\"", "`waring` is no level"),
-        ("[log]\nlevel = \"info,a=b\"", "`info,a=b` is no filter"),
-        ("[traces]\nshare = \"101%\"", "`101%` is no share"),
-        ("[traces]\nshare = \"0.1\"", "`0.1` is no share"),
-        (
-            "[traces]\nendpoint = \"localhost:4317\"",
-            "traces.endpoint: `localhost:4317` is no address of a collector",
-        ),
-        (
-            "[cluster]\njoin = \"a:7703\"",
-            "cluster.join is set and cluster.peer-listen is not",
-        ),
-        ("[cluster]\nid = \"none\"", "`none` is no cluster id"),
-        (
-            "[cluster]\nweight = 0",
-            "cluster.weight = 0 is not in 1 to 1000",
-        ),
-        (
-            "[cluster]\npeer-listen = \"127.0.0.1:7703\"\njoin = [\"here\"]",
-            "cluster.join = `here` is no `host:port`",
-        ),
-        (
-            "insecure-listen = true\n[cluster]\npeer-listen = \"0.0.0.0:7703\"",
-            "set cluster.peer-advertise",
-        ),
-    ];
-    for (text, expected) in cases {
+    for &(text, expected) in MISTAKES {
         let file = file(text);
         let layers = Layers {
             file: Some(file.path().to_path_buf()),

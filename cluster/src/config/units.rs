@@ -37,7 +37,7 @@ pub(crate) fn socket_address<'de, D: Deserializer<'de>>(
     let text = text(deserializer, "an address, such as \"127.0.0.1:7701\"")?;
     text.parse().map_err(|_| {
         de::Error::custom(format!(
-            "`{text}` is no address; write an IP address and a port, such as `127.0.0.1:7701`"
+            "`{text}` is not an address; use an IP address and a port, such as `127.0.0.1:7701`"
         ))
     })
 }
@@ -110,7 +110,7 @@ impl<'de> Deserialize<'de> for ByteCount {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = text(deserializer, "a size with its unit, such as \"64MiB\"")?;
         Self::parse(&text).ok_or_else(|| {
-            de::Error::custom(format!("`{text}` is no size; write a whole number and B, KiB, MiB, GiB or TiB, such as `64MiB`"))
+            de::Error::custom(format!("`{text}` is not a size; use a whole number and B, KiB, MiB, GiB or TiB, such as `64MiB`"))
         })
     }
 }
@@ -147,7 +147,7 @@ impl<'de> Deserialize<'de> for Listen {
         }
         let address = text.parse().map_err(|_| {
             de::Error::custom(format!(
-                "`{text}` is no address; write an IP address and a port, such as `127.0.0.1:7702`, or nothing to turn it off"
+                "`{text}` is not an address; use an IP address and a port, such as `127.0.0.1:7702`, or an empty value to turn it off"
             ))
         })?;
         Ok(Self(Some(address)))
@@ -167,14 +167,14 @@ impl<'de> Deserialize<'de> for Watermark {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = text(
             deserializer,
-            "a share or a size, such as \"10%\" or \"4GiB\"",
+            "a percentage or a size, such as \"10%\" or \"4GiB\"",
         )?;
         let percent = text.strip_suffix('%').map(str::parse::<u8>);
         match (percent, ByteCount::parse(&text)) {
             (Some(Ok(percent)), _) if percent < 100 => Ok(Self::Percent(percent)),
             (None, Some(bytes)) => Ok(Self::Bytes(bytes.get())),
             (Some(_) | None, _) => Err(de::Error::custom(format!(
-                "`{text}` is neither a share nor a size; write `10%` or `4GiB`"
+                "`{text}` is neither a percentage nor a size; use `10%` or `4GiB`"
             ))),
         }
     }
@@ -211,10 +211,10 @@ impl Default for Share {
 
 impl<'de> Deserialize<'de> for Share {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = text(deserializer, "a share, such as \"1%\"")?;
+        let text = text(deserializer, "a percentage, such as \"1%\"")?;
         Self::parse(&text).ok_or_else(|| {
             de::Error::custom(format!(
-                "`{text}` is no share; write 0% to 100%, such as `1%` or `0.05%`"
+                "`{text}` is not a percentage; use 0% to 100%, such as `1%` or `0.05%`"
             ))
         })
     }

@@ -33,7 +33,7 @@ pub enum ConfigError {
     },
     /// The admin token is easily guessed.
     #[error(
-        "auth.admin-token-file {} must hold a token of 24 characters at least, a line each; `journeyd certs` makes one", path.display()
+        "auth.admin-token-file {} must contain tokens of at least 24 characters, one per line; `journeyd certs` creates one", path.display()
     )]
     WeakToken {
         /// Which file.
@@ -48,7 +48,7 @@ pub enum ConfigError {
         reason: String,
     },
     /// Values do not go together.
-    #[error("the configuration does not hold together:\n  {}", problems.join("\n  "))]
+    #[error("the configuration is invalid:\n  {}", problems.join("\n  "))]
     Inconsistent {
         /// Every problem.
         problems: Vec<String>,
@@ -67,7 +67,7 @@ impl Config {
         let mut problems = Vec::new();
         if !(1..=PARTITIONS_MAX).contains(&self.partitions) {
             problems.push(format!(
-                "partitions = {} is not in 1 to {PARTITIONS_MAX}",
+                "partitions = {} must be from 1 to {PARTITIONS_MAX}",
                 self.partitions
             ));
         }
@@ -113,13 +113,13 @@ impl Config {
         let requests = self.limits.requests_per_partition;
         if !(2..=4_096).contains(&requests) {
             problems.push(format!(
-                "limits.requests-per-partition = {requests} is not in 2 to 4096"
+                "limits.requests-per-partition = {requests} must be from 2 to 4096"
             ));
         }
         let events = self.limits.events_in_flight;
         if !(64..=1_000_000).contains(&events) {
             problems.push(format!(
-                "limits.events-in-flight = {events} is not in 64 to 1000000"
+                "limits.events-in-flight = {events} must be from 64 to 1000000"
             ));
         }
         disk_problems(&self.disk, &mut problems);
@@ -147,7 +147,7 @@ fn raft_problems(raft: &RaftConfig, problems: &mut Vec<String>) {
     let heartbeat_ms = raft.heartbeat_interval.get();
     if !(10..=10_000).contains(&heartbeat_ms) {
         problems.push(format!(
-            "raft.heartbeat-interval = {heartbeat_ms}ms is not in 10ms to 10s"
+            "raft.heartbeat-interval = {heartbeat_ms}ms must be from 10ms to 10s"
         ));
     }
     if raft.election_timeout_min.get() < 3 * heartbeat_ms {
@@ -165,17 +165,17 @@ fn raft_problems(raft: &RaftConfig, problems: &mut Vec<String>) {
 /// A level or a filter. The filter's own parser takes any word for the name of a module, so that a
 /// level with a slip of the pen would silence the log.
 pub(crate) fn log_level_problem(level: &str) -> Option<String> {
-    const FORMS: &str = "write error, warn, info, debug, trace or off, or a filter such as `info,journey_partition=debug`";
+    const FORMS: &str = "use error, warn, info, debug, trace or off, or a filter such as `info,journey_partition=debug`";
     let is_level = |part: &str| part.parse::<LevelFilter>().is_ok();
     let words = level.split(',').map(str::trim);
     let unknown = words
         .filter(|part| !part.contains(['=', '[']))
         .find(|part| !is_level(part));
     if let Some(part) = unknown {
-        return Some(format!("`{part}` is no level; {FORMS}"));
+        return Some(format!("`{part}` is not a log level; {FORMS}"));
     }
     let error = EnvFilter::try_new(level).err()?;
-    Some(format!("`{level}` is no filter ({error}); {FORMS}"))
+    Some(format!("`{level}` is not a log filter ({error}); {FORMS}"))
 }
 
 /// Marks of the same kind must be in order; of different kinds only the running node knows.

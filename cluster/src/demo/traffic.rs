@@ -89,7 +89,7 @@ impl Traffic {
 
     pub(crate) fn summary(&self) -> String {
         format!(
-            "{} events acknowledged, {} refused, {} messages sent",
+            "{} events acknowledged, {} rejected, {} messages sent",
             self.n_acknowledged.load(Ordering::Relaxed),
             self.n_refused.load(Ordering::Relaxed),
             self.n_delivered.load(Ordering::Relaxed)

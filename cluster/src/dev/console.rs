@@ -29,7 +29,7 @@ pub(super) struct ConsoleCommand {
 
 /// Reads a line; an empty one is no command.
 pub(super) fn parse(line: &str) -> Result<Option<ConsoleCommand>, String> {
-    let usage = "type `start n2`, `stop n2` (in order) or `kill n2` (kill -9); Ctrl-C stops all";
+    let usage = "type `start n2`, `stop n2` (graceful) or `kill n2` (kill -9); Ctrl-C stops all";
     let words: Vec<&str> = line.split_whitespace().collect();
     let (action, name) = match words.as_slice() {
         [] => return Ok(None),
@@ -55,7 +55,7 @@ pub(super) fn read_from_stdin() -> anyhow::Result<mpsc::Receiver<String>> {
                 }
             }
         })
-        .context("starting the thread that reads what is typed")?;
+        .context("starting the thread that reads standard input")?;
     Ok(lines)
 }
 

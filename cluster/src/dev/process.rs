@@ -39,7 +39,7 @@ pub(super) struct Process {
 impl Launch {
     pub(super) fn of_this_program(leading: &[OsString]) -> anyhow::Result<Self> {
         let program =
-            std::env::current_exe().context("finding this program, to start the nodes with")?;
+            std::env::current_exe().context("locating this executable to start the nodes")?;
         Ok(Self {
             program,
             leading: leading.to_vec(),

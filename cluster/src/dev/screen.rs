@@ -76,11 +76,11 @@ pub(super) fn ready(plans: &[&NodePlan], status: &wire::GetStatusResponse, conso
     if let Some(console) = console {
         say(&format!("  console  {console}"));
     }
-    say("  type  `kill n2` (kill -9), `stop n2` (in order), `start n2`; Ctrl-C stops all");
+    say("  type  `kill n2` (kill -9), `stop n2` (graceful), `start n2`; Ctrl-C stops all");
 }
 
 pub(super) fn ended(plan: &NodePlan, how: &str, is_told: bool) {
-    let told = if is_told { ", as told" } else { "" };
+    let told = if is_told { ", as requested" } else { "" };
     say(&format!(
         "{} ended by {how}{told}; its log is {}; bring it back with `start {}` here, or elsewhere with\n  {}",
         plan.name,

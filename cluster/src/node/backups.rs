@@ -196,7 +196,7 @@ impl Backups {
             tracing::debug!(%error, backup = %name, "part of a backup is left, without a manifest");
         }
         written.map_err(|fault| ServerError::Unavailable {
-            reason: format!("there is no backup: {fault}"),
+            reason: format!("no backup was created: {fault}"),
         })
     }
 }

@@ -29,7 +29,7 @@ pub enum NodeError {
     Archive(#[from] ArchiveError),
     /// Who this node is does not read from its data folder, or was not written there.
     #[error(
-        "the identity of this node in {} cannot be had: {fault}; restore KEYS, log/ and state/ together from a backup, or start with an empty folder, as another node", folder.display()
+        "the identity of this node in {} cannot be loaded: {fault}; restore KEYS, log/ and state/ together from a backup, or start with an empty folder, as a new node", folder.display()
     )]
     Identity {
         /// The state database.
@@ -59,7 +59,7 @@ pub enum NodeError {
     #[error(transparent)]
     Serve(#[from] ServeError),
     /// The system does not tell which address was bound.
-    #[error("the system does not tell which address was bound: {0}")]
+    #[error("cannot determine the bound address: {0}")]
     LocalAddress(#[source] std::io::Error),
     /// A part of the node failed while others were starting.
     #[error(transparent)]
@@ -73,7 +73,7 @@ pub enum NodeError {
         reason: String,
     },
     /// A partition did not become able to decide.
-    #[error("partition {partition} cannot decide {} s after the start: {reason}", waited.as_secs())]
+    #[error("partition {partition} cannot process commands {} s after the start: {reason}", waited.as_secs())]
     NoLeader {
         /// Which.
         partition: PartitionId,
@@ -84,7 +84,7 @@ pub enum NodeError {
     },
     /// The log ends before what the state holds: durable entries are gone.
     #[error(
-        "the state of partition {partition} reflects journal entry {rows_through}, but its log ends at {applied}: durable entries are lost; restore the data folder as a whole, KEYS, log/ and state/ together"
+        "the state of partition {partition} reflects journal entry {rows_through}, but its log ends at {applied}: durable entries are lost; restore the data directory as a whole, KEYS, log/ and state/ together"
     )]
     StateAheadOfLog {
         /// Which.
@@ -107,7 +107,7 @@ pub enum NodeError {
     },
     /// The data folder belongs to somebody that the cluster does not know.
     #[error(
-        "this data folder is no member of cluster {cluster_id:016x}, whose metadata it holds; restore KEYS, log/ and state/ together, or start with an empty folder"
+        "this data directory has the metadata of cluster {cluster_id:016x} but is not a member of it; restore KEYS, log/ and state/ together, or start with an empty folder"
     )]
     NotAMember {
         /// Which cluster.
@@ -115,7 +115,7 @@ pub enum NodeError {
     },
     /// The configuration names another cluster than the one this node is in.
     #[error(
-        "this is cluster {found:016x}, and cluster.id names cluster {wanted:016x}; a node stays in its cluster, so use another data folder or another seed"
+        "this is cluster {found:016x}, and cluster.id names cluster {wanted:016x}; a node cannot change its cluster, so use another data directory or another seed"
     )]
     OtherCluster {
         /// The one it is in, or was led to.
@@ -125,7 +125,7 @@ pub enum NodeError {
     },
     /// A node of `--join` belongs to another cluster than the data folder.
     #[error(
-        "{seed} of --join belongs to cluster {theirs:016x}, and this data folder to cluster {own:016x}: to join {seed}, start with an empty data folder; to stay, leave {seed} out of --join"
+        "{seed} of --join belongs to cluster {theirs:016x}, and this data directory to cluster {own:016x}: to join {seed}, start with an empty data directory; to stay, remove {seed} from --join"
     )]
     SeedOfOtherCluster {
         /// Who was asked.
@@ -136,7 +136,7 @@ pub enum NodeError {
         own: u64,
     },
     /// The cluster does not let this node in.
-    #[error("{seed} does not let this node in: {reason}")]
+    #[error("{seed} rejected this node's join request: {reason}")]
     JoinRefused {
         /// Who was asked.
         seed: String,
@@ -145,7 +145,7 @@ pub enum NodeError {
     },
     /// A member runs release `a50e71b`.
     #[error(
-        "the node at {address} runs release a50e71b (0.1.0), which cannot take part beside this one; stop all nodes of the cluster, then start all of them with this release: it takes their data over"
+        "the node at {address} runs release a50e71b (0.1.0), which cannot share a cluster with this release; stop all nodes of the cluster, then start all of them with this release: it migrates their data"
     )]
     FirstRelease {
         /// Where.
@@ -163,12 +163,12 @@ pub enum NodeError {
     },
     /// A recovery of its folder was cut off.
     #[error(
-        "a recovery of this folder was cut off: run `journeyd recover` with the same nodes again, then start it"
+        "a recovery of this data directory was interrupted: run `journeyd recover` with the same nodes again, then start the node"
     )]
     HalfRecovered,
     /// This node is no member any more.
     #[error(
-        "node {node} was removed from cluster {cluster_id:016x}; start it with an empty data folder to join as a new node"
+        "node {node} was removed from cluster {cluster_id:016x}; start it with an empty data directory to join as a new node"
     )]
     Removed {
         /// Which.

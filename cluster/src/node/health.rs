@@ -85,7 +85,7 @@ impl Health {
         };
         Self {
             phase: AtomicU8::new(0),
-            awaited: ArcSwap::from_pointee("it opens its data folder".to_owned()),
+            awaited: ArcSwap::from_pointee("opening the data directory".to_owned()),
             disk: Mutex::new(disk),
             stalls: ArcSwap::default(),
             stopped: ArcSwap::default(),
@@ -229,7 +229,7 @@ impl Health {
             ),
             Phase::Draining => add(
                 "phase",
-                "the node is draining: it was told to stop".to_owned(),
+                "the node is draining: a shutdown was requested".to_owned(),
             ),
             Phase::Serving => {}
         }
@@ -246,7 +246,7 @@ impl Health {
         if disk.level == DiskLevel::Critical {
             let free_mib = disk.space.free_bytes >> 20;
             let reason = format!(
-                "DISK_LOW: {free_mib} MiB are left, below the critical mark; nothing is written until there is room"
+                "DISK_LOW: {free_mib} MiB are left, below the critical threshold; writes are blocked until space is freed"
             );
             add("disk", reason);
         }
@@ -296,7 +296,7 @@ impl Health {
 fn held_text(held: ClockHeld) -> String {
     let ClockHeld { from, to } = held;
     format!(
-        "no timer fires: this machine's clock went from {from} to {to} at once, or the node was down for so long; if it is right, run `journeyctl node clock accept`"
+        "timers are held: this machine's clock jumped from {from} to {to}, or the node was down for that long; if the time is correct, run `journeyctl node clock accept`"
     )
 }
 
@@ -306,7 +306,7 @@ fn clock_fault(skew_ms: i64) -> Option<String> {
     let side = if skew_ms > 0 { "ahead of" } else { "behind" };
     (skew > CLOCK_SKEW_MAX).then(|| {
         format!(
-            "this machine's clock is {skew:?} {side} most nodes: time goes by theirs until it is set right"
+            "this machine's clock is {skew:?} {side} most nodes: the cluster uses their time until the clock is corrected"
         )
     })
 }

@@ -66,14 +66,14 @@ pub(crate) async fn may_lead(
     (group, replica): (GroupId, ReplicaId),
 ) -> Result<(), String> {
     let node = metadata.node_of_replica(group, replica);
-    let node = node.ok_or_else(|| "its node is no member any more".to_owned())?;
+    let node = node.ok_or_else(|| "its node is no longer a member".to_owned())?;
     let report = member_calls::report(dialer, &node.place.peer_address, false).await;
     match report {
         Ok(report) if report.drains_leaders => Err(format!(
-            "node {0} is to lead nothing until `journeyctl node undrain {0}` or its next start",
+            "node {0} is excluded from leadership until `journeyctl node undrain {0}` or its next start",
             node.id
         )),
         Ok(report) if report.serving => Ok(()),
-        Ok(_) | Err(_) => Err("its node does not serve at the moment".to_owned()),
+        Ok(_) | Err(_) => Err("its node is not serving".to_owned()),
     }
 }

@@ -75,7 +75,7 @@ impl StateMachine for PartitionMachine {
 
     fn install(&mut self, received: Box<dyn Any + Send>) -> Result<(), String> {
         let received = received.downcast::<Incoming>();
-        let received = received.map_err(|_| "what was received is no partition".to_owned())?;
+        let received = received.map_err(|_| "the received data is not a partition".to_owned())?;
         let installed = self.applier.install(received.0);
         installed.map(|_| ()).map_err(|error| error.to_string())
     }

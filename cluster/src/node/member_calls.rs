@@ -178,8 +178,9 @@ pub(crate) async fn drain_leaders(
 
 async fn connect(dialer: &Dialer, address: &str) -> Result<MembersClient<CallChannel>, Status> {
     let endpoint = Endpoint::from_shared(format!("http://{address}"));
-    let endpoint = endpoint
-        .map_err(|error| Status::invalid_argument(format!("`{address}` is no address: {error}")))?;
+    let endpoint = endpoint.map_err(|error| {
+        Status::invalid_argument(format!("`{address}` is not an address: {error}"))
+    })?;
     let endpoint = endpoint.connect_timeout(CONNECT_WAIT_MAX).tcp_nodelay(true);
     let channel = dialer.connect(&endpoint).await;
     let channel = channel.map_err(|error| {

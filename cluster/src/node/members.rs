@@ -124,7 +124,7 @@ impl MemberApi {
         let metadata = self.metadata()?;
         let known = metadata.current();
         let Some(identity) = known.identity() else {
-            let reason = "this node has not heard yet which cluster it is in";
+            let reason = "this node does not know its cluster yet";
             return Err(Status::unavailable(reason));
         };
         let own = identity.origin.cluster_id;
@@ -138,7 +138,7 @@ impl MemberApi {
         for _ in 0..ATTEMPTS_MAX {
             if !record.is_member() {
                 return Err(Status::failed_precondition(format!(
-                    "node {} was removed from cluster {own:016x}; start it with an empty data folder to join as a new node",
+                    "node {} was removed from cluster {own:016x}; start it with an empty data directory to join as a new node",
                     record.id
                 )));
             }
@@ -153,7 +153,9 @@ impl MemberApi {
             let now = metadata.current();
             record = now.node(record.id).cloned().unwrap_or(record);
         }
-        Err(Status::aborted("the node's record changes all the time"))
+        Err(Status::aborted(
+            "the node's record keeps changing concurrently",
+        ))
     }
 
     /// The partitions that run here, for a node of the same cluster.

@@ -248,7 +248,7 @@ impl ClusterJoin<'_> {
                 return Ok(current);
             }
             let missing = &self.local_member.directory;
-            let reason = format!("it waits for its cluster: {refused}; {missing}");
+            let reason = format!("waiting for its cluster: {refused}; {missing}");
             wait.goes_on(&self.local_member, reason);
             tokio::time::sleep(ASK_INTERVAL).await;
         }

@@ -403,7 +403,7 @@ fn actor_samples(name: &str, partition: &PartitionHandle, probe: &PartitionProbe
     let counters = &status.counters;
     let without_session = match &status.role {
         Role::Waiting { reason } => Some(reason.clone()),
-        Role::Opening => Some("its session is on the way into the journal".to_owned()),
+        Role::Opening => Some("its leader session is not yet committed to the journal".to_owned()),
         Role::Follower | Role::Leading { .. } | Role::Stopped { .. } => None,
     };
     samples.push(sample(
@@ -411,7 +411,7 @@ fn actor_samples(name: &str, partition: &PartitionHandle, probe: &PartitionProbe
         counters.n_sessions,
         without_session.is_some(),
         format!(
-            "it leads but cannot decide: {}",
+            "it leads but cannot process commands: {}",
             without_session.unwrap_or_default()
         ),
     ));
@@ -421,7 +421,7 @@ fn actor_samples(name: &str, partition: &PartitionHandle, probe: &PartitionProbe
         counters.n_turns + counters.n_proposals + status.applied.get(),
         waits > 0,
         format!(
-            "{} commands wait and {} entries are on their way",
+            "{} commands are queued and {} entries are in flight",
             status.n_mailed, status.n_in_flight
         ),
     ));

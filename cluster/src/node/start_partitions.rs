@@ -46,7 +46,7 @@ async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Res
     for (partition, placed) in metadata.table().replicas_of(context.node) {
         let start = reconciler::start_of(placed.replica);
         let health = &context.local_member.health;
-        health.awaits(format!("it opens partition {partition} and its log"));
+        health.awaits(format!("opening partition {partition} and its log"));
         partitions.open(partition, placed.replica, start).await?;
         let sole = sole(partitions, context).into_iter();
         replaying.extend(sole.filter(|local| local.id() == partition));
@@ -87,7 +87,7 @@ async fn wait_for_leader(
             break;
         }
         context.local_member.health.awaits(format!(
-            "it replays the log of partition {partition} until that leads: {refusal}"
+            "replaying the log of partition {partition} until it has a leader: {refusal}"
         ));
         if monotonic_now() > deadline {
             return Err(NodeError::NoLeader {

@@ -43,7 +43,9 @@ impl SurveySource for LocalMember {
             let asked = member_calls::report(&dialer, &peer_address, true).await;
             asked.map_err(|status| {
                 if [Code::Cancelled, Code::DeadlineExceeded].contains(&status.code()) {
-                    format!("{peer_address} takes connections and says nothing: frozen or cut off")
+                    format!(
+                        "{peer_address} accepts connections but does not respond: frozen or cut off"
+                    )
                 } else {
                     status.message().to_owned()
                 }
@@ -65,7 +67,7 @@ impl SurveySource for LocalMember {
                 .as_ref()
                 .and_then(|all| all.all().get(&partition).cloned());
             let (Some(partitions), Some(local), Some(known)) = (&partitions, local, known) else {
-                return Err("this node has no replica of it any more".to_owned());
+                return Err("this node no longer has a replica of it".to_owned());
             };
             may_lead(&dialer, &known, (local.group.group(), to)).await?;
             let handed_over = transfer(partitions, &local, to).await;

@@ -25,7 +25,7 @@ pub enum BackupError {
         reason: String,
     },
     /// The place is no place for backups.
-    #[error("`{text}` is no place for backups: {reason}")]
+    #[error("`{text}` is not a backup location: {reason}")]
     Location {
         /// As it was given.
         text: String,
@@ -33,7 +33,7 @@ pub enum BackupError {
         reason: String,
     },
     /// There is no such backup, or none at all.
-    #[error("{place} holds no backup{}", if name.is_empty() { String::new() } else { format!(" called {name}") })]
+    #[error("{place} contains no backup{}", if name.is_empty() { String::new() } else { format!(" called {name}") })]
     NotFound {
         /// Where it was looked for.
         place: String,
@@ -41,7 +41,7 @@ pub enum BackupError {
         name: String,
     },
     /// It holds only what has changed, and what it goes on from is gone.
-    #[error("backup {name} goes on from backup {base}, which {place} does not hold")]
+    #[error("backup {name} is based on backup {base}, which is not in {place}")]
     BaseMissing {
         /// Where it was looked for.
         place: String,
@@ -51,7 +51,7 @@ pub enum BackupError {
         base: String,
     },
     /// The file of the key is no such file.
-    #[error("{} is no key of backups: {reason}", path.display())]
+    #[error("{} is not a backup key: {reason}", path.display())]
     KeyFile {
         /// Which file.
         path: PathBuf,
@@ -59,7 +59,7 @@ pub enum BackupError {
         reason: String,
     },
     /// Another key is needed.
-    #[error("backup {name} was sealed with key {wanted}, and key {given} was given")]
+    #[error("backup {name} was encrypted with key {wanted}, but key {given} was given")]
     OtherKey {
         /// Which backup.
         name: String,

@@ -70,7 +70,7 @@ impl FileReader {
         if hash == self.expected.sha256 {
             Ok(())
         } else {
-            Err(self.damaged("has another checksum than was written".to_owned()))
+            Err(self.damaged("has a checksum mismatch".to_owned()))
         }
     }
 

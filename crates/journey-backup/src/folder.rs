@@ -22,7 +22,7 @@ impl FolderUpload {
         let folder = path.parent().unwrap_or(Path::new("/")).to_owned();
         tokio::fs::create_dir_all(&folder)
             .await
-            .map_err(BackupError::io("creating the folder", &folder))?;
+            .map_err(BackupError::io("creating the directory", &folder))?;
         let file = File::create_new(&path).await;
         let file = file.map_err(BackupError::io("creating", &path))?;
         Ok(Self { path, file })

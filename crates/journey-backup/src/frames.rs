@@ -170,10 +170,11 @@ impl FrameReader {
         let number = self.n_frames;
         let mut kinds = FrameKind::ALL.into_iter();
         let kind = kinds.find(|known| *known as u8 == kind);
-        let mut kind = kind.ok_or_else(|| format!("holds an unknown record at number {number}"))?;
+        let mut kind =
+            kind.ok_or_else(|| format!("contains an unknown record at number {number}"))?;
         let length = u32::from_be_bytes(length) as usize;
         if length > FRAME_SIZE_BYTES_MAX || self.has_ended {
-            return Err(format!("holds no record at number {number}"));
+            return Err(format!("contains no record at number {number}"));
         }
         let Some(body) = body.get(..length) else {
             return Ok(None);
@@ -182,7 +183,7 @@ impl FrameReader {
         let opened = if matches!(kind, FrameKind::Customer | FrameKind::Examples) {
             let (address, sealed) = body
                 .split_first_chunk::<BACKUP_ADDRESS_SIZE_BYTES>()
-                .ok_or_else(|| format!("holds a customer that is cut at number {number}"))?;
+                .ok_or_else(|| format!("contains a truncated customer at number {number}"))?;
             let address: &BackupAddress = address;
             match self.keys.customer(address) {
                 Some(key) => key.open(&place, sealed.to_vec()),
@@ -196,8 +197,9 @@ impl FrameReader {
         } else {
             self.rest.open(&place, body.to_vec())
         };
-        let value = opened
-            .ok_or_else(|| format!("has another record at number {number} than was written"))?;
+        let value = opened.ok_or_else(|| {
+            format!("has a record at number {number} that differs from the one written")
+        })?;
         self.start += LEAD_SIZE_BYTES + length;
         self.n_frames += 1;
         self.has_ended = kind == FrameKind::End;

@@ -49,7 +49,7 @@ impl BackupKey {
             path: path.to_owned(),
             reason: reason.to_owned(),
         };
-        let text = String::from_utf8(text).map_err(|_| fault("it is no text"))?;
+        let text = String::from_utf8(text).map_err(|_| fault("it is not text"))?;
         let mut lines = text.lines();
         if lines.next().map(str::trim) != Some(HEADER) {
             return Err(fault(&format!("its first line is not `{HEADER}`")));

@@ -34,12 +34,12 @@ impl FromStr for Location {
         match text.split_once("://") {
             None => Ok(Self::Folder(PathBuf::from(text))),
             Some(("file", path)) if path.starts_with('/') => Ok(Self::Folder(PathBuf::from(path))),
-            Some(("file", _)) => Err(refused("write file:///folder with three slashes")),
+            Some(("file", _)) => Err(refused("use file:///directory with three slashes")),
             Some(("s3", rest)) => {
                 let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
                 let prefix = prefix.trim_matches('/');
                 if bucket.is_empty() || prefix.split('/').any(|part| [".", ".."].contains(&part)) {
-                    return Err(refused("write s3://bucket or s3://bucket/folder"));
+                    return Err(refused("use s3://bucket or s3://bucket/prefix"));
                 }
                 Ok(Self::S3 {
                     bucket: bucket.to_owned(),
@@ -47,7 +47,7 @@ impl FromStr for Location {
                 })
             }
             Some((scheme, _)) => Err(refused(&format!(
-                "{scheme}:// is not known; name a folder, or s3://bucket/folder"
+                "{scheme}:// is not supported; use a directory, or s3://bucket/prefix"
             ))),
         }
     }

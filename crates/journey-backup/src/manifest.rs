@@ -138,7 +138,7 @@ impl Manifest {
         let damaged = |error: serde_json::Error| BackupError::Damaged {
             name: name.to_string(),
             file: MANIFEST.to_owned(),
-            reason: format!("does not read: {error}"),
+            reason: format!("cannot be parsed: {error}"),
         };
         let Format { format } = serde_json::from_slice(bytes).map_err(damaged)?;
         if format > Self::FORMAT {

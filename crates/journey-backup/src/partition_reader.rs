@@ -225,7 +225,7 @@ impl Layer {
                 }
             },
             FrameKind::Cluster | FrameKind::Document | FrameKind::Audit => {
-                return Err(self.file.damaged("holds no partition".to_owned()));
+                return Err(self.file.damaged("contains no partition".to_owned()));
             }
         };
         Ok(Some(record))

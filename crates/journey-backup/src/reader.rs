@@ -56,7 +56,7 @@ impl BackupReader {
                 return Err(BackupError::Damaged {
                     name,
                     file: MANIFEST.to_owned(),
-                    reason: format!("goes on from more than {CHAIN_BACKUPS_MAX} others"),
+                    reason: format!("is based on a chain of more than {CHAIN_BACKUPS_MAX} backups"),
                 });
             }
             let manifest = store.manifest(&base).await?;
@@ -97,10 +97,10 @@ impl BackupReader {
                 | FrameKind::Replaced
                 | FrameKind::Counts
                 | FrameKind::Examples => {
-                    return Err(file.damaged("holds records of a partition".to_owned()));
+                    return Err(file.damaged("contains records of a partition".to_owned()));
                 }
             };
-            read.map_err(|error| file.damaged(format!("does not read: {error}")))?;
+            read.map_err(|error| file.damaged(format!("cannot be parsed: {error}")))?;
         }
         let state = state.ok_or_else(|| file.damaged("does not name the cluster".to_owned()))?;
         Ok(ClusterRecords {
@@ -155,7 +155,8 @@ impl OpenBackup {
         };
         let keys = store.read_small(&manifest.name, KEYS).await?;
         let keys = keys.ok_or_else(|| damaged("is missing"))?;
-        let keys = BackupKeys::open(key.secret(), keys).ok_or_else(|| damaged("does not open"))?;
+        let keys =
+            BackupKeys::open(key.secret(), keys).ok_or_else(|| damaged("cannot be decrypted"))?;
         let keys = Arc::new(keys);
         Ok(Self { manifest, keys })
     }

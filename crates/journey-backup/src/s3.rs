@@ -58,13 +58,12 @@ impl S3Store {
         };
         let Some(endpoint) = &options.endpoint else {
             return Err(refused(
-                "say which server has the bucket: backup.s3.endpoint, or AWS_ENDPOINT_URL"
-                    .to_owned(),
+                "specify the S3 endpoint: backup.s3.endpoint, or AWS_ENDPOINT_URL".to_owned(),
             ));
         };
         let region = options.region.clone();
         let url = endpoint.parse();
-        let url = url.map_err(|error| refused(format!("{endpoint} is no address: {error}")))?;
+        let url = url.map_err(|error| refused(format!("{endpoint} is not an address: {error}")))?;
         let found = Bucket::new(url, UrlStyle::Path, bucket.to_owned(), region)
             .map_err(|error| refused(format!("{endpoint}: {error}")))?;
         let (key, secret, token) = options.credentials().map_err(refused)?;
@@ -185,7 +184,7 @@ impl S3Store {
     fn unreadable(&self, error: &dyn std::fmt::Display) -> BackupError {
         BackupError::Server {
             place: format!("{:?}", self.0),
-            reason: format!("its answer does not read: {error}"),
+            reason: format!("its response cannot be parsed: {error}"),
         }
     }
 

@@ -54,10 +54,12 @@ pub async fn verify(
                 state_hash = Some(format!("{:032x}", end.state_hash));
             }
             let taken = check.take(record);
-            taken.map_err(|reason| customers.damaged(format!("does not read: {reason}")))?;
+            taken.map_err(|reason| customers.damaged(format!("cannot be parsed: {reason}")))?;
         }
         if state_hash.as_ref() != Some(&marked.state_hash) {
-            return Err(customers.damaged("is another state than the manifest says".to_owned()));
+            return Err(
+                customers.damaged("has a state that does not match the manifest".to_owned())
+            );
         }
     }
     Ok(Verified {

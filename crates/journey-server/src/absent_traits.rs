@@ -27,7 +27,7 @@ pub(crate) async fn count(node: &Node, workspaces: &Workspaces, diagnostics: &mu
         let (n_lacking, n_all) = (customers.iter().filter(lacks).count(), customers.len());
         let share = (n_lacking * 100 + n_all / 2) / n_all;
         diagnostic.message.push_str(&format!(
-            "; about {share}% of the customers have none ({n_lacking} of {n_all} looked at)"
+            "; about {share}% of the customers have none ({n_lacking} of {n_all} sampled)"
         ));
     }
 }

@@ -116,7 +116,7 @@ impl Access {
             return match self.rules.mode {
                 AccessMode::Open | AccessMode::Allow => Ok(Grant::of_anybody()),
                 AccessMode::Require => refused(
-                    "this node asks for a token: send it as `authorization: Bearer …` (journeyctl: --token-file, JOURNEYCTL_TOKEN)",
+                    "this node requires a token: send it as `authorization: Bearer …` (journeyctl: --token-file, JOURNEYCTL_TOKEN)",
                 ),
             };
         };
@@ -129,20 +129,18 @@ impl Access {
         let Some((id, secret)) = split(shown) else {
             return match &self.rules.provider {
                 Some(provider) => provider.grant(shown, now),
-                None => refused("what was shown is no token: it begins with `jd_`"),
+                None => refused("the credential is not a token: tokens begin with `jd_`"),
             };
         };
         match self.tokens.find(id) {
             Some(token) if !token.has_secret(secret) => {
-                refused("the token is not right: part of it is missing or mistyped")
+                refused("the token is invalid: part of it is missing or mistyped")
             }
             Some(token) if token.has_expired(now) => refused(
-                "the token has expired: an admin makes another one with `journeyctl token create`",
+                "the token has expired: an admin can create another one with `journeyctl token create`",
             ),
             Some(token) => Ok(token.grant()),
-            None => {
-                refused("the token is not known here: it was revoked, or is for another cluster")
-            }
+            None => refused("the token is unknown: it was revoked, or is for another cluster"),
         }
     }
 }

@@ -45,7 +45,7 @@ pub(crate) async fn give(
 ) -> Result<(), ServerError> {
     if caller.id.is_empty() {
         let reason =
-            "this cluster asks nobody who they are, so nobody can approve anything".to_owned();
+            "approvals require authentication, which is not enabled on this cluster".to_owned();
         return Err(ServerError::Precondition { reason });
     }
     let now_ms = node.now().unix_ms();
@@ -96,9 +96,9 @@ pub(crate) fn require(
     let given = given.filter(|given| given.holds(node.now().unix_ms()));
     let reason = match given {
         Some(given) if given.by != caller.id => return Ok(()),
-        Some(_) => "you have approved these documents yourself: somebody else has to",
+        Some(_) => "you approved these documents yourself: another person must approve them",
         None => {
-            "this cluster wants a second person to look at what is published: let one run `journeyctl journey approve` with the same files"
+            "this cluster requires a second person to approve a publish: ask them to run `journeyctl journey approve` with the same files"
         }
     };
     let reason = reason.to_owned();

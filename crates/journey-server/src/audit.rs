@@ -60,7 +60,9 @@ impl Node {
 
 fn unrecorded(reason: &str) -> ServerError {
     ServerError::Unavailable {
-        reason: format!("who asks for this cannot be recorded, so it is not done: {reason}"),
+        reason: format!(
+            "the request was rejected because it cannot be recorded in the audit log: {reason}"
+        ),
     }
 }
 

@@ -49,7 +49,7 @@ impl BackupService for BackupApi {
                     biased;
                     () = answers.closed() => return,
                     () = stopping.cancelled() => {
-                        break Err(Status::unavailable("the node stops; there is no backup"));
+                        break Err(Status::unavailable("the node is stopping; no backup was created"));
                     }
                     Some(progress) = told.recv() => {
                         if answers.send(Ok(progress)).await.is_err() {

@@ -44,7 +44,7 @@ fn build(metadata: &MetadataState, more: Vec<PublishedDocument>) -> Result<Catal
             let kind =
                 DocumentKind::from_word(&document.kind).ok_or_else(|| ServerError::Internal {
                     reason: format!(
-                        "this build does not know documents of kind `{}`",
+                        "this build does not support documents of kind `{}`",
                         document.kind
                     ),
                 })?;
@@ -138,13 +138,13 @@ pub(crate) async fn wait_adopted(node: &Node, hop: &Hop, revision: u64) -> Resul
     let newest = node.metadata().current().revision();
     let reason = if newest < revision {
         format!(
-            "no revision {revision} was published as far as this node knows, the newest is {newest}; take the number that \
-             the publish answered"
+            "revision {revision} is unknown to this node, the newest \
+             is {newest}; use the revision that the publish returned"
         )
     } else {
         let names: Vec<String> = missing.iter().map(ToString::to_string).collect();
         let names = names.join(", ");
-        format!("revision {revision} is published, but not yet in force in the partitions {names}")
+        format!("revision {revision} is published, but not yet in effect in partitions {names}")
     };
     Err(ServerError::Unavailable { reason })
 }

@@ -45,7 +45,7 @@ pub(crate) fn diagnostics_to_wire(diagnostics: &[Diagnostic]) -> Vec<wire::Diagn
         .iter()
         .max_by_key(|of| of.severity == Severity::Error)
     {
-        let message = format!("{} more findings; mend these first", hidden.len());
+        let message = format!("{} more findings; fix these first", hidden.len());
         shown.push(wire::Diagnostic {
             rendered: message.clone(),
             message,

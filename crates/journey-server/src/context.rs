@@ -25,7 +25,7 @@ pub(crate) async fn set(
         return Err(ServerError::NotFound {
             kind: "fact of the world",
             name: name.to_owned(),
-            hint: "`journeyctl context list` names all; a `context` document declares them",
+            hint: "`journeyctl context list` lists them; a `context` document declares them",
         }
         .into());
     };
@@ -79,7 +79,10 @@ fn workspace_of(workspaces: &Workspaces, name: &str) -> Result<Option<WorkspaceI
             Workspaces::All => Ok(None),
             Workspaces::Only(_) => Err(ServerError::invalid(
                 "workspace",
-                format!("is missing: this token is for {} alone", workspaces.names()),
+                format!(
+                    "is missing: this token is limited to {}",
+                    workspaces.names()
+                ),
             )),
         };
     }

@@ -64,7 +64,7 @@ pub(crate) async fn instruct(
     if !missing.is_empty() {
         let names: Vec<String> = missing.iter().map(ToString::to_string).collect();
         let reason = format!(
-            "`{verb}` of journey `{id}` is stored, but not in force in the partitions {}, which have not answered; they follow when they can",
+            "`{verb}` of journey `{id}` is stored, but not yet in effect in partitions {}, which have not responded; they apply it when they recover",
             names.join(", ")
         );
         return Err(ServerError::Unavailable { reason }.into());

@@ -107,7 +107,7 @@ fn event_customer(
     if !JOINING_EVENTS.contains(&event.name.as_str()) {
         return Err(EventFault {
             code: "two_customers",
-            message: "the event has both customer_id and anonymous_id; only `identify`, `alias` and `login` say that two ids are one customer, every other event names one".to_owned(),
+            message: "the event has both customer_id and anonymous_id; only `identify`, `alias` and `login` link two ids, and every other event takes one".to_owned(),
         });
     }
     let customer = customer_key(&event.workspace, &event.customer_id);

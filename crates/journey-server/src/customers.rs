@@ -346,7 +346,7 @@ fn instances_to_wire(
     catalog: &Catalog,
 ) -> Result<wire::ListInstancesResponse, ServerError> {
     let after = token_parts(page_token)?.map_or(Ok(0), |(_, last)| {
-        let bad = |_| ServerError::invalid("page_token", "is not a token of this list");
+        let bad = |_| ServerError::invalid("page_token", "is not a page token of this list");
         last.parse::<u64>().map_err(bad)
     })?;
     let mut page = Page::new(INSTANCES_PER_CUSTOMER_MAX);

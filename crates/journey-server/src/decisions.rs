@@ -139,7 +139,7 @@ fn question_of(
     if whole.size_bytes() > DECISION_CONTEXT_SIZE_BYTES_MAX || !whole.depth_is_fine() {
         return Err(ServerError::invalid(
             "context",
-            format!("takes more than {DECISION_CONTEXT_SIZE_BYTES_MAX} bytes, or nests too deep"),
+            format!("exceeds {DECISION_CONTEXT_SIZE_BYTES_MAX} bytes, or is nested too deeply"),
         ));
     }
     Ok(Question { placement, context })

@@ -62,7 +62,7 @@ impl DiagnosticsApi {
         let address = address.ok_or_else(|| ServerError::NotFound {
             kind: "node",
             name: id.to_string(),
-            hint: "`journeyctl node list` names them all",
+            hint: "`journeyctl node list` lists the nodes",
         })?;
         Ok(Some(Leader { node: id, address }))
     }

@@ -76,12 +76,12 @@ pub(crate) fn get(
         None => ServerError::NotFound {
             kind: kind.word(),
             name: request.id.clone(),
-            hint: "`journeyctl document list` names all",
+            hint: "`journeyctl document list` lists the documents",
         },
         Some(_) => ServerError::NotFound {
             kind: kind.word(),
             name: format!("{} version {}", request.id, request.version),
-            hint: "`journeyctl document list` names the newest; older ones go when nobody needs them",
+            hint: "`journeyctl document list` shows the newest version; older versions are removed when no longer in use",
         },
     })?;
     Ok(wire::GetDocumentResponse {

@@ -40,8 +40,9 @@ pub(crate) async fn enroll(
     let journey = journey_of(&node.catalog(), &workspace, &request.journey)?;
     let n_customers = request.customers.len();
     if n_customers == 0 || n_customers > ENROLLMENTS_PER_CALL_MAX {
-        let text =
-            format!("holds {n_customers} customers, 1 to {ENROLLMENTS_PER_CALL_MAX} are allowed");
+        let text = format!(
+            "contains {n_customers} customers, 1 to {ENROLLMENTS_PER_CALL_MAX} are allowed"
+        );
         return Err(ServerError::invalid("customers", text));
     }
     let mut results = vec![wire::EnrollResult::default(); n_customers];

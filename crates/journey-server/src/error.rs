@@ -12,7 +12,7 @@ use crate::router::Leader;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ServerError {
     /// Fields of the request do not fit.
-    #[error("the request does not fit: {}", violations.iter().map(|v| format!("{}: {}", v.field, v.description)).collect::<Vec<_>>().join("; "))]
+    #[error("invalid request: {}", violations.iter().map(|v| format!("{}: {}", v.field, v.description)).collect::<Vec<_>>().join("; "))]
     Invalid {
         /// Every field that does not fit.
         violations: Vec<Violation>,
@@ -54,7 +54,7 @@ pub enum ServerError {
         what: String,
     },
     /// Too much at once; nothing was taken in.
-    #[error("{reason}; nothing was taken in; send it again after {} ms", retry_after.as_millis())]
+    #[error("{reason}; nothing was accepted; send it again after {} ms", retry_after.as_millis())]
     Overloaded {
         /// `PARTITION_BUSY`, `HOT_CUSTOMER` …
         cause: &'static str,
@@ -72,7 +72,7 @@ pub enum ServerError {
         reason: String,
     },
     /// Not at the moment; nothing took effect.
-    #[error("not at the moment: {reason}")]
+    #[error("temporarily unavailable: {reason}")]
     Unavailable {
         /// Why.
         reason: String,
@@ -92,7 +92,7 @@ pub enum ServerError {
         reason: String,
     },
     /// Another change came between.
-    #[error("{reason}; read again and repeat")]
+    #[error("{reason}; read the current state and retry")]
     Conflict {
         /// What came between.
         reason: String,
@@ -122,7 +122,7 @@ impl ServerError {
         Self::NotFound {
             kind: "customer",
             name: key.customer.to_string(),
-            hint: "a customer is there from its first accepted event on; check the id and the workspace",
+            hint: "a customer exists after its first accepted event; check the id and the workspace",
         }
     }
 
@@ -155,7 +155,7 @@ impl ServerError {
             violations.truncate(n_shown);
             violations.push(Violation {
                 field: "files".to_owned(),
-                description: format!("{n_more} more problems; CheckJourneys tells all of them"),
+                description: format!("{n_more} more problems; CheckJourneys returns all of them"),
             });
         }
         Self::Invalid { violations }

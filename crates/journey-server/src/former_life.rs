@@ -6,7 +6,8 @@ use journey_types::EffectId;
 use crate::node::Node;
 
 /// Why an id names nothing here.
-const ELSEWHERE: &str = "the effect is of another cluster, or of a life of it before a restore";
+const ELSEWHERE: &str =
+    "the effect belongs to another cluster, or to this cluster before a restore";
 
 /// Whether an id may name something of this cluster.
 pub(crate) fn check_origin(node: &Node, id: &EffectId) -> Result<(), String> {

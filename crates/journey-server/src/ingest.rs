@@ -206,7 +206,7 @@ fn mode_of(mode: i32) -> Result<IngestMode, ServerError> {
         Ok(wire::IngestMode::History) => Ok(IngestMode::History),
         Ok(wire::IngestMode::Unspecified | wire::IngestMode::Live) => Ok(IngestMode::Live),
         Err(_) => {
-            let text = format!("{mode} is no ingest mode; there are LIVE (1) and HISTORY (2)");
+            let text = format!("{mode} is not an ingest mode; use LIVE (1) or HISTORY (2)");
             Err(ServerError::invalid("mode", text))
         }
     }

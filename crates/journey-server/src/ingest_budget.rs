@@ -45,10 +45,10 @@ struct AdmittedLoad {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Overload {
     /// The node holds as much as it may.
-    #[error("{n_events} events in {size_bytes} bytes wait on this node, as many as may")]
+    #[error("{n_events} events in {size_bytes} bytes are queued on this node, which is the limit")]
     Node { n_events: usize, size_bytes: usize },
     /// A workspace holds its share.
-    #[error("{n_events} events of this workspace wait, as many as one workspace may")]
+    #[error("{n_events} events of this workspace are queued, which is the limit per workspace")]
     Workspace { n_events: usize },
 }
 

@@ -98,7 +98,7 @@ pub(crate) fn token_parts(token: &str) -> Result<Option<(u32, String)>, ServerEr
 
 /// The refusal of a token that no page of the list has given.
 pub(crate) fn not_of_this_list() -> ServerError {
-    let text = "is not a token of this list; leave it empty for the first page";
+    let text = "is not a page token of this list; leave it empty for the first page";
     ServerError::invalid("page_token", text)
 }
 
@@ -113,7 +113,7 @@ pub(crate) fn customer_of_token(text: &str) -> Result<Option<CustomerKey>, Serve
     if text.is_empty() {
         return Ok(None);
     }
-    let bad = || ServerError::invalid("page_token", "is not a token of this call");
+    let bad = || ServerError::invalid("page_token", "is not a page token of this call");
     let (length, names) = text.split_once('|').ok_or_else(bad)?;
     let length = length.parse().map_err(|_| bad())?;
     let (workspace, customer) = names.split_at_checked(length).ok_or_else(bad)?;

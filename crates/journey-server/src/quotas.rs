@@ -116,7 +116,7 @@ impl Quotas {
         let full = taken.iter().filter_map(|(workspace, taken)| {
             let reached = quotas.get(workspace)?.reached(*taken)?;
             let reason = format!(
-                "the workspace has reached its quota of {reached} and takes no new customers; `journeyctl workspace quota` raises it"
+                "the workspace has reached its quota of {reached} and accepts no new customers; raise it with `journeyctl workspace quota`"
             );
             Some((workspace.clone(), reason))
         });

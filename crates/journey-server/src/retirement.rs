@@ -147,7 +147,7 @@ async fn look(
     let adopted = tokio::time::timeout(ADOPTION_TIMEOUT, adopted).await;
     if !matches!(adopted, Ok(Ok(()))) {
         let partition = handle.partition();
-        let reason = format!("partition {partition} decides with an older catalog");
+        let reason = format!("partition {partition} still uses an older catalog");
         return Err(ServerError::Unavailable { reason });
     }
     handle.look_for_unused(catalog);

@@ -70,7 +70,7 @@ pub(crate) fn condition_of(catalog: &Catalog, segment: &str) -> Result<Condition
         return Err(ServerError::NotFound {
             kind: "segment",
             name: segment.to_owned(),
-            hint: "`journeyctl segment list` names all",
+            hint: "`journeyctl segment list` lists the segments",
         });
     };
     Ok(ConditionOwner::Segment(segment.id.clone()).ask(&segment.condition))

@@ -114,7 +114,7 @@ struct Customers<'f> {
 impl<'f> Customers<'f> {
     /// Those after one that a page token names; empty for all.
     fn of(handle: &PartitionHandle, filter: &'f Filter, after: &str) -> Result<Self, ServerError> {
-        let bad = || ServerError::invalid("page_token", "is not a token of this list");
+        let bad = || ServerError::invalid("page_token", "is not a page token of this list");
         let after = (!after.is_empty()).then(|| {
             let (since, customer) = after.split_once('|').ok_or_else(bad)?;
             let since = Timestamp::from_unix_ms(since.parse().map_err(|_| bad())?);

@@ -49,11 +49,10 @@ pub(crate) async fn warn(
                 continue;
             }
             let message = format!(
-                "about {share}% of the people in `{journey}` are in `{rival}`, too ({n_shared} of {} looked at), and both write to them by {channel}",
+                "about {share}% of the customers in `{journey}` are also in `{rival}` ({n_shared} of {} sampled), and both send them messages by {channel}",
                 people.len()
             );
-            let advice =
-                "say who comes first: another `priority`, or an `exclusive` group in a policy";
+            let advice = "set which journey takes precedence: use a different `priority`, or an `exclusive` group in a policy";
             let mut documents = report.documents.iter();
             let document = documents.find(|document| document.id == journey.as_str());
             let place = document.and_then(|document| {

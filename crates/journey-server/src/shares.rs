@@ -196,7 +196,7 @@ impl<'a, R> SharesUnderWay<'a, R> {
                     }
                     continue;
                 }
-                Ok(_) => Status::internal("another node answered another number of results"),
+                Ok(_) => Status::internal("another node returned an unexpected number of results"),
                 Err(status) => status,
             };
             for position in positions {

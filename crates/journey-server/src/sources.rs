@@ -130,7 +130,7 @@ impl SourceService for SourceApi {
         let (source, gaps) = report::one(node, &name).await?;
         let has_it = source.nodes.first().map(|on| {
             let node = on.node;
-            format!("node {node} has it; take it out of the configuration first")
+            format!("node {node} has it configured; remove it from the configuration first")
         });
         if let Some(obstacle) = has_it.or_else(|| gaps.into_iter().next()) {
             let reason = format!("`{name}` would be read from its beginning again: {obstacle}");
@@ -183,7 +183,7 @@ fn others_of(node: &Node, source: &wire::Source) -> Vec<Leader> {
 
 fn nowhere(name: &str) -> ServerError {
     ServerError::Precondition {
-        reason: format!("no node that answers has `{name}` in its configuration"),
+        reason: format!("no reachable node has `{name}` in its configuration"),
     }
 }
 

@@ -87,11 +87,11 @@ pub(crate) fn readable(status: Status) -> Status {
     let description = if let Some(numbers) = said.strip_prefix(TOO_LARGE) {
         let size = numbers.split_whitespace().next().unwrap_or("more");
         format!(
-            "takes {size} bytes, at most {REQUEST_SIZE_BYTES_MAX} are taken at once; send less, or in several requests"
+            "is {size} bytes, and the limit per request is {REQUEST_SIZE_BYTES_MAX}; send less, or split it into several requests"
         )
     } else if let Some(why) = said.strip_prefix(UNDECODABLE) {
         format!(
-            "cannot be decoded as what this call takes: {why}; make the client from the same proto files as the node"
+            "cannot be decoded as this call's request type: {why}; generate the client from the same proto files as the node"
         )
     } else {
         return status;

@@ -209,7 +209,7 @@ impl WorkerStream {
             .is_err()
         {
             return Err(ServerError::Unavailable {
-                reason: "the worker went away".to_owned(),
+                reason: "the worker disconnected".to_owned(),
             });
         }
         let remote_streams = RemoteStreams::new(Arc::clone(&node), &hop, subscribe.clone());
@@ -295,7 +295,7 @@ impl WorkerStream {
             None => Ok(()),
             Some(WorkMessage::Subscribe(_)) => Err(ServerError::invalid(
                 "subscribe",
-                "stands once, at the start of the stream",
+                "is allowed only once, at the start of the stream",
             )
             .into()),
             Some(WorkMessage::Credit(credit)) => {

@@ -14,10 +14,10 @@ pub enum SourceError {
     #[error("{0}")]
     Broken(String),
     /// Another process reads this folder.
-    #[error("another node reads this folder")]
+    #[error("another node reads this directory")]
     Taken,
     /// Something is not as it was at the beginning: it begins again at the watermarks.
-    #[error("the source has changed while it was looked at")]
+    #[error("the source changed while it was being inspected")]
     Changed,
 }
 

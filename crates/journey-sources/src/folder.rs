@@ -115,7 +115,8 @@ impl Reader for Folder {
                 let mut lines = Vec::new();
                 let received = receiver.recv_many(&mut lines, EVENTS_AT_ONCE_MAX);
                 if timeout(POLL_WAIT, received).await == Ok(0) {
-                    let problem = format!("reading file {} failed in the node itself", file.serial);
+                    let problem =
+                        format!("reading file {} failed with an internal error", file.serial);
                     return Err(SourceError::Failed(problem));
                 }
                 self.stage = Stage::Reading(file.clone(), receiver);

@@ -90,14 +90,15 @@ impl Topic {
         }
         if earliest > next {
             let last = earliest - 1;
-            let what = format!("offsets {next} to {last} of {which} are gone unread");
+            let what =
+                format!("offsets {next} to {last} of {which} were deleted before they were read");
             return Ok(Some(Fault::Cut(what)));
         }
         let Some((offset, at_ms)) = known.witness else {
             return Ok(None);
         };
         let there = self.message_at((partition, offset)).await?;
-        let what = || format!("offset {offset} of {which} is another record than the one read");
+        let what = || format!("offset {offset} of {which} is not the record that was read");
         let other = there.filter(|it| it.at_ms.cast_unsigned() != at_ms);
         Ok(other.map(|_| Fault::Replaced(what())))
     }

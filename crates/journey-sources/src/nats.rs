@@ -71,7 +71,7 @@ impl Stream {
         let stream = stream.map_err(|error| failed(name, &error))?;
         if stream.cached_info().config.retention != RetentionPolicy::Limits {
             return Err(SourceError::Failed(format!(
-                "stream {name} drops messages that nobody waits for; give it the retention `limits`, or read a stream that has it and takes this one as its source"
+                "stream {name} drops messages that have no consumer; give it the retention `limits`, or read a stream that has that retention and uses this one as its source"
             )));
         }
         Ok(Self {
@@ -112,7 +112,9 @@ impl Stream {
         }
         if earliest > next {
             let last = earliest - 1;
-            let what = format!("messages {next} to {last} of stream {name} are gone unread");
+            let what = format!(
+                "messages {next} to {last} of stream {name} were deleted before they were read"
+            );
             return Ok(Some(Fault::Cut(what)));
         }
         let Some((sequence, at_ms)) = known.witness else {

@@ -71,7 +71,7 @@ impl Outbox {
         Ok(gone.map(|oldest| {
             let (first, last) = (id + 1, oldest - 1);
             Fault::Cut(format!(
-                "rows {first} to {last} of table {table} are gone unread, if they ever were there"
+                "rows {first} to {last} of table {table} were deleted before they were read, or never existed"
             ))
         }))
     }
@@ -110,7 +110,7 @@ impl Reader for Outbox {
         let standing = self.session.standing(Place::default()).await?;
         if let Some(tx) = standing.newest_row.filter(|tx| *tx >= standing.n_begun) {
             return Err(SourceError::Failed(format!(
-                "table {} holds rows of transaction {tx}, which this database has not reached: they come from another one; delete those that were read, and set `tx = DEFAULT` in the others",
+                "table {} contains rows of transaction {tx}, which this database has not reached: they come from another database; delete the rows that were read, and set `tx = DEFAULT` in the others",
                 self.table
             )));
         }

@@ -144,10 +144,12 @@ pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, SourceError> {
     let done = tokio::task::spawn_blocking(work).await;
-    done.map_err(|_| SourceError::Failed("reading failed in the node itself".to_owned()))
+    done.map_err(|_| SourceError::Failed("reading failed with an internal error".to_owned()))
 }
 
 /// The refusal of what is no place of that source.
 pub(crate) fn no_place(example: &str) -> SourceError {
-    SourceError::Failed(format!("that is no place here; one looks like `{example}`"))
+    SourceError::Failed(format!(
+        "invalid position for this source; a position looks like `{example}`"
+    ))
 }

@@ -101,10 +101,10 @@ fn broken(options: &SourceOptions, fault: &Fault, n_more: usize) -> SourceError 
     let resume = format!("journeyctl source resume {} --from", options.name);
     SourceError::Broken(match fault {
         Fault::Cut(what) => format!(
-            "its history was cut: {what}{more}; `{resume} earliest` goes on with what is left"
+            "its history was truncated: {what}{more}; `{resume} earliest` continues with the remaining records"
         ),
         Fault::Replaced(what) => format!(
-            "its history was replaced: {what}{more}; `{resume} earliest` reads all that is there now, `--from latest` only what comes"
+            "its history was replaced: {what}{more}; `{resume} earliest` reads all current records, `--from latest` only new ones"
         ),
     })
 }
@@ -121,8 +121,7 @@ fn moved(
         Start::Latest => survey.latest,
         Start::Same if (survey.earliest..=survey.latest).contains(&stood) => stood,
         Start::Same => {
-            let reason =
-                "where it stood is not in what is there; go on from `earliest` or `latest`";
+            let reason = "the previous position does not exist in the source; resume from `earliest` or `latest`";
             return Err(SourceError::Failed(reason.to_owned()));
         }
     };

@@ -106,7 +106,7 @@ pub fn directive_from_wire(
         },
         Some(WireVerb::Revert(number)) => Verb::Revert(number),
         Some(WireVerb::Resume(false) | WireVerb::Promote(false)) | None => {
-            return Err(("verb", "is missing: say what is asked".to_owned()));
+            return Err(("verb", "is missing: specify an action".to_owned()));
         }
     };
     let given = |text: String| (!text.is_empty()).then_some(text);

@@ -18,7 +18,7 @@ const DOUBLE_EXACT_MAX: u64 = 1 << 53;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ExactFault {
     /// It is no JSON.
-    #[error("is no JSON: {0}")]
+    #[error("is not valid JSON: {0}")]
     NotJson(#[from] JsonFault),
     /// It is something else than an object.
     #[error("is a JSON {kind}, and must be an object")]

@@ -253,7 +253,7 @@ pub(super) const REFUSED: &[Case] = &[
                 tree.put_ordered(&[Put::remove([1])]).unwrap();
             });
         },
-        &["no member of cluster"],
+        &["is not a member of it"],
     ),
     (
         "index-of-sled",

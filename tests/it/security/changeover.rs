@@ -102,6 +102,6 @@ async fn a_running_cluster_is_closed_node_by_node() -> anyhow::Result<()> {
     let client = Client::connect_by(&nobody, &secured[0]).await?;
     let refused = client.get_status(wire::GetStatusRequest::default()).await;
     let refused = refused.unwrap_err().to_string();
-    assert!(refused.contains("asks for a token"), "{refused}");
+    assert!(refused.contains("requires a token"), "{refused}");
     Ok(())
 }

@@ -141,7 +141,7 @@ async fn what_is_set_aside_is_shown_everywhere_and_kept_nowhere() -> anyhow::Res
     assert!(!kept.contains("zelda"), "{kept}");
 
     let refused = world.ctl.run(&["source", "forget", SOURCE])?;
-    assert!(refused.stderr.contains("take it out"), "{refused:?}");
+    assert!(refused.stderr.contains("remove it from"), "{refused:?}");
     world.file("node.toml", "")?;
     world.crash().await?;
     wait_for(&world.client, "no node", |it| {

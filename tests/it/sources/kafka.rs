@@ -98,7 +98,7 @@ async fn a_topic_that_was_made_anew_or_cut_says_so_and_waits() -> anyhow::Result
     // It has grown beyond every offset that was read.
     second.write(&records(40..400)).await?;
     reconfigure(&mut world, &second.keys()).await?;
-    wait_for_problem(&world.client, Waiting, "another record than the one read").await?;
+    wait_for_problem(&world.client, Waiting, "is not the record that was read").await?;
     assert_eq!(
         resume(&world.ctl, "earliest")?
             .matches("at offset 0")
@@ -116,7 +116,7 @@ async fn a_topic_that_was_made_anew_or_cut_says_so_and_waits() -> anyhow::Result
     wait_for_problem(
         &world.client,
         Waiting,
-        "of partition 1 of topic orders are gone",
+        "of partition 1 of topic orders were deleted",
     )
     .await?;
     assert_eq!(resume(&world.ctl, "latest")?.lines().count(), 1);

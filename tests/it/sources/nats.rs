@@ -162,7 +162,12 @@ async fn a_stream_that_was_cut_or_made_anew_says_so_and_waits() -> anyhow::Resul
     stream.purge().await?;
     nats.write(&records(20..30)).await?;
     world.node.thaw()?;
-    wait_for_problem(&world.client, SourceState::Waiting, "were deleted before they were read").await?;
+    wait_for_problem(
+        &world.client,
+        SourceState::Waiting,
+        "were deleted before they were read",
+    )
+    .await?;
     assert!(resume(&world.ctl, "same")?.contains("does not exist in the source"));
     assert!(resume(&world.ctl, "earliest")?.contains("resumes from message"));
     wait_until_read(&world.client, &mut nats, 6).await?;

@@ -210,7 +210,7 @@ async fn a_slow_commit_is_waited_for_and_a_table_cut_or_made_anew_says_so() -> a
     postgres.run(&format!("TRUNCATE {QUOTED}")).await?;
     world.node.restart()?;
     postgres.write(&records(20..30)).await?;
-    wait_for_problem(&world.client, Waiting, "are gone unread").await?;
+    wait_for_problem(&world.client, Waiting, "were deleted before they were read").await?;
     resume(&world.ctl, "earliest")?;
     wait_until_read(&world.client, &mut postgres, 9).await?;
 

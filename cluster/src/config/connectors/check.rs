@@ -22,8 +22,8 @@ pub(crate) fn problems(connectors: &ConnectorConfigs) -> Vec<String> {
         for channel in &connector.channels {
             if let Some(other) = takers.insert((&connector.workspace, channel), name) {
                 problems.push(format!(
-                    "connectors.{name}.channels: `{channel}` is delivered by the connector `{other}` already; one \
-                     channel, one connector"
+                    "connectors.{name}.channels: `{channel}` is already delivered by \
+                     the connector `{other}`; a channel can have only one connector"
                 ));
             }
         }
@@ -40,7 +40,7 @@ pub(crate) fn channel_problems(channels: &BTreeMap<String, ChannelConfig>) -> Ve
         }
         if !(1..=1_000).contains(&retry.attempts_max) {
             problems.push(format!(
-                "channels.{name}.retry.attempts-max = {} is not in 1 to 1000",
+                "channels.{name}.retry.attempts-max = {} must be from 1 to 1000",
                 retry.attempts_max
             ));
         }
@@ -50,7 +50,7 @@ pub(crate) fn channel_problems(channels: &BTreeMap<String, ChannelConfig>) -> Ve
         ] {
             if !(10..=max_ms).contains(&span.get()) {
                 problems.push(format!(
-                    "channels.{name}.retry.{key} = {span} is not in 10ms to {}",
+                    "channels.{name}.retry.{key} = {span} must be from 10ms to {}",
                     Millis::new(max_ms)
                 ));
             }
@@ -81,7 +81,7 @@ impl ConnectorConfig {
         match &self.endpoint {
             EndpointConfig::Webhook(webhook) => problems.extend(webhook.doubled_headers()),
             EndpointConfig::Smtp(_) if self.channels.is_empty() => {
-                let problem = "channels: is empty, so that no mail would ever go there; leave it out for `email`";
+                let problem = "channels: is empty, so the connector would receive no mail; omit it to use `email`";
                 problems.push(problem.to_owned());
             }
             EndpointConfig::Smtp(_) => {}
@@ -109,7 +109,7 @@ impl ConnectorConfig {
         for (key, span, min_ms, max_ms) in spans {
             if !(min_ms..=max_ms).contains(&span.get()) {
                 problems.push(format!(
-                    "{key} = {span} is not in {} to {}",
+                    "{key} = {span} must be from {} to {}",
                     Millis::new(min_ms),
                     Millis::new(max_ms)
                 ));
@@ -122,7 +122,7 @@ impl ConnectorConfig {
         ];
         for (key, number, max) in numbers {
             if !(1..=max).contains(&number) {
-                problems.push(format!("{key} = {number} is not in 1 to {max}"));
+                problems.push(format!("{key} = {number} must be from 1 to {max}"));
             }
         }
         if self.retry.pause_max < self.retry.pause_first {
@@ -138,8 +138,6 @@ impl WebhookConfig {
             let mut others = self.headers.keys();
             others.any(|other| other.eq_ignore_ascii_case(header))
         });
-        doubled.map(|header| {
-            format!("header-files: `{header}` stands in `headers` too; once is enough")
-        })
+        doubled.map(|header| format!("header-files: `{header}` is also in `headers`; set only one"))
     }
 }

@@ -217,11 +217,11 @@ impl SmtpConfig {
         let (user, password) = match (&self.user, &self.password_file, &self.password) {
             (None, None, None) => return Ok(None),
             (_, Some(_), Some(_)) => {
-                return Err("password: there is a `password-file` too; once is enough".to_owned());
+                return Err("password: `password-file` is also set; set only one".to_owned());
             }
-            (None, _, _) => return Err("user: is missing, though there is a password".to_owned()),
+            (None, _, _) => return Err("user: is required when a password is set".to_owned()),
             (Some(_), None, None) => {
-                return Err("password-file: is missing, though there is a `user`".to_owned());
+                return Err("password-file: is required when `user` is set".to_owned());
             }
             (Some(user), Some(path), None) => {
                 let password = secrets::secret_of_file(path);

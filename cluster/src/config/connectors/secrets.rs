@@ -20,7 +20,7 @@ pub(super) fn secret_of_file(path: &Path) -> Result<Secret, String> {
 pub(in crate::config) fn password_of_file(path: &Path) -> Result<String, String> {
     secret_of_file(path)?;
     let text = String::from_utf8(read(path, SECRET_SIZE_BYTES_MAX as u64 + 3)?);
-    let text = text.map_err(|_| format!("{} holds no text in UTF-8", path.display()))?;
+    let text = text.map_err(|_| format!("{} is not UTF-8 text", path.display()))?;
     Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }
 

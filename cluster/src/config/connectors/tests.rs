@@ -63,10 +63,10 @@ fn every_problem_is_named_with_its_key() {
     );
     let problems = load_text(&text).unwrap_err();
     for expected in [
-        "connectors.crm.concurrency = 0 is not in 1 to 256",
-        "connectors.crm.timeout = 1h is not in 100ms to 1m",
+        "connectors.crm.concurrency = 0 must be from 1 to 256",
+        "connectors.crm.timeout = 1h must be from 100ms to 1m",
         "connectors.crm.retry.attempts-max = 0",
-        "connectors.crm.retry.pause-first = 2h is not in 10ms to 1h",
+        "connectors.crm.retry.pause-first = 2h must be from 10ms to 1h",
         "connectors.crm.retry.pause-max is below retry.pause-first",
         "connectors.crm.breaker.failures = 0",
         "connectors.crm.breaker.window = 1ms",
@@ -74,10 +74,10 @@ fn every_problem_is_named_with_its_key() {
         "connectors.crm.url: the URL cannot be connected to: 10.0.0.1 is a private address",
         "connectors.crm.secret-file: the secret has 5 bytes, at least 16",
         "connectors.crm.headers: the header `Host` is set by journeyd",
-        "connectors.other.channels: `push` is delivered by the connector `crm` already",
+        "connectors.other.channels: `push` is already delivered by the connector `crm`",
         "connectors.other.secret-file: cannot read",
         "connectors.other.ca-file: cannot read",
-        "connectors.other.header-files: `x-a` stands in `headers` too",
+        "connectors.other.header-files: `x-a` is also in `headers`",
     ] {
         assert!(
             problems.contains(expected),
@@ -133,11 +133,11 @@ fn a_login_needs_a_name_and_one_password() {
         assert!(!shown.contains("\"secret\""), "{shown}");
     }
     for (login, expected) in [
-        ("user = \"shop\"".to_owned(), "password-file: is missing"),
-        ("password = \"secret\"".to_owned(), "user: is missing"),
+        ("user = \"shop\"".to_owned(), "password-file: is required"),
+        ("password = \"secret\"".to_owned(), "user: is required"),
         (
             format!("user = \"shop\"\npassword = \"a\"\npassword-file = \"{file}\""),
-            "once is enough",
+            "set only one",
         ),
         (
             "user = \"shop\"\npassword-file = \"/none\"".to_owned(),
@@ -156,7 +156,7 @@ fn every_problem_of_mail_is_named_with_its_key() {
                 timeout = \"11m\"\nca-file = \"/none\"\n";
     let problems = load_text(text).unwrap_err();
     for key in [
-        "timeout = 11m is not in 100ms to 10m",
+        "timeout = 11m must be from 100ms to 10m",
         "channels: is empty",
         "ca-file: cannot read",
     ] {

@@ -22,11 +22,11 @@ impl SourceConfig {
         problems: &mut Vec<String>,
     ) -> Option<Connection> {
         let password = match (&self.password_file, &self.password) {
-            (Some(_), Some(_)) => Err("there is a `password` too; once is enough".to_owned()),
+            (Some(_), Some(_)) => Err("`password` is also set; set only one".to_owned()),
             (Some(path), None) => password_of_file(path).map(Some),
             (None, Some(text)) => Ok(Some(text.reveal().to_owned())),
             (None, None) if needs_password && self.user.is_some() => {
-                Err("is missing, though there is a `user`".to_owned())
+                Err("is required when `user` is set".to_owned())
             }
             (None, None) => Ok(None),
         };
@@ -41,7 +41,7 @@ impl SourceConfig {
             .map(|it| server_of(it.trim(), port))
             .collect();
         // Not quoted: what is wrong is most often a URL, with its password.
-        let form = "is a list of `host` or `host:port`, without scheme, user and password";
+        let form = "must be a list of `host` or `host:port`, without scheme, user and password";
         let servers = noted(
             problems,
             "servers",
@@ -50,7 +50,7 @@ impl SourceConfig {
         let own = match (&self.cert_file, &self.key_file) {
             (Some(certificate), Some(key)) => Ok(Some((certificate.as_path(), key.as_path()))),
             (None, None) => Ok(None),
-            (Some(_), None) | (None, Some(_)) => Err("goes with `key-file`: both, or neither"),
+            (Some(_), None) | (None, Some(_)) => Err("must be set together with `key-file`"),
         };
         let own = noted(problems, "cert-file", own)?;
         let has_files = own.is_some() || self.ca_file.is_some();
@@ -59,7 +59,7 @@ impl SourceConfig {
             true => client_tls(self.ca_file.as_deref(), own)
                 .map(|tls| Some(Arc::new(tls)))
                 .map_err(|error| error.to_string()),
-            false if has_files => Err("is off, though there are certificates".to_owned()),
+            false if has_files => Err("is off, but certificates are configured".to_owned()),
             false => Ok(None),
         };
         Some(Connection {

@@ -35,7 +35,7 @@ impl SourceConfig {
         let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-_".contains(c);
         let id = ProducerId::new(name).ok();
         let id = id.filter(|_| name.chars().all(is_plain) && !name.starts_with('-'));
-        let form = "a name has up to 64 small letters, digits, `-` and `_`";
+        let form = "a name has up to 64 lowercase letters, digits, `-` and `_`";
         let id = noted(problems, "name", id.ok_or(form));
         let format = self.format(problems);
         let missing = "is missing: `kafka`, `nats`, `postgres` or `folder`";
@@ -72,7 +72,7 @@ impl SourceConfig {
         let map = Source::new(&name, noted(problems, "map-file", text)?);
         let (format, _) = noted(problems, "map-file", LineFormat::mapped(workspace, &map))?;
         if format.map().is_some_and(MapDocument::has_line_in_ids) {
-            let problem = "ids with `{line}` come again in the next file or record, whose events would pass for repeats; use a column, or `{row}`";
+            let problem = "ids with `{line}` repeat in the next file or record, whose events would be dropped as duplicates; use a column, or `{row}`";
             problems.push(format!("map-file: {problem}"));
         }
         Some(format)
@@ -80,14 +80,14 @@ impl SourceConfig {
 
     fn kafka(&self, problems: &mut Vec<String>) -> Option<SourceKind> {
         let is_fine = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-        let form = "is up to 249 letters, digits, `.`, `_` and `-`";
+        let form = "must be up to 249 letters, digits, `.`, `_` and `-`";
         let topic = noted(
             problems,
             "topic",
             named(self.topic.as_deref(), is_fine, form),
         );
         if self.user.is_none() && (self.has_password() || self.sasl.is_some()) {
-            problems.push("user: is missing, though there is a password or `sasl`".to_owned());
+            problems.push("user: is required when a password or `sasl` is set".to_owned());
         }
         Some(SourceKind::Kafka {
             connection: self.connection((9_092, true), problems)?,
@@ -102,7 +102,8 @@ impl SourceConfig {
 
     fn nats(&self, problems: &mut Vec<String>) -> Option<SourceKind> {
         let is_fine = |c: char| !c.is_whitespace() && !c.is_control() && !".*>/\\".contains(c);
-        let form = "is the name of a stream, without spaces, `.`, `*` and `>`; subjects go into `subjects`";
+        let form =
+            "must be a stream name, without spaces, `.`, `*` and `>`; put subjects in `subjects`";
         let stream = noted(
             problems,
             "stream",
@@ -114,7 +115,7 @@ impl SourceConfig {
             let is_word = |word: &str| !word.is_empty() && !word.contains([' ', '*', '>']);
             if subject != ">" && !words.into_iter().all(|word| word == "*" || is_word(word)) {
                 problems.push(format!(
-                    "subjects: `{subject}` is none such as `shop.*.paid` or `shop.>`"
+                    "subjects: `{subject}` is not a subject such as `shop.*.paid` or `shop.>`"
                 ));
             }
         }
@@ -137,8 +138,7 @@ impl SourceConfig {
             |it: &str| (1..=SQL_NAME_SIZE_BYTES_MAX).contains(&it.len()) && !it.contains('\0');
         let names: Vec<&str> = table.iter().flat_map(|table| table.split('.')).collect();
         if names.len() > 2 || !names.into_iter().all(is_name) {
-            let form =
-                "is `table` or `schema.table`, each of 1 to 63 bytes and without quotes around it";
+            let form = "must be `table` or `schema.table`, each of 1 to 63 bytes and without quotes around it";
             problems.push(format!("table: {form}"));
         }
         Some(SourceKind::Postgres {
@@ -155,7 +155,7 @@ impl SourceConfig {
         }
         let path = noted(problems, "path", self.path.clone().ok_or("is missing"))?;
         if !path.is_dir() {
-            problems.push(format!("path: {} is no folder", path.display()));
+            problems.push(format!("path: {} is not a directory", path.display()));
         }
         Some(SourceKind::Folder { path, rest })
     }
@@ -184,7 +184,9 @@ impl SourceConfig {
         let word = format!("{kind:?}").to_lowercase();
         for (key, is_there, kinds) in keys {
             if is_there && !kinds.contains(&kind) {
-                problems.push(format!("{key}: a source of kind `{word}` has none"));
+                problems.push(format!(
+                    "{key}: does not apply to a source of kind `{word}`"
+                ));
             }
         }
     }

@@ -27,15 +27,15 @@ fn every_mistake_is_told_by_its_key_and_no_password_with_it() {
         ("kind = 'kafak'".to_owned(), "unknown variant `kafak`"),
         (
             "kind = 'kafka'".to_owned(),
-            "topic: is missing\n  sources.orders.servers: is a list",
+            "topic: is missing\n  sources.orders.servers: must be a list",
         ),
         (with("tpoic = 'a'"), "did you mean `topic`?"),
         (
             with("table = 'a'"),
-            "table: a source of kind `kafka` has none",
+            "table: does not apply to a source of kind `kafka`",
         ),
-        (with("user = 'a'"), "password-file: is missing"),
-        (with("password = 'hunter2'"), "user: is missing"),
+        (with("user = 'a'"), "password-file: is required"),
+        (with("password = 'hunter2'"), "user: is required"),
         (with("pasword = 'hunter2'"), "did you mean `password`?"),
         (with("password = hunter2"), "line 5"),
         (
@@ -43,7 +43,7 @@ fn every_mistake_is_told_by_its_key_and_no_password_with_it() {
             "unknown field `url`",
         ),
         (with("ca-file = '/none'"), "tls: "),
-        (with("cert-file = '/none'"), "both, or neither"),
+        (with("cert-file = '/none'"), "set together with `key-file`"),
         (with("map-file = '/none'"), "map-file: cannot read /none"),
         (with("workspace = ''"), "workspace: "),
         (
@@ -54,14 +54,14 @@ fn every_mistake_is_told_by_its_key_and_no_password_with_it() {
             KAFKA.replace("['localhost']", "'b,a:hunter2@b'"),
             "without scheme",
         ),
-        (KAFKA.replace("orders", "a b"), "topic: is up to 249"),
+        (KAFKA.replace("orders", "a b"), "topic: must be up to 249"),
         (
             "kind = 'nats'\nstream = 'a.b'".to_owned(),
-            "go into `subjects`",
+            "put subjects in `subjects`",
         ),
         (
             "kind = 'nats'\nsubjects = ['a.>.b']".to_owned(),
-            "`a.>.b` is none",
+            "`a.>.b` is not a subject",
         ),
         (
             "kind = 'postgres'\ntable = 'a.b.c'".to_owned(),
@@ -69,11 +69,11 @@ fn every_mistake_is_told_by_its_key_and_no_password_with_it() {
         ),
         (
             "kind = 'folder'\npath = '/none'".to_owned(),
-            "/none is no folder",
+            "/none is not a directory",
         ),
         (
             "kind = 'folder'\npath = '.'\n[sources.more]\nkind = 'folder'\npath = '.'".to_owned(),
-            "`more` reads this folder already",
+            "`more` already reads this directory",
         ),
     ];
     for (keys, expected) in cases {

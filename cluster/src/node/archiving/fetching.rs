@@ -133,7 +133,7 @@ impl Fetcher {
                 since_ms: archive.kept_since(self.node.now()).unix_ms(),
             };
             let mut pages = member_calls::fetch_archive(&self.dialer, address, request).await?;
-            let stalled = |_| Status::unavailable("no more pages come");
+            let stalled = |_| Status::unavailable("the stream of pages ended early");
             let mut size_bytes = 0;
             while let Some(page) = timeout(PAGE_WAIT_MAX, pages.message())
                 .await

@@ -41,7 +41,7 @@ impl Backups {
             };
             if monotonic_now() - began > MARKING_MAX {
                 return Err(ServerError::Unavailable {
-                    reason: format!("there is no backup: {reason}"),
+                    reason: format!("no backup was created: {reason}"),
                 });
             }
             tracing::debug!(reason, "another mark is tried");
@@ -64,7 +64,7 @@ impl Backups {
         let metadata = self.metadata.latest().await.map_err(text)?;
         // A partition may have adopted what came between, or needed what went with it.
         if metadata.revision() != before.revision() {
-            return Err("something was published meanwhile".to_owned());
+            return Err("a publish happened during the backup".to_owned());
         }
         Ok(Marked {
             mark,
@@ -80,7 +80,7 @@ impl Backups {
         wanted: (BackupMark, Option<Timestamp>),
     ) -> Result<Chunks, String> {
         let partitions = self.partitions.upgrade();
-        let partitions = partitions.ok_or("this node stops")?;
+        let partitions = partitions.ok_or("this node is stopping")?;
         let routes = Arc::clone(&self.routes.borrow());
         let leader = routes.leaders.get(&partition).copied();
         if leader.is_some() && leader == routes.own {
@@ -106,7 +106,7 @@ impl Backups {
     ) -> Result<Chunks, String> {
         let known = self.metadata.current();
         let address = known.node(node).map(|node| node.place.peer_address.clone());
-        let address = address.ok_or("it is no member any more")?;
+        let address = address.ok_or("it is no longer a member")?;
         let cluster = known.identity().map(|it| it.origin.cluster_id);
         let (mark, changed_since) = wanted;
         let request = wire::BackUpPartitionRequest {

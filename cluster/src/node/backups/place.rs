@@ -19,8 +19,8 @@ impl BackupPlace {
         let store = store_of(config, to)?;
         let Some(path) = &config.key_file else {
             return Err(refused(
-                "this node has no key for backups: make one with `journeyctl backup new-key FILE`, name it in \
-                 `backup.key-file` of the node's configuration, keep a copy elsewhere, and start the node again",
+                "this node has no key for backups: create one with `journeyctl backup new-key FILE`, set it as \
+                 `backup.key-file` in the node's configuration, keep a copy elsewhere, and restart the node",
             ));
         };
         let key = BackupKey::read(path).map_err(|error| refused(with_sources(&error)))?;
@@ -45,7 +45,7 @@ pub(super) async fn list(
 pub(super) fn store_of(config: &BackupConfig, place: Option<String>) -> Result<Store, ServerError> {
     let Some(text) = place.or_else(|| config.to.clone()) else {
         return Err(refused(
-            "say where with --to, or in `backup.to` of the node's configuration",
+            "specify a destination with --to, or with `backup.to` in the node's configuration",
         ));
     };
     let location: Location = text
@@ -55,7 +55,7 @@ pub(super) fn store_of(config: &BackupConfig, place: Option<String>) -> Result<S
         && !path.is_absolute()
     {
         return Err(refused(format!(
-            "{text} is not the whole path of a folder on this node: begin it with /"
+            "{text} is not an absolute path of a directory on this node: begin it with /"
         )));
     }
     let store = Store::open(location, &config.s3.options());

@@ -16,7 +16,7 @@ pub(super) enum WriteFault {
     #[error("{}", with_sources(.0))]
     Backup(#[from] BackupError),
     /// Somebody removed what it was to go on from.
-    #[error("backup {0}, which it goes on from, was removed meanwhile; take another one")]
+    #[error("base backup {0} was removed during this backup; take another one")]
     BaseGone(BackupName),
     /// The partition's own words.
     #[error("partition {partition}: {reason}")]

@@ -28,7 +28,7 @@ impl ClusterJoin<'_> {
             for seed in seeds.members() {
                 match self.join(seed).await? {
                     Ok(member) => return Ok((member.metadata_replica, GroupStart::Join)),
-                    Err(reason) => refused = format!("; {seed} does not let it in yet: {reason}"),
+                    Err(reason) => refused = format!("; {seed} has not admitted it yet: {reason}"),
                 }
             }
             if seeds.is_first_of_waiting() {

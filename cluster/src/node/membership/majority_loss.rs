@@ -35,7 +35,7 @@ pub(super) async fn tell(
     }
     let mut wait = Wait::default();
     let mut said = |error: MetadataError| {
-        let reason = format!("it tells the cluster what was recovered: {error}");
+        let reason = format!("reporting the recovery to the cluster: {error}");
         wait.goes_on(local_member, reason);
     };
     while let Err(error) = begin_life(metadata, &loss).await {

@@ -103,15 +103,15 @@ impl Seed {
 
 impl fmt::Display for Seeds {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("it waits to join a cluster, or for the first node of --join to found one, which it does once all others answer that they are in none:")?;
+        formatter.write_str("waiting to join a cluster, or for the first node of --join to create one, which it does once all others report that they are in no cluster:")?;
         for (at, (address, seed)) in self.0.iter().enumerate() {
             let comma = if at == 0 { "" } else { "," };
             write!(formatter, "{comma} {address} ")?;
             match seed {
                 Seed::Own => formatter.write_str("is this node")?,
                 Seed::Member(cluster) => write!(formatter, "is in cluster {cluster:016x}")?,
-                Seed::Waiting => formatter.write_str("is in none")?,
-                Seed::Silent(reason) => write!(formatter, "does not say ({reason})")?,
+                Seed::Waiting => formatter.write_str("is in no cluster")?,
+                Seed::Silent(reason) => write!(formatter, "has not reported ({reason})")?,
             }
         }
         Ok(())

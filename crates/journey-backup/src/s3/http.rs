@@ -61,7 +61,7 @@ impl Http {
             // A bundle of a whole system may hold some that no TLS of today takes.
             let (n_added, _) = roots.add_parsable_certificates(certificates.flatten());
             if n_added == 0 {
-                return Err(format!("{} holds no certificate in PEM", path.display()));
+                return Err(format!("{} contains no PEM certificate", path.display()));
             }
         }
         let tls = ClientConfig::builder_with_provider(crypto_provider())
@@ -97,7 +97,7 @@ impl Http {
             tokio::time::sleep(pause).await;
             pause *= 2;
         }
-        Err(failed(&host, &"it was not asked"))
+        Err(failed(&host, &"no request was sent"))
     }
 
     async fn send_once(
@@ -110,7 +110,7 @@ impl Http {
         let is_secure = uri.scheme_str() == Some("https");
         let port = uri.port_u16().unwrap_or(if is_secure { 443 } else { 80 });
         let stream = timeout(CONNECT_MAX, TcpStream::connect((host, port))).await;
-        let stream = stream.map_err(|_| "it takes no connection".to_owned())?;
+        let stream = stream.map_err(|_| "it does not accept connections".to_owned())?;
         let stream = stream.map_err(|error| format!("no connection: {error}"))?;
         if !is_secure {
             return exchange(stream, request(uri, method, body)?).await;
@@ -118,7 +118,7 @@ impl Http {
         let name = ServerName::try_from(host.to_owned()).map_err(|error| error.to_string())?;
         let connected = TlsConnector::from(Arc::clone(&self.tls)).connect(name, stream);
         let connected = timeout(CONNECT_MAX, connected).await;
-        let stream = connected.map_err(|_| "it does not answer by TLS".to_owned())?;
+        let stream = connected.map_err(|_| "it does not respond with TLS".to_owned())?;
         let stream = stream.map_err(|error| format!("TLS: {error}"))?;
         exchange(stream, request(uri, method, body)?).await
     }
@@ -207,7 +207,7 @@ impl Answer {
     pub(super) async fn next(&mut self) -> Result<Vec<u8>, BackupError> {
         loop {
             let frame = timeout(PIECE_MAX, self.response.frame()).await;
-            let frame = frame.map_err(|_| failed(&self.host, &"its answer stopped"))?;
+            let frame = frame.map_err(|_| failed(&self.host, &"its response stalled"))?;
             let Some(frame) = frame else {
                 return Ok(Vec::new());
             };

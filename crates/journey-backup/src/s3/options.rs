@@ -66,11 +66,9 @@ impl S3Options {
             return Ok((key.clone(), secret.clone(), self.token.clone()));
         }
         let Some(path) = &self.credentials_file else {
-            return Err(
-                "there are no credentials: name a file in backup.s3.credentials-file, or set AWS_ACCESS_KEY_ID and \
-                 AWS_SECRET_ACCESS_KEY"
-                    .to_owned(),
-            );
+            return Err("there are no credentials: set backup.s3.credentials-file, \
+                 or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+                .to_owned());
         };
         let text = std::fs::read_to_string(path);
         let text = text.map_err(|error| format!("cannot read {}: {error}", path.display()))?;

@@ -96,7 +96,7 @@ impl S3Upload {
         let answer = self.store.send(&action, bytes).await?.ok().await?;
         let tag = answer
             .tag()
-            .ok_or_else(|| self.store.unreadable(&"a part has no tag"))?;
+            .ok_or_else(|| self.store.unreadable(&"a part has no ETag"))?;
         parts.tags.push(tag);
         Ok(())
     }

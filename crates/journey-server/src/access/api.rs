@@ -70,7 +70,7 @@ impl AccessService for AccessApi {
         let revoked = revoked.ok_or_else(|| ServerError::NotFound {
             kind: "token",
             name: id.to_owned(),
-            hint: "`journeyctl token list` shows all of them",
+            hint: "`journeyctl token list` lists the tokens",
         })?;
         tracing::info!(token_id = id, "a token was revoked");
         Ok(Response::new(wire::RevokeTokenResponse {
@@ -100,7 +100,7 @@ fn expiry_of(
     };
     let expires_at = timestamp_from_wire(expires_at);
     if expires_at <= now {
-        return Err(ServerError::invalid("expires_at", "has passed already"));
+        return Err(ServerError::invalid("expires_at", "is in the past"));
     }
     Ok(Some(expires_at))
 }
@@ -110,7 +110,7 @@ fn grant_of(request: wire::CreateTokenRequest) -> Result<Grant, ServerError> {
     let n_chars = name.chars().count();
     if n_chars == 0 || n_chars > TOKEN_NAME_CHARS_MAX || name.chars().any(char::is_control) {
         let text = format!(
-            "must have 1 to {TOKEN_NAME_CHARS_MAX} characters, and say what the token is for"
+            "must have 1 to {TOKEN_NAME_CHARS_MAX} characters that describe the token's purpose"
         );
         return Err(ServerError::invalid("name", text));
     }
@@ -123,7 +123,7 @@ fn grant_of(request: wire::CreateTokenRequest) -> Result<Grant, ServerError> {
         })
         .collect();
     let roles = roles.filter(|roles| !roles.is_empty()).ok_or_else(|| {
-        let text = "names one at least: ingest, worker, author, operator, care, admin";
+        let text = "must include at least one of: ingest, worker, author, operator, care, admin";
         ServerError::invalid("roles", text)
     })?;
     let workspaces: Result<BTreeSet<WorkspaceId>, _> =
@@ -131,7 +131,8 @@ fn grant_of(request: wire::CreateTokenRequest) -> Result<Grant, ServerError> {
     let workspaces =
         workspaces.map_err(|error| ServerError::invalid("workspaces", error.to_string()))?;
     if roles.contains(&Role::Admin) && !workspaces.is_empty() {
-        let text = "an admin is one of all workspaces: leave them out, or name other roles";
+        let text =
+            "the admin role applies to all workspaces: omit the workspaces, or choose other roles";
         return Err(ServerError::invalid("workspaces", text));
     }
     Ok(Grant {

@@ -37,12 +37,12 @@ impl Workspaces {
         let names = self.names();
         let reason = if *kind == DocumentKind::Context {
             format!(
-                "the facts of the world are declared for every workspace, and this token is for {names} alone"
+                "global variables are declared for every workspace, and this token is limited to {names}"
             )
         } else {
             let example = only.first().map_or("", |first| first.as_str());
             format!(
-                "{kind} `{id}` is not for customers of {names} alone, as this token is: write `workspace: {example}` into it"
+                "{kind} `{id}` is not limited to customers of {names}, but this token is: add `workspace: {example}` to the document"
             )
         };
         Err(ServerError::Forbidden { reason })

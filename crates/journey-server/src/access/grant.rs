@@ -83,7 +83,8 @@ impl Workspaces {
         };
         let named = named.to_str().unwrap_or_default().split(',');
         let only = named.map(|name| {
-            let name = percent_decode(name).ok_or_else(|| "is no list of workspaces".to_owned())?;
+            let name =
+                percent_decode(name).ok_or_else(|| "is not a list of workspaces".to_owned())?;
             WorkspaceId::new(name).map_err(|error| error.to_string())
         });
         let only: Result<BTreeSet<WorkspaceId>, String> = only.collect();

@@ -79,7 +79,7 @@ impl IdentityProvider {
     /// When the text is no set of keys, or none of them can be used.
     pub fn set_keys(&self, text: &str) -> Result<usize, String> {
         let set: JwkSet = serde_json::from_str(text)
-            .map_err(|error| format!("it is no set of keys (JWKS): {error}"))?;
+            .map_err(|error| format!("invalid key set (JWKS): {error}"))?;
         let keys = set.keys.iter().filter_map(|key| {
             let id = key.common.key_id.clone().unwrap_or_default();
             let decoding = DecodingKey::from_jwk(key).ok()?;
@@ -88,7 +88,7 @@ impl IdentityProvider {
         let keys: HashMap<String, DecodingKey> = keys.collect();
         if keys.is_empty() {
             let algorithm = self.rules.algorithm;
-            return Err(format!("none of its keys is one for {algorithm:?}"));
+            return Err(format!("the key set has no key for {algorithm:?}"));
         }
         let n_keys = keys.len();
         self.keys.store(Arc::new(keys));
@@ -129,19 +129,19 @@ impl IdentityProvider {
 
     fn check(&self, token: &str, now: Timestamp) -> Result<CheckedToken, ServerError> {
         let Ok(header) = decode_header(token) else {
-            return refused("what was shown is no token of this cluster, and no JWT");
+            return refused("the credential is neither a token of this cluster nor a JWT");
         };
         let keys = self.keys.load();
         let key = header.kid.unwrap_or_default();
         let Some(key) = keys.get(&key) else {
             self.lacks_key.notify_one();
             return refused(
-                "the token is signed by a key that is not known here: if the provider has just changed its keys, try again in a minute",
+                "the token is signed by an unknown key: if the provider has just rotated its keys, try again in a minute",
             );
         };
         let claims = match decode::<Map<String, Value>>(token, key, &self.validation) {
             Ok(decoded) => decoded.claims,
-            Err(error) => return refused(&format!("the token is refused: {error}")),
+            Err(error) => return refused(&format!("the token was rejected: {error}")),
         };
         let instant = |claim: &str| {
             let seconds = claims.get(claim)?.as_f64()?;
@@ -150,11 +150,11 @@ impl IdentityProvider {
             Some(Timestamp::from_unix_ms(ms))
         };
         let Some(expires_at) = instant("exp") else {
-            return refused("the token does not say when it expires");
+            return refused("the token has no expiry time");
         };
         let begins_at = instant("nbf").map_or(0, Timestamp::unix_ms);
         if begins_at > now.unix_ms() + JWT_CLOCK_DIFFERENCE_MS {
-            return refused("the token does not hold yet");
+            return refused("the token is not valid yet");
         }
         let grant = Arc::new(self.grant_of(&claims)?);
         Ok(CheckedToken { grant, expires_at })

@@ -94,7 +94,7 @@ fn admit(call: &Call, grant: &Grant) -> Result<(), ServerError> {
     }
     if call.reach == Reach::Everything && grant.workspaces != Workspaces::All {
         return forbidden(format!(
-            "{} concerns all workspaces, and the token `{}` is for {} alone",
+            "{} applies to all workspaces, and the token `{}` is limited to {}",
             call.name,
             grant.name,
             grant.workspaces.names()

@@ -113,7 +113,7 @@ pub(crate) async fn fill_notes(node: &Node, revision: u64, labels: &[String]) ->
     }
     let outcome = match fills(node) {
         true => outcome(node, revision).await,
-        false => "starts counting now; earlier events are not in it".to_owned(),
+        false => "starts counting now; earlier events are not included".to_owned(),
     };
     labels
         .iter()
@@ -128,16 +128,16 @@ async fn outcome(node: &Node, revision: u64) -> String {
     let (hop, request) = (Hop::default(), wire::DescribeArchiveRequest::default());
     let described = timeout(PUBLISH_WAIT_MAX, super::describe(node, &hop, &request)).await;
     let Ok(Ok(archive)) = described else {
-        return "is filled from the event archive as far back as that reaches: see `journeyctl event status`".to_owned();
+        return "is backfilled from the events that the event archive retains: see `journeyctl event status`".to_owned();
     };
     let events = match archive.complete_since.as_ref().map(timestamp_from_wire) {
         Some(since) => format!("events received since {since}"),
         None => "all events".to_owned(),
     };
     match is_filled {
-        true => format!("was filled from the event archive and is exact for {events}"),
+        true => format!("was backfilled from the event archive and is exact for {events}"),
         false => format!(
-            "is being filled from the event archive and will be exact for {events}; `journeyctl event status` names it until then"
+            "is being backfilled from the event archive and will be exact for {events}; `journeyctl event status` lists it until then"
         ),
     }
 }

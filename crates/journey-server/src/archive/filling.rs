@@ -71,7 +71,7 @@ async fn fill_partition(node: &Node, handle: &PartitionHandle) -> Result<(), Ser
     let adopted = handle.wait_catalog(CatalogRevision::new(revision));
     let adopted = timeout(ADOPTION_TIMEOUT, adopted).await;
     if !matches!(adopted, Ok(Ok(()))) || node.catalog().revision.get() < revision {
-        return Err(later("the publish is not in force yet"));
+        return Err(later("the publish is not in effect yet"));
     }
     if node.archives().are_kept() {
         requests.sort_by_key(|it| it.revision);
@@ -189,7 +189,7 @@ impl Fill<'_> {
                     .any(|id| self.aggregates.contains_key(id))
         };
         match FillRequest::all(&self.node.metadata().current()).any(is_new_again) {
-            true => Err(later("an aggregate was published anew")),
+            true => Err(later("an aggregate was republished")),
             false => Ok(()),
         }
     }

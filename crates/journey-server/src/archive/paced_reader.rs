@@ -30,7 +30,7 @@ impl PacedReader {
         let reason = match answered.await {
             Ok(Ok(read)) => return Ok(read),
             Ok(Err(error)) => with_sources(&error),
-            Err(_) => "a read of the event archive broke off".to_owned(),
+            Err(_) => "a read of the event archive was interrupted".to_owned(),
         };
         tracing::error!(reason, "the event archive cannot be read");
         Err(ServerError::Internal { reason })

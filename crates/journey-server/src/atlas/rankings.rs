@@ -92,7 +92,7 @@ fn halted(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Option<AtlasA
     let is_paused = estate.catalog.is_paused(&plan.journey);
     let n_held = if is_paused { counts.people } else { 0 };
     let reason = format!(
-        "{state} since {}: {n_held} held inside, {n_refused} turned away",
+        "{state} since {}: {n_held} held, {n_refused} entries rejected",
         said.at
     );
     let n_people = n_held + n_refused;
@@ -107,7 +107,7 @@ fn halted_in_part(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Optio
     let refused = ["paused", "stopped"].map(|state| counts.refused.get(state));
     let n_refused = refused.into_iter().flatten().sum();
     let reason = format!(
-        "paused or stopped for some, by {}; {n_refused} turned away",
+        "paused or stopped for some customers, by {}; {n_refused} entries rejected",
         numbers.join(", ")
     );
     let is_missed = !numbers.is_empty() && !estate.harmful.contains_key(&plan.journey);
@@ -115,7 +115,7 @@ fn halted_in_part(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Optio
 }
 
 fn parked(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
-    let mut reason = format!("{} parked until somebody helps", counts.parked);
+    let mut reason = format!("{} parked until an operator acts", counts.parked);
     let causes = counts.obstacles.iter().filter(|met| met.code == PARKED);
     if let Some(met) = causes.max_by_key(|met| (met.today, met.count)) {
         let text = met.text.trim_start_matches("parked: ");
@@ -153,10 +153,10 @@ fn ready(estate: &Estate, plan: &Plan) -> AtlasAdvice {
     });
     let reason = "ready for a launch, and nobody has entered yet";
     let Some(Segment { id, members, .. }) = segments.max_by_key(|it| it.members) else {
-        let reason = format!("{reason}; the dry run counts who would");
+        let reason = format!("{reason}; the dry run counts the matching customers");
         return advice(("launch", " --everybody"), plan, 0, reason);
     };
-    let reason = format!("{reason}; its entry asks for segment `{id}`, which has {members}");
+    let reason = format!("{reason}; its trigger requires segment `{id}`, which has {members}");
     let flags = format!(" --segment {id}");
     AtlasAdvice {
         segment: id.clone(),
@@ -194,7 +194,7 @@ fn unserved(estate: &Estate, segment: &Segment) -> Option<AtlasAdvice> {
         segment: id.clone(),
         concerns,
         reason: format!(
-            "about {concerns} of its {members} customers are in no journey ({n_alone} of {n_seen} looked at)"
+            "about {concerns} of its {members} customers are in no journey ({n_alone} of {n_seen} sampled)"
         ),
         command: format!("journeyctl segment show {id}"),
     })

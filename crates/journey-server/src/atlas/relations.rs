@@ -71,7 +71,7 @@ impl<'e> Relations<'e> {
         let shared = shared.into_iter().map(|(other, n)| {
             let percent = (n * 100 + n_people / 2) / n_people;
             let text = format!(
-                "shares about {percent}% of its people with `{other}` ({n} of {n_people} looked at)"
+                "shares about {percent}% of its customers with `{other}` ({n} of {n_people} sampled)"
             );
             (other, text)
         });

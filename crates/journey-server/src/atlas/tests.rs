@@ -87,7 +87,7 @@ fn a_pause_of_some_is_not_overlooked() {
         ..Default::default()
     };
     Arc::make_mut(&mut Arc::make_mut(&mut estate.catalog).controls).insert(reading, control);
-    let reason = "paused or stopped for some, by operation 4; 0 turned away";
+    let reason = "paused or stopped for some customers, by operation 4; 0 entries rejected";
     assert_eq!(rankings::pause_or_restart(&estate)[0].reason, reason);
     let relations = Relations::of(&estate);
     let states = estate

@@ -54,7 +54,7 @@ pub(super) async fn list(
         return Err(ServerError::NotFound {
             kind: "queue",
             name: request.queue.clone(),
-            hint: "`journeyctl queue list` shows those of published tasks",
+            hint: "`journeyctl queue list` lists the queues of published tasks",
         }
         .into());
     }
@@ -241,7 +241,7 @@ pub(super) async fn complete(
     let id = id.ok_or_else(|| {
         ServerError::invalid(
             "id",
-            "is no id of a task of this cluster; `journeyctl queue show` tells them",
+            "is not a task id of this cluster; `journeyctl queue show` lists the ids",
         )
     })?;
     hop.workspaces.admit(&id.customer.workspace)?;
@@ -250,7 +250,7 @@ pub(super) async fn complete(
     if result.size_bytes() > VARS_SIZE_BYTES_MAX || !result.depth_is_fine() {
         return Err(ServerError::invalid(
             "result_json",
-            format!("takes more than {VARS_SIZE_BYTES_MAX} bytes, or nests too deep"),
+            format!("exceeds {VARS_SIZE_BYTES_MAX} bytes, or is nested too deeply"),
         )
         .into());
     }
@@ -276,7 +276,7 @@ async fn complete_here(
     result: Value,
 ) -> Result<wire::CompleteTaskResponse, ServerError> {
     let gone = || ServerError::Precondition {
-        reason: "this task is not open any more: it was done, or its journey has gone on"
+        reason: "this task is no longer open: it was completed, or its journey has moved on"
             .to_owned(),
     };
     let ask = |command| async {

@@ -42,7 +42,7 @@ pub(super) fn judge(
         problems.extend(stuck);
         ClusterHealth::Unhealthy
     } else if n_in_order < wanted {
-        problems.push(format!("{n_in_order} of {wanted} replicas are in order"));
+        problems.push(format!("{n_in_order} of {wanted} replicas are healthy"));
         ClusterHealth::Degraded
     } else {
         ClusterHealth::Healthy
@@ -128,9 +128,9 @@ fn without_leader(verdicts: &BTreeMap<PartitionId, PartitionVerdict>) -> Option<
     Some(finding(
         ClusterHealth::Unhealthy,
         format!("partitions {which}"),
-        format!("no leader with a majority behind it, so their events are refused: {why}"),
-        "an election takes about a second; where it lasts, start the nodes that do not answer: a majority of the replicas \
-         must be there (journeyctl partition describe N)",
+        format!("no leader with a quorum, so their events are rejected: {why}"),
+        "an election takes about a second; if this persists, start the unreachable nodes: \
+         a majority of the replicas must be available (journeyctl partition describe N)",
     ))
 }
 
@@ -147,8 +147,8 @@ fn node_finding(
             let text = format!("does not answer ({}): {silence}", record.place.api_address);
             let advice = match record.state {
                 NodeState::Down => {
-                    "its replicas are rebuilt where there are other nodes; start it again with its --data-dir and it \
-                     catches up, or `journeyctl node remove` it"
+                    "its replicas are rebuilt on other nodes, if there are any; start it again \
+                     with its --data-dir and it catches up, or `journeyctl node remove` it"
                 }
                 NodeState::Joining
                 | NodeState::Active
@@ -173,7 +173,7 @@ fn node_finding(
         severity,
         subject,
         format!("not serving: {}", report.problems.join("; ")),
-        "its log and its /healthz?verbose say more",
+        "see its log and its /healthz?verbose for details",
     ))
 }
 
@@ -186,8 +186,8 @@ fn clock_finding(node: &SurveyedNode) -> Option<wire::Finding> {
         finding(
             ClusterHealth::Degraded,
             format!("node {}", node.record.id),
-            format!("its clock is {skew:?} {side} most nodes; time goes by theirs"),
-            "set the machine's clock right (chrony, ntpd); nothing has to be restarted",
+            format!("its clock is {skew:?} {side} most nodes; the cluster uses their time"),
+            "correct the machine's clock (chrony, ntpd); no restart is needed",
         )
     })
 }
@@ -202,17 +202,17 @@ fn metadata_finding(survey: &Survey) -> Option<wire::Finding> {
             ClusterHealth::Degraded,
             "metadata".to_owned(),
             format!("node {node}: {problem}"),
-            "it catches up by itself; where it does not, that node's log says why",
+            "it catches up automatically; if it does not, see that node's log",
         ));
     }
     Some(finding(
         ClusterHealth::Degraded,
         "metadata".to_owned(),
         format!(
-            "no leader: {}; events, timers and effects go on, publishes, joins and moves wait",
+            "no leader: {}; events, timers and effects continue, but publishes, joins and moves are blocked",
             group.why_no_leader()
         ),
-        "start the nodes that do not answer: a majority of its voters must be there",
+        "start the unreachable nodes: a majority of its voters must be available",
     ))
 }
 
@@ -232,12 +232,12 @@ fn under_replicated(
     let is_moving = verdicts.values().any(|verdict| verdict.is_moving);
     let silent = survey.nodes.values().any(|node| node.report.is_err());
     let advice = if is_moving {
-        "replicas are on their way; watch `journeyctl partition list --watch`"
+        "replicas are being moved or rebuilt; watch `journeyctl partition list --watch`"
     } else if silent {
-        "they are there again when the nodes that do not answer are"
+        "the replicas recover when the unreachable nodes return"
     } else {
-        "replicas are placed within seconds where there are nodes for them; `journeyctl partition describe N` says \
-         which one lacks"
+        "replicas are placed within seconds if there are enough nodes; \
+         `journeyctl partition describe N` shows which replica is missing"
     };
     by_number
         .into_iter()
@@ -245,7 +245,7 @@ fn under_replicated(
             finding(
                 ClusterHealth::Degraded,
                 format!("partitions {}", ranges(partitions.into_iter())),
-                format!("{n_in_order} of {wanted} replicas are in order"),
+                format!("{n_in_order} of {wanted} replicas are healthy"),
                 advice,
             )
         })

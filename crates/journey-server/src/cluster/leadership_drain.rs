@@ -50,7 +50,7 @@ fn address_of(survey: &Survey, node: &SurveyedNode) -> Option<String> {
 fn may_drain(survey: &Survey, id: NodeId) -> Result<&SurveyedNode, ServerError> {
     let surveyed = survey.nodes.get(&id).ok_or_else(|| no_node(id))?;
     if let Err(silence) = &surveyed.report {
-        let reason = format!("node {id} does not answer, and leads nothing then: {silence}");
+        let reason = format!("node {id} does not answer, so it leads nothing: {silence}");
         return Err(ServerError::Precondition { reason });
     }
     let may_lead = |report: &NodeReport| report.serving && !report.drains_leaders;
@@ -60,8 +60,8 @@ fn may_drain(survey: &Survey, id: NodeId) -> Result<&SurveyedNode, ServerError> 
     }
     Err(ServerError::Precondition {
         reason: format!(
-            "no other node could lead instead of node {id}: `journeyctl node list` says why the others do not serve, or are \
-             to lead nothing themselves"
+            "no other node can take over leadership from node {id}: `journeyctl node \
+             list` shows why the others are not serving or are excluded from leadership"
         ),
     })
 }
@@ -69,11 +69,11 @@ fn may_drain(survey: &Survey, id: NodeId) -> Result<&SurveyedNode, ServerError> 
 fn refused(id: NodeId, status: &Status) -> ServerError {
     if status.code() == Code::Unimplemented {
         let reason = format!(
-            "node {id} runs a release that gives away what it leads only when it is stopped (SIGTERM)"
+            "node {id} runs a release that transfers leadership only when it is stopped (SIGTERM)"
         );
         return ServerError::Precondition { reason };
     }
-    let reason = format!("node {id} cannot be told: {}", status.message());
+    let reason = format!("the request to node {id} failed: {}", status.message());
     ServerError::Unavailable { reason }
 }
 

@@ -75,7 +75,7 @@ pub(super) async fn change(
         }
     }
     Err(ServerError::Conflict {
-        reason: format!("the record of node {id} changes all the time"),
+        reason: format!("the record of node {id} keeps changing concurrently"),
     })
 }
 
@@ -91,7 +91,7 @@ pub(super) fn no_node(id: NodeId) -> ServerError {
     ServerError::NotFound {
         kind: "node",
         name: id.to_string(),
-        hint: "`journeyctl node list` names them all",
+        hint: "`journeyctl node list` lists the nodes",
     }
 }
 
@@ -118,24 +118,24 @@ fn may(
     match (change, record.state) {
         (NodeChange::Remove, NodeState::Removed) => Ok(Judgement::Done),
         (NodeChange::Drain | NodeChange::Undrain, NodeState::Removed) => refused(format!(
-            "node {id} was removed, which is for ever; start it with an empty data folder to join as a new node"
+            "node {id} was removed permanently; start it with an empty data directory to join as a new node"
         )),
         (NodeChange::Drain, _) if record.drains => Ok(Judgement::Done),
         (NodeChange::Drain, NodeState::Joining) => refused(format!(
-            "node {id} is still joining and has nothing to give away; stop it and remove it instead"
+            "node {id} is still joining and has nothing to drain; stop it and remove it instead"
         )),
         (NodeChange::Drain, _) if n_others == 0 => refused(format!(
-            "node {id} is the last active one: nobody would take its replicas; let another node join first"
+            "node {id} is the last active node, so its replicas cannot be moved; add another node first"
         )),
         (NodeChange::Drain, _) => Ok(Judgement::Write(NodeState::Draining)),
         (NodeChange::Undrain, _) if !record.drains => Ok(Judgement::Done),
         (NodeChange::Undrain, _) => Ok(Judgement::Write(NodeState::Active)),
         (NodeChange::Remove, _) if n_replicas > 0 => refused(format!(
-            "node {id} still has {n_replicas} replicas; drain it first and wait (`journeyctl node drain {id} --wait`), or, \
-             where it is lost, until it is down for `cluster.down-after` and they are rebuilt elsewhere"
+            "node {id} still has {n_replicas} replicas; drain it first and wait (`journeyctl node drain {id} --wait`), \
+             or, if it is lost, wait until it has been down for `cluster.down-after` and they are rebuilt elsewhere"
         )),
         (NodeChange::Remove, _) if answers => refused(format!(
-            "node {id} still runs; stop it first, since it cannot come back under this id"
+            "node {id} is still running; stop it first, because it cannot rejoin under this id"
         )),
         (NodeChange::Remove, _) => Ok(Judgement::Write(NodeState::Removed)),
     }

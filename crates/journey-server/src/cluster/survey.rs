@@ -140,7 +140,7 @@ impl Survey {
         node: NodeId,
     ) -> Result<&ReplicaReport, String> {
         let Some(surveyed) = self.nodes.get(&node) else {
-            return Err(format!("node {node} is no member any more"));
+            return Err(format!("node {node} is no longer a member"));
         };
         let report = surveyed.report.as_ref();
         let report = report.map_err(|silence| format!("node {node} does not answer: {silence}"))?;
@@ -164,7 +164,7 @@ async fn ask(
     let asked = tokio::time::timeout(SURVEY_ANSWER_MAX, source.ask(address.clone())).await;
     let report = asked.map_err(|_| {
         let seconds = SURVEY_ANSWER_MAX.as_secs();
-        format!("{address} takes a connection and says nothing for {seconds} s")
+        format!("{address} accepts a connection but does not respond for {seconds} s")
     })??;
     if (report.cluster, report.node) != (cluster, record.id.get()) {
         return Err(format!(
@@ -243,7 +243,7 @@ impl<'s> GroupView<'s> {
             let n_voters = leader.voters.len();
             let n_behind = self.n_in_order();
             return format!(
-                "node {node} says that it leads, and {n_behind} of {n_voters} replicas follow it"
+                "node {node} reports that it leads, and {n_behind} of {n_voters} replicas follow it"
             );
         }
         let n_answer = self.replicas.iter().filter(|view| view.report.is_ok());
@@ -265,9 +265,9 @@ fn follows(report: &ReplicaReport, leader: &ReplicaReport) -> bool {
 fn lag_of(report: &ReplicaReport, leader: &ReplicaReport) -> Option<String> {
     let lag = leader.last_index.saturating_sub(report.last_index);
     if leader.standing_still.contains(&report.replica) {
-        return Some(format!("it lacks {lag} entries and takes none"));
+        return Some(format!("it is {lag} entries behind and is not catching up"));
     }
-    (lag > TRANSFER_LAG_MAX).then(|| format!("it lacks {lag} entries and is catching up"))
+    (lag > TRANSFER_LAG_MAX).then(|| format!("it is {lag} entries behind and is catching up"))
 }
 
 /// The latest survey: one is under way at a time, and it serves all who asked before it began.

@@ -15,7 +15,7 @@ pub(super) fn table(
     let identity = metadata
         .identity()
         .ok_or_else(|| ServerError::Unavailable {
-            reason: "this node has not heard yet which cluster it is in".to_owned(),
+            reason: "this node does not know its cluster yet".to_owned(),
         })?;
     let members = metadata.nodes().filter(|node| node.is_member());
     let route = |(partition, placement): (_, &journey_consensus::PartitionPlacement)| {

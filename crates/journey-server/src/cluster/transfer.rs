@@ -55,7 +55,7 @@ pub(super) async fn transfer(
                 && !is_led_by(node, partition, to).await
             {
                 let reason = format!(
-                    "node {to} has not taken partition {partition} over yet, it is tried again by itself: {reason}"
+                    "node {to} has not taken over partition {partition} yet; the transfer is retried automatically: {reason}"
                 );
                 return Err(ServerError::Unavailable { reason }.into());
             }
@@ -98,7 +98,7 @@ fn heir(
     let node = node.ok_or_else(|| ServerError::NotFound {
         kind: "node",
         name: to.to_string(),
-        hint: "`journeyctl node list` names them all",
+        hint: "`journeyctl node list` lists the nodes",
     })?;
     let placed = placement.on_node(to).copied();
     let voter = placed.filter(|placed| placed.role == ReplicaRole::Voter);
@@ -115,7 +115,7 @@ fn heir(
     if node.state != NodeState::Active {
         let state = node.state.word();
         return Err(ServerError::Precondition {
-            reason: format!("node {to} is {state}: only active nodes are given partitions to lead"),
+            reason: format!("node {to} is {state}: only active nodes can lead partitions"),
         });
     }
     Ok(voter)
@@ -174,8 +174,8 @@ fn exchange(
     let found = other_ways.find(|goes| taken_back(known, &[wanted, *goes], partition).is_none());
     found.map(Some).ok_or_else(|| ServerError::Precondition {
         reason: format!(
-            "leaders are kept even over the nodes: partition {partition} would go back from node {} at once, and no other \
-             partition can go the other way",
+            "leaders are balanced across the nodes: partition {partition} would move \
+             back from node {} immediately, and no other partition can be swapped for it",
             heir.node
         ),
     })
@@ -206,14 +206,14 @@ async fn prefer(
             Err(error) => {
                 return Err(ServerError::Unavailable {
                     reason: format!(
-                        "who should lead partition {partition} cannot be written: {error}"
+                        "the preferred leader of partition {partition} cannot be written: {error}"
                     ),
                 });
             }
         }
     }
     Err(ServerError::Conflict {
-        reason: format!("the placement of partition {partition} changes all the time"),
+        reason: format!("the placement of partition {partition} keeps changing concurrently"),
     })
 }
 
@@ -221,7 +221,7 @@ pub(super) fn no_partition(partition: PartitionId) -> ServerError {
     ServerError::NotFound {
         kind: "partition",
         name: partition.to_string(),
-        hint: "`journeyctl partition list` names them all, from 0",
+        hint: "`journeyctl partition list` lists the partitions, numbered from 0",
     }
 }
 

@@ -77,7 +77,7 @@ pub(super) async fn finalize(node: &Node, survey: &Survey) -> Result<(), ServerE
             let reason = error.to_string();
             return ServerError::Conflict { reason };
         }
-        let reason = format!("format {next} cannot be put in force: {error}");
+        let reason = format!("format {next} cannot be activated: {error}");
         ServerError::Unavailable { reason }
     })
 }
@@ -110,15 +110,15 @@ fn next(nodes: &[wire::NodeRelease], in_force: StoredFormat) -> Next {
 fn note(next: &Next, in_force: StoredFormat) -> String {
     match next {
         Next::Nothing => format!(
-            "format {in_force} is the newest that the nodes read, and in force: there is nothing to finalize, also after an \
-             upgrade for which all nodes were stopped and started"
+            "format {in_force} is active and is the newest that the nodes support: there is nothing \
+             to finalize, even after an upgrade in which all nodes were stopped and started"
         ),
         Next::Ready(newest) => format!(
-            "every node reads format {newest}: `journeyctl upgrade finalize` puts it in force, and no node can go back to an \
-             older release then"
+            "every node supports format {newest}: `journeyctl upgrade finalize` \
+             activates it, after which no node can be downgraded to an older release"
         ),
         Next::Waits(newest, behind) => format!(
-            "format {newest} cannot be put in force yet: {}; bring every node to the newest release first",
+            "format {newest} cannot be activated yet: {}; upgrade every node to the newest release first",
             behind.join(", ")
         ),
     }

@@ -69,7 +69,7 @@ async fn refuse_older_nodes(
         return Ok(());
     }
     let reason = format!(
-        "{} cannot read what operators say here: bring every node to this release first",
+        "{} cannot read this operator command: upgrade every node to this release first",
         older.join(", ")
     );
     Err(ServerError::Precondition { reason })

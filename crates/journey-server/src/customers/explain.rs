@@ -153,18 +153,18 @@ impl Explained<'_> {
         let ended = self.told().filter(|it| it.kind == "ended").last();
         let when = ended.map_or_else(String::new, |it| format!(" on {}", instant(it.stamp)));
         match memory.filter(|memory| memory.newest.is_some()) {
-            None => "Has never been inside.".to_owned(),
+            None => "Has never entered.".to_owned(),
             Some(memory) if memory.newest.is_some_and(|(_, state)| state == "held_out") => {
                 format!(
-                    "Was held out{when}: the journey did nothing, to see what it does for others."
+                    "Was held out{when}: the customer is in the control group, so the journey took no steps."
                 )
             }
             Some(memory) => match memory.outcome.strip_prefix("exited:") {
-                Some(reason) => format!("Was inside and left{when}: {reason}."),
+                Some(reason) => format!("Entered, and exited{when}: {reason}."),
                 None if memory.outcome == "completed" => {
-                    format!("Was inside and came to the end{when}.")
+                    format!("Entered, and completed the journey{when}.")
                 }
-                None => format!("Was inside and reached `{}`{when}.", memory.outcome),
+                None => format!("Entered, and reached `{}`{when}.", memory.outcome),
             },
         }
     }
@@ -185,13 +185,13 @@ fn sentence_of(happening: &Happening) -> Option<String> {
         "refused" | "not_entered" | "condition" | "parked" => {
             let place = match happening.kind {
                 "refused" if !field("content").is_empty() => format!("`{}`: ", field("content")),
-                "refused" => "not let in: ".to_owned(),
+                "refused" => "entry rejected: ".to_owned(),
                 "condition" => format!("{}: ", field("place")),
                 "not_entered" => match (field("event"), field("by"), field("after")) {
-                    ("", "", "") => "not let in by the enroll call: ".to_owned(),
-                    ("", "", after) => format!("not let in after {after}: "),
-                    ("", by, _) => format!("not let in by `{by}`: "),
-                    (event, _, _) => format!("not let in by event `{event}`: "),
+                    ("", "", "") => "entry rejected for the enroll call: ".to_owned(),
+                    ("", "", after) => format!("entry rejected after {after}: "),
+                    ("", by, _) => format!("entry rejected for `{by}`: "),
+                    (event, _, _) => format!("entry rejected for event `{event}`: "),
                 },
                 _ => String::new(),
             };
@@ -199,7 +199,7 @@ fn sentence_of(happening: &Happening) -> Option<String> {
             Some(format!("On {when} {place}{obstacle}."))
         }
         "deferred" if !field("struggle").is_empty() => Some(format!(
-            "On {when} it paused, since help with something else came first: {}.",
+            "On {when} it paused, because help with another problem took priority: {}.",
             field("struggle")
         )),
         "deferred" | "delivery" if !field("until").is_empty() => {
@@ -215,11 +215,11 @@ fn sentence_of(happening: &Happening) -> Option<String> {
             })
         }
         "withdrawn" => Some(format!(
-            "On {when} what was not out yet was withdrawn: {}.",
+            "On {when} unsent effects were withdrawn: {}.",
             field("reason")
         )),
         "experiment" => Some(format!(
-            "Was drawn into arm `{}` of `{}` on {when}.",
+            "Was assigned to arm `{}` of `{}` on {when}.",
             field("arm"),
             field("experiment")
         )),

@@ -58,7 +58,7 @@ pub(super) fn place_of(
         if step.is_empty() {
             return Ok(None);
         }
-        let text = "is a step of some journey: name that in `journey`";
+        let text = "requires a journey: set `journey` to the journey that has this step";
         return Err(ServerError::invalid("step", text));
     }
     let journey = control::published(catalog, journey)?;

@@ -144,7 +144,7 @@ async fn wait_for_freshness(
             .wait_applied(journey_types::Lsn::new(options.min_index))
             .await
             .map_err(|_| ServerError::Unavailable {
-                reason: "the partition went away".to_owned(),
+                reason: "the partition became unavailable".to_owned(),
             })?;
     }
     Ok(())

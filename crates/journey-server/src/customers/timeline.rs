@@ -32,9 +32,9 @@ pub(super) fn answer(
     let n_before = match after {
         None => 0,
         Some((nth, sequence)) => {
-            let sequence: u64 = sequence
-                .parse()
-                .map_err(|_| ServerError::invalid("page_token", "is not a token of this list"))?;
+            let sequence: u64 = sequence.parse().map_err(|_| {
+                ServerError::invalid("page_token", "is not a page token of this list")
+            })?;
             let is_before = |it: &Happening| it.sequence.get() < sequence;
             happenings.partition_point(is_before) + nth as usize + 1
         }
@@ -87,7 +87,10 @@ impl<'r> Choice<'r> {
         let unknown = request.kinds.iter();
         let mut unknown = unknown.filter(|kind| !known.contains(&kind.as_str()));
         if let Some(kind) = unknown.next() {
-            let text = format!("holds `{kind}`; the kinds are {}", known.join(", "));
+            let text = format!(
+                "contains the unknown kind `{kind}`; the kinds are {}",
+                known.join(", ")
+            );
             return Err(ServerError::invalid("kinds", text));
         }
         let since = request.since.as_ref();

@@ -112,7 +112,7 @@ pub(super) async fn report(
         return Err(ServerError::NotFound {
             kind: "placement",
             name: request.name.clone(),
-            hint: "name one of a policy or a `decide`, or a journey that predicts",
+            hint: "specify a decision of a policy or a `decide` step, or a journey that predicts",
         }
         .into());
     }

@@ -146,7 +146,7 @@ fn sum_up(
             .iter()
             .filter(|(partition, n)| **n < journaled(**partition));
         pending.extend(behind.map(|(partition, _)| {
-            format!("{name} has yet to erase from its files of partition {partition}")
+            format!("{name} has not yet erased the data from its files of partition {partition}")
         }));
         pending.extend(answer.pending.iter().map(|what| format!("{name} {what}")));
     }
@@ -175,7 +175,7 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
         answer.erased_in.insert(partition.get(), handle.n_erased());
         if followed >= journaled && found_in(handle.clone()).await?.is_under_way {
             answer.pending.push(format!(
-                "has yet to tell all customers of an erasure in partition {partition}"
+                "has not yet notified all customers of an erasure in partition {partition}"
             ));
         }
     }

@@ -26,7 +26,7 @@ pub(super) async fn import(
 ) -> Result<CustomerKey, Status> {
     let unfit = |reason: String| ServerError::invalid("document", reason);
     let document = read_json(request.document.trim_start_matches('\u{feff}'))
-        .map_err(|fault| unfit(format!("is no JSON: {fault}")))?;
+        .map_err(|fault| unfit(format!("is not valid JSON: {fault}")))?;
     let own = HEXLOWER.encode(Secret::of(node).await?.of_exports()?.public_key().as_ref());
     let trusted = Some(request.trusted_key.trim().to_lowercase())
         .filter(|it| !it.is_empty())
@@ -63,13 +63,13 @@ pub(super) async fn import(
 fn verified<'d>(document: &'d Value, trusted: &str) -> Result<&'d Value, String> {
     let export = document
         .field("export")
-        .ok_or("is no export of `journeyctl customer export ID`: it lacks `export`")?;
+        .ok_or("is not an export from `journeyctl customer export ID`: `export` is missing")?;
     let (key, signature): (String, String) = (
         parsed(document, "public_key")?,
         parsed(document, "signature")?,
     );
     if key != trusted {
-        return Err("is signed by another cluster; ask its operators for their public key, and name it as the trusted one (--trust)".to_owned());
+        return Err("is signed by another cluster; ask its operators for their public key, and pass it as the trusted key (--trust)".to_owned());
     }
     let [key, signature] = [key, signature].map(|it| {
         HEXLOWER_PERMISSIVE
@@ -86,7 +86,7 @@ fn verified<'d>(document: &'d Value, trusted: &str) -> Result<&'d Value, String>
 fn read(export: &Value, now: Timestamp) -> Result<(String, Share), String> {
     if parsed::<String>(export, "format")? != FORMAT {
         return Err(format!(
-            "has another format than `{FORMAT}`, the one that this release reads"
+            "is not in format `{FORMAT}`, which this release reads"
         ));
     }
     let past = |of: &Value, name| instant(of, name).map(|at| at.min(now));
@@ -100,7 +100,7 @@ fn read(export: &Value, now: Timestamp) -> Result<(String, Share), String> {
                 .field("value")
                 .filter(|it| it.depth_is_fine())
                 .cloned()
-                .ok_or("has a trait that does not read")?,
+                .ok_or("has an invalid trait")?,
         };
         profile.traits.insert(name.clone(), value);
         profile
@@ -178,10 +178,10 @@ fn parsed<T: FromStr>(of: &Value, name: &str) -> Result<T, String> {
     let value = of.field(name).filter(|it| **it != Value::Null);
     let text = value.map(|it| it.as_text().map_or_else(|| it.to_string(), str::to_owned));
     text.and_then(|it| it.parse().ok())
-        .ok_or_else(|| format!("has no `{name}` that reads"))
+        .ok_or_else(|| format!("has no valid `{name}`"))
 }
 
 fn instant(of: &Value, name: &str) -> Result<Timestamp, String> {
     Timestamp::parse(&parsed::<String>(of, name)?)
-        .ok_or_else(|| format!("has a `{name}` that is no instant"))
+        .ok_or_else(|| format!("has a `{name}` that is not a timestamp"))
 }

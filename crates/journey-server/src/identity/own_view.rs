@@ -39,8 +39,9 @@ impl OwnViewService for OwnViewApi {
         request: Request<wire::GetOwnViewRequest>,
     ) -> Result<Response<wire::OwnView>, Status> {
         let (node, request) = (&self.node, request.into_inner());
-        let reason =
-            || format!("{OWN_VIEWS_AT_ONCE} customers are being answered, the most at once");
+        let reason = || {
+            format!("{OWN_VIEWS_AT_ONCE} privacy page requests are in progress, which is the limit")
+        };
         let _place = self
             .places
             .try_acquire()
@@ -104,7 +105,9 @@ impl OwnViewApi {
     ) -> Result<(), Status> {
         let purposes = view::purposes(state, self.node.catalog().within(&state.key.workspace));
         if purpose != ALL_JOURNEYS && !purposes.contains_key(purpose) {
-            return Err(ServerError::invalid("wish", "names no purpose of the view").into());
+            return Err(
+                ServerError::invalid("wish", "is not a purpose on the privacy page").into(),
+            );
         }
         let answer = [
             ("purpose", Value::text(purpose)),
@@ -163,7 +166,7 @@ fn correction(
     let text = corrected.value.trim();
     if !link.correctable.contains(&corrected.name) {
         return Err(unfit(
-            "names a trait that this link does not let be corrected".to_owned(),
+            "is a trait that this link does not allow the customer to correct".to_owned(),
         ));
     }
     if text.len() > CORRECTION_SIZE_BYTES_MAX || text.contains(char::is_control) {
@@ -180,6 +183,6 @@ fn correction(
             .ok()
             .filter(|new| new.kind() == known.kind() || (is_number(new) && is_number(known))),
     };
-    let value = value.ok_or_else(|| unfit("is of another type than the trait".to_owned()))?;
+    let value = value.ok_or_else(|| unfit("does not match the type of the trait".to_owned()))?;
     Ok([(corrected.name, value)].into())
 }

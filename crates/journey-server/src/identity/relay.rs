@@ -54,7 +54,7 @@ pub(super) async fn until<T, F: Future<Output = Result<Option<T>, Status>>>(
         }
         if Instant::now() >= deadline {
             let reason = format!(
-                "{what} is under way and goes on by itself; a partition may lack its leader, or an identifier be parked"
+                "{what} is in progress and continues automatically; a partition may have no leader, or an identifier may be parked"
             );
             return Err(ServerError::Unavailable { reason }.into());
         }

@@ -77,7 +77,8 @@ impl Batch {
     ) -> Result<Self, ServerError> {
         if events.is_empty() || events.len() > EVENTS_PER_BATCH_MAX {
             let n_events = events.len();
-            let text = format!("holds {n_events} events, 1 to {EVENTS_PER_BATCH_MAX} are allowed");
+            let text =
+                format!("contains {n_events} events, 1 to {EVENTS_PER_BATCH_MAX} are allowed");
             return Err(ServerError::invalid("events", text));
         }
         let mut results = vec![wire::EventResult::default(); events.len()];

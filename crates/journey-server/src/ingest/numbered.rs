@@ -41,7 +41,7 @@ pub(crate) async fn produce(
     node.must_store(StoredFormat::PRODUCERS)?;
     let n_events = request.events.len();
     if !(1..=EVENTS_PER_BATCH_MAX).contains(&n_events) {
-        let text = format!("holds {n_events} events, 1 to {EVENTS_PER_BATCH_MAX} are allowed");
+        let text = format!("contains {n_events} events, 1 to {EVENTS_PER_BATCH_MAX} are allowed");
         return Err(ServerError::invalid("events", text).into());
     }
     let partitions = || {

@@ -19,7 +19,7 @@ use crate::retirement;
 pub(crate) fn sources_of(files: Vec<wire::SourceFile>) -> Result<Vec<Source>, ServerError> {
     if files.is_empty() || files.len() > FILES_PER_PUBLISH_MAX {
         let text = format!(
-            "holds {} files, 1 to {FILES_PER_PUBLISH_MAX} are allowed",
+            "contains {} files, 1 to {FILES_PER_PUBLISH_MAX} are allowed",
             files.len()
         );
         return Err(ServerError::invalid("files", text));
@@ -77,10 +77,10 @@ pub(crate) async fn publish(
     let asking = report.new_conditions.iter();
     let asking = asking.map(|owner| match owner {
         ConditionOwner::Journey(journey) => format!(
-            "{journey} lets in whoever comes to qualify from now on, and nobody who does already"
+            "{journey} enrolls customers who start to qualify from now on, but not customers who already qualify"
         ),
         ConditionOwner::Segment(segment) => format!(
-            "segment {segment} is being counted: `journeyctl segment show {segment}`; whoever is in it already raises no event"
+            "segment {segment} is being counted: `journeyctl segment show {segment}`; existing members raise no event"
         ),
     });
     let live = node.catalog();
@@ -91,7 +91,7 @@ pub(crate) async fn publish(
                 .is_some_and(|plan| plan.migration.is_some())
     });
     let staying = staying.map(|journey| format!(
-        "those inside {journey} stay on their versions until `journeyctl journey migrate {journey}` moves them"
+        "active instances of {journey} stay on their versions until `journeyctl journey migrate {journey}` moves them"
     ));
     let notes = counting.into_iter().chain(asking).chain(staying);
     let notes = notes.chain(content_note(catalog, &live)).collect();

@@ -189,7 +189,7 @@ fn no_version(catalog: &Catalog, journey: &JourneyId, version: u32) -> ServerErr
     ServerError::NotFound {
         kind: "journey",
         name,
-        hint: "that version is retired, since nobody needed it any more; its counts are among those of the journey",
+        hint: "that version is retired because it was no longer in use; its counts are included in the journey's totals",
     }
 }
 

@@ -24,7 +24,7 @@ pub(super) fn add_directives(
 ) -> Result<(), ServerError> {
     let n_directives = directives.len();
     if !(1..=RULES_PER_LIST_MAX).contains(&n_directives) {
-        let text = format!("holds {n_directives}, 1 to {RULES_PER_LIST_MAX} are allowed");
+        let text = format!("contains {n_directives}, 1 to {RULES_PER_LIST_MAX} are allowed");
         return Err(ServerError::invalid("directives", text));
     }
     let known = match workspaces {
@@ -71,20 +71,23 @@ fn refuse_misplaced(text: &DirectiveText, n_directives: usize) -> Result<(), Ser
             }
     );
     let (field, wrong) = if is_alone && n_directives > 1 {
-        ("directives", format!("`{verb}` is an operation of its own"))
+        (
+            "directives",
+            format!("`{verb}` must be a separate operation"),
+        )
     } else if is_of_all && text.condition.is_some() {
-        ("where", format!("does not go with `{verb}`"))
+        ("where", format!("cannot be used with `{verb}`"))
     } else if (is_of_all || is_of_entries) && text.step.is_some() {
-        ("step", format!("does not go with `{verb}`"))
+        ("step", format!("cannot be used with `{verb}`"))
     } else if matches!(verb, Verb::SkipTo(_)) && text.step.is_none() {
         (
             "step",
-            format!("is missing: `{verb}` would also send those back who are further on"),
+            format!("is missing: `{verb}` would also move back customers who are at later steps"),
         )
     } else if matches!(verb, Verb::Migrate(to) if to.get() != 0) {
         (
             "migrate",
-            "is to be 0: instances move to the newest version".to_owned(),
+            "must be 0: instances move to the newest version".to_owned(),
         )
     } else {
         return Ok(());
@@ -170,7 +173,7 @@ fn condition_of(
             .window
             .map_or_else(String::new, |window| format!(" over {window}"));
         let text = format!(
-            "asks for `{}`{over}, which nothing published counts: ask for it in a segment, and for that segment here",
+            "uses `{}`{over}, which no published document counts: use it in a segment, and refer to that segment here",
             need.label
         );
         return Err(ServerError::invalid("where", text));

@@ -139,7 +139,7 @@ impl Edit {
         for document in changes {
             let (kind, id) = (document.kind, &document.id);
             let (live, new) = self.versions(document).ok_or_else(|| format!(
-                "{kind} `{id}` would change for everybody at once; give the new one an id of its own, or publish it apart from the canary"
+                "{kind} `{id}` would change for all customers at once; give the new one its own id, or publish it separately from the canary"
             ))?;
             let [ways, new_ways] = [live, new].map(|plan| {
                 let triggers: Vec<_> = plan.entry.iter().map(|rule| &rule.trigger).collect();
@@ -147,7 +147,7 @@ impl Edit {
             });
             if ways != new_ways {
                 return Err(format!(
-                    "journey `{id}` would be entered in other ways than its live version, so the two cannot be compared; publish the change of `entry` apart from the canary"
+                    "journey `{id}` has different triggers from its live version, so the two cannot be compared; publish the change of `entry` separately from the canary"
                 ));
             }
         }
@@ -196,7 +196,7 @@ pub(super) async fn publish_edit(
         let reason = if edit.changed.is_empty() {
             "these files are live already; `journeyctl op list` shows whether a plan published them"
         } else {
-            "that is not the plan of these files: they, or what is live, have changed since; run `journeyctl journey plan` again"
+            "the plan does not match these files: the files or the live documents have changed; run `journeyctl journey plan` again"
         };
         return Err(ServerError::Precondition {
             reason: reason.to_owned(),

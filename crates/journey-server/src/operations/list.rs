@@ -84,7 +84,7 @@ pub(super) fn no_operation(number: u32) -> ServerError {
     ServerError::NotFound {
         kind: "operation",
         name: number.to_string(),
-        hint: "`journeyctl op list` shows those that are remembered",
+        hint: "`journeyctl op list` lists the retained operations",
     }
 }
 

@@ -134,11 +134,11 @@ pub(super) async fn cancel(
         let operation = theirs(catalog, workspaces, number)?;
         if operation.directives.iter().any(|it| it.verb.controls()) {
             let advice = match operation.reverts() {
-                Some(first) => format!("ask again what operation {first} asked"),
-                None => format!("`journeyctl op revert {number}` takes it back"),
+                Some(first) => format!("repeat the request of operation {first}"),
+                None => format!("`journeyctl op revert {number}` reverts it"),
             };
             let reason = format!(
-                "operation {number} came into force for everybody at once, and cannot end halfway; {advice}"
+                "operation {number} took effect for all customers at once, and cannot be stopped partway; {advice}"
             );
             return Err(ServerError::Precondition { reason });
         }
@@ -147,7 +147,7 @@ pub(super) async fn cancel(
         }
         if is_followed && !operation.directives.iter().any(|it| it.verb.lasts()) {
             let reason = format!(
-                "every customer has followed operation {number}, so nothing is left to cancel; `journeyctl op revert {number}` takes it back"
+                "operation {number} has been applied to every customer, so nothing is left to cancel; `journeyctl op revert {number}` reverts it"
             );
             return Err(ServerError::Precondition { reason });
         }
@@ -173,7 +173,7 @@ pub(crate) async fn make_room(node: &Node) -> Result<(), ServerError> {
         return Ok(());
     }
     let reason = format!(
-        "operation {oldest} is under way still, and {OPERATIONS_KEPT_MAX} are remembered: wait for it with `journeyctl op wait {oldest}`"
+        "operation {oldest} is still running, and only {OPERATIONS_KEPT_MAX} operations are retained: wait for it with `journeyctl op wait {oldest}`"
     );
     Err(ServerError::Precondition { reason })
 }

@@ -271,7 +271,7 @@ fn words(comparison: &wire::ArmComparison, has_bounds: bool) -> String {
         Verdict::Undecided | Verdict::Unspecified => {
             let more = match comparison.more_people {
                 0 => String::new(),
-                _ => format!("{more} before anything can be said"),
+                _ => format!("{more} before a result is possible"),
             };
             format!("{arm} against {against}: not decided yet, too few have reached it{more}")
         }

@@ -42,7 +42,7 @@ impl HopChannels {
         let endpoint =
             Endpoint::from_shared(address).map_err(|error| ServerError::Unavailable {
                 reason: format!(
-                    "the address `{}` of node {} is none: {error}",
+                    "the address `{}` of node {} is invalid: {error}",
                     leader.address, leader.node
                 ),
             })?;

@@ -65,7 +65,7 @@ impl Hop {
             .map(|number| number.parse().map(PartitionId::new))
             .collect();
         let only = only.map_err(|_| {
-            ServerError::invalid(HOP_PARTITIONS, "is no list of partitions such as 0,3,5")
+            ServerError::invalid(HOP_PARTITIONS, "is not a list of partitions such as 0,3,5")
         })?;
         let only = Some(only);
         Ok(Self {
@@ -326,7 +326,7 @@ fn named(leader: &Leader, status: Status) -> Status {
     if was_never_sent(&status) {
         let (node, address) = (leader.node, &leader.address);
         let reason = format!(
-            "node {node} at {address}, which was the last known to lead, cannot be reached, and no other leader is known yet"
+            "node {node} at {address}, the last known leader, cannot be reached, and no other leader is known yet"
         );
         return ServerError::Unavailable { reason }.into();
     }
@@ -349,6 +349,6 @@ fn was_never_sent(status: &Status) -> bool {
 pub(crate) fn no_answer(leader: &Leader) -> ServerError {
     let node = leader.node;
     ServerError::OutcomeUnknown {
-        reason: format!("node {node}, to which it was sent on, has not answered"),
+        reason: format!("node {node}, to which the request was forwarded, has not answered"),
     }
 }

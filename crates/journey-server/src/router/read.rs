@@ -86,14 +86,14 @@ fn without_outcome(status: Status) -> Status {
     }
     let details = status.get_details_error_info();
     let why = details.and_then(|info| info.metadata.get(WHY).cloned());
-    let reason = why.unwrap_or_else(|| "whoever could answer has not done so".to_owned());
+    let reason = why.unwrap_or_else(|| "no replica has responded".to_owned());
     ServerError::Unavailable { reason }.into()
 }
 
 fn nobody_in_time() -> ServerError {
     let seconds = READ_MAX.as_secs();
     ServerError::Unavailable {
-        reason: format!("nobody who could answer has done so within {seconds} s"),
+        reason: format!("no replica responded within {seconds} s"),
     }
 }
 

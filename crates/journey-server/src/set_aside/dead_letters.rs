@@ -61,7 +61,7 @@ impl DeadLetterApi {
             let n_more = stopped.len() - STOPPED_QUEUES_SHOWN_MAX;
             stopped.truncate(STOPPED_QUEUES_SHOWN_MAX);
             stopped.push(wire::StoppedQueue {
-                reason: format!("{n_more} more queues stand still; look again when these go on"),
+                reason: format!("{n_more} more queues are stopped; check again after these resume"),
                 ..Default::default()
             });
         }
@@ -95,7 +95,7 @@ impl DeadLetterApi {
         let letter = letter.ok_or(ServerError::NotFound {
             kind: "dead letter",
             name: request.effect_id.clone(),
-            hint: "it was replayed, discarded or expired, or never was there",
+            hint: "it was replayed, discarded or expired, or never existed",
         })?;
         Ok(wire::GetDeadLetterResponse {
             dead_letter: Some(whole(&self.node, &id.customer, letter)),
@@ -155,9 +155,9 @@ async fn stopped_queues(partitions: &[PartitionHandle]) -> Vec<wire::StoppedQueu
 }
 
 const PARTITION_FULL: &str =
-    "the dead letters of its partition take all of their budget; replay or discard some";
+    "the dead-letter budget of its partition is full; replay or discard some";
 const CUSTOMER_FULL: &str =
-    "this customer has as many dead letters as may lie with one; replay or discard some";
+    "this customer has reached the dead-letter limit; replay or discard some";
 
 /// Calls that wait for connectors which this node has no more.
 fn missing_connectors(node: &Node) -> impl Iterator<Item = wire::StoppedQueue> {
@@ -165,8 +165,8 @@ fn missing_connectors(node: &Node) -> impl Iterator<Item = wire::StoppedQueue> {
     missing.map(|(connector, journeys)| wire::StoppedQueue {
         destination: journey_types::Destination::Connector(connector).to_string(),
         reason: format!(
-            "calls of {} wait: this node's configuration has no such connector; configure it again, or publish \
-             versions that do without it",
+            "calls of {} wait: this node's configuration has no such connector; \
+             configure it again, or publish versions that do not use it",
             journeys.join(", ")
         ),
         ..Default::default()

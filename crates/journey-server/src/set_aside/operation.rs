@@ -139,12 +139,12 @@ async fn meant(
 ) -> Result<Meant, Status> {
     if asked.ids.is_empty() == asked.filter.is_none() {
         let text =
-            "give either ids or a filter (an empty filter means everything of the workspace)";
+            "specify either ids or a filter (an empty filter selects everything in the workspace)";
         return Err(ServerError::invalid("filter", text).into());
     }
     if asked.ids.len() > SET_ASIDE_PER_CALL_MAX {
         let text = format!(
-            "holds {}, at most {SET_ASIDE_PER_CALL_MAX} are allowed",
+            "contains {}, at most {SET_ASIDE_PER_CALL_MAX} are allowed",
             asked.ids.len()
         );
         return Err(ServerError::invalid("ids", text).into());
@@ -214,7 +214,7 @@ async fn do_to(
         match parsed_id(node, &text) {
             Err(reason) => result.note = reason,
             Ok(id) if hop.workspaces.admit(&id.customer.workspace).is_err() => {
-                result.note = "it lies in a workspace that the token is not for".to_owned();
+                result.note = "it belongs to a workspace that the token cannot access".to_owned();
             }
             Ok(id) => {
                 let command = operation.command(&id);

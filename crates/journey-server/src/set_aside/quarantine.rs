@@ -94,7 +94,7 @@ impl QuarantineApi {
         let command = found.ok_or(ServerError::NotFound {
             kind: "quarantined command",
             name: request.id.clone(),
-            hint: "it was replayed, discarded or expired, or never was there",
+            hint: "it was replayed, discarded or expired, or never existed",
         })?;
         let command = Some(command);
         Ok(wire::GetQuarantinedResponse { command })

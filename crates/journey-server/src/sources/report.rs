@@ -98,9 +98,7 @@ pub(super) async fn of_cluster(
     }
     let producers = producers.ok().and_then(Result::ok);
     if producers.is_none() {
-        gaps.push(
-            "a partition does not answer: positions and what is set aside are missing".into(),
-        );
+        gaps.push("a partition does not answer: positions and rejected records are missing".into());
     }
     for producer in producers.into_iter().flatten() {
         let source = found.entry(producer.name.clone()).or_default();
@@ -140,7 +138,7 @@ fn unknown(name: &str) -> ServerError {
     ServerError::NotFound {
         kind: "source",
         name: name.to_owned(),
-        hint: "`journeyctl source list` names them all",
+        hint: "`journeyctl source list` lists the sources",
     }
 }
 

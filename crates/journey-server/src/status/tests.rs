@@ -89,7 +89,7 @@ fn a_too_large_request_is_told_with_its_size_the_limit_and_what_to_do() {
     assert_eq!(status.code(), Code::InvalidArgument);
     assert_eq!(
         status.message(),
-        "the request does not fit: request: takes 5242899 bytes, at most 4194304 are taken at once; send less, or in several requests"
+        "invalid request: request: is 5242899 bytes, and the limit per request is 4194304; send less, or split it into several requests"
     );
     let own = Status::from(ServerError::invalid("events", "is empty")).into_http();
     let kept = Status::from_header_map(readable_answer(own).headers()).unwrap();
@@ -116,6 +116,6 @@ fn many_problems_fit_into_the_metadata_of_an_answer() {
     assert!(
         status
             .message()
-            .ends_with("CheckJourneys tells all of them")
+            .ends_with("CheckJourneys returns all of them")
     );
 }

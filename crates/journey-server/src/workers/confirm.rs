@@ -76,16 +76,16 @@ fn judge(
             .get(&state.effect_key(&effect.customer.customer, effect.sequence)?)
     });
     let Some(row) = row.filter(|row| row.birth == effect.birth) else {
-        return no("the effect has its outcome, was withdrawn, or never was");
+        return no("the effect already has an outcome, was withdrawn, or never existed");
     };
     let EffectStatus::Claimed { until } = row.status else {
-        return no("the effect is not claimed: its claim ran out or its attempt failed");
+        return no("the effect is not claimed: its claim expired or its attempt failed");
     };
     if row.attempt != attempt {
-        return no("the effect was handed over again since, as a later attempt");
+        return no("the effect has since been dispatched again, as a later attempt");
     }
     if now >= until {
-        return no("the claim has run out");
+        return no("the claim has expired");
     }
     if row.send_by.is_some_and(|send_by| now > send_by) {
         return no("it is too late to send it: `send_by` has passed");

@@ -56,7 +56,7 @@ pub(super) async fn settle(
 pub(super) fn check_number(outcomes: &[wire::Outcome]) -> Result<(), ServerError> {
     if outcomes.len() > OUTCOMES_PER_MESSAGE_MAX {
         let text = format!(
-            "holds {}, at most {OUTCOMES_PER_MESSAGE_MAX} are allowed",
+            "contains {}, at most {OUTCOMES_PER_MESSAGE_MAX} are allowed",
             outcomes.len()
         );
         return Err(ServerError::invalid("outcomes", text));

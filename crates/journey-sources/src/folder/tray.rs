@@ -136,7 +136,7 @@ impl Tray {
         }
         let n_records = self.arrivals.n_files() + n_left_lying;
         self.has_stuck_file &= n_records > 0;
-        let stuck = "a file is not read, since the node may not move it; make the node's user the owner of the folder";
+        let stuck = "a file is not read because the node has no permission to move it; make the node's user the owner of the directory";
         let held_back = self
             .has_stuck_file
             .then(|| (Duration::ZERO, stuck.to_owned()));

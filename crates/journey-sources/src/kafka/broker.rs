@@ -26,7 +26,7 @@ use crate::options::{Connection, Sasl, address_of};
 
 /// What no reader of this version of the protocol is given.
 const ZSTD: &str =
-    "the topic is compressed with zstd, which is not read here; gzip, snappy and lz4 are";
+    "the topic is compressed with zstd, which is not supported; use gzip, snappy or lz4";
 
 /// The partitions of a topic by the host and port of their leader.
 pub(super) type Layout = BTreeMap<(String, u16), Vec<u64>>;
@@ -210,7 +210,7 @@ impl Broker {
 
     fn failed(&self, error: &RequestError) -> SourceError {
         if matches!(error, RequestError::Poisoned(_) | RequestError::IO(_)) {
-            let problem = "has closed the connection: it has gone down, or wants a login";
+            let problem = "has closed the connection: it is down, or requires a login";
             return SourceError::Failed(format!("{} {problem}", self.address));
         }
         if error.to_string().contains("Unimplemented compression") {

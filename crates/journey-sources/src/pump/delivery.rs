@@ -69,7 +69,7 @@ impl Pump<'_> {
                 // A customer with many events has room for more as soon as some are through.
                 _ if open.len() < events.len() => moved_at = Instant::now(),
                 Some((reason, _)) if moved_at.elapsed() >= STALL_MAX => {
-                    let problem = format!("the cluster takes no events: {reason}");
+                    let problem = format!("the cluster is not accepting events: {reason}");
                     return Err(SourceError::Failed(problem));
                 }
                 Some((_, after)) => sleep(after.clamp(RESEND_PAUSE, STALL_MAX)).await,

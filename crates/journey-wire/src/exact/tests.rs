@@ -51,6 +51,6 @@ fn the_text_counts_where_both_are_there() {
     assert_eq!(refused("[1]"), "is a JSON list, and must be an object");
     assert_eq!(
         refused("{'a': 1}"),
-        "is no JSON: expected a name in quotes, found `'` at column 2"
+        "is not valid JSON: expected a name in quotes, found `'` at column 2"
     );
 }

@@ -49,7 +49,7 @@ fn wait_names_what_each_node_of_the_list_says() {
     let text = list.to_string();
     assert!(
         text.ends_with(
-            ": node-0:7703 is this node, node-1:7703 is in none, node-2:7703 does not say (connection refused), \
+            ": node-0:7703 is this node, node-1:7703 is in no cluster, node-2:7703 has not reported (connection refused), \
              node-3:7703 is in cluster 0000000000000008"
         ),
         "{text}"

@@ -138,7 +138,7 @@ fn what_the_provider_has_not_said_is_refused() {
             "another provider",
         ),
         (String::new(), "nothing"),
-        ("a.b.c".to_owned(), "no JWT"),
+        ("a.b.c".to_owned(), "nor a JWT"),
     ] {
         let refused = known.grant(&token, now());
         let is_refused = matches!(refused, Err(ServerError::Unauthenticated { .. }));

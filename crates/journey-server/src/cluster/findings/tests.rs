@@ -49,7 +49,7 @@ fn a_node_that_is_gone_degrades_and_is_named_once_for_all_partitions() {
         texts(&status),
         [
             "node 3: does not answer (127.0.0.1:7703): connection refused",
-            "partitions 0-5: 2 of 3 replicas are in order",
+            "partitions 0-5: 2 of 3 replicas are healthy",
         ]
     );
     assert!(
@@ -68,7 +68,7 @@ fn what_nobody_leads_is_unhealthy_and_comes_first() {
     assert_eq!(status.health(), ClusterHealth::Unhealthy);
     assert_eq!(
         texts(&status)[0],
-        "partitions 2, 5: no leader with a majority behind it, so their events are refused: 2 of 3 replicas answer, and \
+        "partitions 2, 5: no leader with a quorum, so their events are rejected: 2 of 3 replicas answer, and \
          none of them leads"
     );
 }
@@ -82,7 +82,7 @@ fn the_side_without_a_majority_says_so() {
     assert_eq!(status.health(), ClusterHealth::Unhealthy);
     let texts = texts(&status);
     assert!(
-        texts[0].contains("node 1 says that it leads, and 1 of 3 replicas follow it"),
+        texts[0].contains("node 1 reports that it leads, and 1 of 3 replicas follow it"),
         "{texts:#?}"
     );
     assert!(
@@ -127,7 +127,7 @@ fn metadata_without_a_leader_degrades_while_events_go_on() {
     let status = status(&survey);
     assert_eq!(status.health(), ClusterHealth::Degraded);
     assert_eq!(status.metadata.as_ref().unwrap().leader_node, 0);
-    assert!(texts(&status)[0].contains("publishes, joins and moves wait"));
+    assert!(texts(&status)[0].contains("publishes, joins and moves are blocked"));
 }
 
 #[test]
@@ -176,12 +176,12 @@ fn a_replica_that_lacks_entries_and_takes_none_is_missed() {
     assert_eq!(status.health(), ClusterHealth::Degraded);
     assert_eq!(
         texts(&status),
-        ["partitions 0: 2 of 3 replicas are in order"]
+        ["partitions 0: 2 of 3 replicas are healthy"]
     );
     let judged = JudgedSurvey::of(&survey).partitions();
     assert_eq!(
         judged[0].problems[1],
-        "node 3: it lacks 10 entries and takes none"
+        "node 3: it is 10 entries behind and is not catching up"
     );
     assert_eq!(judged[1].health(), ClusterHealth::Healthy);
 }
@@ -193,7 +193,7 @@ fn a_replica_that_is_far_behind_is_missed_until_it_has_caught_up() {
     let judged = JudgedSurvey::of(&survey).partitions();
     assert_eq!(judged[0].health(), ClusterHealth::Degraded);
     assert!(
-        judged[0].problems[1].contains("it lacks 4950 entries and is catching up"),
+        judged[0].problems[1].contains("it is 4950 entries behind and is catching up"),
         "{judged:?}"
     );
 }
@@ -206,7 +206,7 @@ fn metadata_of_a_node_that_stands_still_degrades() {
     assert_eq!(status.health(), ClusterHealth::Degraded);
     assert_eq!(
         texts(&status),
-        ["metadata: node 2: it lacks 0 entries and takes none"]
+        ["metadata: node 2: it is 0 entries behind and is not catching up"]
     );
 }
 
@@ -219,6 +219,6 @@ fn a_clock_that_is_wrong_degrades() {
     assert_eq!(status.health(), ClusterHealth::Degraded);
     assert_eq!(
         texts(&status),
-        ["node 2: its clock is 3600s behind most nodes; time goes by theirs"]
+        ["node 2: its clock is 3600s behind most nodes; the cluster uses their time"]
     );
 }

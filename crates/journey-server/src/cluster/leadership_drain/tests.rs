@@ -19,7 +19,7 @@ fn a_node_gives_leaderships_away_where_another_one_could_lead() {
         let other = survey.nodes.get_mut(&NodeId::new(id)).unwrap();
         other.report.as_mut().unwrap().drains_leaders = true;
     }
-    assert!(refusal(&survey, 2).contains("no other node could lead"));
+    assert!(refusal(&survey, 2).contains("no other node can take over"));
     // The ones that are to lead nothing already have somebody.
     assert!(may_drain(&survey, NodeId::new(1)).is_ok());
 

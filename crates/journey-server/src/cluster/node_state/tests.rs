@@ -42,9 +42,9 @@ fn a_node_drains_while_another_can_take_its_replicas() {
     );
     assert_eq!(drain(NodeState::Draining, true, 1), format!("{Done:?}"));
     assert_eq!(drain(NodeState::Down, true, 1), format!("{Done:?}"));
-    assert!(drain(NodeState::Active, false, 0).contains("last active one"));
+    assert!(drain(NodeState::Active, false, 0).contains("last active node"));
     assert!(drain(NodeState::Joining, false, 1).contains("still joining"));
-    assert!(drain(NodeState::Removed, false, 1).contains("for ever"));
+    assert!(drain(NodeState::Removed, false, 1).contains("permanently"));
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn a_node_takes_replicas_again_when_it_drained() {
         format!("{:?}", Write(NodeState::Active))
     );
     assert_eq!(undrain(NodeState::Active, false), format!("{Done:?}"));
-    assert!(undrain(NodeState::Removed, false).contains("for ever"));
+    assert!(undrain(NodeState::Removed, false).contains("permanently"));
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn a_node_is_removed_when_it_has_nothing_and_is_stopped() {
         )
     };
     assert!(remove(3, true).contains("still has 3 replicas"));
-    assert!(remove(0, true).contains("still runs"));
+    assert!(remove(0, true).contains("still running"));
     assert_eq!(remove(0, false), format!("{:?}", Write(NodeState::Removed)));
     let again = judged(NodeState::Removed, false, NodeChange::Remove, (0, false, 2));
     assert_eq!(again, format!("{Done:?}"));

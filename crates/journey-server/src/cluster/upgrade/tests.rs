@@ -29,7 +29,7 @@ fn nodes_that_hold_it_up_are_named_with_the_remedy() {
     let told = note(&next, StoredFormat::new(2));
     assert_eq!(
         told,
-        "format 3 cannot be put in force yet: node 2 (release 0.2.0) reads up to 2, node 3 does not answer; bring every node \
+        "format 3 cannot be activated yet: node 2 (release 0.2.0) reads up to 2, node 3 does not answer; upgrade every node \
          to the newest release first"
     );
 }

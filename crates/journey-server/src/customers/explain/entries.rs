@@ -11,11 +11,11 @@ pub(super) fn sentences(explained: &Explained<'_>) -> Vec<String> {
     let control = explained.catalog.controls.get(explained.journey);
     let mut sentences = Vec::new();
     if let Some(refusal) = control.and_then(|control| control.refusal()) {
-        sentences.push(format!("The journey is {refusal} and lets nobody in."));
+        sentences.push(format!("The journey is {refusal} and accepts no entries."));
     }
     sentences.extend(explained.newest.entry.iter().map(rule));
     if explained.newest.reentry.again == Again::Never {
-        sentences.push("Whoever has entered once does not enter again.".to_owned());
+        sentences.push("A customer who has entered once cannot enter again.".to_owned());
     }
     let mut events: Vec<&EventName> = Vec::new();
     for rule in &explained.newest.entry {
@@ -33,7 +33,7 @@ fn rule(rule: &EntryRule) -> String {
     let mut text = match &rule.trigger {
         EntryTrigger::Event { name, .. } => format!("Enters by event `{name}`"),
         EntryTrigger::Api => "Enters by an enroll call".to_owned(),
-        EntryTrigger::Qualify => "Enters by coming to qualify, which somebody does".to_owned(),
+        EntryTrigger::Qualify => "Enters when the customer starts to qualify".to_owned(),
         EntryTrigger::Schedule(schedule) => format!("Enters at `{}`", schedule.text),
         EntryTrigger::AfterJourney { journey, outcomes } if outcomes.is_empty() => {
             format!("Enters when {journey} has completed")
@@ -65,9 +65,9 @@ fn came(happenings: &[Happening], name: &EventName) -> String {
     match (last, happenings.first()) {
         (Some(last), _) => format!("The last event `{name}` came on {}.", instant(last.stamp)),
         (None, Some(oldest)) => format!(
-            "No event `{name}` is among the latest things that happened, since {}.",
+            "No event `{name}` appears in the recent timeline, since {}.",
             instant(oldest.stamp)
         ),
-        (None, None) => format!("No event `{name}` has come."),
+        (None, None) => format!("No event `{name}` has been received."),
     }
 }

@@ -13,7 +13,7 @@ pub(super) fn sentences(explained: &Explained<'_>, instance: &Instance) -> Vec<S
     let by = match &instance.entry {
         EntrySource::Event(event) => format!("by event `{}`", event.name),
         EntrySource::Enrolled(_) => "by an enroll call".to_owned(),
-        EntrySource::Qualified => "by coming to qualify".to_owned(),
+        EntrySource::Qualified => "by starting to qualify".to_owned(),
         EntrySource::Scheduled(at) => format!("by the schedule of {}", instant(*at)),
         EntrySource::AfterJourney(ended) => {
             format!("after {} ended as {}", ended.journey, ended.outcome)
@@ -25,11 +25,11 @@ pub(super) fn sentences(explained: &Explained<'_>, instance: &Instance) -> Vec<S
         let until = timers.rfind(|it| it.kind == TimerKind::Delay);
         let until = until.map_or_else(String::new, |it| format!(" until {}", instant(it.due_at)));
         return vec![format!(
-            "Held out{key} since {since}{until}: the journey does nothing, to see what it does for others."
+            "Held out{key} since {since}{until}: the customer is in the control group, so the journey takes no steps."
         )];
     }
     let mut sentences = vec![instance.parent.map_or_else(
-        || format!("Inside{key} since {since}, {by}."),
+        || format!("Active{key} since {since}, {by}."),
         |_| "One branch:".to_owned(),
     )];
     let plan = explained.catalog.plan(&instance.journey, instance.version);
@@ -38,13 +38,16 @@ pub(super) fn sentences(explained: &Explained<'_>, instance: &Instance) -> Vec<S
         return sentences;
     };
     let standing = format!(
-        "Stands at step `{}` since {}",
+        "At step `{}` since {}",
         step.id,
         instant(instance.step_entered_at)
     );
     if let Some(reason) = &instance.parked {
         let reason = words_of_refusal(reason);
-        sentences.push(format!("{standing}, parked: {reason}. Somebody has to mend it and say `journeyctl journey retry {}`.", instance.journey));
+        sentences.push(format!(
+            "{standing}, parked: {reason}. Fix the cause, then run `journeyctl journey retry {}`.",
+            instance.journey
+        ));
         return sentences;
     }
     sentences.push(format!("{standing}."));
@@ -66,7 +69,7 @@ pub(super) fn sentences(explained: &Explained<'_>, instance: &Instance) -> Vec<S
     sentences.extend(next.into_iter().map(|(when, target)| {
         match target == Target::End && instance.parent.is_some() {
             true => format!("Ends {when}."),
-            false => format!("Goes on to {} {when}.", described(plan, target)),
+            false => format!("Continues to {} {when}.", described(plan, target)),
         }
     }));
     sentences
@@ -86,7 +89,7 @@ fn next_of(step: &Step, instance: &Instance) -> Vec<(String, Target)> {
                 WaitTrigger::Event { matching, .. } => match &matching.condition {
                     None => Some(format!("with the next event `{}`", matching.event)),
                     Some(condition) => Some(format!(
-                        "with the next event `{}` of which `{}`",
+                        "with the next event `{}` that matches `{}`",
                         matching.event,
                         condition.source()
                     )),
@@ -127,7 +130,7 @@ fn next_of(step: &Step, instance: &Instance) -> Vec<(String, Target)> {
             | StepKind::Decide(_)
             | StepKind::StartJourney(_)
             | StepKind::Parallel(_)
-            | StepKind::Emit(_) => format!("when message {effect} has got there"),
+            | StepKind::Emit(_) => format!("when message {effect} is delivered"),
         };
         next.push((what, step.next));
     }
@@ -156,7 +159,7 @@ fn described(plan: &Plan, target: Target) -> String {
         StepKind::Parallel(_) => "several branches".to_owned(),
         StepKind::Decide(_) | StepKind::Split(_) => "a decision".to_owned(),
         StepKind::Experiment(_) => "an experiment".to_owned(),
-        StepKind::Update(_) => "an update of what is known".to_owned(),
+        StepKind::Update(_) => "a profile update".to_owned(),
         StepKind::Emit(emit) => format!("event `{}`", emit.event),
     };
     format!("`{}` ({what})", step.id)

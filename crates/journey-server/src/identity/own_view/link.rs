@@ -53,7 +53,7 @@ pub(in crate::identity) async fn create_link(
     let valid_for = valid_for.ok_or_else(|| {
         ServerError::invalid(
             "valid_for",
-            format!("is no span such as 2h, of at most {LINK_VALID_FOR_MAX}"),
+            format!("must be a duration such as 2h, of at most {LINK_VALID_FOR_MAX}"),
         )
     })?;
     let state = node.person(key).await?.state;
@@ -134,7 +134,7 @@ impl Link {
 /// The same whatever the reason: it tells nothing of anybody.
 fn invalid() -> Status {
     ServerError::Unauthenticated {
-        reason: "this link is not valid any more; ask for a new one".to_owned(),
+        reason: "this link is no longer valid; request a new one".to_owned(),
     }
     .into()
 }

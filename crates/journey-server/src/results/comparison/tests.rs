@@ -121,7 +121,7 @@ fn too_few_customers_tell_nothing() {
     assert_eq!(told(100, [0, 0]), nobody);
     assert_eq!(
         told(100, [5, 9]),
-        "b against a: not decided yet, too few have reached it, about 110 more customers before anything can be said"
+        "b against a: not decided yet, too few have reached it, about 110 more customers before a result is possible"
     );
 }
 

@@ -4,7 +4,7 @@ use super::*;
 
 #[test]
 fn a_read_never_says_that_its_outcome_is_unknown() {
-    let reason = "node 2, to which it was sent on, has not answered".to_owned();
+    let reason = "node 2, to which the request was forwarded, has not answered".to_owned();
     let status: Status = ServerError::OutcomeUnknown { reason }.into();
     assert!(may_pass(&status));
     let read = without_outcome(status);
@@ -12,7 +12,7 @@ fn a_read_never_says_that_its_outcome_is_unknown() {
     assert_eq!(reason_of(&read).as_deref(), Some("UNAVAILABLE"));
     assert_eq!(
         read.message(),
-        "not at the moment: node 2, to which it was sent on, has not answered"
+        "temporarily unavailable: node 2, to which the request was forwarded, has not answered"
     );
     let advice = read.get_details_retry_info();
     assert!(advice.is_some_and(|advice| advice.retry_delay.is_some()));
