@@ -89,7 +89,7 @@ async fn visitors_log_in_on_other_nodes_while_all_are_killed_and_each_gets_one_r
     let mut cluster = ClusterProcess::start(&programs(), 3, 4).await?;
     let (web, app) = (client_of(&cluster, 0).await?, client_of(&cluster, 1).await?);
     publish(&web, SHOP).await?;
-    for n in 0..VISITORS {
+    for n in 1..=VISITORS {
         let (visitor, person) = (format!("anonymous:{n}"), format!("p{n}"));
         for (id, name) in [(&visitor, "seen"), (&visitor, "cart"), (&person, "seen")] {
             tell(&web, id, name, "").await?;
@@ -98,7 +98,7 @@ async fn visitors_log_in_on_other_nodes_while_all_are_killed_and_each_gets_one_r
             tell(&app, &person, "cart", "").await?;
         }
     }
-    let logins = (0..VISITORS).map(|n| {
+    let logins = (1..=VISITORS).map(|n| {
         accept_in_time(
             &app,
             wire::CustomerEvent {
@@ -110,7 +110,7 @@ async fn visitors_log_in_on_other_nodes_while_all_are_killed_and_each_gets_one_r
     futures::future::try_join_all(logins).await?;
     (0..3).try_for_each(|at| cluster.node(at).kill())?;
     cluster.restart(&[0, 1, 2])?;
-    for n in 0..VISITORS {
+    for n in 1..=VISITORS {
         let visitor = format!("anonymous:{n}");
         tell(&web, &visitor, "seen", "").await?;
         let person = expect_person(&app, &visitor, (&format!("p{n}"), 3)).await?;
