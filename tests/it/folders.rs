@@ -26,6 +26,8 @@ const RELEASES: [&str; 2] = ["a50e71b", "e7bdea4"];
 const AT_ONCE: Duration = Duration::from_secs(1);
 /// After the timers that were near, with claims run out, and ids remembered still.
 const LATER: Duration = Duration::from_hours(2);
+/// Fails a test whose effect never arrives. Generous, because tests share the machine.
+const EFFECT_WAIT_MAX: Duration = Duration::from_mins(2);
 /// What a first start has written when it is killed for the first time; then twice as much each
 /// time.
 const FIRST_KILL_BYTES: u64 = 1024;
@@ -100,6 +102,8 @@ async fn effects(
     let mut service = WorkerServiceClient::connect(address.to_owned()).await?;
     let subscribe = wire::Subscribe {
         worker: "tests".to_owned(),
+        channels: ["email", "sms", "letter"].map(str::to_owned).to_vec(),
+        queues: vec!["billing".to_owned()],
         ..Default::default()
     };
     let request = wire::WorkRequest {
@@ -109,9 +113,9 @@ async fn effects(
     let mut responses = service.work(requests).await?.into_inner();
     let mut taken = BTreeMap::new();
     while taken.len() < n_effects {
-        let response = responses.message().await?;
-        let response = response.and_then(|response| response.response);
-        if let Some(Response::Effect(effect)) = response {
+        let response = tokio::time::timeout(EFFECT_WAIT_MAX, responses.message()).await??;
+        let response = response.ok_or_else(|| anyhow::anyhow!("the node ended the stream"))?;
+        if let Some(Response::Effect(effect)) = response.response {
             taken.insert(effect.customer_id.clone(), effect);
         }
     }
