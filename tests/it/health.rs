@@ -212,7 +212,7 @@ async fn probes_and_metrics_answer_over_http() -> anyhow::Result<()> {
         "raft_stalled_partitions 0",
         "journey_ready 1",
         "store_disk_state{state=\"critical\"} 0",
-        "build_info{version=\"0.1.0\"} 1",
+        concat!("build_info{version=\"", env!("CARGO_PKG_VERSION"), "\"} 1"),
     ];
     for line in wanted {
         assert!(
