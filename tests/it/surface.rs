@@ -11,7 +11,7 @@ use tests::{Ctl, NodeProcess};
 use crate::world::programs;
 
 /// Releases whose surface is kept.
-const RELEASES: &[&str] = &["0.1.0"];
+const RELEASES: &[&str] = &["0.1.0", "0.2.0"];
 
 fn folder(release: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("surface");

@@ -1,0 +1,44 @@
+# yaml-language-server: $schema=journeyd.schema.json
+# Listens to carts: one instance per cart, quiet as soon as the customer buys.
+# Demo timing: seconds instead of hours.
+journey: abandoned_cart
+title: Bring back abandoned carts
+owner: shop
+entry:
+  - event: cart_added
+    where: event.properties.value > 10
+key: event.properties.cart_id
+reentry: { concurrent: 1, on_conflict: ignore, min_gap: 60s }
+goals:
+  - { id: bought, event: purchase, match_key: true, within: 5m, exit: true }
+exit:
+  - { event: cart_emptied, match_key: true, reason: emptied }
+steps:
+  wait: { delay: 15s, next: remind }
+  remind:
+    message: { content: cart_reminder, channels: [push, email] }
+    next: think
+  think:
+    wait_until:
+      - { event: cart_added, match_key: true, next: end }
+      - { after: 45s, next: offer }
+  offer:
+    only_if: history.count("purchase") > 0
+    message: { content: cart_offer, channels: [email] }
+    next: end
+---
+# yaml-language-server: $schema=journeyd.schema.json
+content: cart_reminder
+variants:
+  - channel: push
+    body: "You left something worth {{ entry.properties.value }} in your cart."
+  - channel: email
+    subject: "Your cart is waiting"
+    body: "Still thinking? Your cart {{ entry.properties.cart_id }} is kept for you."
+---
+# yaml-language-server: $schema=journeyd.schema.json
+content: cart_offer
+variants:
+  - channel: email
+    subject: "A little help to decide"
+    body: "Free delivery on the cart you left, because you have bought with us before."

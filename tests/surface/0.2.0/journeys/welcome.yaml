@@ -1,0 +1,47 @@
+# yaml-language-server: $schema=journeyd.schema.json
+# Says hello to a new customer and reminds those who did not finish their profile.
+# Demo timing: real journeys would wait days, this one waits seconds so that you can watch it.
+journey: welcome
+title: Welcome new customers
+owner: growth
+entry:
+  - event: signed_up
+reentry: { again: never }
+goals:
+  - { id: profile_completed, event: profile_completed, within: 10m }
+steps:
+  hello:
+    message: { content: welcome_hello, channels: [email, push] }
+    next: wait
+  wait:
+    wait_until:
+      - { event: profile_completed, next: thanks }
+      - { after: 20s, next: remind }
+  remind:
+    message: { content: welcome_reminder, channels: [push, email] }
+    next: last_chance
+  last_chance:
+    wait_until:
+      - { event: profile_completed, next: thanks }
+      - { after: 30s, next: end }
+  thanks:
+    update: { traits.profile: "'complete'", lifecycle: "'active'" }
+    next: end
+---
+# yaml-language-server: $schema=journeyd.schema.json
+content: welcome_hello
+variants:
+  - channel: email
+    subject: "Welcome, {{ customer.traits.first_name | default('friend') }}"
+    body: "Good to have you, {{ customer.traits.first_name | default('friend') }}. Complete your profile and we will show you what fits."
+  - channel: push
+    body: "Welcome! Complete your profile to get started."
+---
+# yaml-language-server: $schema=journeyd.schema.json
+content: welcome_reminder
+variants:
+  - channel: push
+    body: "Your profile is almost there."
+  - channel: email
+    subject: "Almost there"
+    body: "Two more answers and your shop knows you."
