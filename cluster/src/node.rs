@@ -65,8 +65,8 @@ use std::time::Duration;
 use journey_consensus::{Consensus, GroupHandle};
 use journey_partition::{Clock as _, PartitionHandle};
 use journey_server::{
-    AccessMode, IngestLimits, Node, NodeParts, Routes, WorkspaceRates, bind, carry_parcels,
-    erase_from_backups, follow_documents, follow_usage, guard_canaries, share_learned,
+    AccessMode, IngestLimits, Node, NodeParts, Routes, WorkspaceRates, bind, erase_from_backups,
+    follow_documents, follow_usage, guard_canaries, run_relay, share_learned,
 };
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -341,7 +341,7 @@ fn partition_options(
 fn spawn_chores(tasks: &TaskTracker, node: &Arc<Node>, config: &Config) {
     tasks.spawn(follow_documents(Arc::clone(node)));
     tasks.spawn(follow_usage(Arc::clone(node)));
-    tasks.spawn(carry_parcels(Arc::clone(node)));
+    tasks.spawn(run_relay(Arc::clone(node)));
     tasks.spawn(share_learned(Arc::clone(node)));
     tasks.spawn(erase_from_backups(Arc::clone(node)));
     tasks.spawn(guard_canaries(Arc::clone(node)));

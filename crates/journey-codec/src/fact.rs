@@ -23,7 +23,7 @@ use journey_customer::{
 };
 use journey_types::BirthIndex;
 
-pub use self::identity::{decode_parcel, encode_parcel};
+pub use self::identity::{decode_relay_message, encode_relay_message};
 use crate::error::CodecError;
 use crate::wire::field::Field;
 use crate::wire::message::{Kinds, Message, kinds, message, read_one_kind, read_table, shared};

@@ -46,7 +46,7 @@ pub use customer::{
 pub use customer_event::{decode_event, encode_event};
 pub use entry::{BatchWriter, decode_entry, encode_entry, record_size_bytes};
 pub use error::CodecError;
-pub use fact::{decode_parcel, encode_parcel};
+pub use fact::{decode_relay_message, encode_relay_message};
 pub use hash::{HASH_VERSION, HashChain, control_hash, counts_hash, state_hash};
 pub use journal::{BackupMarked, Batch, CatalogAdopted, JournalEntry, Record, SessionOpened, Turn};
 pub use stored::FORMAT_VERSION;

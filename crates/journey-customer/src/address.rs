@@ -27,7 +27,7 @@ pub use self::normalize::Address;
 pub use self::request::{AddressChange, AddressRequest, AddressStatus};
 pub use self::restrictions::{AddressSuppression, Restrictions, SuppressionReason};
 use crate::contact::Suppression;
-use crate::identity::ParcelBody;
+use crate::identity::RelayBody;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 use crate::state::CustomerState;
@@ -123,7 +123,7 @@ impl CustomerState {
     pub fn awaits_lookup(&self, address: AddressId) -> bool {
         let mut outgoing = self.identity.outgoing.iter();
         outgoing
-            .any(|it| matches!(&it.body, ParcelBody::ToAddress(request) if request.id == address))
+            .any(|it| matches!(&it.body, RelayBody::ToAddress(request) if request.id == address))
     }
 
     /// Every suppression that applies to the customer, with its channel; `None` means all channels.

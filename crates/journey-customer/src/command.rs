@@ -10,7 +10,7 @@ use journey_types::{
 use crate::effect::OutboxRow;
 use crate::entry::Enrollment;
 use crate::history::EarlierEvents;
-use crate::identity::Parcel;
+use crate::identity::RelayMessage;
 use crate::incident::SetAside;
 use crate::instance::Instance;
 use crate::measure::Measure;
@@ -98,8 +98,8 @@ pub enum Command {
         /// The text of the panic.
         reason: String,
     },
-    /// A parcel of another customer, or a request about this identifier.
-    Receive(Arc<Parcel>),
+    /// A relay message of another customer, or a request about this identifier.
+    Receive(Arc<RelayMessage>),
     /// An operator lets a parked customer go on.
     Release,
 }
@@ -297,7 +297,7 @@ pub enum Reply {
     },
     /// An address record processed a request. The relay delivers this answer to the sender, in
     /// place of a receipt.
-    Answered(Arc<Parcel>),
+    Answered(Arc<RelayMessage>),
     /// The outcome was recorded.
     Recorded,
     /// The effect had its outcome before, or its row is gone: nothing changed.

@@ -27,7 +27,7 @@ use crate::dedupe::RowsOfIds;
 use crate::delivery::DeliverySettings;
 use crate::experiment::CanaryPlaces;
 use crate::fact::Fact;
-use crate::identity::ParcelBody;
+use crate::identity::RelayBody;
 use crate::state::CustomerState;
 use crate::turn::Turn;
 
@@ -137,9 +137,9 @@ pub fn decide(
         | Command::FillAggregates(_)
         | Command::Decide(_)
         | Command::ReplayQuarantined { .. } => Err(Rejection::StateTooLarge { size_bytes }),
-        Command::Receive(parcel) => match matches!(
-            parcel.body,
-            ParcelBody::Event { .. } | ParcelBody::Enroll { .. } | ParcelBody::Import { .. }
+        Command::Receive(message) => match matches!(
+            message.body,
+            RelayBody::Event { .. } | RelayBody::Enroll { .. } | RelayBody::Import { .. }
         ) {
             true => Err(Rejection::StateTooLarge { size_bytes }),
             // Holdings have nowhere else to go.
@@ -205,7 +205,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
             let reason = format!("workspace {workspace} is reserved; use another name");
             Err(Rejection::EventRefused { reason })
         }
-        Command::Receive(parcel) => receive::decide(turn, parcel),
+        Command::Receive(message) => receive::decide(turn, message),
         Command::Ingest { event, mode } => ingest::decide(turn, event, *mode),
         Command::Enroll(enrollment) => enroll::decide(turn, enrollment),
         Command::FillAggregates(earlier) => fill::decide(turn, earlier),

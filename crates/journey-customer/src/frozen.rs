@@ -30,8 +30,8 @@ pub const PARTICIPATIONS_MAX: usize = 64;
 /// Operations whose counts a version of a journey keeps: all that are remembered.
 pub const OPERATIONS_COUNTED_MAX: usize = 250;
 
-/// Senders whose newest parcel is remembered; who wrote longest ago goes first. Twice as many as a person
-/// has identifiers.
+/// Senders whose newest relay message is remembered; who wrote longest ago goes first. Twice as
+/// many as a person has identifiers.
 pub const SENDERS_MAX: usize = 2_000;
 
 /// Effects of which a customer remembers where they went: as many as it may have instances.

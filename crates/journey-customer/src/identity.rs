@@ -1,8 +1,9 @@
 //! One person behind many identifiers, without a directory.
 //!
 //! Every identifier is a customer. One that is merged sends all its [`Holdings`] to a stronger one and
-//! keeps a [`Link`], along which it forwards whatever names it later. Customers speak by [`Parcel`]s: each
-//! lies with its sender until the receiver has journaled it, and counts once.
+//! keeps a [`Link`], along which it forwards whatever names it later. Customers speak by
+//! [`RelayMessage`]s: each lies with its sender until the receiver has journaled it, and counts
+//! once.
 //!
 //! ```text
 //!   anonymous:7                      ann
@@ -17,8 +18,8 @@ mod assignments;
 mod disown;
 mod fact;
 mod holdings;
-mod parcel;
 mod recent;
+mod relay_message;
 mod remains;
 mod rename;
 mod renumber;
@@ -37,9 +38,9 @@ pub use self::assignments::Assignment;
 pub use self::disown::Stretch;
 pub use self::fact::{IdentityChange, IdentityFact};
 pub use self::holdings::Holdings;
-pub use self::parcel::{Join, Parcel, ParcelBody, Transfer};
 pub use self::recent::RecentEvent;
 pub(crate) use self::recent::evicted;
+pub use self::relay_message::{Join, RelayBody, RelayMessage, Transfer};
 pub use self::remains::Remains;
 pub use self::share::Share;
 pub(crate) use self::share::attribute;
@@ -63,11 +64,12 @@ pub struct Identity {
     pub merges: Merges,
     /// The member whose event is being taken in; `None` between turns.
     pub speaker: Option<CustomerId>,
-    /// Parcels that are not known to have arrived, the oldest first.
-    pub outgoing: VecDeque<Arc<Parcel>>,
+    /// Relay messages that are not known to have arrived, the oldest first.
+    pub outgoing: VecDeque<Arc<RelayMessage>>,
     /// When they are sent again.
     pub resend_at: Option<Timestamp>,
-    /// The newest parcel of each sender and when it came, by a hash that outlasts an erasure.
+    /// The newest relay message of each sender and when it came, by a hash that outlasts an
+    /// erasure.
     pub received: BTreeMap<u64, (Sequence, Timestamp)>,
     /// Where effects went that workers know by another customer's name, the oldest first.
     pub moved_effects: VecDeque<MovedEffect>,
@@ -170,7 +172,8 @@ pub struct Erasure {
     pub is_tombstone: bool,
     /// When it was last erased: what occurred before is refused for ever.
     pub erased_at: Option<Timestamp>,
-    /// Its past is forgotten once the parcels up to this one have arrived, which tell of the person.
+    /// Its past is forgotten once the relay messages up to this one have arrived, which tell of the
+    /// person.
     pub forgets_after: Option<Sequence>,
     /// Up to which fact and stamp no file may keep anything of it.
     pub forgotten: Option<(Sequence, Timestamp)>,

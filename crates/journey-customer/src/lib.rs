@@ -113,8 +113,8 @@ pub use fact::{Fact, FactBody, InstanceRef};
 pub use history::{Aggregate, EarlierEvents, Feed, History, HistoryFact};
 pub use identity::{
     ALSO_KNOWN_AS, Assignment, AwaitedMerge, Erasure, Holdings, Identity, IdentityChange,
-    IdentityFact, Join, Link, Member, Merges, MovedEffect, OWN_SOURCE, Parcel, ParcelBody,
-    RecentEvent, Remains, Share, Stretch, Transfer,
+    IdentityFact, Join, Link, Member, Merges, MovedEffect, OWN_SOURCE, RecentEvent, RelayBody,
+    RelayMessage, Remains, Share, Stretch, Transfer,
 };
 pub use incident::{
     Closing, DeadLetter, IncidentFact, Incidents, Parking, QuarantinedCommand, SetAside,

@@ -182,11 +182,11 @@ pub const SUPERSEDED_ASSIGNMENTS_MAX: usize = 32;
 
 /// Maximum number of unacknowledged cross-partition messages from one customer: a few full
 /// mailboxes. At the limit, a command that would be forwarded is rejected with a retryable error.
-pub const PARCELS_MAX: usize = 256;
+pub const RELAY_MESSAGES_MAX: usize = 256;
 
 /// Maximum total size of those messages: a quarter of the state size limit. It is enforced like
-/// [`PARCELS_MAX`].
-pub const PARCELS_SIZE_BYTES_MAX: usize = 256 * 1024;
+/// [`RELAY_MESSAGES_MAX`].
+pub const RELAY_SIZE_BYTES_MAX: usize = 256 * 1024;
 
 /// Delay before unacknowledged cross-partition messages are first resent. It is far longer than a
 /// normal delivery, so the timer rarely fires.

@@ -165,7 +165,7 @@ phrases! {
     Imported "identity" = "imported from {origin}",
     InstanceCame "identity" = "#{instance} of {journey} v{version} came from another identifier",
     InstanceWent "identity" = "#{instance} of {journey} v{version} went to another identifier",
-    ParcelSent "" = "{parcel} goes to {identifier}",
+    RelayMessageSent "" = "{parcel} goes to {identifier}",
     TraitsToldBy "" = "traits told by {source}",
     StruggleBegan "struggle" = "a struggle began: {reason}",
     StruggleEnded "struggle" = "a struggle ended: {how}",

@@ -114,7 +114,7 @@ const _: () = assert!(
 
 /// Maximum number of cross-partition messages sent to one customer at a time: half of its mailbox.
 /// The rest follow later.
-pub const PARCELS_AT_ONCE: usize = 32;
+pub const RELAY_MESSAGES_AT_ONCE: usize = 32;
 
 /// Maximum number of event ID rows that a merge transfers, newest first. They hold 8,192 IDs, an
 /// eighth of a customer's limit. Older IDs are still deduplicated under their original identifier.

@@ -14,7 +14,7 @@ use bytes::Bytes;
 use journey_codec::{JournalEntry, Record};
 use journey_customer::{
     Command, CustomerState, DeliverySettings, EffectBody, Fact, IngestMode, Learned, Outcome,
-    Parcel, ParcelBody, Reply,
+    RelayBody, RelayMessage, Reply,
 };
 use journey_model::{Catalog, SENTIMENT};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
@@ -103,7 +103,7 @@ pub struct SoloPartition {
     /// When the core is told next what was learned.
     learns_at: Timestamp,
     catalog: Arc<Catalog>,
-    /// Customers with parcels.
+    /// Customers with relay messages.
     senders: BTreeSet<CustomerKey>,
 }
 
@@ -268,18 +268,18 @@ impl SoloPartition {
         }
         self.run(input)?;
         while let Some(sender) = self.senders.pop_first() {
-            self.carry_parcels(&sender)?;
+            self.run_relay(&sender)?;
         }
         Ok(())
     }
 
-    /// What a node's courier does. A parcel that is rejected comes again by its timer.
-    fn carry_parcels(&mut self, sender: &CustomerKey) -> Result<(), PartitionError> {
-        let parcels = self.replica.lock().parcels(sender)?;
+    /// What a node's courier does. A relay message that is rejected comes again by its timer.
+    fn run_relay(&mut self, sender: &CustomerKey) -> Result<(), PartitionError> {
+        let messages = self.replica.lock().relay_messages(sender)?;
         let mut numbers = Vec::new();
-        for parcel in parcels.into_values().flatten() {
-            let number = parcel.number;
-            match self.hand_in(parcel.receiver(sender), parcel)? {
+        for message in messages.into_values().flatten() {
+            let number = message.number;
+            match self.hand_in(message.receiver(sender), message)? {
                 Some(Reply::Answered(answer)) => {
                     self.hand_in(sender.clone(), Arc::unwrap_or_clone(answer))?;
                 }
@@ -288,19 +288,19 @@ impl SoloPartition {
             }
         }
         if !numbers.is_empty() {
-            let receipt = Parcel::request(&sender.customer, ParcelBody::Delivered { numbers });
+            let receipt = RelayMessage::request(&sender.customer, RelayBody::Delivered { numbers });
             self.hand_in(sender.clone(), receipt)?;
         }
         Ok(())
     }
 
-    /// Returns the receiver's reply, unless the parcel was rejected.
+    /// Returns the receiver's reply, unless the relay message was rejected.
     fn hand_in(
         &mut self,
         receiver: CustomerKey,
-        parcel: Parcel,
+        message: RelayMessage,
     ) -> Result<Option<Reply>, PartitionError> {
-        let (ticket, commands) = (self.next_ticket(), vec![(receiver, parcel.into())]);
+        let (ticket, commands) = (self.next_ticket(), vec![(receiver, message.into())]);
         self.run(Input::Submit {
             ticket,
             commands,
@@ -480,7 +480,7 @@ impl SoloPartition {
             }
             Output::HandOver(hand_over) if self.is_answered(&hand_over) => self.deliver(&hand_over),
             Output::HandOver(hand_over) => self.hand_overs.push(hand_over),
-            Output::Parcels(sender) => drop(self.senders.insert(sender)),
+            Output::RelayMessages(sender) => drop(self.senders.insert(sender)),
             Output::WakeAt(at) => self.wake_at = Some(at),
             Output::Stopped { reason } => {
                 let partition = self.replica.lock().partition();

@@ -11,13 +11,13 @@ mod secret;
 
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, ParcelBody};
+use journey_customer::{CustomerState, RelayBody};
 use journey_proto::v1 as wire;
 use journey_proto::v1::identity_service_server::IdentityService;
 use journey_types::{CustomerKey, StoredFormat};
 use tonic::{Request, Response, Status};
 
-pub use self::courier::carry_parcels;
+pub use self::courier::run_relay;
 pub use self::erasures::erase_from_backups;
 pub(crate) use self::own_view::OwnViewApi;
 use self::relay::until;
@@ -79,7 +79,7 @@ impl IdentityService for IdentityApi {
     async fn split(&self, request: Request<wire::IdentifierRequest>) -> Answer<wire::Person> {
         let (node, key) = (&self.0, self.audited("Split", &request).await?);
         node.person(&key).await?;
-        node.ask(&key, ParcelBody::Split).await?;
+        node.ask(&key, RelayBody::Split).await?;
         let split = until("the split", || async {
             let state = node.identifier(&key).await?.state;
             Ok(state
@@ -100,7 +100,7 @@ impl IdentityService for IdentityApi {
     async fn readmit(&self, request: Request<wire::IdentifierRequest>) -> Answer<wire::Person> {
         let key = self.audited("Readmit", &request).await?;
         self.0.identifier(&key).await?;
-        self.0.ask(&key, ParcelBody::Readmit).await?;
+        self.0.ask(&key, RelayBody::Readmit).await?;
         Ok(Response::new(person_to_wire(
             &self.0.person(&key).await?.state,
         )))
@@ -175,7 +175,7 @@ async fn merge(
     let member = &weaker.key.customer;
     node.ask(
         &stronger.key,
-        ParcelBody::merge(&stronger.key.customer, member),
+        RelayBody::merge(&stronger.key.customer, member),
     )
     .await?;
     until("the merge", || async {

@@ -99,7 +99,7 @@ pub use diagnostics::{Diagnostics, DiagnosticsApi};
 pub use discovery::watch_changes;
 pub use error::{ServerError, Violation};
 pub use hosted::{Handles, HostedPartitions};
-pub use identity::{carry_parcels, erase_from_backups};
+pub use identity::{erase_from_backups, run_relay};
 pub use ingest::IngestApi;
 pub use ingest_budget::IngestLimits;
 pub use journeys::JourneyApi;

@@ -277,7 +277,7 @@ pub const RECEIVERS_AT_ONCE: usize = 16;
 
 /// Size of cross-partition messages at which a relay request is closed. The request still has room
 /// for a last message of the maximum size. The rest follow later.
-pub const PARCELS_SIZE_BYTES_AT_ONCE: usize = 1024 * 1024;
+pub const RELAY_SIZE_BYTES_AT_ONCE: usize = 1024 * 1024;
 
 /// Interval at which the relay checks for partitions that have moved to this node. It is shorter
 /// than the resend timers of their messages.

@@ -183,7 +183,7 @@ impl Fingerprint {
         Self(hasher.finish128().as_u128().to_be_bytes())
     }
 
-    /// What stands for the sender of parcels.
+    /// What stands for the sender of relay messages.
     #[must_use]
     pub fn of_sender(key: &ClusterKey, sender: &str) -> u64 {
         let mut hasher = SipHasher24::new_with_key(&key.0);

@@ -1,31 +1,31 @@
-//! Merges, splits and erasures, and the parcels by which they travel.
+//! Merges, splits and erasures, and the relay messages by which they travel.
 
 use bytes::Bytes;
 use journey_customer::{
     Assignment, AwaitedMerge, Erasure, Holdings, Identity, IdentityChange, IdentityFact, Join,
-    Link, Member, Merges, MovedEffect, Parcel, ParcelBody, RecentEvent, Remains, Share, Stretch,
-    Transfer,
+    Link, Member, Merges, MovedEffect, RecentEvent, RelayBody, RelayMessage, Remains, Share,
+    Stretch, Transfer,
 };
 
 use crate::error::CodecError;
 use crate::stored;
 use crate::wire::message::{Message, kinds, message, self_contained, shared};
 
-/// A parcel as it goes to another node.
+/// A relay message as it goes to another node.
 #[must_use]
-pub fn encode_parcel(parcel: &Parcel) -> Bytes {
-    stored::encode(None, |out| parcel.write_fields(out))
+pub fn encode_relay_message(message: &RelayMessage) -> Bytes {
+    stored::encode(None, |out| message.write_fields(out))
 }
 
 /// Reads it.
 ///
 /// # Errors
-/// Where the bytes are no parcel of a known format.
-pub fn decode_parcel(bytes: &[u8]) -> Result<Parcel, CodecError> {
-    Parcel::read_fields(stored::fields(bytes, Parcel::NAME, None)?)
+/// Where the bytes are no relay message of a known format.
+pub fn decode_relay_message(bytes: &[u8]) -> Result<RelayMessage, CodecError> {
+    RelayMessage::read_fields(stored::fields(bytes, RelayMessage::NAME, None)?)
 }
 
-self_contained!(Parcel, Holdings);
+self_contained!(RelayMessage, Holdings);
 shared!(Share);
 shared!(Remains);
 
@@ -236,7 +236,7 @@ message! { Transfer as "Transfer" {
     5 => id_segments_end,
 }}
 
-message! { Parcel as "Parcel" {
+message! { RelayMessage as "Parcel" {
     1 => from,
     2 => to,
     3 => number,
@@ -245,7 +245,7 @@ message! { Parcel as "Parcel" {
     6 => body,
 }}
 
-kinds! { ParcelBody as "ParcelBody" {
+kinds! { RelayBody as "ParcelBody" {
     units {
         8 => Split,
         11 => Erase,

@@ -1,12 +1,12 @@
-//! Merges, splits and erasures, with every kind of parcel.
+//! Merges, splits and erasures, with every kind of relay message.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{
     AwaitedMerge, Erasure, FactBody, Feed, Holdings, Identity, IdentityChange, IdentityFact,
-    IngestMode, Join, Link, Member, Merges, MovedEffect, Outcome, Parcel, ParcelBody, ProfileFact,
-    Remains, Share, Stretch, Transfer,
+    IngestMode, Join, Link, Member, Merges, MovedEffect, Outcome, ProfileFact, RelayBody,
+    RelayMessage, Remains, Share, Stretch, Transfer,
 };
 use journey_proto::durable;
 use journey_types::{AggregateId, CatalogRevision, ConditionId, EffectKey, Fingerprint, Sequence};
@@ -80,8 +80,8 @@ fn holdings() -> Holdings {
     }
 }
 
-fn parcel(body: ParcelBody) -> Arc<Parcel> {
-    Arc::new(Parcel {
+fn relay_message(body: RelayBody) -> Arc<RelayMessage> {
+    Arc::new(RelayMessage {
         from: id("a"),
         to: id("b"),
         number: NUMBER,
@@ -91,7 +91,7 @@ fn parcel(body: ParcelBody) -> Arc<Parcel> {
     })
 }
 
-fn bodies() -> [ParcelBody; 17] {
+fn bodies() -> [RelayBody; 17] {
     let transfer = |holdings| {
         Box::new(Transfer {
             holdings,
@@ -102,61 +102,61 @@ fn bodies() -> [ParcelBody; 17] {
         })
     };
     [
-        ParcelBody::Join(Join {
+        RelayBody::Join(Join {
             named: id("a"),
             with: id("b"),
             login_at: Some(at(1)),
             is_asked: true,
             size_bytes: 9,
         }),
-        ParcelBody::Declined {
+        RelayBody::Declined {
             named: id("a"),
             reason: "no".to_owned(),
         },
-        ParcelBody::Merge {
+        RelayBody::Merge {
             member: id("a"),
             via: id("b"),
             link: NUMBER,
             transfer: Some(transfer(holdings())),
         },
-        ParcelBody::Event {
+        RelayBody::Event {
             depth: 0,
             event: event(),
             mode: IngestMode::History,
         },
-        ParcelBody::Enroll {
+        RelayBody::Enroll {
             member: id("a"),
             enrollment: enrollment(),
         },
-        ParcelBody::Settle {
+        RelayBody::Settle {
             emitter: id("a"),
             sequence: NUMBER,
             attempt: 2,
             outcome: Outcome::Sent,
         },
-        ParcelBody::Unlink {
+        RelayBody::Unlink {
             member: id("a"),
             link: NUMBER,
         },
-        ParcelBody::Split,
-        ParcelBody::Leave(id("a")),
-        ParcelBody::Return(transfer(Holdings::default())),
-        ParcelBody::Erase,
-        ParcelBody::Forget { link: Some(NUMBER) },
-        ParcelBody::Disown {
+        RelayBody::Split,
+        RelayBody::Leave(id("a")),
+        RelayBody::Return(transfer(Holdings::default())),
+        RelayBody::Erase,
+        RelayBody::Forget { link: Some(NUMBER) },
+        RelayBody::Disown {
             identifiers: vec![id("a")],
         },
-        ParcelBody::Earlier {
+        RelayBody::Earlier {
             member: id("a"),
             is_of_its_past: true,
             counted: vec![(at(1), vec![FEED])],
         },
-        ParcelBody::Readmit,
-        ParcelBody::Import {
+        RelayBody::Readmit,
+        RelayBody::Import {
             origin: "there".to_owned(),
             share: Arc::default(),
         },
-        ParcelBody::Delivered {
+        RelayBody::Delivered {
             numbers: vec![NUMBER],
         },
     ]
@@ -185,7 +185,7 @@ fn identity() -> Identity {
         }),
         merges: merges(),
         speaker: Some(id("a")),
-        outgoing: bodies().map(parcel).into(),
+        outgoing: bodies().map(relay_message).into(),
         resend_at: Some(at(3)),
         received: [(8, (NUMBER, at(4)))].into(),
         moved_effects: [MovedEffect {
@@ -211,7 +211,7 @@ fn identity() -> Identity {
 
 pub(super) fn facts() -> Vec<FactBody> {
     let facts = [
-        IdentityFact::Sent(parcel(ParcelBody::Split)),
+        IdentityFact::Sent(relay_message(RelayBody::Split)),
         IdentityFact::ResendArmed { at: at(1) },
         IdentityFact::Delivered {
             numbers: vec![NUMBER],

@@ -9,7 +9,7 @@ use journey_customer::{
     AddressStatus, AddressSuppression, Addresses, ConsentAnswer, ConsentScope, Contact,
     ContactFact, Count, DigestItems, EffectBody, EffectFact, EffectStatus, EntrySource, FactBody,
     FallbackScope, GatheredMessage, Holder, JourneyCounts, MessageBody, MessageGranted, OutboxRow,
-    Parcel, ParcelBody, Recipient, Restrictions, SuppressionReason, TrackedMessage,
+    Recipient, RelayBody, RelayMessage, Restrictions, SuppressionReason, TrackedMessage,
 };
 use journey_proto::durable;
 use journey_types::{
@@ -21,7 +21,8 @@ use super::identity::through;
 use super::{at, event, id, instance, key, lines, table, turn_of};
 use crate::wire::message::Message;
 use crate::{
-    decode_counts, decode_entry, decode_parcel, encode_counts, encode_entry, encode_parcel, stored,
+    decode_counts, decode_entry, decode_relay_message, encode_counts, encode_entry,
+    encode_relay_message, stored,
 };
 
 const GOLDEN: &str = include_str!("messaging_4.txt");
@@ -235,7 +236,7 @@ pub(super) fn facts() -> Vec<FactBody> {
     ]
 }
 
-fn parcels() -> Vec<Parcel> {
+fn relay_messages() -> Vec<RelayMessage> {
     let changes = [
         AddressChange::Register,
         AddressChange::Release,
@@ -251,14 +252,14 @@ fn parcels() -> Vec<Parcel> {
         },
     ];
     let requests = changes.map(|change| {
-        ParcelBody::ToAddress(Box::new(AddressRequest {
+        RelayBody::ToAddress(Box::new(AddressRequest {
             id: ADDRESS,
             workspace: id("shop"),
             address: lookup().address,
             change,
         }))
     });
-    let status = ParcelBody::FromAddress(Box::new(AddressStatus {
+    let status = RelayBody::FromAddress(Box::new(AddressStatus {
         id: ADDRESS,
         workspace: id("shop"),
         acknowledges: Sequence::new(4),
@@ -266,7 +267,7 @@ fn parcels() -> Vec<Parcel> {
     }));
     let bodies = requests.into_iter().chain([status]);
     bodies
-        .map(|body| Parcel::request(&id("ann"), body))
+        .map(|body| RelayMessage::request(&id("ann"), body))
         .collect()
 }
 
@@ -297,18 +298,21 @@ fn read<T: Message>(bytes: &[u8]) -> T {
 
 #[test]
 fn format_4_keeps_its_bytes() {
-    let parcels = parcels();
-    let parcels: Vec<_> = (0..).map(|n| format!("parcel_{n}")).zip(&parcels).collect();
+    let relay_messages = relay_messages();
+    let relay_messages: Vec<_> = (0..)
+        .map(|n| format!("parcel_{n}"))
+        .zip(&relay_messages)
+        .collect();
     let rows = [
         ("facts", encode_entry(&turn_of(facts()))),
         ("addresses", part(&addresses())),
         ("contact", part(&contact())),
         ("counts", encode_counts(&counts())),
     ];
-    let parcels = parcels
+    let relay_messages = relay_messages
         .iter()
-        .map(|(name, it)| (name.as_str(), encode_parcel(it)));
-    let written = table(rows.into_iter().chain(parcels));
+        .map(|(name, it)| (name.as_str(), encode_relay_message(it)));
+    let written = table(rows.into_iter().chain(relay_messages));
     assert!(written == GOLDEN, "stored format 4 has changed:\n{written}");
 }
 
@@ -325,8 +329,8 @@ fn format_4_is_read_through_the_generated_code() {
     );
     let row = through::<durable::JourneyCounts>(&stored["counts"]);
     assert_eq!(decode_counts(&row).unwrap(), counts());
-    for (n, parcel) in parcels().into_iter().enumerate() {
+    for (n, relay_message) in relay_messages().into_iter().enumerate() {
         let bytes = through::<durable::Parcel>(&stored[&*format!("parcel_{n}")]);
-        assert_eq!(decode_parcel(&bytes).unwrap(), parcel);
+        assert_eq!(decode_relay_message(&bytes).unwrap(), relay_message);
     }
 }

@@ -10,7 +10,7 @@ use crate::address::{
 };
 use crate::limits::ADDRESS_HOLDERS_MAX;
 use crate::turn::Turn;
-use crate::{IdentityFact, Parcel, ParcelBody, Rejection, Reply};
+use crate::{IdentityFact, Rejection, RelayBody, RelayMessage, Reply};
 
 /// Applies a request that the record has not seen before.
 pub(super) fn decide(
@@ -60,7 +60,7 @@ pub(super) fn decide(
 /// The reply to a customer's request. It doubles as the delivery receipt.
 pub(super) fn reply(turn: &Turn<'_>, sender: &CustomerId, request: &AddressRequest) -> Reply {
     let status = status_for(turn, sender, request);
-    Reply::Answered(Arc::new(Parcel::request(sender, status)))
+    Reply::Answered(Arc::new(RelayMessage::request(sender, status)))
 }
 
 fn record_of(turn: &Turn<'_>, request: &AddressRequest) -> AddressRecord {
@@ -148,11 +148,11 @@ fn notify_holders(
     Ok(())
 }
 
-fn status_for(turn: &Turn<'_>, customer: &CustomerId, request: &AddressRequest) -> ParcelBody {
+fn status_for(turn: &Turn<'_>, customer: &CustomerId, request: &AddressRequest) -> RelayBody {
     let record = record_of(turn, request);
     let (_, acknowledges) = turn.last_received(customer.as_str());
     let is_suppressed = !record.restrictions.suppressions.is_empty();
-    ParcelBody::FromAddress(Box::new(AddressStatus {
+    RelayBody::FromAddress(Box::new(AddressStatus {
         id: request.id,
         workspace: record.workspace,
         acknowledges,

@@ -7,7 +7,7 @@ use journey_types::Fingerprint;
 use super::ingest;
 use crate::command::{Rejection, Reply};
 use crate::entry::Enrollment;
-use crate::identity::ParcelBody;
+use crate::identity::RelayBody;
 use crate::turn::Turn;
 
 /// A known id changes nothing. An id is remembered when its call took effect (the customer entered,
@@ -37,10 +37,10 @@ pub(super) fn decide(
     enrollment.validate().map_err(refuse)?;
     if let Some(person) = turn.state().merged_into().cloned() {
         let (member, enrollment) = (turn.state().key.customer.clone(), Arc::clone(enrollment));
-        turn.forward(&person, ParcelBody::Enroll { member, enrollment })?;
+        turn.forward(&person, RelayBody::Enroll { member, enrollment })?;
         return Ok(Reply::Enrolled { instance: None });
     }
-    let is_forwarded = turn.join_normalized(|to| ParcelBody::Enroll {
+    let is_forwarded = turn.join_normalized(|to| RelayBody::Enroll {
         member: to.clone(),
         enrollment: Arc::clone(enrollment),
     })?;

@@ -6,7 +6,7 @@ use journey_types::{ClusterKey, Fingerprint, Timestamp};
 use crate::command::Command;
 use crate::dedupe::Lookup;
 use crate::entry::Enrollment;
-use crate::identity::ParcelBody;
+use crate::identity::RelayBody;
 use crate::state::CustomerState;
 
 /// The id that the command brings and what the state tells of it; `None` when it brings none, or
@@ -41,11 +41,11 @@ fn fingerprint_of(
             Some(Fingerprint::of(cluster_key, &event.source, &event.id))
         }
         Command::Enroll(enrollment) => Some(of_enrollment(enrollment)),
-        Command::Receive(parcel) => {
-            if let ParcelBody::Enroll { enrollment, .. } = &parcel.body {
+        Command::Receive(message) => {
+            if let RelayBody::Enroll { enrollment, .. } = &message.body {
                 return Some(of_enrollment(enrollment));
             }
-            let ParcelBody::Event { event, .. } = &parcel.body else {
+            let RelayBody::Event { event, .. } = &message.body else {
                 return None;
             };
             Some(Fingerprint::of(cluster_key, &event.source, &event.id))

@@ -6,7 +6,7 @@ use journey_types::limits::DEDUPE_IDS_MAX;
 use journey_types::{CustomerEvent, CustomerId, Fingerprint};
 
 use crate::command::{IngestMode, Rejection, Reply};
-use crate::identity::{IdentityFact, ParcelBody};
+use crate::identity::{IdentityFact, RelayBody};
 use crate::limits::IDENTIFIERS_MAX;
 use crate::turn::{Incoming, Turn};
 
@@ -45,7 +45,7 @@ pub(super) fn take(
     if let Some(person) = turn.state().merged_into().cloned() {
         turn.forward(
             &person,
-            ParcelBody::Event {
+            RelayBody::Event {
                 event: Arc::clone(event),
                 mode,
                 depth,
@@ -61,7 +61,7 @@ pub(super) fn take(
             customer: event.customer.beside(to),
             ..CustomerEvent::clone(event)
         });
-        ParcelBody::Event { event, mode, depth }
+        RelayBody::Event { event, mode, depth }
     };
     // An event that names another identifier was forwarded here, and is not sent back.
     if sent.customer == event.customer && turn.join_normalized(readdressed)? {

@@ -9,7 +9,7 @@ use journey_types::{BirthIndex, CustomerId, EffectKey, MessageStatus, Sequence};
 use super::dead_letters;
 use crate::command::{Outcome, Rejection, Reply};
 use crate::effect::{EffectBody, EffectFact, EffectStatus, OutboxRow};
-use crate::identity::ParcelBody;
+use crate::identity::RelayBody;
 use crate::limits::REASON_SIZE_BYTES_MAX;
 use crate::step::{message, work};
 use crate::turn::Turn;
@@ -45,7 +45,7 @@ pub(super) fn of_emitter(
     if let Some(to) = turn.state().effect_went_to(emitter, sequence).cloned() {
         turn.forward(
             &to,
-            ParcelBody::Settle {
+            RelayBody::Settle {
                 emitter: emitter.clone(),
                 sequence,
                 attempt,

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use journey_types::{ClusterKey, CustomerId, Sequence, Timestamp};
 
 use super::fact::set_holdings;
-use super::{Holdings, Identity, Merges, Parcel, ParcelBody};
+use super::{Holdings, Identity, Merges, RelayBody, RelayMessage};
 use crate::{CustomerState, EffectBody, EffectStatus, Ending, Incidents, OutboxRow};
 
 /// Erased identifiers, each with its pseudonym.
@@ -120,12 +120,12 @@ impl CustomerState {
 
         let outgoing = &mut self.identity.outgoing;
         outgoing.retain(|it| !it.subjects().any(|id| named.contains_key(id)));
-        for parcel in outgoing.iter_mut() {
-            if let ParcelBody::Merge {
+        for message in outgoing.iter_mut() {
+            if let RelayBody::Merge {
                 transfer: Some(transfer),
                 ..
             }
-            | ParcelBody::Return(transfer) = &mut Arc::make_mut(parcel).body
+            | RelayBody::Return(transfer) = &mut Arc::make_mut(message).body
             {
                 transfer.holdings.split_off_all(&named);
                 transfer.holdings.disown(&named, stretch);
@@ -257,29 +257,29 @@ impl Merges {
     }
 }
 
-impl Parcel {
+impl RelayMessage {
     /// Its receiver, and whom it is about.
     fn subjects(&self) -> impl Iterator<Item = &CustomerId> {
         let about = match &self.body {
-            ParcelBody::Join(join) => vec![&join.named, &join.with],
-            ParcelBody::Event { event, .. } => vec![&event.customer.customer],
-            ParcelBody::Declined { named: id, .. }
-            | ParcelBody::Merge { member: id, .. }
-            | ParcelBody::Enroll { member: id, .. }
-            | ParcelBody::Earlier { member: id, .. }
-            | ParcelBody::Unlink { member: id, .. }
-            | ParcelBody::Settle { emitter: id, .. }
-            | ParcelBody::Leave(id) => vec![id],
-            ParcelBody::Split
-            | ParcelBody::Return(_)
-            | ParcelBody::Erase
-            | ParcelBody::Forget { .. }
-            | ParcelBody::Disown { .. }
-            | ParcelBody::Readmit
-            | ParcelBody::Import { .. }
-            | ParcelBody::ToAddress(_)
-            | ParcelBody::FromAddress(_)
-            | ParcelBody::Delivered { .. } => Vec::new(),
+            RelayBody::Join(join) => vec![&join.named, &join.with],
+            RelayBody::Event { event, .. } => vec![&event.customer.customer],
+            RelayBody::Declined { named: id, .. }
+            | RelayBody::Merge { member: id, .. }
+            | RelayBody::Enroll { member: id, .. }
+            | RelayBody::Earlier { member: id, .. }
+            | RelayBody::Unlink { member: id, .. }
+            | RelayBody::Settle { emitter: id, .. }
+            | RelayBody::Leave(id) => vec![id],
+            RelayBody::Split
+            | RelayBody::Return(_)
+            | RelayBody::Erase
+            | RelayBody::Forget { .. }
+            | RelayBody::Disown { .. }
+            | RelayBody::Readmit
+            | RelayBody::Import { .. }
+            | RelayBody::ToAddress(_)
+            | RelayBody::FromAddress(_)
+            | RelayBody::Delivered { .. } => Vec::new(),
         };
         about.into_iter().chain([&self.to])
     }

@@ -10,8 +10,8 @@ use journey_types::{
 
 use super::disown::{Named, forget_names};
 use super::{
-    Erasure, Holdings, Identity, Link, Merges, MovedEffect, Parcel, RecentEvent, Remains, Stretch,
-    assignments,
+    Erasure, Holdings, Identity, Link, Merges, MovedEffect, RecentEvent, RelayMessage, Remains,
+    Stretch, assignments,
 };
 use crate::frozen::{MOVED_EFFECTS_MAX, SENDERS_MAX};
 use crate::{Count, CustomerState, InstanceRef, Instances, Timeline, Traces};
@@ -19,19 +19,19 @@ use crate::{Count, CustomerState, InstanceRef, Instances, Timeline, Traces};
 /// Something happened between identifiers.
 #[derive(Debug, Clone, PartialEq)]
 pub enum IdentityFact {
-    /// A parcel is on its way from now on.
-    Sent(Arc<Parcel>),
-    /// Parcels that are on their way are sent again then.
+    /// A relay message is on its way from now on.
+    Sent(Arc<RelayMessage>),
+    /// Relay messages that are on their way are sent again then.
     ResendArmed {
         /// When.
         at: Timestamp,
     },
-    /// Parcels have arrived.
+    /// Relay messages have arrived.
     Delivered {
         /// Which.
         numbers: Vec<Sequence>,
     },
-    /// A parcel came; what it did follows.
+    /// A relay message came; what it did follows.
     Received {
         /// Stands for its sender.
         sender: u64,
@@ -152,7 +152,7 @@ pub enum IdentityChange {
 impl IdentityFact {
     pub(crate) fn traces(&self) -> Traces<'_> {
         match self {
-            Self::Sent(parcel) => Traces::new().carrying(parcel),
+            Self::Sent(message) => Traces::new().carrying(message),
             Self::HoldingsSet { holdings, .. } => Traces::new().carrying(holdings),
             Self::IdsRemembered { ids } => Traces::new().carrying(ids),
             Self::EventMissed { event } => Traces::new().carrying(event),
@@ -198,7 +198,7 @@ impl IdentityFact {
         let stamp = state.stamp;
         let identity = &mut *state.identity;
         match self {
-            Self::Sent(parcel) => send(identity, parcel),
+            Self::Sent(message) => send(identity, message),
             Self::ResendArmed { at } => identity.resend_at = Some(*at),
             Self::Delivered { numbers } => deliver(identity, numbers, stamp),
             Self::Received { sender, number } => receive(identity, *sender, (*number, stamp)),
@@ -314,19 +314,19 @@ fn disown(state: &mut CustomerState, pseudonyms: &[CustomerId], named: &Named) {
     forget_names(state, named);
 }
 
-fn send(identity: &mut Identity, parcel: &Arc<Parcel>) {
-    identity.outgoing.push_back(Arc::clone(parcel));
-    let Some(holdings) = parcel.body.holdings() else {
+fn send(identity: &mut Identity, message: &Arc<RelayMessage>) {
+    identity.outgoing.push_back(Arc::clone(message));
+    let Some(holdings) = message.body.holdings() else {
         return;
     };
-    identity.parted_at = parcel.revision;
+    identity.parted_at = message.revision;
     let moved = &mut identity.moved_effects;
     moved.extend(holdings.open_effects().into_iter().filter_map(|key| {
         let emitter = holdings.merges.emitters.get(&key.origin)?.clone();
         Some(MovedEffect {
             emitter,
             sequence: key.sequence,
-            to: parcel.to.clone(),
+            to: message.to.clone(),
         })
     }));
     moved.drain(..moved.len().saturating_sub(MOVED_EFFECTS_MAX));

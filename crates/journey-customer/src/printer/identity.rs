@@ -27,10 +27,10 @@ pub(super) fn identity(fact: &IdentityFact, out: &mut Phrases) {
                 [instance.number.get(), instance.version.get().into()].map(PhraseValue::Number);
             return out.say(phrase, &[number, instance.journey.as_str().into(), version]);
         }
-        IdentityFact::Sent(parcel) => {
+        IdentityFact::Sent(message) => {
             return out.say(
-                Phrase::ParcelSent,
-                &[parcel.body.word().into(), parcel.to.as_str().into()],
+                Phrase::RelayMessageSent,
+                &[message.body.word().into(), message.to.as_str().into()],
             );
         }
         // No timeline keeps the others.

@@ -9,7 +9,9 @@ use journey_types::{JourneyId, Timestamp, draw};
 use super::care::times;
 use super::script::{World, run};
 use crate::learning::rank;
-use crate::{Choice, Command, JourneyCounts, Learned, Parcel, ParcelBody, Question, Reply, Trial};
+use crate::{
+    Choice, Command, JourneyCounts, Learned, Question, RelayBody, RelayMessage, Reply, Trial,
+};
 
 const HELP: &str = "
 journey: help
@@ -220,7 +222,7 @@ fn an_erasure_unlearns_to_the_last_bit() {
             .all(|it| *it == 0)
     };
     assert!(!is_blank(&world));
-    world.command(&Parcel::request(&world.state.key.customer, ParcelBody::Erase).into());
+    world.command(&RelayMessage::request(&world.state.key.customer, RelayBody::Erase).into());
     assert!(is_blank(&world));
 }
 

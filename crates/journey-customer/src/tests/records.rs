@@ -6,8 +6,8 @@ use std::sync::Arc;
 use journey_types::CustomerKey;
 
 use crate::{
-    Command, ContactFact, CustomerState, DecideContext, FactBody, IdentityFact, Parcel, ParcelBody,
-    Reply, decide,
+    Command, ContactFact, CustomerState, DecideContext, FactBody, IdentityFact, RelayBody,
+    RelayMessage, Reply, decide,
 };
 
 #[derive(Debug, Clone, Default)]
@@ -21,30 +21,30 @@ impl Records {
         &mut self,
         sender: &CustomerState,
         context: &DecideContext<'_>,
-    ) -> Vec<Parcel> {
+    ) -> Vec<RelayMessage> {
         let mut outgoing = sender.identity.outgoing.iter();
-        let Some(parcel) = outgoing.find(|it| matches!(it.body, ParcelBody::ToAddress(_))) else {
+        let Some(message) = outgoing.find(|it| matches!(it.body, RelayBody::ToAddress(_))) else {
             return Vec::new();
         };
-        let key = parcel.receiver(&sender.key);
+        let key = message.receiver(&sender.key);
         let state = self
             .states
             .entry(key.clone())
             .or_insert_with(|| CustomerState::new(key));
-        let decision = decide(state, &Command::Receive(Arc::clone(parcel)), context).unwrap();
+        let decision = decide(state, &Command::Receive(Arc::clone(message)), context).unwrap();
         let Reply::Answered(reply) = decision.reply else {
             panic!("an address record answers: {:?}", decision.reply);
         };
         let pushed = &decision.state.identity.outgoing;
         let numbers = pushed.iter().map(|it| it.number).collect();
-        let receipt = Parcel::request(&state.key.customer, ParcelBody::Delivered { numbers });
+        let receipt = RelayMessage::request(&state.key.customer, RelayBody::Delivered { numbers });
         *state = decide(&decision.state, &receipt.into(), context)
             .unwrap()
             .state;
         [&reply]
             .into_iter()
             .chain(pushed)
-            .map(|it| Parcel::clone(it))
+            .map(|it| RelayMessage::clone(it))
             .collect()
     }
 }
@@ -53,7 +53,7 @@ impl Records {
 pub(super) fn is_bookkeeping(fact: &FactBody) -> bool {
     match fact {
         FactBody::Address(fact) => !matches!(fact, crate::AddressFact::SuppressionChanged { .. }),
-        FactBody::Identity(IdentityFact::Sent(it)) => matches!(it.body, ParcelBody::ToAddress(_)),
+        FactBody::Identity(IdentityFact::Sent(it)) => matches!(it.body, RelayBody::ToAddress(_)),
         FactBody::Identity(IdentityFact::ResendArmed { .. } | IdentityFact::Delivered { .. })
         | FactBody::Contact(ContactFact::StatusChanged { .. }) => true,
         _ => false,

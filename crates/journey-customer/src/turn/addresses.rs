@@ -11,7 +11,7 @@ use crate::address::{
 };
 use crate::arbiter::{addresses_of, normalized_address_on};
 use crate::contact::{ConsentScope, spelling};
-use crate::identity::ParcelBody;
+use crate::identity::RelayBody;
 use crate::limits::FORMER_ADDRESSES_MAX;
 
 impl Turn<'_> {
@@ -206,7 +206,7 @@ impl Turn<'_> {
     /// Takes in the reply or the notification of an address record.
     pub(crate) fn take_address_status(&mut self, status: &AddressStatus) {
         let acknowledged = self.state.identity.outgoing.iter().filter(|it| {
-            let is_to_record = matches!(&it.body, ParcelBody::ToAddress(it) if it.id == status.id);
+            let is_to_record = matches!(&it.body, RelayBody::ToAddress(it) if it.id == status.id);
             is_to_record && it.number <= status.acknowledges
         });
         let numbers: Vec<_> = acknowledged.map(|it| it.number).collect();
@@ -276,7 +276,7 @@ impl Turn<'_> {
         };
         self.send(
             &id.record_key().customer,
-            ParcelBody::ToAddress(Box::new(request)),
+            RelayBody::ToAddress(Box::new(request)),
         );
     }
 }

@@ -1,4 +1,4 @@
-//! Parcels as a turn sends them. Joins, moves and erasures lie in the folder beside.
+//! Relay messages as a turn sends them. Joins, moves and erasures lie in the folder beside.
 
 mod catch_up;
 mod duplicates;
@@ -12,9 +12,11 @@ use std::sync::Arc;
 use journey_types::{CustomerId, Fingerprint, Sequence, StoredFormat};
 
 use super::Turn;
-use crate::limits::{PARCELS_MAX, PARCELS_SIZE_BYTES_MAX, RESEND_PAUSE_FIRST, RESEND_PAUSE_LATER};
+use crate::limits::{
+    RELAY_MESSAGES_MAX, RELAY_SIZE_BYTES_MAX, RESEND_PAUSE_FIRST, RESEND_PAUSE_LATER,
+};
 use crate::measure::Measure;
-use crate::{IdentityChange, IdentityFact, Parcel, ParcelBody, Rejection};
+use crate::{IdentityChange, IdentityFact, Rejection, RelayBody, RelayMessage};
 
 impl Turn<'_> {
     /// Whether every node reads the facts of identities.
@@ -33,16 +35,16 @@ impl Turn<'_> {
         !self.context.catalog.identity.is_empty() && self.knows_merge_records()
     }
 
-    /// What stands for a sender, and the newest parcel that came from it.
+    /// What stands for a sender, and the newest relay message that came from it.
     pub(crate) fn last_received(&self, sender: &str) -> (u64, Sequence) {
         let sender = Fingerprint::of_sender(self.context.cluster_key, sender);
         let known = self.state.identity.received.get(&sender);
         (sender, known.map(|(number, _)| *number).unwrap_or_default())
     }
 
-    pub(crate) fn send(&mut self, to: &CustomerId, body: ParcelBody) {
+    pub(crate) fn send(&mut self, to: &CustomerId, body: RelayBody) {
         self.be_born();
-        self.record(IdentityFact::Sent(Arc::new(Parcel {
+        self.record(IdentityFact::Sent(Arc::new(RelayMessage {
             from: self.state.key.customer.clone(),
             to: to.clone(),
             number: self.state.last_sequence.next(),
@@ -56,7 +58,7 @@ impl Turn<'_> {
     ///
     /// # Errors
     /// While too much is on its way.
-    pub(crate) fn forward(&mut self, to: &CustomerId, body: ParcelBody) -> Result<(), Rejection> {
+    pub(crate) fn forward(&mut self, to: &CustomerId, body: RelayBody) -> Result<(), Rejection> {
         self.must_have_room()?;
         self.send(to, body);
         Ok(())
@@ -64,7 +66,7 @@ impl Turn<'_> {
 
     fn must_have_room(&self) -> Result<(), Rejection> {
         let outgoing = &self.state.identity.outgoing;
-        match outgoing.len() < PARCELS_MAX && outgoing.size_bytes() < PARCELS_SIZE_BYTES_MAX {
+        match outgoing.len() < RELAY_MESSAGES_MAX && outgoing.size_bytes() < RELAY_SIZE_BYTES_MAX {
             true => Ok(()),
             false => Err(Rejection::not_now(
                 "as much as may be is on its way from this identifier to another one of the person",
@@ -77,7 +79,7 @@ impl Turn<'_> {
         let numbers: Vec<Sequence> = outgoing.filter(|it| numbers.contains(it)).collect();
         let has_told =
             self.state.identity.outgoing.iter().any(|it| {
-                matches!(it.body, ParcelBody::Disown { .. }) && numbers.contains(&it.number)
+                matches!(it.body, RelayBody::Disown { .. }) && numbers.contains(&it.number)
             });
         if !numbers.is_empty() {
             self.record(IdentityFact::Delivered { numbers });
@@ -89,7 +91,8 @@ impl Turn<'_> {
         }
     }
 
-    /// A courier is called after every turn that leaves parcels, so a timer needs no more than a fact.
+    /// A courier is called after every turn that leaves relay messages, so a timer needs no more
+    /// than a fact.
     pub(crate) fn resend_if_due(&mut self) {
         if self
             .state
@@ -103,7 +106,7 @@ impl Turn<'_> {
         }
     }
 
-    /// The last facts of a turn: the timer of parcels, the end of an erasure.
+    /// The last facts of a turn: the timer of relay messages, the end of an erasure.
     pub(super) fn close_identity(&mut self) {
         let identity = &self.state.identity;
         let oldest = identity.outgoing.front().map(|it| it.number);

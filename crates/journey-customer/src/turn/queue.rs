@@ -8,7 +8,7 @@ use journey_types::{
 };
 
 use super::Turn;
-use crate::ParcelBody;
+use crate::RelayBody;
 use crate::command::IngestMode;
 use crate::fact::InstanceRef;
 use crate::limits::{RAISED_EVENTS_MAX, RAISED_EVENTS_SIZE_BYTES_MAX};
@@ -122,7 +122,7 @@ impl Turn<'_> {
         });
         let sent = self.forward(
             to,
-            ParcelBody::Event {
+            RelayBody::Event {
                 event,
                 mode: IngestMode::Live,
                 depth,

@@ -154,8 +154,8 @@ pub enum Output {
     ConfirmLeadership(ConfirmationId),
     /// Hand an effect to a worker: its claim is applied.
     HandOver(HandOver),
-    /// This customer has parcels, as of an applied turn: a courier is wanted.
-    Parcels(CustomerKey),
+    /// This customer has relay messages, as of an applied turn: a courier is wanted.
+    RelayMessages(CustomerKey),
     /// Call again with [`Input::Wake`] at this instant; replaces what was asked for before.
     WakeAt(Timestamp),
     /// The core refuses everything from now on; an operator must act.

@@ -91,7 +91,7 @@ impl PartitionCore {
             .live()
             .is_some_and(|it| !it.identity.outgoing.is_empty())
         {
-            self.outputs.push(Output::Parcels(after.key()));
+            self.outputs.push(Output::RelayMessages(after.key()));
         }
         match mail.origin {
             Origin::Core => self.counters.n_fires += u64::from(reply != Reply::Parked),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_customer::{CustomerState, Erasure, ParcelBody, Stretch};
+use journey_customer::{CustomerState, Erasure, RelayBody, Stretch};
 use journey_types::{ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
 
 use super::SharedReplica;
@@ -106,7 +106,7 @@ impl Erasures {
         let mut outgoing = identity.outgoing.iter();
         self.is_under_way |= erasure.forgets_after.is_some()
             || outgoing
-                .any(|it| erasure.is_tombstone || matches!(it.body, ParcelBody::Disown { .. }));
+                .any(|it| erasure.is_tombstone || matches!(it.body, RelayBody::Disown { .. }));
         if identity.is_buried {
             return self.buried.push(state.key.clone());
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_customer::{
     EMITTED_SOURCE, EffectFact, Ending, Fact, FactBody, HistoryFact, IdentityFact, InstanceFact,
-    ParcelBody,
+    RelayBody,
 };
 use journey_types::{InstanceNumber, JourneyId, Sequence, Value};
 
@@ -123,10 +123,10 @@ impl Found {
 /// The name of the event that the first of these facts sends to another customer, if the step that is
 /// left next is one of the journey.
 fn emitted_to_another(facts: &[Fact], journey: &JourneyId) -> Option<String> {
-    let FactBody::Identity(IdentityFact::Sent(parcel)) = &facts.first()?.body else {
+    let FactBody::Identity(IdentityFact::Sent(message)) = &facts.first()?.body else {
         return None;
     };
-    let ParcelBody::Event { event, .. } = &parcel.body else {
+    let RelayBody::Event { event, .. } = &message.body else {
         return None;
     };
     let by = facts.iter().find_map(|it| {

@@ -1,5 +1,5 @@
-//! Carries the parcels of the customers that this node leads. It keeps nothing that matters: whatever does
-//! not arrive is offered again by its sender's timer.
+//! Carries the relay messages of the customers that this node leads. It keeps nothing that matters:
+//! whatever does not arrive is offered again by its sender's timer.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures::future::select_all;
 use futures::stream::{self, FuturesUnordered};
 use futures::{FutureExt, StreamExt};
-use journey_customer::{Parcel, ParcelBody};
+use journey_customer::{RelayBody, RelayMessage};
 use journey_types::CustomerKey;
 use tonic::Status;
 
@@ -16,7 +16,7 @@ use crate::limits::{COURIER_LOOK_INTERVAL, RECEIVERS_AT_ONCE, SENDERS_AT_ONCE};
 use crate::node::Node;
 
 /// Ends with the node's services.
-pub async fn carry_parcels(node: Arc<Node>) {
+pub async fn run_relay(node: Arc<Node>) {
     let mut waiting = VecDeque::new();
     // Waiting or under way, and of those the ones that have had a turn since.
     let (mut known, mut called_again) = (BTreeSet::new(), BTreeSet::new());
@@ -73,17 +73,17 @@ async fn carry(node: &Node, sender: &CustomerKey) -> Result<(), Status> {
     let Some(handle) = node.partition(node.partition_of(sender)) else {
         return Ok(());
     };
-    let queues = handle.parcels(sender).map_err(internal)?;
+    let queues = handle.relay_messages(sender).map_err(internal)?;
     let mark = handle.backup_mark();
-    let deliveries = queues.into_iter().map(|(receiver, parcels)| async move {
-        let arrival = node.deliver(&receiver, &parcels, mark).await?;
+    let deliveries = queues.into_iter().map(|(receiver, messages)| async move {
+        let arrival = node.deliver(&receiver, &messages, mark).await?;
         let receipt = arrival.answer.unwrap_or_else(|| {
-            let numbers = parcels
+            let numbers = messages
                 .iter()
-                .take(arrival.n_parcels)
+                .take(arrival.n_messages)
                 .map(|it| it.number)
                 .collect();
-            Parcel::request(&sender.customer, ParcelBody::Delivered { numbers })
+            RelayMessage::request(&sender.customer, RelayBody::Delivered { numbers })
         });
         node.deliver(sender, &[receipt], arrival.mark)
             .await

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::join_all;
-use journey_customer::ParcelBody;
+use journey_customer::RelayBody;
 use journey_partition::{ErasedCustomer, Erasures, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_types::{CustomerKey, Sequence, StoredFormat, Timestamp};
@@ -39,7 +39,8 @@ pub(super) async fn erase(node: &Node, key: &CustomerKey) -> Result<wire::Person
 
 /// Returns when every identifier of the person is forgotten in its journal.
 async fn erase_person(node: &Node, key: &CustomerKey) -> Result<wire::Person, Status> {
-    // Not behind parcels that cannot arrive: a person who is too large for more can still be erased.
+    // Not behind relay messages that cannot arrive: a person who is too large for more can still be
+    // erased.
     let mut person = node.identifier(key).await?.state;
     while let Some(stronger) = person.merged_into() {
         match node.identifier(&key.beside(stronger)).await {
@@ -48,7 +49,7 @@ async fn erase_person(node: &Node, key: &CustomerKey) -> Result<wire::Person, St
             Err(status) => return Err(status),
         }
     }
-    node.ask(&person.key, ParcelBody::Erase).await?;
+    node.ask(&person.key, RelayBody::Erase).await?;
     let members = person
         .identity
         .merges

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use journey_customer::{
-    Aggregate, ConsentAnswer, ConsentScope, Interest, ParcelBody, Share, Suppression,
+    Aggregate, ConsentAnswer, ConsentScope, Interest, RelayBody, Share, Suppression,
 };
 use journey_proto::v1 as wire;
 use journey_types::{AggregateId, CustomerKey, Timestamp, Value, WorkspaceId, read_json};
@@ -51,7 +51,7 @@ pub(super) async fn import(
     let key = person.map_or(key, |it| it.key.clone());
     node.ask(
         &key,
-        ParcelBody::Import {
+        RelayBody::Import {
             origin,
             share: Arc::new(share),
         },

@@ -1,13 +1,13 @@
-//! Any customer from any node: read, asked, or given parcels.
+//! Any customer from any node: read, asked, or given relay messages.
 
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use journey_codec::{
-    decode_parcel, decode_state, decode_timeline_segment, encode_parcel, encode_state,
-    encode_timeline_segment,
+    decode_relay_message, decode_state, decode_timeline_segment, encode_relay_message,
+    encode_state, encode_timeline_segment,
 };
-use journey_customer::{CustomerState, Parcel, ParcelBody, Reply};
+use journey_customer::{CustomerState, RelayBody, RelayMessage, Reply};
 use journey_partition::{Answer, PartitionHandle, Remembered};
 use journey_proto::v1 as wire;
 use journey_proto::v1::identity_service_client::IdentityServiceClient;
@@ -21,8 +21,7 @@ use crate::convert::requested_customer;
 use crate::customers::internal;
 use crate::error::ServerError;
 use crate::limits::{
-    HOP_ANSWER_SIZE_BYTES_MAX, IDENTITY_LOOK_INTERVAL, IDENTITY_WAIT_MAX,
-    PARCELS_SIZE_BYTES_AT_ONCE,
+    HOP_ANSWER_SIZE_BYTES_MAX, IDENTITY_LOOK_INTERVAL, IDENTITY_WAIT_MAX, RELAY_SIZE_BYTES_AT_ONCE,
 };
 use crate::node::Node;
 use crate::refusals::rejection_code;
@@ -30,12 +29,12 @@ use crate::router::{Hop, Target, hop_request};
 
 /// The result of a delivery.
 pub(super) struct Arrival {
-    /// How many of the parcels have arrived; at least one.
-    pub(super) n_parcels: usize,
+    /// How many of the relay messages have arrived; at least one.
+    pub(super) n_messages: usize,
     /// The backup mark that the receiver has passed.
     pub(super) mark: BackupMark,
     /// The reply of an address record, which replaces the receipt.
-    pub(super) answer: Option<Parcel>,
+    pub(super) answer: Option<RelayMessage>,
 }
 
 pub(super) fn service(channel: CallChannel) -> IdentityServiceClient<CallChannel> {
@@ -85,7 +84,7 @@ impl Node {
         let mut found = self.identifier(key).await?;
         // Ends: every link leads to a stronger identifier.
         while let Some(stronger) = found.state.merged_into() {
-            self.await_parcels(&found.state).await?;
+            self.await_relayed(&found.state).await?;
             found = self.identifier(&key.beside(stronger)).await?;
         }
         Ok(found)
@@ -105,8 +104,8 @@ impl Node {
         }
     }
 
-    /// Returns when the parcels have arrived that a customer has on their way now.
-    pub(crate) async fn await_parcels(&self, sender: &CustomerState) -> Result<(), Status> {
+    /// Returns when the relay messages have arrived that a customer has on their way now.
+    pub(crate) async fn await_relayed(&self, sender: &CustomerState) -> Result<(), Status> {
         let Some(last) = sender.identity.outgoing.back() else {
             return Ok(());
         };
@@ -123,35 +122,38 @@ impl Node {
     }
 
     /// Asks something of a customer.
-    pub(crate) async fn ask(&self, key: &CustomerKey, body: ParcelBody) -> Result<(), Status> {
-        let parcel = Parcel::request(&key.customer, body);
-        self.deliver(key, &[parcel], BackupMark::default())
+    pub(crate) async fn ask(&self, key: &CustomerKey, body: RelayBody) -> Result<(), Status> {
+        let message = RelayMessage::request(&key.customer, body);
+        self.deliver(key, &[message], BackupMark::default())
             .await
             .map(drop)
     }
 
-    /// Delivers parcels to a customer, once its partition has passed a backup's mark.
+    /// Delivers relay messages to a customer, once its partition has passed a backup's mark.
     pub(super) async fn deliver(
         &self,
         key: &CustomerKey,
-        parcels: &[Parcel],
+        messages: &[RelayMessage],
         mark: BackupMark,
     ) -> Result<Arrival, Status> {
         let mut size_bytes = 0;
-        let parcels = parcels.iter().map(encode_parcel).take_while(|parcel| {
-            let has_room = size_bytes < PARCELS_SIZE_BYTES_AT_ONCE;
-            size_bytes += parcel.len();
-            has_room
-        });
+        let messages = messages
+            .iter()
+            .map(encode_relay_message)
+            .take_while(|message| {
+                let has_room = size_bytes < RELAY_SIZE_BYTES_AT_ONCE;
+                size_bytes += message.len();
+                has_room
+            });
         let request = wire::RelayRequest {
-            parcels: parcels.collect(),
+            parcels: messages.collect(),
             backup_mark: mark.get(),
             ..about(key)
         };
         let answer = self.relay(&Hop::default(), &request).await?;
-        let reply = answer.answer.map(|bytes| decode_parcel(&bytes));
+        let reply = answer.answer.map(|bytes| decode_relay_message(&bytes));
         Ok(Arrival {
-            n_parcels: answer.arrived as usize,
+            n_messages: answer.arrived as usize,
             mark: BackupMark::new(answer.backup_mark),
             answer: reply.transpose().map_err(internal)?,
         })
@@ -227,16 +229,16 @@ impl Node {
         let commands = request
             .parcels
             .iter()
-            .map(|bytes| decode_parcel(bytes).map(|it| (key.clone(), it.into())));
+            .map(|bytes| decode_relay_message(bytes).map(|it| (key.clone(), it.into())));
         let commands: Vec<_> = commands.collect::<Result<_, _>>().map_err(internal)?;
-        let (partition, n_parcels) = (handle.partition(), commands.len());
+        let (partition, n_messages) = (handle.partition(), commands.len());
         handle
             .reach_mark(BackupMark::new(request.backup_mark))
             .await
             .map_err(|_| self.not_leader(partition))?;
         let answers = self
             .submit(partition, commands, None)
-            .answers(n_parcels, self.answer_max())
+            .answers(n_messages, self.answer_max())
             .await;
         let (reason, may_pass) = match answers.first() {
             Some(Answer::Rejected(rejection)) => {
@@ -249,10 +251,10 @@ impl Node {
                     Answer::Rejected(_) | Answer::Refused(_) => None,
                 });
                 let answer = replies.clone().last().and_then(|reply| {
-                    let Reply::Answered(parcel) = reply else {
+                    let Reply::Answered(message) = reply else {
                         return None;
                     };
-                    Some(encode_parcel(parcel))
+                    Some(encode_relay_message(message))
                 });
                 return Ok(wire::RelayResponse {
                     arrived: replies.map(|_| 1).sum(),

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use journey_customer::{
-    Address, AddressChange, AddressRequest, AddressSuppression, ParcelBody, SuppressionReason,
+    Address, AddressChange, AddressRequest, AddressSuppression, RelayBody, SuppressionReason,
 };
 use journey_model::Catalog;
 use journey_proto::v1 as wire;
@@ -33,7 +33,7 @@ pub(super) async fn add(
         match validate(new, &channels, now) {
             Ok((address, suppression)) => {
                 let id = address.id(node.cluster_key(), workspace);
-                let body = ParcelBody::ToAddress(Box::new(AddressRequest {
+                let body = RelayBody::ToAddress(Box::new(AddressRequest {
                     id,
                     workspace: workspace.clone(),
                     address: Some(address.as_str().to_owned()),

@@ -1,7 +1,7 @@
 //! Removes the suppressions of addresses that match a filter.
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use journey_customer::{AddressChange, AddressRequest, AddressSuppression, ParcelBody};
+use journey_customer::{AddressChange, AddressRequest, AddressSuppression, RelayBody};
 use journey_proto::v1 as wire;
 use tonic::Status;
 
@@ -37,7 +37,7 @@ async fn remove_one(
             result.remaining.push(suppression_to_wire(suppression));
             continue;
         }
-        let body = ParcelBody::ToAddress(Box::new(AddressRequest {
+        let body = RelayBody::ToAddress(Box::new(AddressRequest {
             id,
             workspace: filter.workspace.clone(),
             address: None,

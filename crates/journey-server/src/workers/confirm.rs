@@ -52,7 +52,7 @@ async fn confirm_once(
     while let Some(holder) = &state
         && let Some(to) = holder.effect_went_to(&effect.customer.customer, effect.sequence)
     {
-        node.await_parcels(holder).await?;
+        node.await_relayed(holder).await?;
         state = Some(node.identifier(&holder.key.beside(to)).await?.state);
     }
     Ok(judge(state.as_deref(), effect, request.attempt, node.now()))

@@ -1,4 +1,5 @@
-//! Several customers and the parcels between them, delivered in any order, and each of them twice.
+//! Several customers and the relay messages between them, delivered in any order, and each of them
+//! twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use crate::tests::records::Records;
 use crate::tests::script::{World, read_value};
 use crate::{
     CanaryPlaces, Command, CustomerState, DecideContext, DeliverySettings, GoalWorths, IngestMode,
-    JourneyCounts, Parcel, ParcelBody, Rejection, Reply, RowsOfIds, apply, decide,
+    JourneyCounts, Rejection, RelayBody, RelayMessage, Reply, RowsOfIds, apply, decide,
 };
 
 #[derive(Clone)]
@@ -72,12 +73,12 @@ impl People {
     pub(super) fn line(&mut self, line: &str) -> Result<Reply, Rejection> {
         let words: Vec<&str> = line.split_whitespace().collect();
         let id = key(words[0]).customer;
-        let request = |body| Parcel::request(&id, body).into();
+        let request = |body| RelayMessage::request(&id, body).into();
         let command = match words[1] {
-            "merge" => request(ParcelBody::merge(&id, &key(words[2]).customer)),
-            "split" => request(ParcelBody::Split),
-            "erase" => request(ParcelBody::Erase),
-            "readmit" => request(ParcelBody::Readmit),
+            "merge" => request(RelayBody::merge(&id, &key(words[2]).customer)),
+            "split" => request(RelayBody::Split),
+            "erase" => request(RelayBody::Erase),
+            "readmit" => request(RelayBody::Readmit),
             "after" => {
                 self.now = self.now.plus(TimeSpan::parse(words[2]).unwrap());
                 Command::FireTimers
@@ -174,26 +175,27 @@ impl People {
         Ok(decision.reply)
     }
 
-    /// Every world in which one more parcel has arrived.
+    /// Every world in which one more relay message has arrived.
     pub(super) fn deliveries(&self) -> Vec<Self> {
         let mut ways = BTreeSet::new();
-        let parcels = self.states.values().flat_map(|it| &it.identity.outgoing);
-        let first = parcels.filter(|it| ways.insert((&it.from, &it.to)));
+        let messages = self.states.values().flat_map(|it| &it.identity.outgoing);
+        let first = messages.filter(|it| ways.insert((&it.from, &it.to)));
         let worlds: Vec<Self> = first
-            .filter_map(|parcel| {
-                let (mut next, command) = (self.clone(), Command::Receive(Arc::clone(parcel)));
-                next.command(parcel.to.as_str(), &command).ok()?;
+            .filter_map(|message| {
+                let (mut next, command) = (self.clone(), Command::Receive(Arc::clone(message)));
+                next.command(message.to.as_str(), &command).ok()?;
                 assert_eq!(
-                    next.command(parcel.to.as_str(), &command),
+                    next.command(message.to.as_str(), &command),
                     Ok(Reply::Duplicate)
                 );
-                let receipt = Parcel::request(
-                    &parcel.from,
-                    ParcelBody::Delivered {
-                        numbers: vec![parcel.number],
+                let receipt = RelayMessage::request(
+                    &message.from,
+                    RelayBody::Delivered {
+                        numbers: vec![message.number],
                     },
                 );
-                next.command(parcel.from.as_str(), &receipt.into()).unwrap();
+                next.command(message.from.as_str(), &receipt.into())
+                    .unwrap();
                 Some(next)
             })
             .collect();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use journey_types::{CustomerEvent, CustomerId, Sequence, Timestamp};
 
 use crate::turn::Turn;
-use crate::{EarlierEvents, Feed, HistoryFact, IdentityFact, ParcelBody, Rejection};
+use crate::{EarlierEvents, Feed, HistoryFact, IdentityFact, Rejection, RelayBody};
 
 impl Turn<'_> {
     /// Counts an earlier event for the person, and for the share of the identifier that it was sent for.
@@ -67,7 +67,7 @@ impl Turn<'_> {
         }
         for (member, counted) in by_member {
             let person = self.state.merged_into().cloned();
-            let body = ParcelBody::Earlier {
+            let body = RelayBody::Earlier {
                 member: member.clone(),
                 is_of_its_past: person.is_none() || *member == self.state.key.customer,
                 counted,
@@ -95,7 +95,7 @@ impl Turn<'_> {
             && known.is_none_or(|it| is_of_its_past && !it.has_past)
         {
             if !is_of_its_past && self.state.identity.hosted.contains_key(member) {
-                let body = ParcelBody::Earlier {
+                let body = RelayBody::Earlier {
                     member: member.clone(),
                     is_of_its_past: true,
                     counted: counted.to_vec(),

@@ -8,8 +8,8 @@ use journey_types::{CustomerId, MessageStatus, Sequence, Timestamp};
 
 use crate::turn::Turn;
 use crate::{
-    Closing, EffectFact, Ending, Erasure, Holdings, IdentityFact, IncidentFact, Incidents, Parcel,
-    ParcelBody, Rejection, Remains, SetAside,
+    Closing, EffectFact, Ending, Erasure, Holdings, IdentityFact, IncidentFact, Incidents,
+    Rejection, RelayBody, RelayMessage, Remains, SetAside,
 };
 
 impl Turn<'_> {
@@ -56,7 +56,7 @@ impl Turn<'_> {
         for (id, member) in members {
             self.send(
                 &id,
-                ParcelBody::Forget {
+                RelayBody::Forget {
                     link: (!member.is_former).then_some(member.link),
                 },
             );
@@ -78,7 +78,7 @@ impl Turn<'_> {
         let identifiers: Vec<_> = own.collect();
         for other in self.parted_from() {
             let identifiers = identifiers.clone();
-            self.send(&other, ParcelBody::Disown { identifiers });
+            self.send(&other, RelayBody::Disown { identifiers });
         }
     }
 
@@ -98,14 +98,14 @@ impl Turn<'_> {
     /// Gives up what it has of erased people, and tells who may have got that from here.
     ///
     /// # Errors
-    /// While a parcel of its own names one of them: files would keep that.
+    /// While a relay message of its own names one of them: files would keep that.
     pub(crate) fn disown(&mut self, pseudonyms: &[CustomerId]) -> Result<(), Rejection> {
         let identity = &self.state.identity;
         if identity.erasure.is_tombstone {
             return Ok(());
         }
         let named = self.state.named_among(self.context.cluster_key, pseudonyms);
-        let names_one = |it: &Arc<Parcel>| it.identifiers().any(|id| named.contains_key(id));
+        let names_one = |it: &Arc<RelayMessage>| it.identifiers().any(|id| named.contains_key(id));
         if identity.outgoing.iter().any(names_one) {
             return Err(Rejection::not_now("an earlier parcel names who is erased"));
         }
@@ -125,7 +125,7 @@ impl Turn<'_> {
         let identifiers = pseudonyms.to_vec();
         for other in others {
             let identifiers = identifiers.clone();
-            self.send(&other, ParcelBody::Disown { identifiers });
+            self.send(&other, RelayBody::Disown { identifiers });
         }
         self.record(IdentityFact::Disowned { identifiers, named });
         Ok(())

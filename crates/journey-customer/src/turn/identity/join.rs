@@ -12,7 +12,7 @@ use journey_types::{
 use crate::limits::{MEMBERS_MAX, MERGE_AWAITED_FOR, MISSED_EVENTS_SIZE_BYTES_MAX};
 use crate::measure::Measure;
 use crate::turn::Turn;
-use crate::{Holdings, IdentityChange, IdentityFact, Join, Link, ParcelBody, Rejection, Transfer};
+use crate::{Holdings, IdentityChange, IdentityFact, Join, Link, Rejection, RelayBody, Transfer};
 
 const ERASED: &str = "the other identifier was erased";
 const PLACEHOLDER: &str = "one of the identifiers is a placeholder for a missing id";
@@ -26,7 +26,7 @@ impl Turn<'_> {
     /// While too much is on its way.
     pub(crate) fn join_normalized(
         &mut self,
-        request: impl FnOnce(&CustomerId) -> ParcelBody,
+        request: impl FnOnce(&CustomerId) -> RelayBody,
     ) -> Result<bool, Rejection> {
         let normalized = self
             .context
@@ -50,7 +50,7 @@ impl Turn<'_> {
             is_asked: false,
             size_bytes: self.state.bounded_size_bytes() as u64,
         };
-        self.send(&normalized, ParcelBody::Join(join));
+        self.send(&normalized, RelayBody::Join(join));
         Ok(is_forwarded)
     }
 
@@ -96,7 +96,7 @@ impl Turn<'_> {
                     is_asked: false,
                     size_bytes: 0,
                 };
-                self.send(own, ParcelBody::Join(join));
+                self.send(own, RelayBody::Join(join));
             }
         }
         Ok(())
@@ -135,7 +135,7 @@ impl Turn<'_> {
             is_asked,
             size_bytes,
         };
-        self.send(named, ParcelBody::Join(join));
+        self.send(named, RelayBody::Join(join));
     }
 
     fn is_known_as(&self, identifier: &CustomerId) -> bool {
@@ -160,7 +160,7 @@ impl Turn<'_> {
             (Some(link), None) if link.to == join.with => {}
             (Some(link), None) => self.send(
                 &link.to,
-                ParcelBody::Join(Join {
+                RelayBody::Join(Join {
                     login_at: None,
                     ..join.clone()
                 }),
@@ -207,7 +207,7 @@ impl Turn<'_> {
             let member = self.state.key.customer.clone();
             self.send(
                 &link.to,
-                ParcelBody::Unlink {
+                RelayBody::Unlink {
                     member,
                     link: link.number,
                 },
@@ -230,7 +230,7 @@ impl Turn<'_> {
         let (member, via) = (self.state.key.customer.clone(), join.with.clone());
         self.send(
             &join.with,
-            ParcelBody::Merge {
+            RelayBody::Merge {
                 member,
                 via,
                 link,
@@ -241,13 +241,13 @@ impl Turn<'_> {
 
     fn decline(&mut self, join: &Join, reason: &str) {
         let (named, reason) = (join.named.clone(), reason.to_owned());
-        self.send(&join.with, ParcelBody::Declined { named, reason });
+        self.send(&join.with, RelayBody::Declined { named, reason });
     }
 
     pub(crate) fn note_declined(&mut self, named: &CustomerId, reason: &str) {
         if let Some(to) = self.state.merged_into().cloned() {
             let (named, reason) = (named.clone(), reason.to_owned());
-            self.send(&to, ParcelBody::Declined { named, reason });
+            self.send(&to, RelayBody::Declined { named, reason });
         } else if self.state.is_person() {
             self.record(IdentityFact::Awaited {
                 identifier: named.clone(),

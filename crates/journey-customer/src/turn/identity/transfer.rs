@@ -11,7 +11,7 @@ use crate::turn::Turn;
 use crate::turn::changes::Changes;
 use crate::{
     Closing, Holdings, IdentityChange, IdentityFact, IncidentFact, Instance, Link, Member,
-    ParcelBody, Rejection, SetAside, Share, Transfer,
+    Rejection, RelayBody, SetAside, Share, Transfer,
 };
 
 impl Turn<'_> {
@@ -226,7 +226,7 @@ impl Turn<'_> {
                 link.since
             ));
         }
-        self.send(&link.to, ParcelBody::Leave(own.clone()));
+        self.send(&link.to, RelayBody::Leave(own.clone()));
         self.record(IdentityFact::LinkSet {
             link: Some(Link {
                 is_leaving: true,
@@ -252,7 +252,7 @@ impl Turn<'_> {
         left.merges.note_split(self.stamp);
         let gone = left.split_off(member);
         let transfer = self.part_with(gone, left);
-        self.send(member, ParcelBody::Return(transfer));
+        self.send(member, RelayBody::Return(transfer));
         self.review_person();
     }
 

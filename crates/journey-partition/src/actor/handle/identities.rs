@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_codec::Control;
-use journey_customer::Parcel;
+use journey_customer::RelayMessage;
 use journey_types::{BackupMark, CustomerKey};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
@@ -32,21 +32,21 @@ impl Identities {
 }
 
 impl PartitionHandle {
-    /// Waits for customers that have parcels. May be cancelled.
+    /// Waits for customers that have relay messages. May be cancelled.
     pub async fn senders(&self) -> BTreeSet<CustomerKey> {
         self.shared.identities.has_senders.notified().await;
         std::mem::take(&mut self.shared.identities.senders.lock())
     }
 
-    /// The oldest parcels of a customer, by receiver.
+    /// The oldest relay messages of a customer, by receiver.
     ///
     /// # Errors
     /// When its rows cannot be read.
-    pub fn parcels(
+    pub fn relay_messages(
         &self,
         sender: &CustomerKey,
-    ) -> Result<BTreeMap<CustomerKey, Vec<Parcel>>, PartitionError> {
-        self.shared.options.replica.lock().parcels(sender)
+    ) -> Result<BTreeMap<CustomerKey, Vec<RelayMessage>>, PartitionError> {
+        self.shared.options.replica.lock().relay_messages(sender)
     }
 
     /// The last backup that it has its place in.
@@ -55,8 +55,8 @@ impl PartitionHandle {
         self.shared.options.replica.lock().control().backup_mark
     }
 
-    /// Returns when it has passed a mark, so that no backup holds the arrival of a parcel without its
-    /// departure. Where no backup brings the mark it is journaled for nothing.
+    /// Returns when it has passed a mark, so that no backup holds the arrival of a relay message
+    /// without its departure. Where no backup brings the mark it is journaled for nothing.
     ///
     /// # Errors
     /// Where it does not lead.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use journey_customer::limits::ADDRESS_HOLDERS_MAX;
 use journey_customer::{
-    Address, AddressChange, AddressRequest, CustomerState, IngestMode, Parcel, ParcelBody,
+    Address, AddressChange, AddressRequest, CustomerState, IngestMode, RelayBody, RelayMessage,
 };
 use journey_model::Catalog;
 use journey_types::{ClusterKey, CustomerEvent, CustomerKey, MessageStatus, StoredFormat, Value};
@@ -86,8 +86,8 @@ impl Shop {
         self.event(key(id), "message_complained", &[("channel", "email")]);
     }
 
-    fn ask(&mut self, customer: &CustomerKey, body: ParcelBody) {
-        let command = Parcel::request(&customer.customer, body).into();
+    fn ask(&mut self, customer: &CustomerKey, body: RelayBody) {
+        let command = RelayMessage::request(&customer.customer, body).into();
         self.solo.submit(vec![(customer.clone(), command)]).unwrap();
     }
 
@@ -133,7 +133,7 @@ fn a_suppression_covers_present_and_future_holders_until_it_is_lifted() {
             reason: None,
         },
     };
-    shop.ask(&record_key(), ParcelBody::ToAddress(Box::new(request)));
+    shop.ask(&record_key(), RelayBody::ToAddress(Box::new(request)));
     assert_eq!(["ann", "bob"].map(|id| shop.is_mailed(id)), [true; 2]);
     assert_eq!(shop.solo.replica().lock().n_customers(), 3);
 }
@@ -172,7 +172,7 @@ fn an_erasure_leaves_the_suppression_as_a_hash() {
     shop.complain("annabel");
     shop.identify("annabel", "annabel@work.example");
     let mut backup = CustomerState::clone(&shop.state(&record_key()));
-    shop.ask(&key("annabel"), ParcelBody::Erase);
+    shop.ask(&key("annabel"), RelayBody::Erase);
     assert!(shop.state(&key("annabel")).identity.is_buried);
     let record = shop.state(&record_key());
     let erased = record

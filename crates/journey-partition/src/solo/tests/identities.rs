@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_codec::{decode_entry, decode_parcel, encode_parcel};
+use journey_codec::{decode_entry, decode_relay_message, encode_relay_message};
 use journey_customer::{
-    Command, CustomerState, DeliverySettings, IngestMode, JourneyCounts, Parcel, ParcelBody, decide,
+    Command, CustomerState, DeliverySettings, IngestMode, JourneyCounts, RelayBody, RelayMessage,
+    decide,
 };
 use journey_model::Catalog;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
@@ -113,7 +114,7 @@ struct Simulation {
     partitions: [Partition; 3],
     senders: BTreeSet<CustomerKey>,
     /// What couriers of former leaders still have in hand.
-    stale: Vec<Parcel>,
+    stale: Vec<RelayMessage>,
     now: Timestamp,
     chance: u64,
     is_calm: bool,
@@ -205,7 +206,7 @@ impl Simulation {
                         })
                     }
                     Output::Reply { answers, .. } => answered = answers,
-                    Output::Parcels(sender) => drop(self.senders.insert(sender)),
+                    Output::RelayMessages(sender) => drop(self.senders.insert(sender)),
                     Output::WakeAt(due) if due <= self.now => inputs.push_back(Input::Wake),
                     Output::Stopped { reason } => panic!("{reason}"),
                     _ => {}
@@ -249,8 +250,11 @@ impl Simulation {
             .count()
     }
 
-    fn ask(&mut self, id: &str, body: ParcelBody) {
-        self.submit(id, vec![Parcel::request(&key(id).customer, body).into()]);
+    fn ask(&mut self, id: &str, body: RelayBody) {
+        self.submit(
+            id,
+            vec![RelayMessage::request(&key(id).customer, body).into()],
+        );
     }
 
     fn event(
@@ -287,30 +291,34 @@ impl Simulation {
         Checkpointer.step(&self.partitions[at].replica).unwrap();
         if self.fails(3) && !self.stale.is_empty() {
             let drawn = self.draw(self.stale.len());
-            let parcel = self.stale.swap_remove(drawn);
-            self.submit(parcel.to.clone().as_str(), vec![parcel.into()]);
+            let message = self.stale.swap_remove(drawn);
+            self.submit(message.to.clone().as_str(), vec![message.into()]);
         }
         for sender in std::mem::take(&mut self.senders) {
             let from = sender.customer.as_str();
             let queues = self.partitions[partition_of(from)]
                 .replica
                 .lock()
-                .parcels(&sender)
+                .relay_messages(&sender)
                 .unwrap();
-            for (to, parcels) in queues {
-                self.stale.extend(parcels.iter().cloned());
+            for (to, messages) in queues {
+                self.stale.extend(messages.iter().cloned());
                 if !self.fails(2) {
                     let n = self.submit(
                         to.customer.as_str(),
-                        parcels
+                        messages
                             .iter()
-                            .map(|it| decode_parcel(&encode_parcel(it)).unwrap().into())
+                            .map(|it| {
+                                decode_relay_message(&encode_relay_message(it))
+                                    .unwrap()
+                                    .into()
+                            })
                             .collect(),
                     );
                     self.ask(
                         from,
-                        ParcelBody::Delivered {
-                            numbers: parcels[..n].iter().map(|it| it.number).collect(),
+                        RelayBody::Delivered {
+                            numbers: messages[..n].iter().map(|it| it.number).collect(),
                         },
                     );
                 }
@@ -341,9 +349,9 @@ fn no_event_is_lost_or_doubled_and_no_step_taken_twice() {
             match world.draw(10) {
                 0 => world.ask(
                     id,
-                    ParcelBody::merge(&key(id).customer, &key(other).customer),
+                    RelayBody::merge(&key(id).customer, &key(other).customer),
                 ),
-                1 | 2 => world.ask(id, ParcelBody::Split),
+                1 | 2 => world.ask(id, RelayBody::Split),
                 3 => world.send(
                     id,
                     ("alias", number),
@@ -373,11 +381,11 @@ fn no_row_names_who_is_erased_and_every_replica_knows_that_she_is() {
             match world.draw(10) {
                 0 | 1 => world.ask(
                     id,
-                    ParcelBody::merge(&key(id).customer, &key(other).customer),
+                    RelayBody::merge(&key(id).customer, &key(other).customer),
                 ),
-                2 => world.ask(id, ParcelBody::Split),
-                3 => world.ask(id, ParcelBody::Erase),
-                4 | 5 => world.ask(id, ParcelBody::Readmit),
+                2 => world.ask(id, RelayBody::Split),
+                3 => world.ask(id, RelayBody::Erase),
+                4 | 5 => world.ask(id, RelayBody::Readmit),
                 6 => world.shred(number % 3),
                 _ => {
                     let event = world.event(id, ("seen", number), BTreeMap::new());

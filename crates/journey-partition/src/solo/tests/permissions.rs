@@ -11,7 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use journey_customer::{Command, EffectFact, FactBody, IngestMode, Outcome, Parcel, ParcelBody};
+use journey_customer::{
+    Command, EffectFact, FactBody, IngestMode, Outcome, RelayBody, RelayMessage,
+};
 use journey_model::{Catalog, Instruction};
 use journey_types::{
     CatalogRevision, CustomerEvent, EffectOrigin, Incarnation, JourneyId, StoredFormat, TimeSpan,
@@ -337,13 +339,13 @@ impl Run {
         if self.model.merged_into.is_some() {
             self.command(
                 IDS[2],
-                Parcel::request(&anonymous, ParcelBody::Split).into(),
+                RelayMessage::request(&anonymous, RelayBody::Split).into(),
             );
             self.model.split();
         } else {
             let person = self.pick(&IDS[..2]);
-            let merge = ParcelBody::merge(&anonymous, &key(person).customer);
-            self.command(IDS[2], Parcel::request(&anonymous, merge).into());
+            let merge = RelayBody::merge(&anonymous, &key(person).customer);
+            self.command(IDS[2], RelayMessage::request(&anonymous, merge).into());
             self.model.merge(person);
         }
     }

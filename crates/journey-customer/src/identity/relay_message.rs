@@ -17,24 +17,24 @@ use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
 /// Goes from one customer to another of the same workspace, at least once and in order.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Parcel {
+pub struct RelayMessage {
     /// The sender.
     pub from: CustomerId,
     /// The receiver.
     pub to: CustomerId,
     /// The fact that sent it; 0 for a request, which no customer sent.
     pub number: Sequence,
-    /// The parcel that must have arrived before it; 0 where that is known.
+    /// The relay message that must have arrived before it; 0 where that is known.
     pub after: Sequence,
     /// What the sender's partition had adopted: the receiver's has to know as much.
     pub revision: CatalogRevision,
     /// What it says.
-    pub body: ParcelBody,
+    pub body: RelayBody,
 }
 
-/// What a parcel says.
+/// What a relay message says.
 #[derive(Debug, Clone, PartialEq)]
-pub enum ParcelBody {
+pub enum RelayBody {
     /// The receiver is the same person as another identifier.
     Join(Join),
     /// Nothing comes of a join.
@@ -125,7 +125,7 @@ pub enum ParcelBody {
         /// What it knew.
         share: Arc<Share>,
     },
-    /// A request: parcels of the receiver have arrived.
+    /// A request: relay messages of the receiver have arrived.
     Delivered {
         /// Which.
         numbers: Vec<Sequence>,
@@ -136,7 +136,7 @@ pub enum ParcelBody {
     FromAddress(Box<AddressStatus>),
 }
 
-/// The body of [`ParcelBody::Join`].
+/// The body of [`RelayBody::Join`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Join {
     /// Who was asked first: a join goes along links.
@@ -166,15 +166,15 @@ pub struct Transfer {
     pub id_segments_end: u64,
 }
 
-impl Parcel {
+impl RelayMessage {
     /// The key of the receiver. Only address records are in another workspace than their peers.
     #[must_use]
     pub fn receiver(&self, sender: &CustomerKey) -> CustomerKey {
-        if let ParcelBody::ToAddress(request) = &self.body {
+        if let RelayBody::ToAddress(request) = &self.body {
             return request.id.record_key();
         }
         let mut receiver = sender.beside(&self.to);
-        if let ParcelBody::FromAddress(status) = &self.body {
+        if let RelayBody::FromAddress(status) = &self.body {
             receiver.workspace = status.workspace.clone();
         }
         receiver
@@ -182,7 +182,7 @@ impl Parcel {
 
     /// What the API or a courier asks of a customer. Each such request may be repeated.
     #[must_use]
-    pub fn request(to: &CustomerId, body: ParcelBody) -> Self {
+    pub fn request(to: &CustomerId, body: RelayBody) -> Self {
         let (number, after, revision) = Default::default();
         Self {
             from: to.clone(),
@@ -195,13 +195,13 @@ impl Parcel {
     }
 }
 
-impl From<Parcel> for Command {
-    fn from(parcel: Parcel) -> Self {
-        Self::Receive(Arc::new(parcel))
+impl From<RelayMessage> for Command {
+    fn from(message: RelayMessage) -> Self {
+        Self::Receive(Arc::new(message))
     }
 }
 
-impl ParcelBody {
+impl RelayBody {
     /// The request to merge two identifiers, for the one that is `named`.
     #[must_use]
     pub fn merge(named: &CustomerId, with: &CustomerId) -> Self {
@@ -268,9 +268,9 @@ impl ParcelBody {
     }
 }
 
-impl Measure for Parcel {
+impl Measure for RelayMessage {
     fn size_bytes(&self) -> usize {
-        use ParcelBody as Body;
+        use RelayBody as Body;
         let body = match &self.body {
             Body::Merge {
                 transfer: Some(it), ..

@@ -1,43 +1,43 @@
-//! The parcels of a customer, ready for a courier.
+//! The relay messages of a customer, ready for a courier.
 
 use std::collections::BTreeMap;
 
 use journey_codec::decode_id_segment;
-use journey_customer::{Parcel, ParcelBody};
+use journey_customer::{RelayBody, RelayMessage};
 use journey_types::CustomerKey;
 
 use super::Replica;
 use super::place::Place;
 use crate::error::PartitionError;
-use crate::limits::{ID_SEGMENTS_MOVED_MAX, PARCELS_AT_ONCE};
+use crate::limits::{ID_SEGMENTS_MOVED_MAX, RELAY_MESSAGES_AT_ONCE};
 
 impl Replica {
-    /// The oldest parcels that a customer has on their way, by receiver and in order.
+    /// The oldest relay messages that a customer has on their way, by receiver and in order.
     ///
     /// # Errors
     /// When its rows cannot be read.
-    pub fn parcels(
+    pub fn relay_messages(
         &mut self,
         sender: &CustomerKey,
-    ) -> Result<BTreeMap<CustomerKey, Vec<Parcel>>, PartitionError> {
-        let mut by_receiver: BTreeMap<CustomerKey, Vec<Parcel>> = BTreeMap::new();
+    ) -> Result<BTreeMap<CustomerKey, Vec<RelayMessage>>, PartitionError> {
+        let mut by_receiver: BTreeMap<CustomerKey, Vec<RelayMessage>> = BTreeMap::new();
         let Some(state) = self.customer(sender)? else {
             return Ok(by_receiver);
         };
-        for parcel in &state.identity.outgoing {
-            let queue = by_receiver.entry(parcel.receiver(sender)).or_default();
-            if queue.len() == PARCELS_AT_ONCE {
+        for message in &state.identity.outgoing {
+            let queue = by_receiver.entry(message.receiver(sender)).or_default();
+            if queue.len() == RELAY_MESSAGES_AT_ONCE {
                 continue;
             }
             let after = queue.last().map(|it| it.number).unwrap_or_default();
-            let mut parcel = Parcel {
+            let mut message = RelayMessage {
                 after,
-                ..Parcel::clone(parcel)
+                ..RelayMessage::clone(message)
             };
-            if let ParcelBody::Merge {
+            if let RelayBody::Merge {
                 transfer: Some(transfer),
                 ..
-            } = &mut parcel.body
+            } = &mut message.body
             {
                 let segments = self
                     .rows
@@ -50,7 +50,7 @@ impl Replica {
                     transfer.ids.extend(ids.into_iter().map(|(id, _)| id));
                 }
             }
-            queue.push(parcel);
+            queue.push(message);
         }
         Ok(by_receiver)
     }
