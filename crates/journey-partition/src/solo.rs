@@ -273,7 +273,7 @@ impl SoloPartition {
         Ok(())
     }
 
-    /// What a node's courier does. A relay message that is rejected comes again by its timer.
+    /// What a node's relay does. A relay message that is rejected comes again by its timer.
     fn run_relay(&mut self, sender: &CustomerKey) -> Result<(), PartitionError> {
         let messages = self.replica.lock().relay_messages(sender)?;
         let mut numbers = Vec::new();

@@ -1,12 +1,12 @@
 //! Merges, splits, erasures and exports. Any node carries a call out: it asks the customers, wherever
 //! they are led, and looks until they have done it.
 
-mod courier;
 mod erasures;
 mod export;
 mod import;
 mod own_view;
 mod relay;
+mod relay_task;
 mod secret;
 
 use std::sync::Arc;
@@ -17,10 +17,10 @@ use journey_proto::v1::identity_service_server::IdentityService;
 use journey_types::{CustomerKey, StoredFormat};
 use tonic::{Request, Response, Status};
 
-pub use self::courier::run_relay;
 pub use self::erasures::erase_from_backups;
 pub(crate) use self::own_view::OwnViewApi;
 use self::relay::until;
+pub use self::relay_task::run_relay;
 use crate::convert::requested_customer;
 use crate::error::ServerError;
 use crate::node::Node;

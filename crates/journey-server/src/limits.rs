@@ -281,7 +281,7 @@ pub const RELAY_SIZE_BYTES_AT_ONCE: usize = 1024 * 1024;
 
 /// Interval at which the relay checks for partitions that have moved to this node. It is shorter
 /// than the resend timers of their messages.
-pub const COURIER_LOOK_INTERVAL: Duration = Duration::from_millis(500);
+pub const RELAY_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Interval at which erasures are applied to backups. Each run lists the backup bucket.
 pub const BACKUP_ERASURE_INTERVAL: Duration = Duration::from_secs(10 * 60);

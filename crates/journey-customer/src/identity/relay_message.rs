@@ -180,7 +180,7 @@ impl RelayMessage {
         receiver
     }
 
-    /// What the API or a courier asks of a customer. Each such request may be repeated.
+    /// What the API or a relay asks of a customer. Each such request may be repeated.
     #[must_use]
     pub fn request(to: &CustomerId, body: RelayBody) -> Self {
         let (number, after, revision) = Default::default();

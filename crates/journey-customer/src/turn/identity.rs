@@ -91,7 +91,7 @@ impl Turn<'_> {
         }
     }
 
-    /// A courier is called after every turn that leaves relay messages, so a timer needs no more
+    /// A relay is called after every turn that leaves relay messages, so a timer needs no more
     /// than a fact.
     pub(crate) fn resend_if_due(&mut self) {
         if self

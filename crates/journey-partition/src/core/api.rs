@@ -154,7 +154,7 @@ pub enum Output {
     ConfirmLeadership(ConfirmationId),
     /// Hand an effect to a worker: its claim is applied.
     HandOver(HandOver),
-    /// This customer has relay messages, as of an applied turn: a courier is wanted.
+    /// This customer has relay messages, as of an applied turn: a relay is wanted.
     RelayMessages(CustomerKey),
     /// Call again with [`Input::Wake`] at this instant; replaces what was asked for before.
     WakeAt(Timestamp),

@@ -1,4 +1,4 @@
-//! The relay messages of a customer, ready for a courier.
+//! The relay messages of a customer, ready for a relay.
 
 use std::collections::BTreeMap;
 

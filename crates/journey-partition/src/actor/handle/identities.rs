@@ -1,4 +1,4 @@
-//! What couriers and erasures need of a partition.
+//! What relays and erasures need of a partition.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub(in crate::actor) struct Identities {
 }
 
 impl Identities {
-    pub(in crate::actor) fn call_courier(&self, sender: CustomerKey) {
+    pub(in crate::actor) fn notify_relay(&self, sender: CustomerKey) {
         let mut senders = self.senders.lock();
         if senders.len() < SENDERS_WAITING_MAX {
             senders.insert(sender);

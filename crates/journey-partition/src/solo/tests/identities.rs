@@ -1,5 +1,5 @@
 //! Identities over several partitions, by seed: cores and replicas as a node runs them, whose power is cut
-//! before and after commits, with couriers that lose and repeat what they carry.
+//! before and after commits, with relays that lose and repeat what they carry.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -113,7 +113,7 @@ struct Simulation {
     catalog: Arc<Catalog>,
     partitions: [Partition; 3],
     senders: BTreeSet<CustomerKey>,
-    /// What couriers of former leaders still have in hand.
+    /// What relays of former leaders still have in hand.
     stale: Vec<RelayMessage>,
     now: Timestamp,
     chance: u64,

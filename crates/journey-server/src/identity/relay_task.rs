@@ -12,7 +12,7 @@ use journey_types::CustomerKey;
 use tonic::Status;
 
 use crate::customers::internal;
-use crate::limits::{COURIER_LOOK_INTERVAL, RECEIVERS_AT_ONCE, SENDERS_AT_ONCE};
+use crate::limits::{RECEIVERS_AT_ONCE, RELAY_POLL_INTERVAL, SENDERS_AT_ONCE};
 use crate::node::Node;
 
 /// Ends with the node's services.
@@ -55,7 +55,7 @@ pub async fn run_relay(node: Arc<Node>) {
 async fn next_senders(node: &Node) -> BTreeSet<CustomerKey> {
     let partitions = node.partitions();
     let calls = partitions.values().map(|handle| handle.senders().boxed());
-    let look = tokio::time::sleep(COURIER_LOOK_INTERVAL)
+    let look = tokio::time::sleep(RELAY_POLL_INTERVAL)
         .map(|()| BTreeSet::new())
         .boxed();
     let (mut senders, _, others) = select_all(calls.chain([look])).await;
