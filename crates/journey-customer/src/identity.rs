@@ -78,7 +78,7 @@ pub struct Identity {
     /// What an erasure has left.
     pub erasure: Erasure,
     /// Whether only its [`Remains`] are kept, under its pseudonym.
-    pub is_buried: bool,
+    pub is_pseudonymized: bool,
     /// Identifiers that were its members and have left, by a split or with all its holdings.
     pub hosted: BTreeMap<CustomerId, Stretch>,
     /// The pseudonyms of erased people that it had been one with: when it heard of that, and the stretch of
@@ -283,7 +283,7 @@ impl Empty for Identity {
             forgets_after: None,
             forgotten: None,
         },
-        is_buried: false,
+        is_pseudonymized: false,
         hosted: BTreeMap::new(),
         disowned: BTreeMap::new(),
         parted_at: CatalogRevision::new(0),

@@ -285,7 +285,7 @@ impl<'a> Turn<'a> {
         if self.state.last_sequence == Sequence::default() {
             let birth = self.context.birth;
             self.record(FactBody::Born { birth });
-        } else if self.state.identity.is_buried {
+        } else if self.state.identity.is_pseudonymized {
             self.record(IdentityFact::Exhumed(Arc::new(Remains::of(&self.state))));
         }
     }

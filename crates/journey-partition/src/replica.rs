@@ -23,7 +23,6 @@ mod cache;
 mod checkpoint;
 mod counts;
 mod erasures;
-mod graves;
 mod marked;
 mod place;
 mod reads;
@@ -35,6 +34,7 @@ mod shredding;
 mod snapshot;
 mod state_hash;
 mod timers;
+mod tombstones;
 mod unused_versions;
 mod usage;
 

@@ -36,7 +36,7 @@ kinds! { IdentityFact as "Fact" {
     newtypes {
         71 => Sent,
         82 => ErasureSet,
-        121 => Buried,
+        121 => Pseudonymized,
         122 => Exhumed,
     }
     structs {
@@ -136,7 +136,7 @@ message! { Identity as "Identity" {
     7 => moved_effects,
     8 => moved_versions,
     9 => erasure,
-    11 => is_buried,
+    11 => is_pseudonymized,
     12 => hosted,
     13 => disowned,
     14 => parted_at,

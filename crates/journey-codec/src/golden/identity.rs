@@ -201,7 +201,7 @@ fn identity() -> Identity {
             forgets_after: Some(NUMBER),
             forgotten: Some((NUMBER, at(7))),
         },
-        is_buried: true,
+        is_pseudonymized: true,
         hosted: [(id("f"), stretch())].into(),
         disowned: [(id("e"), (at(8), Some(stretch())))].into(),
         parted_at: CatalogRevision::new(2),
@@ -244,7 +244,7 @@ pub(super) fn facts() -> Vec<FactBody> {
         IdentityFact::EventMissed { event: event() },
         IdentityFact::ErasureSet(identity().erasure),
         IdentityFact::Forgotten,
-        IdentityFact::Buried(remains()),
+        IdentityFact::Pseudonymized(remains()),
         IdentityFact::Exhumed(remains()),
         IdentityFact::Disowned {
             identifiers: vec![id("a")],

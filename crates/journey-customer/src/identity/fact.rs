@@ -109,8 +109,8 @@ pub enum IdentityFact {
     Forgotten,
     /// From here on no file may keep its id either. It carries all that is left, since replicas write the
     /// rows of the id and of the pseudonym at different times.
-    Buried(Arc<Remains>),
-    /// A turn begins for one that is buried, of which a replica may have no row.
+    Pseudonymized(Arc<Remains>),
+    /// A turn begins for one that is pseudonymized, of which a replica may have no row.
     Exhumed(Arc<Remains>),
     /// From here on no file may keep what came to this customer under identifiers that were split off,
     /// and are erased now. Without any: it has told others so.
@@ -187,7 +187,7 @@ impl IdentityFact {
             | Self::AssignmentRecorded { .. }
             | Self::ErasureSet(_)
             | Self::Disowned { .. }
-            | Self::Buried(_)
+            | Self::Pseudonymized(_)
             | Self::Exhumed(_)
             | Self::HandedOn { .. }
             | Self::Forgotten => Traces::new(),
@@ -246,7 +246,7 @@ impl IdentityFact {
             } => assignments::record(state, journey, experiment, *instance),
             Self::ErasureSet(erasure) => identity.erasure = *erasure,
             Self::Forgotten => forget(state),
-            Self::Buried(remains) => reduce_to(state, remains, true),
+            Self::Pseudonymized(remains) => reduce_to(state, remains, true),
             Self::Exhumed(remains) => reduce_to(state, remains, false),
             Self::Disowned { identifiers, named } => disown(state, identifiers, named),
             Self::HandedOn { down_to } => identity.handed_on.clone_from(down_to),
@@ -296,9 +296,9 @@ fn forget(state: &mut CustomerState) {
     state.timeline = Timeline::default();
 }
 
-fn reduce_to(state: &mut CustomerState, remains: &Remains, is_buried: bool) {
+fn reduce_to(state: &mut CustomerState, remains: &Remains, is_pseudonymized: bool) {
     *state = remains.tombstone(state.key.clone(), (state.last_sequence, state.stamp));
-    state.identity.is_buried = is_buried;
+    state.identity.is_pseudonymized = is_pseudonymized;
 }
 
 fn disown(state: &mut CustomerState, pseudonyms: &[CustomerId], named: &Named) {

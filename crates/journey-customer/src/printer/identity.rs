@@ -47,7 +47,7 @@ pub(super) fn identity(fact: &IdentityFact, out: &mut Phrases) {
         IdentityFact::AssignmentRecorded { .. } => "assignment recorded",
         IdentityFact::ErasureSet(_) => "erasure set",
         IdentityFact::Forgotten => "forgotten",
-        IdentityFact::Buried(_) => "kept under a pseudonym",
+        IdentityFact::Pseudonymized(_) => "kept under a pseudonym",
         IdentityFact::Exhumed(_) => "named again",
         IdentityFact::HandedOn { .. } => "earlier events sent on",
         IdentityFact::Disowned { .. } => "forgotten what came under erased identifiers",

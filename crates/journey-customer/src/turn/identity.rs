@@ -122,7 +122,7 @@ impl Turn<'_> {
         if is_forgotten {
             self.record(IdentityFact::Forgotten);
         }
-        self.bury_if_done();
+        self.pseudonymize_if_done();
     }
 
     /// Lets everything move that can: no instance may be half way when holdings are taken.

@@ -14,8 +14,8 @@ use journey_types::{
 
 use super::Replica;
 use super::cache::CacheIdx;
-use super::graves::last_before;
 use super::place::Place;
+use super::tombstones::last_before;
 use crate::body::Body;
 use crate::decided::DecidedEntry;
 use crate::error::PartitionError;

@@ -55,9 +55,9 @@ pub struct Erasures {
     /// Those who have rows under their ids and something to lose in them, with since when.
     pub(super) with_rows: Vec<(CustomerKey, Timestamp)>,
     /// Those whose rows under their ids are to go.
-    pub(super) buried: Vec<CustomerKey>,
+    pub(super) pseudonymized: Vec<CustomerKey>,
     /// How many lie under their pseudonyms.
-    pub(super) n_graves: usize,
+    pub(super) n_pseudonymous: usize,
     partition: PartitionId,
     cluster_key: ClusterKey,
     /// By pseudonym: up to which fact, and when.
@@ -76,8 +76,8 @@ impl Erasures {
             is_under_way: false,
             stamp: locked.control.stamp,
             with_rows: Vec::new(),
-            buried: Vec::new(),
-            n_graves: 0,
+            pseudonymized: Vec::new(),
+            n_pseudonymous: 0,
             partition: locked.partition,
             cluster_key: locked.cluster_key,
             forgotten: BTreeMap::new(),
@@ -107,13 +107,13 @@ impl Erasures {
         self.is_under_way |= erasure.forgets_after.is_some()
             || outgoing
                 .any(|it| erasure.is_tombstone || matches!(it.body, RelayBody::Disown { .. }));
-        if identity.is_buried {
-            return self.buried.push(state.key.clone());
+        if identity.is_pseudonymized {
+            return self.pseudonymized.push(state.key.clone());
         }
-        let is_grave = erasure.is_tombstone && state.key.customer.is_pseudonym();
+        let is_pseudonymous = erasure.is_tombstone && state.key.customer.is_pseudonym();
         if let Some((through, at)) = erasure.forgotten {
-            // Up to its last burial a backup may hold its id.
-            let (pseudonym, at) = match is_grave {
+            // Up to its last pseudonymization a backup may hold its id.
+            let (pseudonym, at) = match is_pseudonymous {
                 true => (state.key.clone(), at.max(state.stamp)),
                 false => (state.key.pseudonym(&self.cluster_key), at),
             };
@@ -127,7 +127,7 @@ impl Erasures {
         let disowned = identity.disowned.values().map(|(at, _)| *at);
         let latest = disowned.chain(erasure.forgotten.map(|(_, at)| at)).max();
         match latest {
-            Some(_) if is_grave => self.n_graves += 1,
+            Some(_) if is_pseudonymous => self.n_pseudonymous += 1,
             Some(at) => self.with_rows.push((state.key.clone(), at)),
             None => {}
         }

@@ -203,7 +203,7 @@ impl Rows {
     }
 
     /// Removes all rows of a customer that has no index rows, the head last.
-    pub(super) fn remove_buried(&self, place: &Place) -> Result<(), PartitionError> {
+    pub(super) fn remove_pseudonymized(&self, place: &Place) -> Result<(), PartitionError> {
         let mut puts = Vec::new();
         for table in [Table::Dedupe, Table::Timeline, Table::CustomerPart] {
             let prefix = table.customer_key(place.slot, &place.customer).finish();

@@ -42,12 +42,12 @@ impl Shredding {
             .map_err(rows.failed("reading how far it has erased"))?
             .is_some();
         // A snapshot brings no ids of those whom the rows before it held.
-        let lacks_ids = n_shredded == 0 && erasures.n_graves > erasures.buried.len();
+        let lacks_ids = n_shredded == 0 && erasures.n_pseudonymous > erasures.pseudonymized.len();
         rows.put(&[Put::set(INTENT, Vec::new())])?;
         Checkpointer.run_to_floor(replica)?;
         let with_rows = erasures.with_rows.iter().filter(|(_, at)| *at >= since);
         let mut heads = Vec::new();
-        for customer in with_rows.map(|(it, _)| it).chain(&erasures.buried) {
+        for customer in with_rows.map(|(it, _)| it).chain(&erasures.pseudonymized) {
             let _only = writer.lock();
             heads.push(replica.lock().clear_rows(customer)?.head_key());
         }
@@ -80,12 +80,12 @@ impl Replica {
         let Some(read) = self.rows.read_customer(&place)? else {
             return Ok(place);
         };
-        if !read.state.identity.is_buried {
+        if !read.state.identity.is_pseudonymized {
             self.rows.clear_timeline(&place, &read.state)?;
         } else if read.written.index.mark <= self.floor.lsn && !self.cache.is_dirty(&place) {
             // Where it has had another turn since, another pass follows.
             self.put_away(std::slice::from_ref(customer));
-            self.rows.remove_buried(&place)?;
+            self.rows.remove_pseudonymized(&place)?;
         }
         Ok(place)
     }

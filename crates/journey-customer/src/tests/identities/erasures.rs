@@ -23,7 +23,7 @@ pub(super) fn expect_nowhere(people: &People, planted: &str) {
     for (id, state) in people
         .states
         .iter()
-        .filter(|(_, it)| !it.identity.is_buried)
+        .filter(|(_, it)| !it.identity.is_pseudonymized)
     {
         assert!(!text_of(state).contains(planted), "{id}: {state:?}");
     }

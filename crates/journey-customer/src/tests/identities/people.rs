@@ -284,7 +284,7 @@ impl People {
                 };
                 assert!(
                     state.identity.erasure.forgotten.is_some()
-                        && state.identity.is_buried
+                        && state.identity.is_pseudonymized
                         && !format!("{state:?}").contains("secret"),
                     "{state:?}"
                 );

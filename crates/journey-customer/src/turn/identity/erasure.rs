@@ -157,13 +157,15 @@ impl Turn<'_> {
     }
 
     /// A tombstone gives up its id as soon as it has nothing left to say.
-    pub(super) fn bury_if_done(&mut self) {
+    pub(super) fn pseudonymize_if_done(&mut self) {
         let identity = &self.state.identity;
         if identity.erasure.is_tombstone
             && identity.outgoing.is_empty()
             && *self.state.incidents == Incidents::default()
         {
-            self.record(IdentityFact::Buried(Arc::new(Remains::of(&self.state))));
+            self.record(IdentityFact::Pseudonymized(Arc::new(Remains::of(
+                &self.state,
+            ))));
         }
     }
 

@@ -173,7 +173,7 @@ fn an_erasure_leaves_the_suppression_as_a_hash() {
     shop.identify("annabel", "annabel@work.example");
     let mut backup = CustomerState::clone(&shop.state(&record_key()));
     shop.ask(&key("annabel"), RelayBody::Erase);
-    assert!(shop.state(&key("annabel")).identity.is_buried);
+    assert!(shop.state(&key("annabel")).identity.is_pseudonymized);
     let record = shop.state(&record_key());
     let erased = record
         .identity

@@ -1,7 +1,8 @@
 //! Erased customers under their pseudonyms.
 //!
 //! ```text
-//!   Buried    ─► its remains are the customer `erased:…` of the same slot; the shredding removes the rows of its id
+//!   Pseudonymized
+//!             ─► its remains are the customer `erased:…` of the same slot; the shredding removes the rows of its id
 //!   a read    ─► whoever has no rows is looked for under the pseudonym
 //!   Exhumed   ─► the id has rows again, until it is buried anew or for good if it is let in
 //! ```
@@ -25,11 +26,11 @@ impl Replica {
         customer: &CustomerKey,
     ) -> Result<Option<Arc<CustomerState>>, PartitionError> {
         let place = Place::of(&self.cluster_key, &customer.pseudonym(&self.cluster_key));
-        let grave = self.state_as_it_lies(&place)?.filter(|it| was_born(it));
-        Ok(grave.map(|grave| {
-            let as_of = (grave.last_sequence, grave.stamp);
-            let mut state = Remains::of(&grave).tombstone(customer.clone(), as_of);
-            state.identity.is_buried = true;
+        let tombstone = self.state_as_it_lies(&place)?.filter(|it| was_born(it));
+        Ok(tombstone.map(|tombstone| {
+            let as_of = (tombstone.last_sequence, tombstone.stamp);
+            let mut state = Remains::of(&tombstone).tombstone(customer.clone(), as_of);
+            state.identity.is_pseudonymized = true;
             Arc::new(state)
         }))
     }
@@ -41,10 +42,10 @@ impl Replica {
         (customer, event): (&CustomerKey, &Fact),
         fact: &IdentityFact,
     ) -> Result<(), PartitionError> {
-        if let IdentityFact::Buried(remains) = fact {
+        if let IdentityFact::Pseudonymized(remains) = fact {
             self.control.n_erased += 1;
             let pseudonym = customer.pseudonym(&self.cluster_key);
-            self.put_grave(
+            self.put_tombstone(
                 lsn,
                 remains.tombstone(pseudonym, (event.sequence, event.stamp)),
             )?;
@@ -56,7 +57,7 @@ impl Replica {
             fact,
             IdentityFact::ErasureSet(_)
                 | IdentityFact::Forgotten
-                | IdentityFact::Buried(_)
+                | IdentityFact::Pseudonymized(_)
                 | IdentityFact::Disowned { .. }
         ) {
             self.control.n_erasures += 1;
@@ -65,11 +66,11 @@ impl Replica {
         Ok(())
     }
 
-    fn put_grave(&mut self, lsn: Lsn, grave: CustomerState) -> Result<(), PartitionError> {
-        let place = Place::of(&self.cluster_key, &grave.key);
+    fn put_tombstone(&mut self, lsn: Lsn, tombstone: CustomerState) -> Result<(), PartitionError> {
+        let place = Place::of(&self.cluster_key, &tombstone.key);
         let idx = self.at_hand(&place)?;
         self.change(lsn, (idx, &place), |body, _| {
-            *body = Body::of(Arc::new(grave));
+            *body = Body::of(Arc::new(tombstone));
             Ok(())
         })
     }
