@@ -4,13 +4,13 @@ mod changes;
 mod contact;
 mod emotion;
 mod explained;
-mod happenings;
 mod list;
 mod now;
 mod one;
 mod profile;
 mod search;
 mod timeline;
+mod timeline_table;
 mod waiting;
 
 use axum::Router;

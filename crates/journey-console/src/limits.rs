@@ -80,7 +80,7 @@ pub(crate) const LOOK_FOR_MAX: Duration = Duration::from_millis(100);
 /// continue.
 pub(crate) const LOOK_FURTHER_MAX: Duration = Duration::from_secs(10);
 /// Page size of a customer's timeline: a few screens.
-pub(crate) const HAPPENINGS_PER_PAGE: usize = 100;
+pub(crate) const TIMELINE_ENTRIES_PER_PAGE: usize = 100;
 /// Page size of API calls when a whole list is needed. It is the API's maximum.
 pub(crate) const LISTED_AT_ONCE: u32 = 1_000;
 /// Number of sentences that are initially visible at the start and at the end of an explanation.

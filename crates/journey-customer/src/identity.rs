@@ -47,7 +47,7 @@ pub(crate) use self::share::attribute;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 use crate::state::CustomerState;
-use crate::timeline::{Happening, Timeline};
+use crate::timeline::{Timeline, TimelineItem};
 
 /// The trait that lists identifiers which may be this person's, and are not merged.
 pub const ALSO_KNOWN_AS: &str = "also_known_as";
@@ -224,9 +224,10 @@ impl CustomerState {
         *sent_for == self.key.customer || member.is_some_and(|it| it.has_past || !has_left)
     }
 
-    /// Its happenings as a person may see them: without what may tell of somebody who was split off.
+    /// Its timeline items as a person may see them: without what may tell of somebody who was split
+    /// off.
     #[must_use]
-    pub fn happenings_for(&self, person: &Self, segments: &[Timeline]) -> Vec<Happening> {
+    pub fn timeline_items_for(&self, person: &Self, segments: &[Timeline]) -> Vec<TimelineItem> {
         let (mut state, mut segments) = (self.clone(), segments.to_vec());
         for (id, stretch) in &self.identity.hosted {
             if !person.owns_past_of(id.as_str()) {
@@ -234,7 +235,7 @@ impl CustomerState {
                 lines.for_each(|it| it.leave_out(stretch));
             }
         }
-        state.happenings(&segments)
+        state.timeline_items(&segments)
     }
 
     /// The key that an effect of this emitter has here.

@@ -139,8 +139,8 @@ pub use steering::{
     SteeringFact,
 };
 pub use timeline::{
-    Happening, Timeline, TimelineEntry, TimelineForm, TimelineMarks, TimelineSegment,
-    happening_kinds,
+    Timeline, TimelineEntry, TimelineForm, TimelineItem, TimelineMarks, TimelineSegment,
+    timeline_kinds,
 };
 pub use traces::Traces;
 pub use turn::{EMITTED_SOURCE, is_behind, needs_backfill, preview_operation};

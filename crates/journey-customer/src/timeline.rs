@@ -1,5 +1,5 @@
-//! The customer's latest happenings, packed into one piece of memory, each as data from which the
-//! printer makes words.
+//! The customer's latest timeline entries, packed into one piece of memory, each as data from which
+//! the printer makes words.
 //!
 //! Thirty-two lines as things of their own take four times as much, and every turn, which works on
 //! a copy of its customer, would count each of them up and down.
@@ -12,7 +12,7 @@
 //! It is stored as it is packed: a customer read from its rows would else spend more on its lines
 //! than on all the rest.
 
-mod happenings;
+mod items;
 mod segment;
 
 use std::fmt;
@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 use journey_types::{InstanceNumber, Sequence, Timestamp};
 
-pub use self::happenings::{Happening, happening_kinds};
+pub use self::items::{TimelineItem, timeline_kinds};
 pub use self::segment::{TimelineMarks, TimelineSegment};
 use crate::identity::Stretch;
 use crate::limits::TIMELINE_ENTRIES_MAX;

@@ -36,8 +36,8 @@ pub use off_policy::{Estimate, Evaluation, OffPolicy};
 pub use preview::{Preview, PreviewReader, previews};
 pub use sent_message::SentMessage;
 pub use simulation::{
-    Comparison, CompletedDurations, CountDifference, Difference, Durations, Happening,
-    JourneyReport, LineCounts, Notice, RecordedEvents, Recording, SentTo, SimulationOptions,
+    Comparison, CompletedDurations, CountDifference, Difference, Durations, JourneyReport,
+    LineCounts, Notice, Observation, RecordedEvents, Recording, SentTo, SimulationOptions,
     SimulationReport, StepReport, follow, play, simulate,
 };
 

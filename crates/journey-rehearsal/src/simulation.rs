@@ -24,7 +24,7 @@ use crate::error::RehearsalError;
 use comparison::Differences;
 use replay::Replay;
 
-pub use comparison::{Comparison, CountDifference, Difference, Happening};
+pub use comparison::{Comparison, CountDifference, Difference, Observation};
 pub use observed::SentTo;
 pub use recorded_events::RecordedEvents;
 pub use report::{
@@ -125,7 +125,7 @@ pub fn play(
                 // Within one instant it makes no difference which event led to something.
                 let at = placed.event.occurred_at;
                 if now.replace(at) != Some(at) {
-                    differences.note(baseline.happenings(), draft.happenings());
+                    differences.note(baseline.observations(), draft.observations());
                 }
                 // What only the baseline refuses shows in the counts.
                 baseline.play(placed.event.clone(), placed.mode)?;

@@ -185,7 +185,7 @@ async fn merge(
         }
         let is_awaited = person.identity.merges.awaited.contains_key(member);
         let since = person
-            .happenings(&[])
+            .timeline_items(&[])
             .into_iter()
             .filter(|it| it.sequence > stronger.last_sequence);
         match since

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_model::EMOTIONS;
-use journey_rehearsal::{Comparison, Happening, JourneyReport, SentTo, SimulationReport};
+use journey_rehearsal::{Comparison, JourneyReport, Observation, SentTo, SimulationReport};
 use journey_types::TimeSpan;
 use serde::Serialize;
 
@@ -196,13 +196,13 @@ fn print_comparison(comparison: &Comparison, baseline: &str, output: Output) -> 
     }
     comparison.examples.iter().try_for_each(|example| {
         let sign = if example.in_draft { '+' } else { '-' };
-        let Happening {
+        let Observation {
             at,
             customer_id,
             what,
             ..
-        } = &example.happening;
-        let fields = fields_text(&example.happening.rendered);
+        } = &example.observation;
+        let fields = fields_text(&example.observation.rendered);
         output.text(&format!("{sign} {at} {customer_id} {what}\n{fields}"))
     })
 }

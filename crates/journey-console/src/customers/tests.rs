@@ -11,7 +11,7 @@ use journey_client::{struct_from_map, timestamp_to_wire};
 use journey_types::{Timestamp, Value};
 
 use super::one::{Known, render};
-use super::{changes, happenings, list, waiting};
+use super::{changes, list, timeline_table, waiting};
 use crate::download::Row;
 
 /// What somebody may have typed wherever text is taken.
@@ -197,7 +197,7 @@ fn what_happened_names_messages_and_says_reasons_in_words() {
     sent.text = "#2 message welcome granted on email: first".to_owned();
     let mut delivery = entry(9, "delivery", &[("effect", "7"), ("reason", "no_consent")]);
     delivery.text = "effect 7 waits until 2026-12-21T08:00:00Z: no_consent".to_owned();
-    let html = happenings::table(&[sent, delivery]).into_string();
+    let html = timeline_table::table(&[sent, delivery]).into_string();
     let delivery =
         html.find("message welcome waits until <time datetime=\"2026-12-21T08:00:00Z\">");
     let sent = html.find("<td>message welcome granted on email: first</td>");

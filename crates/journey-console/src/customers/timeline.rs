@@ -8,13 +8,13 @@ use journey_client::wire::{
 use journey_client::{Client, ClientError};
 use maud::{Markup, html};
 
-use super::happenings::table;
+use super::timeline_table::table;
 use crate::address::with_query;
 use crate::app::App;
 use crate::download::{self, Download};
 use crate::fault::Fault;
 use crate::format::instant;
-use crate::limits::{HAPPENINGS_PER_PAGE, LISTED_AT_ONCE};
+use crate::limits::{LISTED_AT_ONCE, TIMELINE_ENTRIES_PER_PAGE};
 use crate::links;
 use crate::page::{Page, Section};
 use crate::visit::Visit;
@@ -172,7 +172,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 
 /// The latest entries that fit on a page. What one fact tells stays together.
 fn page_of(entries: &[TimelineEntry]) -> &[TimelineEntry] {
-    let start = entries.len().saturating_sub(HAPPENINGS_PER_PAGE);
+    let start = entries.len().saturating_sub(TIMELINE_ENTRIES_PER_PAGE);
     let Some(first) = entries.get(start) else {
         return entries;
     };

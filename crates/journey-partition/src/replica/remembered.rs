@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, Happening, Timeline};
+use journey_customer::{CustomerState, Timeline, TimelineItem};
 use journey_types::Timestamp;
 
 /// A customer with the decisions that are kept beside its state.
@@ -19,8 +19,8 @@ pub struct Remembered {
 impl Remembered {
     /// Everything that is remembered, oldest first.
     #[must_use]
-    pub fn happenings(&self) -> Vec<Happening> {
-        self.state.happenings(&self.segments)
+    pub fn timeline_items(&self) -> Vec<TimelineItem> {
+        self.state.timeline_items(&self.segments)
     }
 
     /// From when on every decision is there.

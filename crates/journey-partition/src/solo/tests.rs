@@ -329,8 +329,8 @@ fn n_duplicates_of(solo: &mut SoloPartition, ids: std::ops::RangeInclusive<usize
 }
 
 fn entered(remembered: &Remembered) -> Vec<Timestamp> {
-    let happenings = remembered.happenings().into_iter();
-    let entered = happenings.filter(|it| it.kind == "entered");
+    let items = remembered.timeline_items().into_iter();
+    let entered = items.filter(|it| it.kind == "entered");
     entered.map(|it| it.stamp).collect()
 }
 
@@ -353,9 +353,9 @@ fn decisions_outlive_the_latest_lines_and_a_restart() {
     assert_eq!(before.complete_since(), entered(&before)[0]);
     solo.checkpoint().unwrap();
     let rows = remembered(&solo);
-    assert_eq!(rows.happenings(), before.happenings());
+    assert_eq!(rows.timeline_items(), before.timeline_items());
     let again = SoloPartition::open(options(AnsweredEffects::Nothing), engine).unwrap();
-    assert_eq!(remembered(&again).happenings(), before.happenings());
+    assert_eq!(remembered(&again).timeline_items(), before.timeline_items());
     assert_eq!(remembered(&again).complete_since(), before.complete_since());
 }
 

@@ -47,12 +47,12 @@ pub struct Difference {
     pub in_draft: bool,
     /// What.
     #[serde(flatten)]
-    pub happening: Happening,
+    pub observation: Observation,
 }
 
 /// An entry, a message or an ending.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct Happening {
+pub struct Observation {
     /// When.
     #[serde(serialize_with = "as_text")]
     pub at: Timestamp,
@@ -67,7 +67,7 @@ pub struct Happening {
     pub rendered: Rendered,
 }
 
-impl Happening {
+impl Observation {
     pub(super) fn of(customer: &CustomerKey, fact: &Fact) -> Option<Self> {
         let mut rendered = Rendered::new();
         let what = if let FactBody::Instance(InstanceFact::Entered(entered)) = &fact.body {
@@ -104,21 +104,24 @@ pub(super) struct Differences {
 
 impl Differences {
     /// Takes what each of the two has done in the same stretch of time.
-    pub(super) fn note(&mut self, baseline: Vec<Happening>, draft: Vec<Happening>) {
-        let mut surplus: BTreeMap<Happening, i64> = BTreeMap::new();
-        for (happenings, sign) in [(baseline, -1), (draft, 1)] {
-            for happening in happenings {
-                *surplus.entry(happening).or_default() += sign;
+    pub(super) fn note(&mut self, baseline: Vec<Observation>, draft: Vec<Observation>) {
+        let mut surplus: BTreeMap<Observation, i64> = BTreeMap::new();
+        for (observations, sign) in [(baseline, -1), (draft, 1)] {
+            for observation in observations {
+                *surplus.entry(observation).or_default() += sign;
             }
         }
-        for (happening, n) in surplus.into_iter().filter(|(_, n)| *n != 0) {
-            let customer = (happening.workspace.clone(), happening.customer_id.clone());
+        for (observation, n) in surplus.into_iter().filter(|(_, n)| *n != 0) {
+            let customer = (
+                observation.workspace.clone(),
+                observation.customer_id.clone(),
+            );
             self.customers.insert(customer);
             if self.examples.len() < EXAMPLES_MAX {
                 let in_draft = n > 0;
                 self.examples.push(Difference {
                     in_draft,
-                    happening,
+                    observation,
                 });
             }
         }

@@ -8,7 +8,7 @@ use journey_partition::FactObserver;
 use journey_types::{CustomerKey, JourneyId};
 use serde::Serialize;
 
-use super::comparison::Happening;
+use super::comparison::Observation;
 use crate::sent_message::SentMessage;
 
 /// Messages kept with their text: enough to see how they read; nobody reads on.
@@ -33,7 +33,7 @@ pub(super) struct Observed {
     pub(super) messages: Vec<SentTo>,
     pub(super) n_messages: u64,
     /// What was not compared yet; `None` where nothing is.
-    happenings: Option<Vec<Happening>>,
+    observations: Option<Vec<Observation>>,
 }
 
 /// Shares what it notes with the partition that it looks at.
@@ -47,9 +47,9 @@ impl Observer {
     }
 
     /// What has happened since the last call; before the first, nothing is kept.
-    pub(super) fn happenings(&self) -> Vec<Happening> {
+    pub(super) fn observations(&self) -> Vec<Observation> {
         lock(&self.0)
-            .happenings
+            .observations
             .replace(Vec::new())
             .unwrap_or_default()
     }
@@ -66,8 +66,8 @@ fn lock(observed: &Mutex<Observed>) -> MutexGuard<'_, Observed> {
 
 impl Observed {
     fn note(&mut self, customer: &CustomerKey, fact: &Fact) {
-        if let Some(happenings) = &mut self.happenings {
-            happenings.extend(Happening::of(customer, fact));
+        if let Some(observations) = &mut self.observations {
+            observations.extend(Observation::of(customer, fact));
         }
         if let Some(message) = SentMessage::of(fact) {
             self.n_messages += 1;

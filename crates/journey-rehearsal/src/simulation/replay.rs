@@ -8,7 +8,7 @@ use journey_model::Catalog;
 use journey_partition::{Answer, AnsweredEffects, FactObserver, SoloOptions, SoloPartition};
 use journey_types::{ClusterKey, CustomerEvent, EventName, TimeSpan, Timestamp};
 
-use super::comparison::Happening;
+use super::comparison::Observation;
 use super::observed::Observer;
 use super::report::{Finish, report};
 use super::{LineCounts, SimulationOptions, SimulationReport};
@@ -90,17 +90,17 @@ impl Replay {
     }
 
     /// What has happened since the last call; before the first, nothing is kept.
-    pub(super) fn happenings(&self) -> Vec<Happening> {
-        self.observer.happenings()
+    pub(super) fn observations(&self) -> Vec<Observation> {
+        self.observer.observations()
     }
 
-    /// Lets time run out, and gives the report with the last happenings.
-    pub(super) fn finish(mut self) -> Result<(SimulationReport, Vec<Happening>), RehearsalError> {
+    /// Lets time run out, and gives the report with the last observations.
+    pub(super) fn finish(mut self) -> Result<(SimulationReport, Vec<Observation>), RehearsalError> {
         let end = self.until.unwrap_or(self.partition.now().plus(RUN_ON_MAX));
         // A timer due at the very end still fires, in a turn stamped one millisecond later.
         let last_change = self.partition.run_out(end.plus(TimeSpan::from_ms(1)))?;
         let n_timers_left = self.partition.timers_left()?;
-        let happenings = self.happenings();
+        let observations = self.observations();
         let finish = Finish {
             virtual_end: if n_timers_left > 0 {
                 end
@@ -114,7 +114,7 @@ impl Replay {
         let observed = self.observer.take();
         Ok((
             report(&counts, &self.catalog, self.lines, observed, finish),
-            happenings,
+            observations,
         ))
     }
 

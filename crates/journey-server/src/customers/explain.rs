@@ -12,7 +12,7 @@ mod waits;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, Happening, Instance, words_of_refusal};
+use journey_customer::{CustomerState, Instance, TimelineItem, words_of_refusal};
 use journey_model::{Catalog, DocumentKind, Plan};
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
@@ -26,7 +26,7 @@ use crate::journeys::no_journey;
 /// Everything that explaining looks at.
 struct Explained<'a> {
     state: &'a CustomerState,
-    happenings: &'a [Happening],
+    items: &'a [TimelineItem],
     catalog: &'a Catalog,
     journey: &'a JourneyId,
     /// The version that lets people in.
@@ -42,9 +42,9 @@ pub(super) fn answer(
     now: Timestamp,
 ) -> Result<wire::ExplainCustomerResponse, ServerError> {
     let state = remembered.state.as_ref();
-    let happenings = remembered.happenings();
+    let items = remembered.timeline_items();
     let journeys = if journey.is_empty() {
-        concerning(state, &happenings, catalog)
+        concerning(state, &items, catalog)
     } else {
         let id = JourneyId::new(journey).ok();
         let workspace = Some(&state.key.workspace);
@@ -57,7 +57,7 @@ pub(super) fn answer(
         vec![id.ok_or_else(|| no_journey(journey))?]
     };
     let explained = journeys.iter();
-    let explained = explained.filter_map(|id| explain(state, &happenings, catalog, id, now));
+    let explained = explained.filter_map(|id| explain(state, &items, catalog, id, now));
     Ok(wire::ExplainCustomerResponse {
         journeys: explained.collect(),
         complete_since: Some(timestamp_to_wire(remembered.complete_since())),
@@ -66,14 +66,10 @@ pub(super) fn answer(
 
 /// The journeys that concern a customer: those that they are in or were, and those that they came
 /// to and did not enter.
-fn concerning(
-    state: &CustomerState,
-    happenings: &[Happening],
-    catalog: &Catalog,
-) -> Vec<JourneyId> {
+fn concerning(state: &CustomerState, items: &[TimelineItem], catalog: &Catalog) -> Vec<JourneyId> {
     let known = state.journeys.memories.keys().cloned();
-    let told = happenings.iter();
-    let told = told.filter_map(|happening| JourneyId::new(&happening.journey).ok());
+    let told = items.iter();
+    let told = told.filter_map(|item| JourneyId::new(&item.journey).ok());
     let all: BTreeSet<JourneyId> = known.chain(told).collect();
     let is_published = |journey: &JourneyId| catalog.newest_plan(journey).is_some();
     all.into_iter().filter(is_published).collect()
@@ -82,14 +78,14 @@ fn concerning(
 /// Explains one journey; `None` where it is not published.
 fn explain(
     state: &CustomerState,
-    happenings: &[Happening],
+    items: &[TimelineItem],
     catalog: &Catalog,
     journey: &JourneyId,
     now: Timestamp,
 ) -> Option<wire::JourneyExplanation> {
     let explained = Explained {
         state,
-        happenings,
+        items,
         catalog,
         journey,
         newest: catalog.newest_plan(journey)?,
@@ -137,9 +133,9 @@ impl Explained<'_> {
     }
 
     /// What happened in this journey, oldest first.
-    fn told(&self) -> impl Iterator<Item = &Happening> {
-        let happenings = self.happenings.iter();
-        happenings.filter(|happening| happening.journey == self.journey.as_str())
+    fn told(&self) -> impl Iterator<Item = &TimelineItem> {
+        let items = self.items.iter();
+        items.filter(|item| item.journey == self.journey.as_str())
     }
 
     fn has_been_inside(&self) -> bool {
@@ -171,10 +167,10 @@ impl Explained<'_> {
 }
 
 /// What was decided, as a sentence; steps and events are left to the timeline.
-fn sentence_of(happening: &Happening) -> Option<String> {
-    let when = instant(happening.stamp);
-    let field = |name| happening.field(name);
-    match happening.kind {
+fn sentence_of(item: &TimelineItem) -> Option<String> {
+    let when = instant(item.stamp);
+    let field = |name| item.field(name);
+    match item.kind {
         "entered" => Some(format!("Entered on {when}.")),
         "sent" => Some(format!(
             "Message `{}` was decided on {when} for the channel {}: {}.",
@@ -183,7 +179,7 @@ fn sentence_of(happening: &Happening) -> Option<String> {
             field("why")
         )),
         "refused" | "not_entered" | "condition" | "parked" => {
-            let place = match happening.kind {
+            let place = match item.kind {
                 "refused" if !field("content").is_empty() => format!("`{}`: ", field("content")),
                 "refused" => "entry rejected: ".to_owned(),
                 "condition" => format!("{}: ", field("place")),
@@ -195,7 +191,7 @@ fn sentence_of(happening: &Happening) -> Option<String> {
                 },
                 _ => String::new(),
             };
-            let obstacle = happening.obstacle()?;
+            let obstacle = item.obstacle()?;
             Some(format!("On {when} {place}{obstacle}."))
         }
         "deferred" if !field("struggle").is_empty() => Some(format!(
@@ -207,7 +203,7 @@ fn sentence_of(happening: &Happening) -> Option<String> {
                 "" => "a message".to_owned(),
                 content => format!("message `{content}`"),
             };
-            (field("until") != happening.stamp.to_string()).then(|| {
+            (field("until") != item.stamp.to_string()).then(|| {
                 format!(
                     "On {when} {what} had to wait: {}.",
                     words_of_refusal(field("reason"))

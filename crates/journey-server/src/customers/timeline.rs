@@ -1,7 +1,7 @@
 //! What happened to a customer: the latest of it, or everything that is kept, chosen by journey,
 //! time and kind, in pages.
 
-use journey_customer::{Happening, happening_kinds};
+use journey_customer::{TimelineItem, timeline_kinds};
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
 use journey_types::{InstanceNumber, Timestamp};
@@ -16,11 +16,11 @@ pub(super) fn answer(
     remembered: &Remembered,
     request: &wire::GetTimelineRequest,
 ) -> Result<wire::GetTimelineResponse, ServerError> {
-    let happenings = remembered.happenings();
+    let items = remembered.timeline_items();
     let complete_since = Some(timestamp_to_wire(remembered.complete_since()));
     if is_plain(request) {
-        let n_older = happenings.len().saturating_sub(TIMELINE_LATEST);
-        let latest = happenings[n_older..].iter();
+        let n_older = items.len().saturating_sub(TIMELINE_LATEST);
+        let latest = items[n_older..].iter();
         return Ok(wire::GetTimelineResponse {
             entries: latest.map(to_wire).collect(),
             next_page_token: String::new(),
@@ -35,16 +35,16 @@ pub(super) fn answer(
             let sequence: u64 = sequence.parse().map_err(|_| {
                 ServerError::invalid("page_token", "is not a page token of this list")
             })?;
-            let is_before = |it: &Happening| it.sequence.get() < sequence;
-            happenings.partition_point(is_before) + nth as usize + 1
+            let is_before = |it: &TimelineItem| it.sequence.get() < sequence;
+            items.partition_point(is_before) + nth as usize + 1
         }
     };
     let mut page = Page::new(page_size(request.page_size)?);
     let mut last = None;
     let mut is_whole = true;
-    for (idx, happening) in happenings.iter().enumerate().skip(n_before) {
-        if chosen.takes(happening) {
-            if !page.push(to_wire(happening)) {
+    for (idx, item) in items.iter().enumerate().skip(n_before) {
+        if chosen.takes(item) {
+            if !page.push(to_wire(item)) {
                 is_whole = false;
                 break;
             }
@@ -52,8 +52,8 @@ pub(super) fn answer(
         }
     }
     let token = |idx: usize| {
-        let sequence = happenings[idx].sequence;
-        let first = happenings.partition_point(|it| it.sequence < sequence);
+        let sequence = items[idx].sequence;
+        let first = items.partition_point(|it| it.sequence < sequence);
         let nth = u32::try_from(idx - first).unwrap_or(u32::MAX);
         token_text(nth, &sequence.to_string())
     };
@@ -83,7 +83,7 @@ struct Choice<'r> {
 
 impl<'r> Choice<'r> {
     fn of(request: &'r wire::GetTimelineRequest) -> Result<Self, ServerError> {
-        let known = happening_kinds();
+        let known = timeline_kinds();
         let unknown = request.kinds.iter();
         let mut unknown = unknown.filter(|kind| !known.contains(&kind.as_str()));
         if let Some(kind) = unknown.next() {
@@ -101,21 +101,21 @@ impl<'r> Choice<'r> {
         })
     }
 
-    fn takes(&self, happening: &Happening) -> bool {
-        happening.stamp >= self.since
-            && (self.journey.is_empty() || self.journey == happening.journey)
-            && (self.kinds.is_empty() || self.kinds.iter().any(|kind| kind == happening.kind))
+    fn takes(&self, item: &TimelineItem) -> bool {
+        item.stamp >= self.since
+            && (self.journey.is_empty() || self.journey == item.journey)
+            && (self.kinds.is_empty() || self.kinds.iter().any(|kind| kind == item.kind))
     }
 }
 
-pub(super) fn to_wire(happening: &Happening) -> wire::TimelineEntry {
+pub(super) fn to_wire(item: &TimelineItem) -> wire::TimelineEntry {
     wire::TimelineEntry {
-        at: Some(timestamp_to_wire(happening.stamp)),
-        sequence: happening.sequence.get(),
-        instance: happening.instance.map_or(0, InstanceNumber::get),
-        text: happening.text.clone(),
-        kind: happening.kind.to_owned(),
-        journey: happening.journey.clone(),
-        fields: happening.fields.clone(),
+        at: Some(timestamp_to_wire(item.stamp)),
+        sequence: item.sequence.get(),
+        instance: item.instance.map_or(0, InstanceNumber::get),
+        text: item.text.clone(),
+        kind: item.kind.to_owned(),
+        journey: item.journey.clone(),
+        fields: item.fields.clone(),
     }
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use data_encoding::HEXLOWER;
-use journey_customer::{Address, Aggregate, CustomerState, Happening};
+use journey_customer::{Address, Aggregate, CustomerState, TimelineItem};
 use journey_model::Catalog;
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
@@ -32,7 +32,7 @@ pub(super) async fn export(
     let mut fields = of_state(state, node.catalog().within(&state.key.workspace));
     let mut events = Vec::new();
     let read = tokio::time::timeout(EXPORT_READS_FOR, read_events(node, state, &mut events)).await;
-    let timeline = happenings(node, person).await?.into_iter();
+    let timeline = timeline_items(node, person).await?.into_iter();
     let timeline = timeline.map(|it| {
         object([
             ("at", text(it.stamp)),
@@ -86,17 +86,22 @@ pub(super) fn json(object: &Value) -> String {
 }
 
 /// What happened to a person, also under her identifiers before they were merged; the oldest first.
-pub(super) async fn happenings(node: &Node, person: &Remembered) -> Result<Vec<Happening>, Status> {
-    let mut happenings = person.state.happenings_for(&person.state, &person.segments);
+pub(super) async fn timeline_items(
+    node: &Node,
+    person: &Remembered,
+) -> Result<Vec<TimelineItem>, Status> {
+    let mut items = person
+        .state
+        .timeline_items_for(&person.state, &person.segments);
     for (key, since) in earlier_identifiers(&person.state) {
         let earlier = node.identifier(&key).await?;
         let earlier = earlier
             .state
-            .happenings_for(&person.state, &earlier.segments);
-        happenings.extend(earlier.into_iter().filter(|it| it.stamp <= since));
+            .timeline_items_for(&person.state, &earlier.segments);
+        items.extend(earlier.into_iter().filter(|it| it.stamp <= since));
     }
-    happenings.sort_by_key(|it| it.stamp);
-    Ok(happenings)
+    items.sort_by_key(|it| it.stamp);
+    Ok(items)
 }
 
 /// Those whose past is hers, with when they were merged: that of a shared device is whose who came first.

@@ -78,10 +78,10 @@ impl OwnViewService for OwnViewApi {
             Some(Wish::Export(false) | Wish::Erase(false)) | None => {}
         }
         let person = link.person(node).await?;
-        let happenings = export::happenings(node, &person).await?;
+        let timeline_items = export::timeline_items(node, &person).await?;
         let view = view::of(
             &person.state,
-            &happenings,
+            &timeline_items,
             node.catalog().within(&state.key.workspace),
             &link.correctable,
         );

@@ -36,10 +36,10 @@ fn an_erasure_after_a_split_reaches_all_who_took_her_events() {
         "b identify x=b; c seen; d seen; anonymous:secret seen; a login anonymous_id=secret; a merge b; a identify y=secret",
     );
     people.script("b merge c; anonymous:secret seen y=secret; c identify w=meanwhile; a split; a split; c identify z=own");
-    let told = |people: &People, id: &str| format!("{:?}", people.states[id].happenings(&[]));
+    let told = |people: &People, id: &str| format!("{:?}", people.states[id].timeline_items(&[]));
     assert!(told(&people, "b").contains("secret") && told(&people, "c").contains("secret"));
     let him = &people.states["c"];
-    let his = format!("{:?}", him.happenings_for(him, &[]));
+    let his = format!("{:?}", him.timeline_items_for(him, &[]));
     assert!(
         !his.contains("secret") && his.contains("meanwhile"),
         "{his}"

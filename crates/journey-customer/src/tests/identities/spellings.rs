@@ -36,7 +36,7 @@ fn a_placeholder_joins_nobody_and_the_timeline_says_so() {
         assert_eq!(people.states.len(), 1, "{line}");
         let state = &people.states[id];
         assert!(!state.profile.traits.contains_key("placeholder_id"));
-        let timeline = state.happenings(&[]);
+        let timeline = state.timeline_items(&[]);
         assert!(
             timeline
                 .iter()

@@ -12,7 +12,7 @@ impl Turn<'_> {
     pub(crate) fn briefing(&self) -> Option<Value> {
         let care = self.cares().then_some(&self.state.care)?;
         let (mut happened, mut tried) = (Vec::new(), Vec::new());
-        for it in self.state.happenings(&[]) {
+        for it in self.state.timeline_items(&[]) {
             match it.kind {
                 "event" if !journey_model::STRUGGLE_EVENTS.contains(&it.field("event")) => {
                     happened.push(format!("{} {}", it.stamp, it.field("event")))

@@ -1,6 +1,6 @@
 //! Who is let into a journey, and what of it the customer has done.
 
-use journey_customer::Happening;
+use journey_customer::TimelineItem;
 use journey_model::{Again, EntryRule, EntryTrigger};
 use journey_types::EventName;
 
@@ -23,7 +23,7 @@ pub(super) fn sentences(explained: &Explained<'_>) -> Vec<String> {
             && !events.contains(&name)
         {
             events.push(name);
-            sentences.push(came(explained.happenings, name));
+            sentences.push(came(explained.items, name));
         }
     }
     sentences
@@ -59,10 +59,10 @@ fn rule(rule: &EntryRule) -> String {
 }
 
 /// Whether such an event came, as far as it is remembered.
-fn came(happenings: &[Happening], name: &EventName) -> String {
-    let is_such = |it: &&Happening| it.kind == "event" && it.field("event") == name.as_str();
-    let last = happenings.iter().rfind(is_such);
-    match (last, happenings.first()) {
+fn came(items: &[TimelineItem], name: &EventName) -> String {
+    let is_such = |it: &&TimelineItem| it.kind == "event" && it.field("event") == name.as_str();
+    let last = items.iter().rfind(is_such);
+    match (last, items.first()) {
         (Some(last), _) => format!("The last event `{name}` came on {}.", instant(last.stamp)),
         (None, Some(oldest)) => format!(
             "No event `{name}` appears in the recent timeline, since {}.",

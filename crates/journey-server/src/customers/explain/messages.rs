@@ -1,7 +1,7 @@
 //! The status of a customer's open and recent messages, and the reason for it.
 
 use journey_customer::{
-    Digest, EffectStatus, Happening, OutboxRow, TrackedMessage, words_of_refusal,
+    Digest, EffectStatus, OutboxRow, TimelineItem, TrackedMessage, words_of_refusal,
 };
 use journey_proto::v1 as wire;
 use journey_proto::v1::customer_message::Wait;
@@ -157,14 +157,14 @@ pub(super) fn digest_sentences(explained: &Explained<'_>) -> Vec<String> {
 
 /// The final failure of a call, a task, or a message that is too old to be listed.
 pub(super) fn failure_sentence(
-    happening: &Happening,
+    item: &TimelineItem,
     listed: &[wire::CustomerMessage],
 ) -> Option<String> {
-    let (effect, reason) = (happening.field("effect"), happening.field("reason"));
-    let is_final = happening.field("retry_at").is_empty() && happening.field("until").is_empty();
-    let is_failure = happening.kind == "delivery" && !reason.is_empty() && is_final;
+    let (effect, reason) = (item.field("effect"), item.field("reason"));
+    let is_final = item.field("retry_at").is_empty() && item.field("until").is_empty();
+    let is_failure = item.kind == "delivery" && !reason.is_empty() && is_final;
     (is_failure && listed.iter().all(|it| it.effect != effect)).then(|| {
-        let (when, reason) = (instant(happening.stamp), words_of_refusal(reason));
+        let (when, reason) = (instant(item.stamp), words_of_refusal(reason));
         format!(
             "On {when} effect {effect} failed: {}.",
             reason.trim_end_matches('.')

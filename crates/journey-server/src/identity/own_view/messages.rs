@@ -1,6 +1,6 @@
 //! The messages that a person got, each with why: from what was recorded then, not from what is published now.
 
-use journey_customer::Happening;
+use journey_customer::TimelineItem;
 use journey_model::{Catalog, EntryTrigger, Plan};
 use journey_proto::v1 as wire;
 use journey_types::DefinitionVersion;
@@ -10,15 +10,15 @@ use super::titles::PublicJourney;
 use crate::limits::OWN_MESSAGES_MAX;
 
 /// The newest first. A message of an internal journey shows only its time, channel and purpose.
-pub(super) fn messages(happenings: &[Happening], catalog: &Catalog) -> Vec<wire::OwnMessage> {
-    let granted = happenings.iter().enumerate().rev();
-    let sent = granted.filter(|(idx, it)| it.kind == "sent" && went_out(it, &happenings[*idx..]));
+pub(super) fn messages(items: &[TimelineItem], catalog: &Catalog) -> Vec<wire::OwnMessage> {
+    let granted = items.iter().enumerate().rev();
+    let sent = granted.filter(|(idx, it)| it.kind == "sent" && went_out(it, &items[*idx..]));
     let messages = sent.take(OWN_MESSAGES_MAX).map(|(idx, sent)| {
         let journey = sent.journey.parse().ok();
         let public = journey.and_then(|journey| PublicJourney::of(catalog, &journey));
         let public = public.as_ref();
         let title = public.and_then(|it| it.message_title(sent.field("content")));
-        let event = public.and_then(|_| began_with(sent, &happenings[..idx], catalog));
+        let event = public.and_then(|_| began_with(sent, &items[..idx], catalog));
         let purpose = sent.field("why").strip_prefix("purpose ");
         let purpose = purpose.and_then(|it| it.split(';').next());
         wire::OwnMessage {
@@ -34,7 +34,7 @@ pub(super) fn messages(happenings: &[Happening], catalog: &Catalog) -> Vec<wire:
 }
 
 /// A message that was granted may still wait, be withdrawn or fail.
-fn went_out(granted: &Happening, later: &[Happening]) -> bool {
+fn went_out(granted: &TimelineItem, later: &[TimelineItem]) -> bool {
     let effect = granted.sequence.to_string();
     later
         .iter()
@@ -43,8 +43,8 @@ fn went_out(granted: &Happening, later: &[Happening]) -> bool {
 
 /// The event by which she entered. Its own line is not kept for long; then the version that she entered
 /// tells, if it has no other entry.
-fn began_with(sent: &Happening, before: &[Happening], catalog: &Catalog) -> Option<String> {
-    let is_entry = |it: &Happening| it.kind == "entered" && it.journey == sent.journey;
+fn began_with(sent: &TimelineItem, before: &[TimelineItem], catalog: &Catalog) -> Option<String> {
+    let is_entry = |it: &TimelineItem| it.kind == "entered" && it.journey == sent.journey;
     let own = before
         .iter()
         .rposition(|it| is_entry(it) && it.instance == sent.instance);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_customer::{
-    ALL_JOURNEYS, ALSO_KNOWN_AS, CustomerState, Happening, Instance, TimerKind,
+    ALL_JOURNEYS, ALSO_KNOWN_AS, CustomerState, Instance, TimelineItem, TimerKind,
 };
 use journey_model::{
     Catalog, Plan, SERVICE_PURPOSE, Step, StepKind, Target, WaitTrigger, zone_of_traits,
@@ -17,7 +17,7 @@ use super::titles::PublicJourney;
 
 pub(super) fn of(
     state: &CustomerState,
-    happenings: &[Happening],
+    items: &[TimelineItem],
     catalog: &Catalog,
     correctable: &BTreeSet<String>,
 ) -> wire::OwnView {
@@ -65,7 +65,7 @@ pub(super) fn of(
         journeys: inside
             .filter_map(|it| journey(it, state, catalog))
             .collect(),
-        messages: messages(happenings, catalog),
+        messages: messages(items, catalog),
         inferred: inferred.collect(),
         ..Default::default()
     }

@@ -12,7 +12,7 @@ use crate::state::CustomerState;
 
 /// Something that happened.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Happening {
+pub struct TimelineItem {
     /// When.
     pub stamp: Timestamp,
     /// The fact behind it; one fact may tell of several journeys.
@@ -21,7 +21,7 @@ pub struct Happening {
     pub instance: Option<InstanceNumber>,
     /// The journey it is about, if any, and if it is known still.
     pub journey: String,
-    /// One of [`happening_kinds`].
+    /// One of [`timeline_kinds`].
     pub kind: &'static str,
     /// What happened and why, in the printer's compact form.
     pub text: String,
@@ -29,13 +29,13 @@ pub struct Happening {
     pub fields: BTreeMap<String, String>,
 }
 
-/// Every kind of [`Happening`], in alphabetical order.
+/// Every kind of [`TimelineItem`], in alphabetical order.
 #[must_use]
-pub fn happening_kinds() -> Vec<&'static str> {
+pub fn timeline_kinds() -> Vec<&'static str> {
     phrases::kinds()
 }
 
-impl Happening {
+impl TimelineItem {
     /// A part of it.
     #[must_use]
     pub fn field(&self, name: &str) -> &str {
@@ -105,50 +105,50 @@ impl CustomerState {
     /// What is remembered of what happened, oldest first: the latest lines, and before them the
     /// decisions of these segments.
     #[must_use]
-    pub fn happenings(&self, segments: &[Timeline]) -> Vec<Happening> {
+    pub fn timeline_items(&self, segments: &[Timeline]) -> Vec<TimelineItem> {
         let first = self.timeline.lines().next().map(|line| line.sequence);
         let decisions = segments.iter().flat_map(Timeline::lines);
         // The newest of them are among the latest lines as well.
         let decisions =
             decisions.take_while(|line| first.is_none_or(|first| line.sequence < first));
         let lines = decisions.chain(self.timeline.lines());
-        let mut happenings: Vec<Happening> = lines.flat_map(|line| Happening::of(&line)).collect();
-        self.find_instances(&mut happenings);
-        self.find_journeys(&mut happenings);
-        happenings
+        let mut items: Vec<TimelineItem> = lines.flat_map(|line| TimelineItem::of(&line)).collect();
+        self.find_instances(&mut items);
+        self.find_journeys(&mut items);
+        items
     }
 
     /// Says of what became of effects which instance had asked for them.
-    fn find_instances(&self, happenings: &mut [Happening]) {
+    fn find_instances(&self, items: &mut [TimelineItem]) {
         let rows = self.outbox.values();
         let rows = rows.map(|row| (row.effect.sequence.to_string(), row.position.instance));
         let mut asked: BTreeMap<String, InstanceNumber> = rows.collect();
-        for happening in happenings {
-            match happening.instance {
+        for item in items {
+            match item.instance {
                 Some(instance) => {
-                    asked.insert(happening.sequence.to_string(), instance);
+                    asked.insert(item.sequence.to_string(), instance);
                 }
-                None => happening.instance = asked.get(happening.field("effect")).copied(),
+                None => item.instance = asked.get(item.field("effect")).copied(),
             }
         }
     }
 
     /// Only the beginning and the end of an instance name its journey.
-    fn find_journeys(&self, happenings: &mut [Happening]) {
+    fn find_journeys(&self, items: &mut [TimelineItem]) {
         let running = self.instances.values();
         let running = running.map(|it| (it.number, it.journey.to_string()));
         let mut journeys: BTreeMap<InstanceNumber, String> = running.collect();
-        for happening in happenings.iter() {
-            if let Some(instance) = happening.instance
-                && !happening.journey.is_empty()
+        for item in items.iter() {
+            if let Some(instance) = item.instance
+                && !item.journey.is_empty()
             {
-                journeys.insert(instance, happening.journey.clone());
+                journeys.insert(instance, item.journey.clone());
             }
         }
-        for happening in happenings {
-            let found = happening.instance.and_then(|it| journeys.get(&it));
-            if let Some(journey) = found.filter(|_| happening.journey.is_empty()) {
-                happening.journey.clone_from(journey);
+        for item in items {
+            let found = item.instance.and_then(|it| journeys.get(&it));
+            if let Some(journey) = found.filter(|_| item.journey.is_empty()) {
+                item.journey.clone_from(journey);
             }
         }
     }

@@ -1,7 +1,7 @@
 //! What happened comes as data, each with its journey.
 
 use super::script::World;
-use crate::{Happening, Obstacle, Timeline, TimelineForm, happening_kinds};
+use crate::{Obstacle, Timeline, TimelineForm, TimelineItem, timeline_kinds};
 
 const OFFER: &str = r#"
 journey: offer
@@ -15,8 +15,8 @@ variants: [ { channel: push, body: "An offer" } ]
 "#;
 
 fn told(world: &World) -> Vec<(&'static str, String, String)> {
-    let happenings = world.state.happenings(&[]).into_iter();
-    happenings
+    let items = world.state.timeline_items(&[]).into_iter();
+    items
         .map(|it| (it.kind, it.journey.clone(), it.text.clone()))
         .collect()
 }
@@ -43,15 +43,15 @@ fn what_became_of_a_message_names_the_journey_that_asked_for_it() {
 fn an_event_that_let_nobody_in_says_why() {
     let mut world = World::new(OFFER);
     world.script("event asked plan=silver \n event asked");
-    let happenings = world.state.happenings(&[]);
-    let missed: Vec<_> = happenings.iter().filter_map(Happening::obstacle).collect();
+    let items = world.state.timeline_items(&[]);
+    let missed: Vec<_> = items.iter().filter_map(TimelineItem::obstacle).collect();
     let missing = "no field `plan` in `event.properties`".to_owned();
     assert_eq!(
         missed,
         [Obstacle::ConditionFalse, Obstacle::NotEvaluated(missing)]
     );
-    assert_eq!(happenings[1].field("event"), "asked");
-    assert!(happening_kinds().contains(&happenings[1].kind));
+    assert_eq!(items[1].field("event"), "asked");
+    assert!(timeline_kinds().contains(&items[1].kind));
 }
 
 #[test]
@@ -67,11 +67,11 @@ fn decisions_are_kept_when_other_things_push_them_out() {
         lines.expect("a segment holds lines")
     });
     let segments: Vec<Timeline> = segments.collect();
-    let happenings = world.state.happenings(&segments);
-    let decided = happenings.iter().filter(|it| it.kind != "event");
+    let items = world.state.timeline_items(&segments);
+    let decided = items.iter().filter(|it| it.kind != "event");
     let kinds: Vec<_> = decided.map(|it| it.kind).collect();
     assert_eq!(kinds[..3], ["entered", "sent", "not_entered"]);
     // What says the same again and again is kept once, and again among the latest.
     assert_eq!(segments.iter().map(Timeline::len).sum::<usize>(), 3);
-    assert!(happenings.is_sorted_by_key(|it| it.sequence));
+    assert!(items.is_sorted_by_key(|it| it.sequence));
 }
