@@ -16,7 +16,8 @@ async fn a_node_leads_nothing_until_that_is_lifted() -> anyhow::Result<()> {
     let listed = Ctl::new(&programs(), &cluster.addresses()[0]).run(&["node", "list"])?;
     assert!(listed.stdout.contains("takes no leadership"), "{listed:?}");
 
-    // Whoever is stopped has one heir then, and whatever this one is elected for it gives away.
+    // Whoever is stopped has one transfer target then, and whatever this one is elected for it
+    // gives away.
     for at in [0, 1] {
         cluster.node(at).terminate()?;
         let client = client_of(&cluster, 2).await?;

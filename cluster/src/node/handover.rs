@@ -25,7 +25,7 @@ const KNOWN_MAX: Duration = Duration::from_secs(3);
 
 /// Who may take over.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Heirs {
+pub(crate) enum TransferTargets {
     /// Nodes that may lead.
     Willing,
     /// Those first, then nodes that were told to lead nothing: better one of them than nobody.
@@ -57,8 +57,8 @@ impl<'a> Handover<'a> {
     }
 
     /// Returns how many leaderships others have now.
-    pub(crate) async fn run(&self, heirs: Heirs) -> usize {
-        let staying = self.staying(heirs).await;
+    pub(crate) async fn run(&self, targets: TransferTargets) -> usize {
+        let staying = self.staying(targets).await;
         if staying.is_empty() {
             return 0;
         }
@@ -75,8 +75,8 @@ impl<'a> Handover<'a> {
         let mut n_handed_over = handed_over.count().await;
         let metadata = self.metadata.group();
         if metadata.leadership().borrow().is_leader {
-            for heir in self.heirs(metadata, &staying) {
-                if metadata.transfer_leadership(heir).await.is_ok() {
+            for target in self.transfer_targets(metadata, &staying) {
+                if metadata.transfer_leadership(target).await.is_ok() {
                     n_handed_over += 1;
                     break;
                 }
@@ -96,41 +96,45 @@ impl<'a> Handover<'a> {
 
     /// The other nodes that serve, neither down nor told to stop, each with whether it was told to
     /// lead nothing.
-    async fn staying(&self, heirs: Heirs) -> BTreeMap<NodeId, bool> {
+    async fn staying(&self, targets: TransferTargets) -> BTreeMap<NodeId, bool> {
         let dialer = &self.own.directory.dialer();
         let asked = self.others().map(|node| async move {
             let report = member_calls::report(dialer, &node.place.peer_address, false).await;
             let report = report.ok().filter(|report| report.serving)?;
-            let may_take = heirs == Heirs::Anybody || !report.drains_leaders;
+            let may_take = targets == TransferTargets::Anybody || !report.drains_leaders;
             may_take.then_some((node.id, report.drains_leaders))
         });
         join_all(asked).await.into_iter().flatten().collect()
     }
 
     /// The voters of a group on nodes that stay, another one first for each group.
-    fn heirs(&self, group: &GroupHandle, staying: &BTreeMap<NodeId, bool>) -> Vec<ReplicaId> {
+    fn transfer_targets(
+        &self,
+        group: &GroupHandle,
+        staying: &BTreeMap<NodeId, bool>,
+    ) -> Vec<ReplicaId> {
         let drains_leaders = |voter: &ReplicaId| {
             let node = self.known.node_of_replica(group.group(), *voter);
             node.and_then(|node| staying.get(&node.id)).copied()
         };
         let voters = group.membership().voters.into_iter();
-        let mut heirs: Vec<ReplicaId> = voters
+        let mut targets: Vec<ReplicaId> = voters
             .filter(|voter| drains_leaders(voter).is_some())
             .collect();
-        let n_heirs = heirs.len().max(1);
+        let n_targets = targets.len().max(1);
         let number = usize::try_from(group.group().get()).unwrap_or(0);
-        heirs.rotate_left(number % n_heirs);
-        heirs.sort_by_key(drains_leaders);
-        heirs
+        targets.rotate_left(number % n_targets);
+        targets.sort_by_key(drains_leaders);
+        targets
     }
 
     async fn transfer(&self, local: &LocalPartition, staying: &BTreeMap<NodeId, bool>) -> bool {
-        for heir in self.heirs(&local.group, staying) {
-            match transfer(self.partitions, local, heir).await {
+        for target in self.transfer_targets(&local.group, staying) {
+            match transfer(self.partitions, local, target).await {
                 Ok(()) => return true,
                 Err(error) => {
                     let partition_id = local.id().get();
-                    tracing::debug!(partition_id, %heir, %error, "leadership not handed over");
+                    tracing::debug!(partition_id, heir = %target, %error, "leadership not handed over");
                 }
             }
         }

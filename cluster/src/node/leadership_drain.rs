@@ -11,7 +11,7 @@ use journey_proto::internal::DrainLeadersAnswer;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::TaskTracker;
 
-use crate::node::handover::{Handover, Heirs};
+use crate::node::handover::{Handover, TransferTargets};
 use crate::node::members::LocalMember;
 
 /// How long whoever asks for it is let wait until others lead everything.
@@ -38,7 +38,7 @@ pub(crate) fn spawn(tasks: &TaskTracker, own: &Arc<LocalMember>) {
                 return;
             };
             let n_handed_over = match Handover::of(&own, &partitions) {
-                Some(handover) => handover.run(Heirs::Willing).await,
+                Some(handover) => handover.run(TransferTargets::Willing).await,
                 None => 0,
             };
             tracing::info!(

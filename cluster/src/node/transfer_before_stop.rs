@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
 
-use crate::node::handover::{Handover, Heirs};
+use crate::node::handover::{Handover, TransferTargets};
 use crate::node::local_partitions::LocalPartitions;
 use crate::node::members::LocalMember;
 
@@ -24,7 +24,7 @@ pub(crate) async fn transfer_all(own: &LocalMember, partitions: &LocalPartitions
     };
     let handed_over = async {
         sleep(TOGETHER_MAX).await;
-        handover.run(Heirs::Anybody).await
+        handover.run(TransferTargets::Anybody).await
     };
     match timeout(TRANSFER_ALL_MAX, handed_over).await {
         Ok(n_handed_over) => tracing::info!(n_handed_over, "leaderships handed over"),

@@ -131,9 +131,9 @@ impl View<'_> {
             }
             // Who leads does not take its own vote away.
             let preferred = Some(self.row.preferred).filter(|replica| stay.contains(replica));
-            let heir = preferred.filter(|replica| is_near(*replica));
-            let heir = heir.or_else(|| stay.iter().copied().find(|replica| is_near(*replica)));
-            return heir.map(Step::Transfer);
+            let target = preferred.filter(|replica| is_near(*replica));
+            let target = target.or_else(|| stay.iter().copied().find(|replica| is_near(*replica)));
+            return target.map(Step::Transfer);
         }
         let mut learners = self.membership.learners.iter().copied();
         if let Some(gone) = learners.find(|learner| self.is_to_go(*learner)) {

@@ -404,8 +404,8 @@ impl Merges {
         self.awaited.retain(|_, it| it.until >= now);
         for id in self.settled(now).cloned().collect::<Vec<_>>() {
             let share = self.members.get_mut(&id).and_then(|it| it.share.take());
-            if let Some((heir, share)) = self.share_of(Some(&id)).zip(share) {
-                heir.unite(Arc::unwrap_or_clone(share));
+            if let Some((receiver, share)) = self.share_of(Some(&id)).zip(share) {
+                receiver.unite(Arc::unwrap_or_clone(share));
             }
             self.reassign(Some(&id), self.holder_of(&id).as_ref());
         }

@@ -25,7 +25,7 @@ pub(super) async fn transfer(
 ) -> Result<wire::TransferLeaderResponse, Status> {
     let partition = PartitionId::new(request.partition);
     let to = NodeId::new(request.to_node);
-    let heir = heir(&node.metadata().current(), partition, to)?;
+    let target = transfer_target(&node.metadata().current(), partition, to)?;
     match node.target_for(hop, partition)? {
         Target::There(leader) => {
             let call = |channel| async move {
@@ -39,18 +39,18 @@ pub(super) async fn transfer(
             let from = node.routes().own();
             let metadata = node.metadata().current();
             let row = metadata.placement(partition);
-            if row.is_some_and(|row| row.preferred != heir.replica) {
+            if row.is_some_and(|row| row.preferred != target.replica) {
                 let nodes: Vec<NodeRecord> = metadata.nodes().cloned().collect();
                 let known = (&*nodes, metadata.table().as_ref());
-                if let Some((other, replica)) = exchange(known, partition, heir)? {
+                if let Some((other, replica)) = exchange(known, partition, target)? {
                     prefer(node, other, replica).await?;
                 }
-                prefer(node, partition, heir.replica).await?;
+                prefer(node, partition, target.replica).await?;
             }
             if from == Some(to) {
                 return Ok(unchanged(to));
             }
-            let handed_over = source.transfer(partition, heir.replica).await;
+            let handed_over = source.transfer(partition, target.replica).await;
             if let Err(reason) = handed_over
                 && !is_led_by(node, partition, to).await
             {
@@ -86,7 +86,7 @@ fn unchanged(to: NodeId) -> wire::TransferLeaderResponse {
 }
 
 /// The replica that is to lead, if it may.
-fn heir(
+fn transfer_target(
     metadata: &MetadataState,
     partition: PartitionId,
     to: NodeId,
@@ -151,16 +151,16 @@ fn taken_back(
 fn exchange(
     known: (&[NodeRecord], &PartitionTable),
     partition: PartitionId,
-    heir: PlacedReplica,
+    target: PlacedReplica,
 ) -> Result<Option<(PartitionId, ReplicaId)>, ServerError> {
     let (_, table) = known;
-    let wanted = (partition, heir.replica);
+    let wanted = (partition, target.replica);
     if taken_back(known, &[wanted], partition).is_none() {
         return Ok(None);
     }
     let is_led = |row: &PartitionPlacement| {
         let preferred = row.replica(row.preferred);
-        preferred.is_some_and(|placed| placed.node == heir.node)
+        preferred.is_some_and(|placed| placed.node == target.node)
     };
     let others = table
         .iter()
@@ -168,7 +168,7 @@ fn exchange(
     // To whichever node: the one that lost the partition need not be the one that lacks one now.
     let mut other_ways = others.flat_map(|(other, row)| {
         let voters = row.of_role(ReplicaRole::Voter);
-        let elsewhere = voters.filter(|placed| placed.node != heir.node);
+        let elsewhere = voters.filter(|placed| placed.node != target.node);
         elsewhere.map(move |placed| (other, placed.replica))
     });
     let found = other_ways.find(|goes| taken_back(known, &[wanted, *goes], partition).is_none());
@@ -176,7 +176,7 @@ fn exchange(
         reason: format!(
             "leaders are balanced across the nodes: partition {partition} would move \
              back from node {} immediately, and no other partition can be swapped for it",
-            heir.node
+            target.node
         ),
     })
 }

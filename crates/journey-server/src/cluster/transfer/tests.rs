@@ -53,16 +53,16 @@ fn whatever_partition_goes_to_whatever_node_stays_there() {
             settle(&nodes, &mut table);
             // One after another, so that many distributions of leaders are begun from.
             for (to, partition) in pairs(n_nodes, n_partitions) {
-                let heir = table.partition(partition).unwrap().on_node(to);
-                let heir = *heir.unwrap();
-                let other = exchange((&nodes, &table), partition, heir).unwrap();
-                for (of, replica) in other.into_iter().chain([(partition, heir.replica)]) {
+                let target = table.partition(partition).unwrap().on_node(to);
+                let target = *target.unwrap();
+                let other = exchange((&nodes, &table), partition, target).unwrap();
+                for (of, replica) in other.into_iter().chain([(partition, target.replica)]) {
                     prefer(&mut table, of, PlacementChange::Prefer(replica));
                 }
                 settle(&nodes, &mut table);
                 let row = table.partition(partition).unwrap();
                 assert_eq!(
-                    row.preferred, heir.replica,
+                    row.preferred, target.replica,
                     "partition {partition} of {n_partitions} to node {to} of {n_nodes}"
                 );
             }
