@@ -7,7 +7,7 @@ use journey_customer::CustomerState;
 use journey_types::{CustomerKey, Timestamp};
 
 use crate::error::PartitionError;
-use crate::limits::{GUEST_AFTER_SILENCE, GUEST_SIZE_BYTES_MAX};
+use crate::limits::{TRANSIENT_AFTER_IDLE, TRANSIENT_SIZE_BYTES_MAX};
 
 /// A customer in memory. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -75,19 +75,20 @@ impl Body {
         }
     }
 
-    /// Whether it is a guest: a small state whose turn came after a silence since that stamp, with
-    /// nothing that speaks for another turn soon.
+    /// Whether it is a transient activation: a small state whose turn came after a silence since
+    /// that stamp, with nothing that speaks for another turn soon.
     ///
-    /// Where memory is crowded a guest is packed at once, while the processor has all of it at hand.
-    /// Left to grow old, a storm of timers or an import would press out whoever is in use.
-    pub(crate) fn is_guest(&self, stamp_before: Timestamp) -> bool {
+    /// Where memory is crowded a transient activation is packed at once, while the processor has
+    /// all of it at hand. Left to grow old, a storm of timers or an import would press out whoever
+    /// is in use.
+    pub(crate) fn is_transient(&self, stamp_before: Timestamp) -> bool {
         self.live().is_some_and(|state| {
-            state.stamp.since(stamp_before) > GUEST_AFTER_SILENCE
+            state.stamp.since(stamp_before) > TRANSIENT_AFTER_IDLE
                 && state.outbox.is_empty()
                 && state.identity.outgoing.is_empty()
                 && state.paused_turn.is_none()
                 && state.incidents.parked.is_none()
-                && state.size_bytes() <= GUEST_SIZE_BYTES_MAX
+                && state.size_bytes() <= TRANSIENT_SIZE_BYTES_MAX
         })
     }
 

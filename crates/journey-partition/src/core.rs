@@ -21,7 +21,6 @@ mod clock;
 mod counters;
 mod customers;
 mod dispatch;
-mod guests;
 mod histogram;
 pub mod limits;
 mod lone_records;
@@ -42,6 +41,7 @@ mod supervision;
 mod sweep;
 mod sweep_pace;
 mod timers;
+mod transients;
 mod turn;
 mod workers;
 

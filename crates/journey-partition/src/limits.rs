@@ -55,11 +55,11 @@ pub const CHANGES_BETWEEN_MEASURES: u8 = 4;
 /// Idle time after which a customer's next turn counts as a transient activation. Under memory
 /// pressure, the state is then packed right after the turn. A less active customer loses a few
 /// microseconds per turn, and a node cannot keep many more active customers unpacked.
-pub const GUEST_AFTER_SILENCE: TimeSpan = TimeSpan::from_ms(20);
+pub const TRANSIENT_AFTER_IDLE: TimeSpan = TimeSpan::from_ms(20);
 
 /// Maximum state size for a transient activation. Packing processes the whole state, but a turn
 /// touches little of a large one, so a larger state stays unpacked.
-pub const GUEST_SIZE_BYTES_MAX: usize = 4 * 1024;
+pub const TRANSIENT_SIZE_BYTES_MAX: usize = 4 * 1024;
 
 /// The cache is crowded, which enables transient activations, when its budget per cached customer
 /// falls below this size. Small unpacked states would then fill an eighth of the budget. With more

@@ -99,8 +99,8 @@ pub trait CommittedReader: Send {
     /// The customers with these hashes are about to be loaded.
     fn prefetch(&self, _hashes: Hashes) {}
 
-    /// Whether the replica has so many customers in memory that guests are to be packed after their
-    /// turns.
+    /// Whether the replica has so many customers in memory that transient activations are to be
+    /// packed after their turns.
     fn is_crowded(&self) -> bool {
         false
     }

@@ -74,7 +74,8 @@ pub(crate) struct ActiveCustomer {
     /// The place of its workspace.
     pub(crate) workspace: WorkspaceIdx,
     /// What its next command is decided on: the committed state, which lies in the replica, and
-    /// after it the turns on their way. `None` until it is loaded; that of a guest is packed.
+    /// after it the turns on their way. `None` until it is loaded; that of a transient activation
+    /// is packed.
     pub(crate) head: Option<Body>,
     /// Turns in `head` that are not known to be applied.
     pub(crate) n_in_flight: usize,

@@ -171,7 +171,7 @@ impl PartitionCore {
 
     /// Sends a decided turn on its way with a batch; the customer may have its next turn at once.
     fn add(&mut self, (record, mut turn): (Turn, DecidedTurn), batch: &mut OpenBatch) {
-        self.pack_guest(&mut turn, batch);
+        self.pack_transient(&mut turn, batch);
         let (idx, origin) = (turn.customer, turn.mail.origin);
         self.customers.get_mut(idx).sent(batch.number);
         batch.add(record, turn);

@@ -61,7 +61,7 @@ struct Pass {
     /// Customers who were looked at.
     n_visited: u64,
     /// Those who are in memory for their visit alone, the oldest first.
-    guests: VecDeque<CustomerKey>,
+    transients: VecDeque<CustomerKey>,
     pace: SweepPace,
 }
 
@@ -238,7 +238,7 @@ impl PartitionCore {
         let n_in_flight = in_flight
             .filter(|turn| turn.mail.origin == Origin::Sweep)
             .count();
-        self.see_guests_off(n_in_flight, now);
+        self.evict_transients(n_in_flight, now);
         let Some(pass) = self.sweep.pass.as_mut().filter(|pass| !pass.is_through) else {
             return Ok(());
         };
@@ -274,21 +274,22 @@ impl PartitionCore {
         Ok(())
     }
 
-    /// Lets all guests but the latest go. Left to grow old they would press out whoever is in use.
-    fn see_guests_off(&mut self, n_staying: usize, now: Timestamp) {
+    /// Lets all transient activations but the latest go. Left to grow old they would press out
+    /// whoever is in use.
+    fn evict_transients(&mut self, n_staying: usize, now: Timestamp) {
         let Some(pass) = &mut self.sweep.pass else {
             return;
         };
         let (stamp, mut gone) = (self.clock.peek(now), Vec::new());
-        let n_going = pass.guests.len().saturating_sub(n_staying);
-        for guest in pass.guests.drain(..n_going) {
-            if let Some(idx) = self.customers.find(&guest) {
+        let n_going = pass.transients.len().saturating_sub(n_staying);
+        for transient in pass.transients.drain(..n_going) {
+            if let Some(idx) = self.customers.find(&transient) {
                 if !self.customers.get(idx).may_passivate(stamp) {
                     continue;
                 }
                 self.customers.drop_hosted(idx);
             }
-            gone.push(guest);
+            gone.push(transient);
         }
         if !gone.is_empty() {
             pass.pace.is_ahead_of_disk = self.reader.put_away(&gone);
@@ -322,7 +323,7 @@ impl PartitionCore {
                     self.activations.loaded();
                 }
                 if let Some(pass) = &mut self.sweep.pass {
-                    pass.guests.push_back(customer.clone());
+                    pass.transients.push_back(customer.clone());
                 }
                 loaded.state
             }

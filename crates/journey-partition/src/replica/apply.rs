@@ -228,7 +228,7 @@ impl Replica {
             })?;
             let Some(after) = after else {
                 apply_facts(body, turn)?;
-                if is_crowded && body.is_guest(before.stamp) {
+                if is_crowded && body.is_transient(before.stamp) {
                     body.pack();
                 }
                 return Ok(());

@@ -10,8 +10,9 @@
 //! ```
 //!
 //! A dirty customer stands before its rows in every read until the checkpointer reports the rows as
-//! written. Where memory is crowded guests come packed from their turns; where it grows scarce the
-//! states unused for longest are packed too. A read leaves a packed customer packed.
+//! written. Where memory is crowded transient activations come packed from their turns; where it
+//! grows scarce the states unused for longest are packed too. A read leaves a packed customer
+//! packed.
 
 mod cached_customer;
 mod dirty;
@@ -223,7 +224,8 @@ impl ReplicaCache {
         self.size_bytes_max / 8 * 7
     }
 
-    /// Whether there are so many customers that guests are to be packed after their turns.
+    /// Whether there are so many customers that transient activations are to be packed after their
+    /// turns.
     pub(super) fn is_crowded(&self) -> bool {
         self.table.len() > self.size_bytes_max / CROWDED_BELOW_BYTES_EACH
     }

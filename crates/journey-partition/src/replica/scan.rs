@@ -54,7 +54,7 @@ impl Replica {
         Ok(customers)
     }
 
-    /// Whether guests are to be packed after their turns.
+    /// Whether transient activations are to be packed after their turns.
     #[must_use]
     pub fn is_crowded(&self) -> bool {
         self.cache.is_crowded()

@@ -155,7 +155,7 @@ fn where_memory_is_crowded_a_storm_passes_through_and_the_busy_stay() {
 }
 
 #[test]
-fn a_guest_that_travels_packed_has_its_next_turns_on_that_state() {
+fn a_packed_transient_activation_has_its_next_turns_on_that_state() {
     let mut harness = CoreHarness::leading();
     harness.committed.lock().is_crowded = true;
     let tickets = ["1", "2", "3"].map(|id| harness.send("ann", "seen", id));

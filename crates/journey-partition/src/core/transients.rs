@@ -1,5 +1,5 @@
-//! Guests are customers who come for one turn ([`Body::is_guest`]). Where memory is crowded they
-//! travel packed with their batch, and are passivated when it is applied.
+//! Transient activations are customers who come for one turn ([`Body::is_transient`]). Where memory
+//! is crowded they travel packed with their batch, and are passivated when it is applied.
 
 use journey_types::Timestamp;
 
@@ -9,13 +9,13 @@ use crate::core::batch::{DecidedTurn, OpenBatch};
 use crate::core::customers::ActiveIdx;
 
 impl PartitionCore {
-    /// Packs the customer of a turn that was just decided, if it is a guest.
-    pub(crate) fn pack_guest(&mut self, turn: &mut DecidedTurn, batch: &mut OpenBatch) {
+    /// Packs the customer of a turn that was just decided, if it is a transient activation.
+    pub(crate) fn pack_transient(&mut self, turn: &mut DecidedTurn, batch: &mut OpenBatch) {
         let before = turn.before.as_ref().and_then(Body::live);
         let is_crowded = batch
             .is_crowded
             .get_or_insert_with(|| self.reader.is_crowded());
-        if *is_crowded && before.is_some_and(|before| turn.after.is_guest(before.stamp)) {
+        if *is_crowded && before.is_some_and(|before| turn.after.is_transient(before.stamp)) {
             turn.after.pack();
             turn.before = None;
             self.customers.get_mut(turn.customer).head = Some(turn.after.clone());
