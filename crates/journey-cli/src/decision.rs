@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use anyhow::{Context, anyhow};
 use journey_client::wire;
+use journey_dry_run::{Evaluation, OffPolicy};
 use journey_model::DECISION_CLOSED;
-use journey_rehearsal::{Evaluation, OffPolicy};
 use journey_types::Value;
 
 use crate::arguments::DecisionCommand;

@@ -2,7 +2,7 @@
 //! customers, workers, the cluster, simulation and so on.
 //!
 //! This crate never makes journey decisions. It calls a node through `journey-client`, or runs
-//! journeys locally through `journey-rehearsal`.
+//! journeys locally through `journey-dry-run`.
 //!
 //! ```text
 //!   arguments ──► command ──► API call or local simulation ──► table or JSON

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_rehearsal::SentMessage;
+use journey_dry_run::SentMessage;
 
 /// `2026-01-05T09:00:00Z welcome sends hello on email, de`, and its fields below.
 pub(crate) fn sent_text(message: &SentMessage) -> String {

@@ -2,7 +2,7 @@
 //! and of what a simulation found.
 
 use journey_client::wire;
-use journey_rehearsal::{Entry, Findings, Obstacle};
+use journey_dry_run::{Entry, Findings, Obstacle};
 
 use crate::output::counted;
 

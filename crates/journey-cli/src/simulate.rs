@@ -8,11 +8,11 @@ pub(crate) use self::from_cluster::live;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use journey_event_files::{BadLine, ensure_readable};
-use journey_rehearsal::{
-    Compiled, Notice, RecordedEvents, Recording, RehearsalError, SimulationOptions, compile, never,
+use journey_dry_run::{
+    Compiled, DryRunError, Notice, RecordedEvents, Recording, SimulationOptions, compile, never,
     play,
 };
+use journey_event_files::{BadLine, ensure_readable};
 use journey_types::Timestamp;
 
 use crate::arguments::SimulateArguments;
@@ -61,7 +61,7 @@ pub(crate) async fn run(
     };
     let report = play(&draft, baseline.as_ref(), events, &options, &mut notice);
     let report = match report {
-        Err(error @ RehearsalError::NothingAsked { .. }) => Err(error).context("--answer"),
+        Err(error @ DryRunError::NothingAsked { .. }) => Err(error).context("--answer"),
         report => Ok(report?),
     }?;
     if report.lines.after_until > 0 {

@@ -38,10 +38,10 @@ pub(crate) const LAYOUT_WAIT_MAX: Duration = Duration::from_millis(100);
 pub(crate) const WRITTEN_SIZE_BYTES_MAX: usize = 21 * 1024 * 1024;
 /// Maximum number of concurrent dry runs in the editor, so that a two-core node keeps one core for
 /// customers. Further dry runs wait.
-pub(crate) const REHEARSALS_AT_ONCE_MAX: usize = 1;
+pub(crate) const DRY_RUNS_AT_ONCE_MAX: usize = 1;
 /// Timeout for the embedded tests that run while an author types. Tests normally take milliseconds,
 /// so the timeout reports an infinite loop promptly. It also bounds the wait for a free slot.
-pub(crate) const REHEARSAL_PATIENCE: Duration = Duration::from_secs(2);
+pub(crate) const DRY_RUN_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum number of concurrent simulations. Each takes one core and 100 MB or more. Further
 /// simulations wait.
 pub(crate) const SIMULATIONS_AT_ONCE_MAX: usize = 1;
@@ -50,7 +50,7 @@ pub(crate) const SIMULATIONS_AT_ONCE_MAX: usize = 1;
 pub(crate) const SIMULATION_PATIENCE: Duration = Duration::from_secs(30);
 /// How long a cancelled dry run or simulation may take to stop before the request fails with a
 /// timeout. The work checks for cancellation at every event.
-pub(crate) const REHEARSAL_STOP_MAX: Duration = Duration::from_secs(1);
+pub(crate) const DRY_RUN_STOP_MAX: Duration = Duration::from_secs(1);
 /// Maximum number of events in a simulation. It is more than can be simulated within the timeout,
 /// and is needed because a compressed file can hold any number. A larger input is rejected.
 pub(crate) const SIMULATED_EVENTS_MAX: u64 = 500_000;

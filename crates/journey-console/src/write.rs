@@ -9,6 +9,7 @@
 //! Never publishes by itself, and runs journeys only in a [`runner::Runner`].
 
 mod draft;
+mod dry_run;
 mod example;
 mod findings;
 mod layout;
@@ -18,7 +19,6 @@ mod messages;
 mod opening;
 mod place;
 mod publishing;
-mod rehearsal;
 mod runnable;
 mod runner;
 mod seen;

@@ -22,7 +22,7 @@ const FLOORS: &[(&str, u8)] = &[
     ("journey-sources", 4),
     ("journey-partition", 4),
     ("journey-consensus", 5),
-    ("journey-rehearsal", 5),
+    ("journey-dry-run", 5),
     ("journey-backup", 5),
     ("journey-archive", 5),
     ("journey-server", 6),

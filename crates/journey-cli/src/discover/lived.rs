@@ -8,8 +8,8 @@ use journey_client::wire;
 use journey_customer::IngestMode;
 use journey_discovery::words::{share, span};
 use journey_discovery::{Conformance, Lived, LivedStep};
+use journey_dry_run::{Compiled, RecordedEvents, SimulationOptions, compile, follow, never};
 use journey_model::{EntryTrigger, Plan, Source};
-use journey_rehearsal::{Compiled, RecordedEvents, SimulationOptions, compile, follow, never};
 use journey_types::JourneyId;
 use serde_json::json;
 

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_client::{read_map, wire};
-use journey_rehearsal::{Preview, PreviewReader, compile, previews};
+use journey_dry_run::{Preview, PreviewReader, compile, previews};
 use journey_types::{CustomerId, Timestamp};
 use serde_json::json;
 

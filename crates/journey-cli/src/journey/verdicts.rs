@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use journey_rehearsal::{Verdict, compile, never, run_tests};
+use journey_dry_run::{Verdict, compile, never, run_tests};
 use serde::Serialize;
 use serde_json::json;
 

@@ -3,8 +3,8 @@
 use anyhow::Context as _;
 use journey_client::wire;
 use journey_customer::IngestMode;
+use journey_dry_run::{Compiled, RecordedEvents};
 use journey_model::{DocumentKind, PublishedDocument};
-use journey_rehearsal::{Compiled, RecordedEvents};
 
 use crate::arguments::PastInstant;
 use crate::document::documents;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use journey_dry_run::{Comparison, JourneyReport, Observation, SentTo, SimulationReport};
 use journey_model::EMOTIONS;
-use journey_rehearsal::{Comparison, JourneyReport, Observation, SentTo, SimulationReport};
 use journey_types::TimeSpan;
 use serde::Serialize;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_discovery::words::{span, walk};
 use journey_discovery::{Map, MapOptions, MapStudy, Tally, Touchpoint, Walk, touchpoints};
-use journey_rehearsal::Compiled;
+use journey_dry_run::Compiled;
 use maud::{Markup, html};
 use parking_lot::Mutex;
 use tokio::task::spawn_blocking;

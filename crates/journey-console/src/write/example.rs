@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_client::{Client, read_map, wire};
-use journey_rehearsal::PreviewReader;
+use journey_dry_run::PreviewReader;
 use journey_types::{CustomerId, Timestamp, Value, read_json};
 
 /// What is said of the customer, as it was typed.

@@ -7,7 +7,7 @@ use journey_client::wire::{
 use maud::{Markup, html};
 
 use super::draft::Draft;
-use super::rehearsal::{Rehearsal, rehearse};
+use super::dry_run::{DryRun, dry_run};
 use super::state::WriteState;
 use super::{findings, messages, verdicts};
 use crate::app::App;
@@ -24,7 +24,7 @@ pub(super) struct Meaning {
 }
 
 impl Meaning {
-    /// Checks and rehearses a text.
+    /// Checks and dry-runs a text.
     pub(super) async fn of(app: &App, state: &WriteState, draft: &Draft) -> Self {
         let request = CheckJourneysRequest {
             files: draft.files(),
@@ -72,7 +72,7 @@ async fn pictures(state: &WriteState, documents: &[DocumentSummary]) -> Option<M
     if drawn.is_empty() {
         return None;
     }
-    let pictures = state.rehearsals.run(move |_| {
+    let pictures = state.dry_runs.run(move |_| {
         html! { @for (id, graph) in &drawn { h3 { (id) } (draw(graph, &Marks::default())) } }
     });
     Some(pictures.await.unwrap_or_else(|reason| trouble(&reason)))
@@ -89,17 +89,17 @@ async fn played(
         .library
         .around(&app.client, &draft.text, &checked.documents);
     let (around, (reader, unlike)) = join(around, draft.example.reader(&app.client)).await;
-    let rehearsed = match around {
+    let outcome = match around {
         Ok(around) => {
             let text = draft.text.clone();
-            let work = move |is_over| rehearse(&text, around, &reader, &is_over);
-            state.rehearsals.run(work).await.flatten()
+            let work = move |is_over| dry_run(&text, around, &reader, &is_over);
+            state.dry_runs.run(work).await.flatten()
         }
         Err(error) => Err(error.to_string()),
     };
     let told = unlike.map(|reason| trouble(&reason));
-    match rehearsed {
-        Ok(Rehearsal { messages, verdicts }) => (
+    match outcome {
+        Ok(DryRun { messages, verdicts }) => (
             html! { (told.unwrap_or_default()) (messages::cards(&messages)) },
             verdicts.map_or_else(|reason| trouble(&reason), |it| verdicts::list(&it)),
         ),

@@ -1,6 +1,6 @@
 //! Messages as they will read: one card for each channel and locale.
 
-use journey_rehearsal::Preview;
+use journey_dry_run::Preview;
 use maud::{Markup, html};
 
 use crate::limits::MESSAGES_SHOWN_MAX;

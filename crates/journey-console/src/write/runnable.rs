@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use journey_dry_run::Compiled;
 use journey_model::{
     Catalog, CatalogError, DocumentKind, PublishedDocument, Severity, Source, StepKind, check,
 };
-use journey_rehearsal::Compiled;
 use journey_types::{CatalogRevision, JourneyId};
 
 use super::draft::FILE;
 
-/// What a rehearsal runs on.
+/// What a dry run runs on.
 #[derive(Debug)]
 pub(super) struct Runnable {
     pub(super) compiled: Compiled,

@@ -7,12 +7,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use journey_rehearsal::IsOver;
+use journey_dry_run::IsOver;
 use tokio::sync::Semaphore;
 use tokio::task::{JoinError, spawn_blocking};
 use tokio::time::timeout;
 
-use crate::limits::REHEARSAL_STOP_MAX;
+use crate::limits::DRY_RUN_STOP_MAX;
 
 /// A place for work of one kind.
 #[derive(Debug)]
@@ -51,7 +51,7 @@ impl Runner {
             return done.map_err(failed);
         }
         drop(waiting);
-        match timeout(REHEARSAL_STOP_MAX, work).await {
+        match timeout(DRY_RUN_STOP_MAX, work).await {
             Ok(done) => done.map_err(failed),
             Err(_) => Err(format!("Timed out after {} s.", self.patience.as_secs())),
         }

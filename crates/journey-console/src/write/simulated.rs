@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use journey_rehearsal::{Entry, Findings, JourneyReport, SimulationReport, StepReport};
+use journey_dry_run::{Entry, Findings, JourneyReport, SimulationReport, StepReport};
 use maud::{Markup, html};
 
 use super::messages;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use journey_client::wire::CheckJourneysRequest;
 use journey_client::{Client, ClientError};
+use journey_dry_run::{IsOver, Notice, Recording, SimulationOptions, SimulationReport, simulate};
 use journey_event_files::{InputFile, LineFormat};
 use journey_model::PublishedDocument;
-use journey_rehearsal::{IsOver, Notice, Recording, SimulationOptions, SimulationReport, simulate};
 use journey_types::WorkspaceId;
 use maud::Markup;
 

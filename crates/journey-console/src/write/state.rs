@@ -3,7 +3,7 @@
 use super::library::Library;
 use super::runner::Runner;
 use crate::limits::{
-    REHEARSAL_PATIENCE, REHEARSALS_AT_ONCE_MAX, SIMULATION_PATIENCE, SIMULATIONS_AT_ONCE_MAX,
+    DRY_RUN_TIMEOUT, DRY_RUNS_AT_ONCE_MAX, SIMULATION_PATIENCE, SIMULATIONS_AT_ONCE_MAX,
 };
 
 /// One for each console.
@@ -11,7 +11,7 @@ use crate::limits::{
 pub(super) struct WriteState {
     pub(super) library: Library,
     /// Messages and tests, while somebody types.
-    pub(super) rehearsals: Runner,
+    pub(super) dry_runs: Runner,
     /// Files of events.
     pub(super) simulations: Runner,
 }
@@ -20,7 +20,7 @@ impl Default for WriteState {
     fn default() -> Self {
         Self {
             library: Library::default(),
-            rehearsals: Runner::new(REHEARSALS_AT_ONCE_MAX, REHEARSAL_PATIENCE),
+            dry_runs: Runner::new(DRY_RUNS_AT_ONCE_MAX, DRY_RUN_TIMEOUT),
             simulations: Runner::new(SIMULATIONS_AT_ONCE_MAX, SIMULATION_PATIENCE),
         }
     }

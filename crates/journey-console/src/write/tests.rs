@@ -5,17 +5,17 @@ use std::time::Duration;
 
 use journey_client::wire::diagnostic::Severity;
 use journey_client::wire::{CheckJourneysResponse, Diagnostic, Document, DocumentSummary};
-use journey_rehearsal::{PreviewReader, never};
+use journey_dry_run::{PreviewReader, never};
 use journey_types::{Timestamp, Value};
 use maud::Markup;
 
 use super::draft::{Draft, EventsFile};
+use super::dry_run::{DryRun, dry_run};
 use super::example::Example;
 use super::layout::WriteLayout;
 use super::meaning::Meaning;
 use super::opening::BEGINNING;
 use super::publishing::unseen;
-use super::rehearsal::{Rehearsal, rehearse};
 use super::runner::Runner;
 use super::seen::Seen;
 use super::{Written, findings, messages, simulated, simulation, verdicts};
@@ -43,10 +43,10 @@ variants:
     body: "{{ customer.traits.name | default(customer.id) }}"
 "#;
 
-fn rehearsed(text: &str) -> Rehearsal {
+fn dry_run_of(text: &str) -> DryRun {
     let mut reader = PreviewReader::unknown(Timestamp::EPOCH);
     reader.traits = BTreeMap::from([("name".to_owned(), Value::text(SCRIPT))]);
-    rehearse(text, Vec::new(), &reader, &never()).unwrap()
+    dry_run(text, Vec::new(), &reader, &never()).unwrap()
 }
 
 /// What was typed is there, and none of it as a tag.
@@ -61,7 +61,7 @@ fn assert_is_text(part: &Markup) {
 
 #[test]
 fn a_script_in_messages_and_tests_stays_text() {
-    let Rehearsal { messages, verdicts } = rehearsed(TYPED);
+    let DryRun { messages, verdicts } = dry_run_of(TYPED);
     assert_is_text(&messages::cards(&messages));
     let verdicts = verdicts.unwrap();
     assert!(
@@ -145,16 +145,16 @@ tests:
 ";
     let runner = Runner::new(1, Duration::from_millis(200));
     let reader = PreviewReader::unknown(Timestamp::EPOCH);
-    let work = move |is_over| rehearse(text, Vec::new(), &reader, &is_over);
-    let rehearsal = runner.run(work).await.unwrap().unwrap();
-    let reason = rehearsal.verdicts.unwrap_err();
+    let work = move |is_over| dry_run(text, Vec::new(), &reader, &is_over);
+    let outcome = runner.run(work).await.unwrap().unwrap();
+    let reason = outcome.verdicts.unwrap_err();
     assert!(reason.contains("timed out"), "{reason}");
     assert!(reason.contains("it never ends"), "{reason}");
 }
 
 #[test]
 fn the_text_to_begin_with_works() {
-    let Rehearsal { messages, verdicts } = rehearsed(BEGINNING);
+    let DryRun { messages, verdicts } = dry_run_of(BEGINNING);
     let verdicts = verdicts.unwrap();
     assert!(
         !verdicts.is_empty() && verdicts.iter().all(|it| it.has_passed()),
@@ -184,7 +184,7 @@ variants:
     };
     let mut reader = PreviewReader::unknown(Timestamp::EPOCH);
     example.add_typed(&mut reader);
-    let messages = rehearse(text, Vec::new(), &reader, &never())
+    let messages = dry_run(text, Vec::new(), &reader, &never())
         .unwrap()
         .messages;
     let body = |place: usize| messages[place].rendered.as_ref().unwrap()["body"].as_str();

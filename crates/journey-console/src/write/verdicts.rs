@@ -1,6 +1,6 @@
 //! The tests that stand in journeys, with what differed and what happened.
 
-use journey_rehearsal::Verdict;
+use journey_dry_run::Verdict;
 use maud::{Markup, html};
 
 use crate::format::counted;

@@ -1,4 +1,4 @@
-//! Why a rehearsal does not come to its end.
+//! Why a dry run does not come to its end.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -8,9 +8,9 @@ use journey_event_files::ReadError;
 use journey_partition::PartitionError;
 use journey_types::{StepId, Timestamp};
 
-/// A rehearsal that failed, or was ended from outside.
+/// A dry run that failed, or was ended from outside.
 #[derive(Debug, thiserror::Error)]
-pub enum RehearsalError {
+pub enum DryRunError {
     /// A file of events cannot be read.
     #[error(transparent)]
     File(#[from] ReadError),

@@ -12,7 +12,7 @@ use super::comparison::Observation;
 use super::observed::Observer;
 use super::report::{Finish, report};
 use super::{LineCounts, SimulationOptions, SimulationReport};
-use crate::error::RehearsalError;
+use crate::error::DryRunError;
 
 /// How long virtual time continues after the last event.
 const RUN_ON_MAX: TimeSpan = TimeSpan::from_days(400);
@@ -42,7 +42,7 @@ impl Replay {
         start: Timestamp,
         options: &SimulationOptions,
         lines: LineCounts,
-    ) -> Result<Self, RehearsalError> {
+    ) -> Result<Self, DryRunError> {
         let mut partition = SoloPartition::in_memory(SoloOptions {
             decide: journey_customer::decide,
             cluster_key: ClusterKey::new([0; 16]),
@@ -76,7 +76,7 @@ impl Replay {
         &mut self,
         event: CustomerEvent,
         mode: IngestMode,
-    ) -> Result<Option<String>, RehearsalError> {
+    ) -> Result<Option<String>, DryRunError> {
         if self.until.is_some_and(|until| event.occurred_at > until) {
             self.lines.rejected += 1;
             self.lines.after_until += 1;
@@ -95,7 +95,7 @@ impl Replay {
     }
 
     /// Lets time run out, and gives the report with the last observations.
-    pub(super) fn finish(mut self) -> Result<(SimulationReport, Vec<Observation>), RehearsalError> {
+    pub(super) fn finish(mut self) -> Result<(SimulationReport, Vec<Observation>), DryRunError> {
         let end = self.until.unwrap_or(self.partition.now().plus(RUN_ON_MAX));
         // A timer due at the very end still fires, in a turn stamped one millisecond later.
         let last_change = self.partition.run_out(end.plus(TimeSpan::from_ms(1)))?;
@@ -123,7 +123,7 @@ impl Replay {
         &mut self,
         mut event: CustomerEvent,
         mode: IngestMode,
-    ) -> Result<Result<(), String>, RehearsalError> {
+    ) -> Result<Result<(), String>, DryRunError> {
         let at = event.occurred_at;
         if let Err(fault) = event.validate(at) {
             return Ok(Err(fault.to_string()));

@@ -15,7 +15,7 @@ use journey_types::{JourneyId, WorkspaceId};
 use serde::Serialize;
 
 use crate::compile::Compiled;
-use crate::error::RehearsalError;
+use crate::error::DryRunError;
 use crate::sent_message::SentMessage;
 
 use world::{Fault, World};
@@ -50,7 +50,7 @@ impl Verdict {
 ///
 /// # Errors
 /// When it is over before all are done, or the partition fails.
-pub fn run_tests(compiled: &Compiled, is_over: &IsOver) -> Result<Vec<Verdict>, RehearsalError> {
+pub fn run_tests(compiled: &Compiled, is_over: &IsOver) -> Result<Vec<Verdict>, DryRunError> {
     let plans = compiled.catalog.journeys.keys();
     let plans = plans.filter_map(|journey| Some((journey, compiled.catalog.newest_plan(journey)?)));
     let tests =
@@ -62,7 +62,7 @@ pub fn run_tests(compiled: &Compiled, is_over: &IsOver) -> Result<Vec<Verdict>, 
             let PartitionError::Interrupted { at } = error else {
                 return error.into();
             };
-            RehearsalError::StoppedTesting {
+            DryRunError::StoppedTesting {
                 n_done: verdicts.len(),
                 n_tests: tests.len(),
                 journey: journey.to_string(),

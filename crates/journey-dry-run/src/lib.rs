@@ -29,7 +29,7 @@ use std::sync::Arc;
 
 pub use compile::{CompileError, Compiled, compile};
 pub use embedded_tests::{Verdict, run_tests};
-pub use error::RehearsalError;
+pub use error::DryRunError;
 pub use findings::{Entry, Findings, Obstacle};
 pub use journey_partition::IsOver;
 pub use off_policy::{Estimate, Evaluation, OffPolicy};

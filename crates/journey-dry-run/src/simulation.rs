@@ -19,7 +19,7 @@ use journey_partition::{FactObserver, IsOver, PartitionError};
 use journey_types::{StepId, Timestamp, Value};
 
 use crate::compile::Compiled;
-use crate::error::RehearsalError;
+use crate::error::DryRunError;
 
 use comparison::Differences;
 use replay::Replay;
@@ -82,7 +82,7 @@ pub fn simulate(
     recording: &Recording<'_>,
     options: &SimulationOptions,
     notice: &mut dyn FnMut(Notice),
-) -> Result<SimulationReport, RehearsalError> {
+) -> Result<SimulationReport, DryRunError> {
     let events = RecordedEvents::read(recording, options, notice)?;
     play(compiled, None, events, options, notice)
 }
@@ -98,7 +98,7 @@ pub fn play(
     recorded: RecordedEvents,
     options: &SimulationOptions,
     notice: &mut dyn FnMut(Notice),
-) -> Result<SimulationReport, RehearsalError> {
+) -> Result<SimulationReport, DryRunError> {
     check_answers(options, baseline.into_iter().chain([compiled]))?;
     let RecordedEvents {
         sorter,
@@ -107,7 +107,7 @@ pub fn play(
     } = recorded;
     let mut events = sorter
         .finish()
-        .map_err(RehearsalError::LayingAside)?
+        .map_err(DryRunError::LayingAside)?
         .peekable();
     let start = match events.peek() {
         Some(Ok(placed)) => placed.event.occurred_at,
@@ -120,7 +120,7 @@ pub fn play(
     let (mut n_played, mut now) = (0, None);
     let run = || {
         for placed in events {
-            let placed = placed.map_err(RehearsalError::LayingAside)?;
+            let placed = placed.map_err(DryRunError::LayingAside)?;
             if let Some(baseline) = &mut baseline {
                 // Within one instant it makes no difference which event led to something.
                 let at = placed.event.occurred_at;
@@ -160,15 +160,15 @@ pub fn follow(
     recorded: RecordedEvents,
     options: &SimulationOptions,
     observer: FactObserver,
-) -> Result<LineCounts, RehearsalError> {
+) -> Result<LineCounts, DryRunError> {
     let events = recorded.sorter.finish();
-    let mut events = events.map_err(RehearsalError::LayingAside)?.peekable();
+    let mut events = events.map_err(DryRunError::LayingAside)?.peekable();
     let first = events.peek().and_then(|placed| placed.as_ref().ok());
     let start = first.map_or(Timestamp::EPOCH, |placed| placed.event.occurred_at);
     let mut replay = Replay::begin(&compiled.catalog, start, options, recorded.lines)?;
     replay.observe(observer);
     for placed in events {
-        let placed = placed.map_err(RehearsalError::LayingAside)?;
+        let placed = placed.map_err(DryRunError::LayingAside)?;
         replay.play(placed.event, placed.mode)?;
     }
     Ok(replay.finish()?.0.lines)
@@ -178,7 +178,7 @@ pub fn follow(
 fn check_answers<'c>(
     options: &SimulationOptions,
     played: impl Iterator<Item = &'c Compiled>,
-) -> Result<(), RehearsalError> {
+) -> Result<(), DryRunError> {
     let plans = played.flat_map(|Compiled { catalog, .. }| {
         let journeys = catalog.journeys.keys();
         journeys.filter_map(|journey| catalog.newest_plan(journey))
@@ -188,7 +188,7 @@ fn check_answers<'c>(
     let asking: BTreeSet<String> = asking.map(|step| step.id.to_string()).collect();
     let mut steps = options.answers.keys();
     match steps.find(|step| !asking.contains(step.as_str())) {
-        Some(step) => Err(RehearsalError::NothingAsked {
+        Some(step) => Err(DryRunError::NothingAsked {
             step: step.clone(),
             asking,
         }),
@@ -197,9 +197,9 @@ fn check_answers<'c>(
 }
 
 /// Says how far a simulation came that nobody waited for.
-fn stopped(error: RehearsalError, n_played: u64, n_events: u64) -> RehearsalError {
-    if let RehearsalError::Partition(PartitionError::Interrupted { at }) = error {
-        return RehearsalError::StoppedPlaying {
+fn stopped(error: DryRunError, n_played: u64, n_events: u64) -> DryRunError {
+    if let DryRunError::Partition(PartitionError::Interrupted { at }) = error {
+        return DryRunError::StoppedPlaying {
             n_played,
             n_events,
             at,

@@ -7,7 +7,7 @@ use journey_event_files::read_events;
 use journey_types::CustomerEvent;
 
 use super::{LineCounts, Notice, Recording, SimulationOptions};
-use crate::error::RehearsalError;
+use crate::error::DryRunError;
 use crate::sorted_events::{EventSorter, PlacedEvent, SORT_SIZE_BYTES_MAX};
 
 /// Events that wait to be played, however many.
@@ -34,7 +34,7 @@ impl RecordedEvents {
     ///
     /// # Errors
     /// When what does not fit into memory cannot be laid aside.
-    pub fn push(&mut self, event: CustomerEvent, mode: IngestMode) -> Result<(), RehearsalError> {
+    pub fn push(&mut self, event: CustomerEvent, mode: IngestMode) -> Result<(), DryRunError> {
         self.lines.read += 1;
         let placed = PlacedEvent {
             file_idx: 0,
@@ -42,9 +42,7 @@ impl RecordedEvents {
             event,
             mode,
         };
-        self.sorter
-            .push(placed)
-            .map_err(RehearsalError::LayingAside)
+        self.sorter.push(placed).map_err(DryRunError::LayingAside)
     }
 
     /// Reads every file.
@@ -55,7 +53,7 @@ impl RecordedEvents {
         recording: &Recording<'_>,
         options: &SimulationOptions,
         notice: &mut dyn FnMut(Notice),
-    ) -> Result<Self, RehearsalError> {
+    ) -> Result<Self, DryRunError> {
         let mut sorter = EventSorter::new(SORT_SIZE_BYTES_MAX);
         let mut lines = LineCounts::default();
         for (file_idx, file) in recording.files.iter().enumerate() {
@@ -66,7 +64,7 @@ impl RecordedEvents {
                 }
                 lines.read += 1;
                 if let Some(events_max) = options.events_max.filter(|max| lines.read > *max) {
-                    return Err(RehearsalError::TooManyEvents {
+                    return Err(DryRunError::TooManyEvents {
                         events_max,
                         file: Arc::clone(file.name()),
                         line,
@@ -80,7 +78,7 @@ impl RecordedEvents {
                             event,
                             mode: IngestMode::Live,
                         };
-                        sorter.push(placed).map_err(RehearsalError::LayingAside)?;
+                        sorter.push(placed).map_err(DryRunError::LayingAside)?;
                     }
                     Err(bad) => {
                         lines.rejected += 1;
@@ -90,7 +88,7 @@ impl RecordedEvents {
                 Ok(())
             });
             let remarks = remarks.map_err(|error| {
-                if matches!(error, RehearsalError::File(_)) && (options.is_over)() {
+                if matches!(error, DryRunError::File(_)) && (options.is_over)() {
                     stopped_reading(&lines)
                 } else {
                     error
@@ -109,8 +107,8 @@ impl RecordedEvents {
     }
 }
 
-const fn stopped_reading(lines: &LineCounts) -> RehearsalError {
-    RehearsalError::StoppedReading {
+const fn stopped_reading(lines: &LineCounts) -> DryRunError {
+    DryRunError::StoppedReading {
         n_events: lines.read,
     }
 }
