@@ -23,9 +23,9 @@ pub use self::filling::fill_aggregates;
 pub(crate) use self::paced_reader::PacedReader;
 use crate::convert::{timestamp_to_wire, workspace_id};
 use crate::error::ServerError;
-use crate::limits::HOP_ANSWER_SIZE_BYTES_MAX;
+use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use crate::node::Node;
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -37,28 +37,28 @@ impl ArchiveService for ArchiveApi {
         &self,
         request: Request<wire::DescribeArchiveRequest>,
     ) -> Result<Response<wire::DescribeArchiveResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        let attempt = || describe(&self.0, &hop, request.get_ref());
-        self.0.read(&hop, attempt).await.map(Response::new)
+        let scope = RequestScope::of(request.metadata())?;
+        let attempt = || describe(&self.0, &scope, request.get_ref());
+        self.0.read(&scope, attempt).await.map(Response::new)
     }
 
     async fn read_archive(
         &self,
         request: Request<wire::ReadArchiveRequest>,
     ) -> Result<Response<wire::ReadArchiveResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        let attempt = || read(&self.0, &hop, request.get_ref());
-        self.0.read(&hop, attempt).await.map(Response::new)
+        let scope = RequestScope::of(request.metadata())?;
+        let attempt = || read(&self.0, &scope, request.get_ref());
+        self.0.read(&scope, attempt).await.map(Response::new)
     }
 }
 
 async fn describe(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::DescribeArchiveRequest,
 ) -> Result<wire::DescribeArchiveResponse, Status> {
-    let workspace = admitted(hop, &request.workspace)?;
-    let spread = node.spread(hop).await?;
+    let workspace = admitted(scope, &request.workspace)?;
+    let spread = node.spread(scope).await?;
     let here = spread.here.iter().map(|handle| async {
         let archive = archive_of(node, handle, None).await?;
         Ok::<_, ServerError>(wire::PartitionArchive {
@@ -84,10 +84,10 @@ async fn describe(
 
 pub(crate) async fn read(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::ReadArchiveRequest,
 ) -> Result<wire::ReadArchiveResponse, Status> {
-    let query = page::Query::of(admitted(hop, &request.workspace)?, request)?;
+    let query = page::Query::of(admitted(scope, &request.workspace)?, request)?;
     let partition = PartitionId::new(request.partition);
     if request.partition >= node.n_partitions() {
         let text = format!(
@@ -96,7 +96,7 @@ pub(crate) async fn read(
         );
         return Err(ServerError::invalid("partition", text).into());
     }
-    match node.reader_of(hop, partition).await? {
+    match node.reader_of(scope, partition).await? {
         Target::Here(handle) => {
             let archive = archive_of(node, &handle, query.through).await?;
             let asked = query.clone();
@@ -110,10 +110,10 @@ pub(crate) async fn read(
         Target::There(leader) => {
             let call = |channel| async {
                 service(channel)
-                    .read_archive(hop_request(request.clone(), &[]))
+                    .read_archive(peer_request(request.clone(), &[]))
                     .await
             };
-            node.hop(partition, leader, call).await
+            node.forward(partition, leader, call).await
         }
         Target::Nowhere => Err(node.not_leader(partition).into()),
     }
@@ -150,14 +150,14 @@ async fn archive_of(
     Ok(archive)
 }
 
-fn admitted(hop: &Hop, workspace: &str) -> Result<WorkspaceId, ServerError> {
+fn admitted(scope: &RequestScope, workspace: &str) -> Result<WorkspaceId, ServerError> {
     let workspace = workspace_id(workspace);
     let workspace =
         workspace.map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    hop.workspaces.admit(&workspace)?;
+    scope.workspaces.admit(&workspace)?;
     Ok(workspace)
 }
 
 fn service(channel: CallChannel) -> ArchiveServiceClient<CallChannel> {
-    ArchiveServiceClient::new(channel).max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX)
+    ArchiveServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
 }

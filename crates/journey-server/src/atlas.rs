@@ -22,7 +22,7 @@ use self::estate::Estate;
 use self::relations::Relations;
 use crate::node::Node;
 use crate::paging::{Page, page_size, token_parts, token_text};
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -44,25 +44,25 @@ impl AtlasService for AtlasApi {
         &self,
         request: Request<wire::GetAtlasRequest>,
     ) -> Result<Response<wire::Atlas>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        let page = || page(&self.node, &hop, request.get_ref());
-        self.node.read(&hop, page).await.map(Response::new)
+        let scope = RequestScope::of(request.metadata())?;
+        let page = || page(&self.node, &scope, request.get_ref());
+        self.node.read(&scope, page).await.map(Response::new)
     }
 }
 
 async fn page(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::GetAtlasRequest,
 ) -> Result<wire::Atlas, Status> {
     let mut atlas = wire::Atlas::default();
-    if hop.is_hop {
-        atlas.counts = estate::counts(node, hop).await?;
+    if scope.is_forwarded {
+        atlas.counts = estate::counts(node, scope).await?;
         return Ok(atlas);
     }
     let mut page = Page::new(page_size(request.page_size)?);
     let (_, after) = token_parts(&request.page_token)?.unwrap_or_default();
-    let estate = Estate::of(node, hop).await?;
+    let estate = Estate::of(node, scope).await?;
     let relations = Relations::of(&estate);
     let journeys = estate.journeys();
     let mut later = journeys.filter(|(plan, _)| plan.journey.as_str() > after.as_str());

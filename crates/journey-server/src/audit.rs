@@ -16,7 +16,7 @@ use crate::access::Grant;
 use crate::error::ServerError;
 use crate::limits::AUDIT_ENTRIES_PER_PAGE;
 use crate::node::{Node, within};
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 impl Node {
     /// Records that the caller asks for this change; without that it is not made. What another node
@@ -31,7 +31,7 @@ impl Node {
         let Some(subject) = request.get_ref().subject() else {
             return Ok(());
         };
-        if is_of_node && Hop::of(request.metadata())?.is_hop {
+        if is_of_node && RequestScope::of(request.metadata())?.is_forwarded {
             return Ok(());
         }
         // Nodes of an earlier release could not read it; nor is it needed for the way back to them.

@@ -15,7 +15,7 @@ use tonic::{Request, Response, Status};
 
 use crate::convert::requested_customer;
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 pub(crate) struct CareApi(pub(crate) Arc<Node>);
 
@@ -26,7 +26,7 @@ impl CareService for CareApi {
         request: Request<wire::IdentifierRequest>,
     ) -> Result<Response<wire::CustomerEmotion>, Status> {
         let key = requested_customer(&request.get_ref().workspace, &request.get_ref().customer_id)?;
-        Hop::of(request.metadata())?
+        RequestScope::of(request.metadata())?
             .workspaces
             .admit(&key.workspace)?;
         let state = self.0.person(&key).await?.state;
@@ -41,9 +41,9 @@ impl CareService for CareApi {
         &self,
         request: Request<wire::ListQueuesRequest>,
     ) -> Result<Response<wire::ListQueuesResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         self.0
-            .read(&hop, || queues::list(&self.0, &hop, request.get_ref()))
+            .read(&scope, || queues::list(&self.0, &scope, request.get_ref()))
             .await
             .map(Response::new)
     }
@@ -52,9 +52,13 @@ impl CareService for CareApi {
         &self,
         request: Request<wire::CompleteTaskRequest>,
     ) -> Result<Response<wire::CompleteTaskResponse>, Status> {
-        queues::complete(&self.0, &Hop::of(request.metadata())?, request.get_ref())
-            .await
-            .map(Response::new)
+        queues::complete(
+            &self.0,
+            &RequestScope::of(request.metadata())?,
+            request.get_ref(),
+        )
+        .await
+        .map(Response::new)
     }
 }
 

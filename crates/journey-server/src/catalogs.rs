@@ -14,7 +14,7 @@ use crate::error::ServerError;
 use crate::limits::{ADOPTION_TIMEOUT, RETRY_AFTER_BUSY};
 use crate::node::Node;
 use crate::retirement;
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 
 /// Compiles the catalog of everything published that is not retired: instances stay on their
 /// versions.
@@ -122,7 +122,7 @@ pub(crate) async fn current(
 /// [`ServerError::Unavailable`] naming the partitions that have not adopted it in time; they will.
 pub(crate) async fn adopt(node: &Node, revision: u64) -> Result<u64, ServerError> {
     offer(node, node.metadata().current()).await?;
-    wait_adopted(node, &Hop::default(), revision).await?;
+    wait_adopted(node, &RequestScope::default(), revision).await?;
     Ok(revision)
 }
 
@@ -130,8 +130,12 @@ pub(crate) async fn adopt(node: &Node, revision: u64) -> Result<u64, ServerError
 ///
 /// # Errors
 /// As [`adopt`].
-pub(crate) async fn wait_adopted(node: &Node, hop: &Hop, revision: u64) -> Result<(), ServerError> {
-    let missing = not_adopting(node, hop, revision).await;
+pub(crate) async fn wait_adopted(
+    node: &Node,
+    scope: &RequestScope,
+    revision: u64,
+) -> Result<(), ServerError> {
+    let missing = not_adopting(node, scope, revision).await;
     if missing.is_empty() {
         return Ok(());
     }
@@ -150,12 +154,16 @@ pub(crate) async fn wait_adopted(node: &Node, hop: &Hop, revision: u64) -> Resul
 }
 
 /// Waits likewise; answers the partitions that have not done so in time.
-pub(crate) async fn not_adopting(node: &Node, hop: &Hop, revision: u64) -> Vec<PartitionId> {
+pub(crate) async fn not_adopting(
+    node: &Node,
+    scope: &RequestScope,
+    revision: u64,
+) -> Vec<PartitionId> {
     let deadline = Instant::now() + ADOPTION_TIMEOUT;
     let partitions = node.partition_ids();
-    let meant = partitions.filter(|partition| hop.means(*partition));
+    let meant = partitions.filter(|partition| scope.means(*partition));
     let waits = meant.map(|partition| async move {
-        let adopted = adopted_in(node, hop, partition, revision);
+        let adopted = adopted_in(node, scope, partition, revision);
         match tokio::time::timeout_at(deadline, adopted).await {
             Ok(()) => None,
             Err(_) => Some(partition),
@@ -166,9 +174,9 @@ pub(crate) async fn not_adopting(node: &Node, hop: &Hop, revision: u64) -> Vec<P
 
 /// Completes when one partition has adopted it, by the word of a replica here or of its leader
 /// elsewhere.
-async fn adopted_in(node: &Node, hop: &Hop, partition: PartitionId, revision: u64) {
+async fn adopted_in(node: &Node, scope: &RequestScope, partition: PartitionId, revision: u64) {
     loop {
-        let is_adopted = match (node.partition(partition), node.target_for(hop, partition)) {
+        let is_adopted = match (node.partition(partition), node.target_for(scope, partition)) {
             // What a replica has applied is in force, whoever leads.
             (Some(handle), _) => {
                 let wanted = CatalogRevision::new(revision);
@@ -180,11 +188,11 @@ async fn adopted_in(node: &Node, hop: &Hop, partition: PartitionId, revision: u6
                     ..Default::default()
                 };
                 let call = |channel| async move {
-                    let request = hop_request(request, &[partition]);
+                    let request = peer_request(request, &[partition]);
                     let mut service = JourneyServiceClient::new(channel);
                     service.await_revision(request).await
                 };
-                node.hop(partition, leader, call).await.is_ok()
+                node.forward(partition, leader, call).await.is_ok()
             }
             (None, Ok(Target::Here(_) | Target::Nowhere) | Err(_)) => false,
         };

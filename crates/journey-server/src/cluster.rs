@@ -26,7 +26,7 @@ use crate::cluster::node_state::NodeChange;
 use crate::cluster::survey::{Survey, Surveys};
 use crate::error::ServerError;
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -122,9 +122,9 @@ impl ClusterService for ClusterApi {
         request: Request<wire::TransferLeaderRequest>,
     ) -> Result<Response<wire::TransferLeaderResponse>, Status> {
         self.node.audit("TransferLeader", &request).await?;
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let parts = (self.node.as_ref(), self.node.survey_source());
-        let answer = transfer::transfer(parts, &hop, request.into_inner()).await?;
+        let answer = transfer::transfer(parts, &scope, request.into_inner()).await?;
         Ok(Response::new(answer))
     }
 

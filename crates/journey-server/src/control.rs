@@ -29,7 +29,7 @@ use crate::error::ServerError;
 use crate::limits::UNANSWERED_LOOK_PAUSE;
 use crate::node::Node;
 use crate::operations::{Asker, documents_of, make_room};
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// Asks something of a whole journey, as an operation unless it is so already; returns when it is in force.
 ///
@@ -60,7 +60,7 @@ pub(crate) async fn instruct(
     let (revision, changed) = written.await?;
     // Offers it to the partitions of this node.
     catalogs::current(node).await?;
-    let missing = catalogs::not_adopting(node, &Hop::default(), revision).await;
+    let missing = catalogs::not_adopting(node, &RequestScope::default(), revision).await;
     if !missing.is_empty() {
         let names: Vec<String> = missing.iter().map(ToString::to_string).collect();
         let reason = format!(
@@ -84,10 +84,10 @@ pub(crate) async fn after_hand_overs(
     journey: &JourneyId,
     adopted_at: Instant,
 ) -> Result<wire::JourneyControl, Status> {
-    let hop = Hop::default();
+    let scope = RequestScope::default();
     loop {
         let control = node
-            .read(&hop, || journey_status(node, &hop, journey))
+            .read(&scope, || journey_status(node, &scope, journey))
             .await?;
         // Of what no worker holds nothing is on its way to one.
         let may_be_written = control.unanswered > 0 || control.unanswered_is_partial;

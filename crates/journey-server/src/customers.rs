@@ -25,11 +25,11 @@ use self::inside::Place;
 use crate::convert::{decimal_text, exact_text, struct_from_map, timestamp_to_wire, workspace_id};
 use crate::error::ServerError;
 use crate::limits::{
-    CUSTOMERS_LOOKED_AT_PER_PAGE, CUSTOMERS_READ_AT_ONCE, HOP_ANSWER_SIZE_BYTES_MAX,
+    CUSTOMERS_LOOKED_AT_PER_PAGE, CUSTOMERS_READ_AT_ONCE, FORWARD_ANSWER_SIZE_BYTES_MAX,
 };
 use crate::node::Node;
 use crate::paging::{Page, page_size, token_parts, token_text};
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 use crate::segments;
 use crate::waits_for::waits_for;
 
@@ -49,12 +49,12 @@ impl CustomerApi {
     /// Looks at customers of one partition, from one on, and puts those that are meant on the page.
     async fn fill(
         &self,
-        hop: &Hop,
+        scope: &RequestScope,
         (partition, mut after): (PartitionId, Option<CustomerId>),
         wanted: &Wanted,
         listing: &mut Listing,
     ) -> Result<(), Status> {
-        let handle = match self.node.reader_of(hop, partition).await? {
+        let handle = match self.node.reader_of(scope, partition).await? {
             Target::Here(handle) => handle,
             Target::There(leader) => {
                 let after = after.as_ref().map_or("", CustomerId::as_str);
@@ -64,10 +64,10 @@ impl CustomerApi {
                     ..wanted.request.clone()
                 };
                 let call = |channel| {
-                    let request = hop_request(request.clone(), &[partition]);
+                    let request = peer_request(request.clone(), &[partition]);
                     async move { service(channel).list_customers(request).await }
                 };
-                let answered = self.node.hop(partition, leader, call).await?;
+                let answered = self.node.forward(partition, leader, call).await?;
                 for customer in answered.customers {
                     let at = token_text(partition.get(), &customer.customer_id);
                     listing.take(at, Some(customer));
@@ -112,13 +112,13 @@ impl CustomerApi {
 
     async fn list_customers_once(
         &self,
-        hop: &Hop,
+        scope: &RequestScope,
         request: &wire::ListCustomersRequest,
     ) -> Result<wire::ListCustomersResponse, Status> {
         let n_max = page_size(request.page_size)?;
         let workspace = workspace_id(&request.workspace)
             .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-        hop.workspaces.admit(&workspace)?;
+        scope.workspaces.admit(&workspace)?;
         let catalog = self.node.catalog().serving(&workspace);
         let condition = match request.segment.as_str() {
             "" => None,
@@ -142,9 +142,9 @@ impl CustomerApi {
         };
         let mut listing = Listing::new(n_max);
         let partitions = self.node.partition_ids();
-        for partition in partitions.filter(|of| *of >= first && hop.means(*of)) {
+        for partition in partitions.filter(|of| *of >= first && scope.means(*of)) {
             let from = (partition, after.take());
-            self.fill(hop, from, &wanted, &mut listing).await?;
+            self.fill(scope, from, &wanted, &mut listing).await?;
             if listing.page.is_full() {
                 break;
             }
@@ -260,7 +260,7 @@ impl Listing {
 type Service = CustomerServiceClient<CallChannel>;
 
 fn service(channel: CallChannel) -> Service {
-    CustomerServiceClient::new(channel).max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX)
+    CustomerServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
 }
 
 pub(crate) fn internal(error: impl std::fmt::Display) -> ServerError {
@@ -293,11 +293,11 @@ impl CustomerService for CustomerApi {
         &self,
         request: Request<wire::ListCustomersRequest>,
     ) -> Result<Response<wire::ListCustomersResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let read = self
             .node
-            .read(&hop, || self.list_customers_once(&hop, &request));
+            .read(&scope, || self.list_customers_once(&scope, &request));
         read.await.map(Response::new)
     }
 

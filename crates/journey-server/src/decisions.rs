@@ -18,7 +18,7 @@ use crate::convert::requested_customer;
 use crate::error::ServerError;
 use crate::limits::DECISION_CONTEXT_SIZE_BYTES_MAX;
 use crate::node::Node;
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 
 pub(crate) struct DecisionApi(pub(crate) Arc<Node>);
 
@@ -28,11 +28,14 @@ impl DecisionService for DecisionApi {
         &self,
         request: Request<wire::DecideRequest>,
     ) -> Result<Response<wire::DecideResponse>, Status> {
-        let (hop, mut request) = (Hop::of(request.metadata())?, request.into_inner());
+        let (scope, mut request) = (RequestScope::of(request.metadata())?, request.into_inner());
         // Ends: every link leads to a stronger identifier.
         loop {
-            let answer = self.0.read(&hop, || ask(&self.0, &hop, &request)).await?;
-            if hop.is_hop || answer.merged_into.is_empty() {
+            let answer = self
+                .0
+                .read(&scope, || ask(&self.0, &scope, &request))
+                .await?;
+            if scope.is_forwarded || answer.merged_into.is_empty() {
                 return Ok(Response::new(answer));
             }
             request.customer_id = answer.merged_into;
@@ -43,9 +46,11 @@ impl DecisionService for DecisionApi {
         &self,
         request: Request<wire::GetLearnedRequest>,
     ) -> Result<Response<wire::GetLearnedResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         self.0
-            .read(&hop, || learned::report(&self.0, &hop, request.get_ref()))
+            .read(&scope, || {
+                learned::report(&self.0, &scope, request.get_ref())
+            })
             .await
             .map(Response::new)
     }
@@ -55,21 +60,25 @@ impl DecisionService for DecisionApi {
         request: Request<wire::GetSumsRequest>,
     ) -> Result<Response<wire::GetSumsResponse>, Status> {
         Ok(Response::new(learned::sums_of(
-            &self.0.spread(&Hop::of(request.metadata())?).await?.here,
+            &self
+                .0
+                .spread(&RequestScope::of(request.metadata())?)
+                .await?
+                .here,
         )))
     }
 }
 
 async fn ask(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::DecideRequest,
 ) -> Result<wire::DecideResponse, Status> {
     let key = requested_customer(&request.workspace, &request.customer_id)?;
-    hop.workspaces.admit(&key.workspace)?;
+    scope.workspaces.admit(&key.workspace)?;
     let command = Command::Decide(Arc::new(question_of(node, &key, request)?));
     let partition = node.partition_of(&key);
-    match node.reader_of(hop, partition).await? {
+    match node.reader_of(scope, partition).await? {
         Target::Here(_) => match node
             .submit(partition, vec![(key, command)], None)
             .answers(1, node.answer_max())
@@ -100,10 +109,10 @@ async fn ask(
         Target::There(leader) => {
             let call = |channel| async {
                 DecisionServiceClient::new(channel)
-                    .decide(hop_request(request.clone(), &[]))
+                    .decide(peer_request(request.clone(), &[]))
                     .await
             };
-            node.hop(partition, leader, call).await
+            node.forward(partition, leader, call).await
         }
         Target::Nowhere => Err(node.not_leader(partition).into()),
     }

@@ -15,7 +15,7 @@ use tonic::{Request, Response, Status};
 
 use crate::error::ServerError;
 use crate::node::Node;
-use crate::router::{Hop, Leader, hop_request};
+use crate::router::{Leader, RequestScope, peer_request};
 
 /// Where all of it comes from, as whoever puts the node together has it. Nothing of a customer may
 /// be in it.
@@ -52,10 +52,10 @@ impl DiagnosticsApi {
     }
 
     /// Where to ask, unless it is here.
-    fn elsewhere(&self, hop: &Hop, node: u64) -> Result<Option<Leader>, ServerError> {
+    fn elsewhere(&self, scope: &RequestScope, node: u64) -> Result<Option<Leader>, ServerError> {
         let routes = self.node.routes().table();
         let id = NodeId::new(node);
-        if node == 0 || hop.is_hop || routes.own.is_none_or(|own| own == id) {
+        if node == 0 || scope.is_forwarded || routes.own.is_none_or(|own| own == id) {
             return Ok(None);
         }
         let address = routes.addresses.get(&id).cloned();
@@ -76,7 +76,7 @@ impl DiagnosticsApi {
         F: Future<Output = Result<Response<R>, Status>>,
     {
         let call = |channel| call(DiagnosticsServiceClient::new(channel));
-        let answered = self.node.hop_once(other, &[].into(), &call).await?;
+        let answered = self.node.try_forward(other, &[].into(), &call).await?;
         Ok(Response::new(answered))
     }
 
@@ -91,11 +91,11 @@ impl DiagnosticsService for DiagnosticsApi {
         &self,
         request: Request<wire::DiagnoseRequest>,
     ) -> Result<Response<wire::DiagnoseResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
-        if let Some(other) = self.elsewhere(&hop, request.node)? {
+        if let Some(other) = self.elsewhere(&scope, request.node)? {
             let call = |mut service: DiagnosticsServiceClient<CallChannel>| {
-                let request = hop_request(request.clone(), &[]);
+                let request = peer_request(request.clone(), &[]);
                 async move { service.diagnose(request).await }
             };
             return self.ask(&other, call).await;
@@ -119,11 +119,11 @@ impl DiagnosticsService for DiagnosticsApi {
         request: Request<wire::SetLogLevelRequest>,
     ) -> Result<Response<wire::SetLogLevelResponse>, Status> {
         self.node.audit("SetLogLevel", &request).await?;
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
-        if let Some(other) = self.elsewhere(&hop, request.node)? {
+        if let Some(other) = self.elsewhere(&scope, request.node)? {
             let call = |mut service: DiagnosticsServiceClient<CallChannel>| {
-                let request = hop_request(request.clone(), &[]);
+                let request = peer_request(request.clone(), &[]);
                 async move { service.set_log_level(request).await }
             };
             return self.ask(&other, call).await;

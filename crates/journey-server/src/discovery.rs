@@ -26,7 +26,7 @@ use crate::convert::{timestamp_to_wire, workspace_id};
 use crate::error::ServerError;
 use crate::limits::{CHANGES_KEPT_FOR, EVIDENCE_SIZE_BYTES_MAX};
 use crate::node::Node;
-use crate::router::{Hop, Leader, hop_request};
+use crate::router::{Leader, RequestScope, peer_request};
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -57,7 +57,9 @@ impl DiscoveryService for DiscoveryApi {
     ) -> Result<Response<wire::ListChangesResponse>, Status> {
         let workspace = workspace_id(&request.get_ref().workspace)
             .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-        Hop::of(request.metadata())?.workspaces.admit(&workspace)?;
+        RequestScope::of(request.metadata())?
+            .workspaces
+            .admit(&workspace)?;
         let watching = self.0.watching.lock();
         if watching.is_off {
             let reason = "this node watches for no changes: its archive.watch-every or archive.retention is 0".to_owned();
@@ -135,7 +137,7 @@ async fn of_others(node: &Node) -> Vec<wire::GetEvidenceResponse> {
     let asked = others.map(|leader| async move {
         let answer = DiscoveryServiceClient::new(node.channels().of(&leader).ok()?)
             .max_decoding_message_size(EVIDENCE_SIZE_BYTES_MAX)
-            .get_evidence(hop_request(wire::GetEvidenceRequest {}, &[]))
+            .get_evidence(peer_request(wire::GetEvidenceRequest {}, &[]))
             .await;
         answer.ok().map(Response::into_inner)
     });

@@ -17,7 +17,7 @@ use crate::error::ServerError;
 use crate::limits::{ENROLLMENTS_PER_CALL_MAX, RETRY_AFTER_DEFAULT};
 use crate::node::Node;
 use crate::refusals::{CallFailure, rejection_code, retry_after};
-use crate::router::{Hop, Leader, hop_request};
+use crate::router::{Leader, RequestScope, peer_request};
 use crate::set_aside::id_text;
 use crate::shares::Shares;
 
@@ -31,12 +31,12 @@ use crate::shares::Shares;
 /// Dropping the future abandons the answer; each enrollment may have taken effect.
 pub(crate) async fn enroll(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: wire::EnrollRequest,
 ) -> Result<wire::EnrollResponse, ServerError> {
     let workspace = workspace_id(&request.workspace)
         .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    hop.workspaces.admit(&workspace)?;
+    scope.workspaces.admit(&workspace)?;
     let journey = journey_of(&node.catalog(), &workspace, &request.journey)?;
     let n_customers = request.customers.len();
     if n_customers == 0 || n_customers > ENROLLMENTS_PER_CALL_MAX {
@@ -49,8 +49,8 @@ pub(crate) async fn enroll(
     let (workspace, text) = (&request.workspace, &request.journey);
     let shares = sort(node, (workspace, &journey), request.customers, &mut results);
     let pass = node.pass(|| shares.partitions().collect()).await;
-    node.must_lead(hop, shares.partitions())?;
-    let under_way = shares.submit((node, hop), |partition, leader, customers| {
+    node.must_lead(scope, shares.partitions())?;
+    let under_way = shares.submit((node, scope), |partition, leader, customers| {
         let request = wire::EnrollRequest {
             workspace: workspace.clone(),
             journey: text.clone(),
@@ -107,10 +107,10 @@ async fn send_on(
         let request = request.clone();
         async move {
             let mut service = JourneyServiceClient::new(channel);
-            service.enroll(hop_request(request, &[])).await
+            service.enroll(peer_request(request, &[])).await
         }
     };
-    let response = node.hop(partition, leader, call).await?;
+    let response = node.forward(partition, leader, call).await?;
     Ok(response.results)
 }
 

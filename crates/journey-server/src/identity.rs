@@ -24,7 +24,7 @@ pub use self::relay_task::run_relay;
 use crate::convert::requested_customer;
 use crate::error::ServerError;
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 pub(crate) struct IdentityApi(pub(crate) Arc<Node>);
 
@@ -39,7 +39,7 @@ impl IdentityApi {
         id: &str,
     ) -> Result<CustomerKey, ServerError> {
         let key = requested_customer(workspace, id)?;
-        Hop::of(request.metadata())?
+        RequestScope::of(request.metadata())?
             .workspaces
             .admit(&key.workspace)?;
         self.0.must_store(StoredFormat::IDENTITIES)?;
@@ -110,8 +110,8 @@ impl IdentityService for IdentityApi {
         &self,
         request: Request<wire::GetErasuresRequest>,
     ) -> Answer<wire::GetErasuresResponse> {
-        let is_hop = Hop::of(request.metadata())?.is_hop;
-        erasures::status(&self.0, is_hop, &request.get_ref().backups)
+        let is_forwarded = RequestScope::of(request.metadata())?.is_forwarded;
+        erasures::status(&self.0, is_forwarded, &request.get_ref().backups)
             .await
             .map(Response::new)
     }
@@ -148,13 +148,13 @@ impl IdentityService for IdentityApi {
     }
 
     async fn relay(&self, request: Request<wire::RelayRequest>) -> Answer<wire::RelayResponse> {
-        let hop = Hop::of(request.metadata())?;
-        if !hop.is_hop {
+        let scope = RequestScope::of(request.metadata())?;
+        if !scope.is_forwarded {
             let reason = "Relay is what nodes ask of one another".to_owned();
             return Err(ServerError::Precondition { reason }.into());
         }
         self.0
-            .relay(&hop, request.get_ref())
+            .relay(&scope, request.get_ref())
             .await
             .map(Response::new)
     }

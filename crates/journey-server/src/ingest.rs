@@ -33,7 +33,7 @@ use crate::api_metrics::INGEST_STREAM_BATCH;
 use crate::error::ServerError;
 use crate::limits::{STREAM_BATCHES_IN_FLIGHT_MAX, STREAM_QUIET_SPAN};
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 use crate::status::readable;
 
 /// The gRPC service.
@@ -56,12 +56,12 @@ impl IngestService for IngestApi {
         &self,
         request: Request<wire::IngestRequest>,
     ) -> Result<Response<wire::IngestResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let in_order = request.metadata().contains_key(IN_ORDER);
         let request = request.into_inner();
         let mode = mode_of(request.mode)?;
         let routing = Routing::Single {
-            hop: &hop,
+            scope: &scope,
             in_order,
         };
         let concerned = || partitions_of(&self.node, &request.events);
@@ -86,7 +86,10 @@ impl IngestService for IngestApi {
     ) -> Result<Response<Self::IngestStreamStream>, Status> {
         let (answers, stream) = mpsc::channel(STREAM_BATCHES_IN_FLIGHT_MAX);
         let (submitted, queue) = mpsc::channel(STREAM_BATCHES_IN_FLIGHT_MAX);
-        let lanes = StreamLanes::new(Arc::clone(&self.node), Hop::of(request.metadata())?);
+        let lanes = StreamLanes::new(
+            Arc::clone(&self.node),
+            RequestScope::of(request.metadata())?,
+        );
         let node = Arc::clone(&self.node);
         let requests = request.into_inner();
         self.node
@@ -110,7 +113,7 @@ async fn submit_batches(
     mut requests: Streaming<wire::IngestStreamRequest>,
     submitted: mpsc::Sender<InFlight>,
 ) {
-    while let Some(request) = next_request(&node, &mut requests, lanes.is_hop()).await {
+    while let Some(request) = next_request(&node, &mut requests, lanes.is_forwarded()).await {
         let batch = match request {
             Ok(request) => submit_in_order((&node, &mut lanes), request).await,
             Err(status) => Err(readable(status)),
@@ -127,16 +130,16 @@ async fn submit_batches(
 async fn next_request(
     node: &Node,
     requests: &mut Streaming<wire::IngestStreamRequest>,
-    is_hop: bool,
+    is_forwarded: bool,
 ) -> Option<Result<wire::IngestStreamRequest, Status>> {
-    if !is_hop && node.stopping().is_cancelled() {
+    if !is_forwarded && node.stopping().is_cancelled() {
         return None;
     }
     tokio::select! {
         biased;
         request = requests.next() => request,
         () = node.stopping().cancelled() => {
-            if !is_hop {
+            if !is_forwarded {
                 return None;
             }
             timeout(STREAM_QUIET_SPAN, requests.next()).await.ok().flatten()

@@ -27,13 +27,13 @@ use crate::control;
 use crate::documents;
 use crate::enroll;
 use crate::error::ServerError;
-use crate::limits::HOP_ANSWER_SIZE_BYTES_MAX;
+use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use crate::node::Node;
 use crate::obstacles;
 use crate::operations::Asker;
 use crate::results;
 use crate::retirement;
-use crate::router::Hop;
+use crate::router::RequestScope;
 use crate::segments;
 use crate::shared_audiences;
 
@@ -98,11 +98,11 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::ListJourneysRequest>,
     ) -> Result<Response<wire::ListJourneysResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let read = self
             .node
-            .read(&hop, || published::list(&self.node, &hop, &request));
+            .read(&scope, || published::list(&self.node, &scope, &request));
         read.await.map(Response::new)
     }
 
@@ -110,11 +110,11 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::GetJourneyRequest>,
     ) -> Result<Response<wire::GetJourneyResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let read = self
             .node
-            .read(&hop, || published::get(&self.node, &hop, &request));
+            .read(&scope, || published::get(&self.node, &scope, &request));
         read.await.map(Response::new)
     }
 
@@ -122,11 +122,11 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::GetJourneyCountsRequest>,
     ) -> Result<Response<wire::GetJourneyCountsResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let read = self
             .node
-            .read(&hop, || published::counts(&self.node, &hop, &request));
+            .read(&scope, || published::counts(&self.node, &scope, &request));
         read.await.map(Response::new)
     }
 
@@ -134,11 +134,11 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::ListSegmentsRequest>,
     ) -> Result<Response<wire::ListSegmentsResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let read = self
             .node
-            .read(&hop, || segments::list(&self.node, &hop, &request));
+            .read(&scope, || segments::list(&self.node, &scope, &request));
         read.await.map(Response::new)
     }
 
@@ -164,11 +164,11 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::ListObstaclesRequest>,
     ) -> Result<Response<wire::ListObstaclesResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let read = self
             .node
-            .read(&hop, || obstacles::list(&self.node, &hop, &request));
+            .read(&scope, || obstacles::list(&self.node, &scope, &request));
         read.await.map(Response::new)
     }
 
@@ -213,12 +213,12 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::GetJourneyResultsRequest>,
     ) -> Result<Response<wire::GetJourneyResultsResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        let catalog = self.node.catalog_for(&hop.workspaces);
+        let scope = RequestScope::of(request.metadata())?;
+        let catalog = self.node.catalog_for(&scope.workspaces);
         let id = control::published(&catalog, &request.into_inner().id)?;
         let read = self
             .node
-            .read(&hop, || results::answer(&self.node, &hop, &id));
+            .read(&scope, || results::answer(&self.node, &scope, &id));
         read.await.map(Response::new)
     }
 
@@ -226,8 +226,8 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::EnrollRequest>,
     ) -> Result<Response<wire::EnrollResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        let response = enroll::enroll(&self.node, &hop, request.into_inner()).await?;
+        let scope = RequestScope::of(request.metadata())?;
+        let response = enroll::enroll(&self.node, &scope, request.into_inner()).await?;
         Ok(Response::new(response))
     }
 
@@ -235,16 +235,16 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::AwaitRevisionRequest>,
     ) -> Result<Response<wire::AwaitRevisionResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let wire::AwaitRevisionRequest {
             revision,
             find_unused,
         } = request.into_inner();
-        catalogs::wait_adopted(&self.node, &hop, revision).await?;
+        catalogs::wait_adopted(&self.node, &scope, revision).await?;
         let mut unused = BTreeSet::new();
         // Only nodes ask for it, for a publish.
-        if find_unused && hop.workspaces == Workspaces::All {
-            unused = retirement::unused(&self.node, &hop, &self.node.catalog()).await?;
+        if find_unused && scope.workspaces == Workspaces::All {
+            unused = retirement::unused(&self.node, &scope, &self.node.catalog()).await?;
         }
         let unused = unused
             .into_iter()
@@ -262,12 +262,12 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::GetJourneyControlRequest>,
     ) -> Result<Response<wire::JourneyControl>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        let catalog = self.node.catalog_for(&hop.workspaces);
+        let scope = RequestScope::of(request.metadata())?;
+        let catalog = self.node.catalog_for(&scope.workspaces);
         let id = control::published(&catalog, &request.into_inner().id)?;
         let read = self
             .node
-            .read(&hop, || control::journey_status(&self.node, &hop, &id));
+            .read(&scope, || control::journey_status(&self.node, &scope, &id));
         read.await.map(Response::new)
     }
 
@@ -322,14 +322,14 @@ impl JourneyService for JourneyApi {
         request: Request<wire::RetryJourneyRequest>,
     ) -> Result<Response<wire::RetryJourneyResponse>, Status> {
         self.node.audit("RetryJourney", &request).await?;
-        let hop = Hop::of(request.metadata())?;
-        let page = control::retry(&self.node, &hop, request.into_inner()).await?;
+        let scope = RequestScope::of(request.metadata())?;
+        let page = control::retry(&self.node, &scope, request.into_inner()).await?;
         Ok(Response::new(page))
     }
 }
 
 pub(crate) fn service(channel: CallChannel) -> JourneyServiceClient<CallChannel> {
-    JourneyServiceClient::new(channel).max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX)
+    JourneyServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
 }
 
 pub(crate) fn no_journey(name: &str) -> ServerError {

@@ -35,7 +35,7 @@ pub const GRAPHS_SIZE_BYTES_MAX: usize = 512 * 1024;
 pub const OBSTACLES_SHOWN_MAX: usize = 1_000;
 /// The same limit for a response to another node. It is higher because a reason that is rare on
 /// each node can be frequent in total.
-pub const OBSTACLES_PER_HOP_MAX: usize = 10 * OBSTACLES_SHOWN_MAX;
+pub const OBSTACLES_PER_FORWARD_MAX: usize = 10 * OBSTACLES_SHOWN_MAX;
 /// Maximum total size of the violations in one error. The response metadata carries them three
 /// times, as text and in details that encoding enlarges by a third, and clients accept 8 KiB of
 /// metadata. Further violations are only counted.
@@ -124,16 +124,16 @@ pub const CUSTOMERS_READ_AT_ONCE: usize = 64;
 pub const RETRY_PAGE_MAX: Duration = Duration::from_secs(2);
 /// Maximum number of cached connections to other nodes: more than a cluster of 256 partitions can
 /// use. A full cache is cleared and refilled on demand.
-pub const HOP_CHANNELS_MAX: usize = 256;
+pub const FORWARD_CHANNELS_MAX: usize = 256;
 /// Timeout for connecting to another node. Within one network, a connection succeeds immediately or
 /// not at all.
-pub const HOP_CONNECT_MAX: Duration = Duration::from_millis(500);
+pub const FORWARD_CONNECT_MAX: Duration = Duration::from_millis(500);
 /// Timeout of a forwarded request. It allows for the queue of a busy partition. A request to a
 /// frozen or unreachable leader fails sooner, when that leader is replaced.
-pub const HOP_ANSWER_MAX: Duration = Duration::from_secs(10);
+pub const FORWARD_ANSWER_MAX: Duration = Duration::from_secs(10);
 /// How long a read is retried during leader changes: several elections, and no longer than a write
 /// waits. After that, the read fails as unavailable.
-pub const READ_MAX: Duration = HOP_ANSWER_MAX;
+pub const READ_MAX: Duration = FORWARD_ANSWER_MAX;
 /// Maximum delay before a read is retried. The delay ends early when the routing table changes.
 pub const READ_PAUSE: Duration = Duration::from_millis(50);
 /// Maximum skew of a node's clock from the cluster's median. Nodes keep their stamps within this
@@ -141,12 +141,12 @@ pub const READ_PAUSE: Duration = Duration::from_millis(50);
 pub const CLOCK_SKEW_MAX: Duration = Duration::from_millis(500);
 /// Interval between keepalive pings to another node. A frozen or unreachable node does not close
 /// its connections.
-pub const HOP_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
+pub const FORWARD_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
 /// Timeout of a keepalive ping. After it, the connection is closed.
-pub const HOP_KEEPALIVE_ANSWER_MAX: Duration = Duration::from_secs(2);
+pub const FORWARD_KEEPALIVE_ANSWER_MAX: Duration = Duration::from_secs(2);
 /// How long a forwarded request still waits for a leader that has been replaced. A leader that
 /// transferred its leadership responds immediately. After the grace period, the request fails.
-pub const HOP_REPLACED_GRACE: Duration = Duration::from_millis(500);
+pub const FORWARD_REPLACED_GRACE: Duration = Duration::from_millis(500);
 /// The same grace period for a forwarded ingest stream. The former leader passes its pending
 /// batches to the new leader, which may need this long to start.
 pub const LANE_REPLACED_GRACE: Duration = LEADERLESS_PATIENCE;
@@ -159,13 +159,13 @@ pub const LANE_BATCHES_MAX: usize = 2 * STREAM_BATCHES_IN_FLIGHT_MAX;
 pub const ANSWER_MAX: Duration = Duration::from_secs(10);
 /// Maximum size of a response from another node. It fits a page of 1,000 customers of a few KiB
 /// each. A larger response fails the call.
-pub const HOP_ANSWER_SIZE_BYTES_MAX: usize = 16 * 1024 * 1024;
+pub const FORWARD_ANSWER_SIZE_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Interval at which a worker's credit is rebalanced across nodes. A broken stream to another node
 /// is reopened after twice this interval.
-pub const HOP_STREAM_PAUSE: Duration = Duration::from_millis(250);
+pub const FORWARD_STREAM_PAUSE: Duration = Duration::from_millis(250);
 /// How long a stream to another node is drained after its worker has disconnected, so that the node
 /// can record the outcomes that it has received. The stream is then dropped.
-pub const HOP_WIND_UP_MAX: Duration = Duration::from_secs(2);
+pub const FORWARD_WIND_UP_MAX: Duration = Duration::from_secs(2);
 /// Default limit for the events of `Ingest` calls that are processed concurrently: a few batches
 /// per partition, or a fraction of a second of work. Admitted calls then complete quickly, and
 /// further calls are rejected immediately.
@@ -204,7 +204,7 @@ pub const LEADERLESS_PAUSE: Duration = Duration::from_millis(2);
 /// Maximum number of nodes that a request is forwarded to in search of the leader: the former
 /// leader, another node that knows the new leader, and the new leader. After that, the last error
 /// is returned.
-pub const HOP_ATTEMPTS_MAX: usize = 3;
+pub const FORWARD_ATTEMPTS_MAX: usize = 3;
 /// During shutdown, the idle time after which another node's ingest stream is considered drained
 /// and is closed: a few round trips.
 pub const STREAM_QUIET_SPAN: Duration = Duration::from_millis(100);

@@ -37,7 +37,7 @@ use crate::ingest_budget::{Budget, IngestLimits};
 use crate::limits::{ANSWER_MAX, RETRY_AFTER_DISK};
 use crate::quotas::Quotas;
 use crate::rate_limit::{RateLimit, WorkspaceRates};
-use crate::router::{HopChannels, Routes};
+use crate::router::{ForwardChannels, Routes};
 use crate::sources::HostedSources;
 use crate::survey_source::SurveySource;
 
@@ -100,7 +100,7 @@ pub struct Node {
     quotas: Quotas,
     budget: Budget,
     metrics: ApiMetrics,
-    channels: HopChannels,
+    channels: ForwardChannels,
     access: Access,
     stopping: CancellationToken,
     pub(crate) archive_reader: PacedReader,
@@ -128,7 +128,7 @@ impl Node {
             rate_limit,
             quotas: Quotas::new(parts.metadata.clone()),
             metrics: ApiMetrics::default(),
-            channels: HopChannels::new(parts.dialer.clone()),
+            channels: ForwardChannels::new(parts.dialer.clone()),
             access,
             parts,
             stopping: CancellationToken::new(),
@@ -338,7 +338,7 @@ impl Node {
     }
 
     /// Connections to other nodes.
-    pub(crate) const fn channels(&self) -> &HopChannels {
+    pub(crate) const fn channels(&self) -> &ForwardChannels {
         &self.channels
     }
 

@@ -10,9 +10,9 @@ use tonic::Status;
 use crate::counts::{merge_obstacles, obstacles_to_wire};
 use crate::error::{ServerError, Violation};
 use crate::journeys::service;
-use crate::limits::{OBSTACLES_PER_HOP_MAX, OBSTACLES_SHOWN_MAX};
+use crate::limits::{OBSTACLES_PER_FORWARD_MAX, OBSTACLES_SHOWN_MAX};
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// By journey.
 type Found = BTreeMap<String, Vec<wire::ObstacleCount>>;
@@ -20,14 +20,14 @@ type Found = BTreeMap<String, Vec<wire::ObstacleCount>>;
 /// The most frequent of today first, added up over the partitions that are meant.
 pub(crate) async fn list(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::ListObstaclesRequest,
 ) -> Result<wire::ListObstaclesResponse, Status> {
     check_codes(&request.codes)?;
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     let now = node.now();
     let mut found = Found::new();
-    for id in node.catalog_for(&hop.workspaces).journeys.keys() {
+    for id in node.catalog_for(&scope.workspaces).journeys.keys() {
         let mut sum = JourneyCounts::default();
         for partition in &spread.here {
             sum.add_obstacles(&partition.obstacles(id));
@@ -50,8 +50,8 @@ pub(crate) async fn list(
             merge_obstacles(found.entry(journey).or_default(), obstacles);
         }
     }
-    let n_max = match hop.is_hop {
-        true => OBSTACLES_PER_HOP_MAX,
+    let n_max = match scope.is_forwarded {
+        true => OBSTACLES_PER_FORWARD_MAX,
         false => OBSTACLES_SHOWN_MAX,
     };
     Ok(wire::ListObstaclesResponse {

@@ -23,7 +23,7 @@ pub use self::canary::guard_canaries;
 pub(crate) use self::start::{Asker, documents_of, make_room};
 use crate::access::caller_of;
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -45,8 +45,8 @@ impl OperationService for OperationApi {
         &self,
         request: Request<wire::PreviewOperationRequest>,
     ) -> Result<Response<wire::OperationEffect>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        let page = preview::preview(&self.node, &hop, request.get_ref());
+        let scope = RequestScope::of(request.metadata())?;
+        let page = preview::preview(&self.node, &scope, request.get_ref());
         page.await.map(Response::new)
     }
 
@@ -56,8 +56,8 @@ impl OperationService for OperationApi {
     ) -> Result<Response<wire::StartOperationResponse>, Status> {
         self.node.must_store(StoredFormat::OPERATIONS)?;
         self.node.audit("StartOperation", &request).await?;
-        let hop = Hop::of(request.metadata())?;
-        let started = start::start(&self.node, &hop.workspaces, request.get_ref());
+        let scope = RequestScope::of(request.metadata())?;
+        let started = start::start(&self.node, &scope.workspaces, request.get_ref());
         started.await.map(Response::new)
     }
 
@@ -65,11 +65,11 @@ impl OperationService for OperationApi {
         &self,
         request: Request<wire::ListOperationsRequest>,
     ) -> Result<Response<wire::ListOperationsResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let number = request.get_ref().number;
         let read = self
             .node
-            .read(&hop, || list::list(&self.node, &hop, number));
+            .read(&scope, || list::list(&self.node, &scope, number));
         let operations = read.await?;
         Ok(Response::new(wire::ListOperationsResponse { operations }))
     }
@@ -79,12 +79,12 @@ impl OperationService for OperationApi {
         request: Request<wire::CancelOperationRequest>,
     ) -> Result<Response<wire::Operation>, Status> {
         self.node.audit("CancelOperation", &request).await?;
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let wire::CancelOperationRequest { number, by } = request.into_inner();
-        start::cancel(&self.node, &hop.workspaces, number, &by).await?;
+        start::cancel(&self.node, &scope.workspaces, number, &by).await?;
         let read = self
             .node
-            .read(&hop, || list::list(&self.node, &hop, number));
+            .read(&scope, || list::list(&self.node, &scope, number));
         let found = read.await?.pop();
         Ok(Response::new(
             found.ok_or_else(|| list::no_operation(number))?,
@@ -95,8 +95,8 @@ impl OperationService for OperationApi {
         &self,
         request: Request<wire::PlanEditRequest>,
     ) -> Result<Response<wire::PlanEditResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        edit::plan(&self.node, &hop, request.get_ref())
+        let scope = RequestScope::of(request.metadata())?;
+        edit::plan(&self.node, &scope, request.get_ref())
             .await
             .map(Response::new)
     }
@@ -108,9 +108,9 @@ impl OperationService for OperationApi {
         self.node.must_store(StoredFormat::OPERATIONS)?;
         self.node.admit_documents()?;
         self.node.audit("PublishEdit", &request).await?;
-        let (hop, caller) = (Hop::of(request.metadata())?, caller_of(&request));
+        let (scope, caller) = (RequestScope::of(request.metadata())?, caller_of(&request));
         let published =
-            edit::publish_edit(&self.node, (&caller, &hop.workspaces), request.get_ref());
+            edit::publish_edit(&self.node, (&caller, &scope.workspaces), request.get_ref());
         Ok(Response::new(published.await?))
     }
 }

@@ -23,7 +23,7 @@ use self::convert::{advance_from_wire, producer_to_wire};
 use crate::error::ServerError;
 use crate::ingest::produce;
 use crate::node::{Node, within};
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// The partition that keeps the records which producers have set aside.
 const KEEPER: PartitionId = PartitionId::new(0);
@@ -38,8 +38,8 @@ impl ProducerService for ProducerApi {
         &self,
         request: Request<wire::ProduceRequest>,
     ) -> Result<Response<wire::IngestResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        let results = produce(&self.0, &hop, request.into_inner()).await?;
+        let scope = RequestScope::of(request.metadata())?;
+        let results = produce(&self.0, &scope, request.into_inner()).await?;
         Ok(Response::new(wire::IngestResponse { results }))
     }
 
@@ -47,8 +47,8 @@ impl ProducerService for ProducerApi {
         &self,
         request: Request<wire::AdvanceRequest>,
     ) -> Result<Response<wire::AdvanceResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        advance(&self.0, &hop, request.into_inner()).await?;
+        let scope = RequestScope::of(request.metadata())?;
+        advance(&self.0, &scope, request.into_inner()).await?;
         Ok(Response::new(wire::AdvanceResponse {}))
     }
 
@@ -56,8 +56,8 @@ impl ProducerService for ProducerApi {
         &self,
         request: Request<wire::ListProducersRequest>,
     ) -> Result<Response<wire::ListProducersResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        let producers = list(&self.0, &hop, &request.into_inner().producer).await?;
+        let scope = RequestScope::of(request.metadata())?;
+        let producers = list(&self.0, &scope, &request.into_inner().producer).await?;
         Ok(Response::new(wire::ListProducersResponse { producers }))
     }
 }
@@ -65,33 +65,33 @@ impl ProducerService for ProducerApi {
 /// Has every partition that is meant write the watermarks down.
 pub(crate) async fn advance(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     mut request: wire::AdvanceRequest,
 ) -> Result<(), Status> {
     node.must_store(StoredFormat::PRODUCERS)?;
     // The keeper first: behind any other watermark a refused event would pass for a repeat, and
     // never be listed.
-    if !request.set_aside.is_empty() && hop.means(KEEPER) {
-        let only_keeper = Hop {
+    if !request.set_aside.is_empty() && scope.means(KEEPER) {
+        let only_keeper = RequestScope {
             only: Some([KEEPER].into()),
-            ..hop.clone()
+            ..scope.clone()
         };
         advance_at_once(node, &only_keeper, &request).await?;
-        if hop.only == only_keeper.only {
+        if scope.only == only_keeper.only {
             return Ok(());
         }
     }
     request.set_aside.clear();
-    advance_at_once(node, hop, &request).await
+    advance_at_once(node, scope, &request).await
 }
 
 async fn advance_at_once(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::AdvanceRequest,
 ) -> Result<(), Status> {
     let advance: Advance = advance_from_wire(request)?;
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     let here = spread.here.iter();
     let here = here.map(|partition| within(node.answer_max(), partition.advance(advance.clone())));
     let call = |channel, request| async move {
@@ -115,11 +115,11 @@ async fn advance_at_once(
 /// partitions that are meant.
 pub(crate) async fn list(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     name: &str,
 ) -> Result<Vec<wire::Producer>, Status> {
-    node.read(hop, || async {
-        let spread = node.spread(hop).await?;
+    node.read(scope, || async {
+        let spread = node.spread(scope).await?;
         let mut found = BTreeMap::new();
         for partition in &spread.here {
             let own: Vec<wire::Producer> = partition.read_producers(|all| {

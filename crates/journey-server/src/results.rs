@@ -19,7 +19,7 @@ use tonic::{Code, Response, Status};
 
 use crate::journeys::service;
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// The arm of an experiment that its author has listed as the one to compare with, where no version
 /// says so any more.
@@ -33,10 +33,10 @@ type Sums = BTreeMap<(String, u32), BTreeMap<String, wire::ArmResults>>;
 /// The results of a journey in every partition that is meant.
 pub(crate) async fn answer(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     journey: &JourneyId,
 ) -> Result<wire::GetJourneyResultsResponse, Status> {
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     let mut sums = sums_here(&spread.here, journey);
     let request = wire::GetJourneyResultsRequest {
         id: journey.to_string(),

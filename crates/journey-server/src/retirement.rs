@@ -22,7 +22,7 @@ use crate::limits::{
     ADOPTION_TIMEOUT, CUSTOMERS_READ_AT_ONCE, REST_PER_LOOK, UNUSED_ASK_MAX, UNUSED_LOOK_MAX,
 };
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// A version of a journey.
 type JourneyVersion = (JourneyId, DefinitionVersion);
@@ -34,7 +34,7 @@ pub(crate) async fn retired_by(
     documents: &[NewDocument],
 ) -> Vec<RetiredVersions> {
     let mut retired = replaced(&node.metadata().current(), documents);
-    let everywhere = Hop::default();
+    let everywhere = RequestScope::default();
     let asked = unused(node, &everywhere, catalog);
     let unused = match tokio::time::timeout(UNUSED_ASK_MAX, asked).await {
         Ok(Ok(unused)) => unused,
@@ -90,14 +90,14 @@ pub(crate) fn replaced(
 /// [`ServerError::NotLeader`] while a partition cannot be asked.
 pub(crate) async fn unused(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     catalog: &Catalog,
 ) -> Result<BTreeSet<JourneyVersion>, Status> {
     let mut unused = catalog.superseded(node.now());
     if unused.is_empty() {
         return Ok(unused);
     }
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     let request = wire::AwaitRevisionRequest {
         revision: catalog.revision.get(),
         find_unused: true,

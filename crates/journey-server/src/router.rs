@@ -6,11 +6,11 @@
 //!
 //! ```text
 //!   Routes (watched: partition ─► leader) ─► Target::{Here, There, Nowhere}
-//!                                                         └─ HopChannels ─► that node's public API
+//!                                                         └─ ForwardChannels ─► that node's public API
 //! ```
 
 mod channels;
-mod hop;
+mod forward;
 mod pass;
 mod read;
 mod spread;
@@ -23,8 +23,10 @@ use journey_types::{NodeId, PartitionId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-pub(crate) use self::channels::HopChannels;
-pub(crate) use self::hop::{Hop, hint_of, hop_request, no_answer, reason_of, streamed_hop_request};
+pub(crate) use self::channels::ForwardChannels;
+pub(crate) use self::forward::{
+    RequestScope, hint_of, no_answer, peer_request, reason_of, streamed_peer_request,
+};
 pub(crate) use self::spread::Spread;
 
 /// Who leads what, as this node knows it.

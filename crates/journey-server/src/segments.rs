@@ -10,18 +10,18 @@ use crate::error::ServerError;
 use crate::journeys::service;
 use crate::node::Node;
 use crate::paging::{Page, page_size, token_parts, token_text};
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// One page of them, added up over the partitions that are meant.
 pub(crate) async fn list(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::ListSegmentsRequest,
 ) -> Result<wire::ListSegmentsResponse, Status> {
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     let n_max = page_size(request.page_size)?;
     let after = token_parts(&request.page_token)?.map(|(_, last)| last);
-    let catalog = node.catalog_for(&hop.workspaces);
+    let catalog = node.catalog_for(&scope.workspaces);
     let later = catalog.segments.values();
     let later = later.filter(|it| after.as_deref().is_none_or(|after| it.id.as_str() > after));
     // Filled without counts, so that a page has the same segments at every node.

@@ -30,7 +30,7 @@ use crate::former_life::check_origin;
 use crate::limits::SET_ASIDE_CUSTOMERS_AT_ONCE;
 use crate::node::Node;
 use crate::paging::{token_parts, token_text};
-use crate::router::{Hop, Target};
+use crate::router::{RequestScope, Target};
 
 /// Which of the things set aside are meant.
 #[derive(Debug, Clone)]
@@ -42,11 +42,14 @@ pub(crate) struct Filter {
 }
 
 impl Filter {
-    pub(crate) fn of(hop: &Hop, filter: Option<wire::SetAsideFilter>) -> Result<Self, ServerError> {
+    pub(crate) fn of(
+        scope: &RequestScope,
+        filter: Option<wire::SetAsideFilter>,
+    ) -> Result<Self, ServerError> {
         let filter = filter.unwrap_or_default();
         let workspace = workspace_id(&filter.workspace)
             .map_err(|error| ServerError::invalid("filter.workspace", error.to_string()))?;
-        hop.workspaces.admit(&workspace)?;
+        scope.workspaces.admit(&workspace)?;
         let customer = (!filter.customer_id.is_empty())
             .then(|| CustomerId::new(&filter.customer_id))
             .transpose()
@@ -82,7 +85,7 @@ impl Filter {
 }
 
 /// The partitions that a list goes through: all that are meant, or that of the one customer.
-fn partitions_meant(node: &Node, hop: &Hop, filter: &Filter) -> Vec<PartitionId> {
+fn partitions_meant(node: &Node, scope: &RequestScope, filter: &Filter) -> Vec<PartitionId> {
     if let Some(customer) = &filter.customer {
         let key = CustomerKey {
             workspace: filter.workspace.clone(),
@@ -91,7 +94,7 @@ fn partitions_meant(node: &Node, hop: &Hop, filter: &Filter) -> Vec<PartitionId>
         return vec![node.partition_of(&key)];
     }
     node.partition_ids()
-        .filter(|partition| hop.means(*partition))
+        .filter(|partition| scope.means(*partition))
         .collect()
 }
 
@@ -172,11 +175,11 @@ impl<'f> Customers<'f> {
 /// The partition that has what an id names, and where it is led.
 pub(crate) async fn target_of_id(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     id: &EffectId,
 ) -> Result<(PartitionId, Target), ServerError> {
     let partition = node.partition_of(&id.customer);
-    Ok((partition, node.reader_of(hop, partition).await?))
+    Ok((partition, node.reader_of(scope, partition).await?))
 }
 
 /// A token behind which a list has nothing: for the sums alone.

@@ -22,7 +22,7 @@ use tonic::Status;
 use crate::error::ServerError;
 use crate::node::{Commands, Node, Submitted};
 use crate::refusals::overload_of;
-use crate::router::{Hop, Leader, Target};
+use crate::router::{Leader, RequestScope, Target};
 
 /// The items of a request, by partition.
 #[derive(Debug)]
@@ -74,7 +74,7 @@ impl<T> Shares<T> {
     /// Submits what is led here and has the rest sent on by `call`. Returns without waiting.
     pub(crate) fn submit<'a, R, F>(
         self,
-        (node, hop): (&Node, &Hop),
+        (node, scope): (&Node, &RequestScope),
         call: impl Fn(PartitionId, Leader, Vec<T>) -> F,
     ) -> SharesUnderWay<'a, R>
     where
@@ -83,7 +83,7 @@ impl<T> Shares<T> {
     {
         let mut under_way = SharesUnderWay::begin();
         for (partition, share) in self.0 {
-            let refusal = match node.target_for(hop, partition) {
+            let refusal = match node.target_for(scope, partition) {
                 Ok(Target::Here(_)) => {
                     let submitted = node.submit(partition, share.commands, None);
                     under_way.submitted((partition, share.positions), submitted, None);

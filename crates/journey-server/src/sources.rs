@@ -22,10 +22,10 @@ pub use self::reading::read_sources;
 use self::sink::ClusterSink;
 use crate::error::ServerError;
 use crate::ingest::checked;
-use crate::limits::{HOP_ANSWER_SIZE_BYTES_MAX, RECORD_PROBLEMS_MAX};
+use crate::limits::{FORWARD_ANSWER_SIZE_BYTES_MAX, RECORD_PROBLEMS_MAX};
 use crate::node::Node;
 use crate::producers::{advance, watermark_to_wire};
-use crate::router::{Hop, Leader, hop_request};
+use crate::router::{Leader, RequestScope, peer_request};
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -37,9 +37,9 @@ impl SourceService for SourceApi {
         &self,
         request: Request<wire::ListSourcesRequest>,
     ) -> Result<Response<wire::ListSourcesResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let name = request.into_inner().name;
-        Ok(Response::new(match hop.is_hop {
+        Ok(Response::new(match scope.is_forwarded {
             true => report::own(&self.0, &name),
             false => report::of_cluster(&self.0, &name).await?,
         }))
@@ -51,7 +51,7 @@ impl SourceService for SourceApi {
     ) -> Result<Response<wire::ResumeSourceResponse>, Status> {
         let node = &self.0;
         node.audit("ResumeSource", &request).await?;
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let from = match request.from() {
             ResumeFrom::Earliest => Start::Earliest,
@@ -63,7 +63,7 @@ impl SourceService for SourceApi {
             }
         };
         let mut others = Vec::new();
-        if !hop.is_hop {
+        if !scope.is_forwarded {
             let source = report::one(node, &request.name).await?.0;
             if let Some(reason) = report::difference(&source.nodes) {
                 return Err(ServerError::Precondition { reason }.into());
@@ -79,14 +79,14 @@ impl SourceService for SourceApi {
         }
         let other = others.first().ok_or_else(|| nowhere(&request.name))?;
         let call = |channel| {
-            let request = hop_request(request.clone(), &[]);
+            let request = peer_request(request.clone(), &[]);
             async move {
                 SourceServiceClient::new(channel)
                     .resume_source(request)
                     .await
             }
         };
-        let answered = node.hop_once(other, &[].into(), &call).await?;
+        let answered = node.try_forward(other, &[].into(), &call).await?;
         Ok(Response::new(answered))
     }
 
@@ -95,23 +95,23 @@ impl SourceService for SourceApi {
         request: Request<wire::ReadSourceRecordRequest>,
     ) -> Result<Response<wire::SourceRecord>, Status> {
         let node = &self.0;
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let mut read = match node.sources().get(&request.name) {
             Some(source) => record(node, source, &request.place).await,
             None => Err(nowhere(&request.name).into()),
         };
-        if read.is_err() && !hop.is_hop {
+        if read.is_err() && !scope.is_forwarded {
             // Each node may have a folder of its own.
             let source = report::one(node, &request.name).await?.0;
             let call = |channel| {
-                let request = hop_request(request.clone(), &[]);
+                let request = peer_request(request.clone(), &[]);
                 let service = SourceServiceClient::new(channel);
-                let mut service = service.max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX);
+                let mut service = service.max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX);
                 async move { service.read_source_record(request).await }
             };
             for other in others_of(node, &source) {
-                read = node.hop_once(&other, &[].into(), &call).await;
+                read = node.try_forward(&other, &[].into(), &call).await;
                 if read.is_ok() {
                     break;
                 }
@@ -141,7 +141,7 @@ impl SourceService for SourceApi {
             forget: true,
             ..wire::AdvanceRequest::default()
         };
-        advance(node, &Hop::default(), request).await?;
+        advance(node, &RequestScope::default(), request).await?;
         Ok(Response::new(wire::ForgetSourceResponse {}))
     }
 }

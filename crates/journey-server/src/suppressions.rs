@@ -22,7 +22,7 @@ use crate::audit::Audited;
 use crate::convert::workspace_id;
 use crate::error::ServerError;
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 pub(crate) struct SuppressionApi(pub(crate) Arc<Node>);
 
@@ -30,10 +30,10 @@ type Answer<T> = Result<Response<T>, Status>;
 
 impl SuppressionApi {
     /// The requested workspace, if the caller has access to it.
-    fn admit(&self, hop: &Hop, workspace: &str) -> Result<WorkspaceId, ServerError> {
+    fn admit(&self, scope: &RequestScope, workspace: &str) -> Result<WorkspaceId, ServerError> {
         let workspace = workspace_id(workspace)
             .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-        hop.workspaces.admit(&workspace)?;
+        scope.workspaces.admit(&workspace)?;
         self.0.must_store(StoredFormat::MESSAGING)?;
         Ok(workspace)
     }
@@ -45,12 +45,12 @@ impl SuppressionService for SuppressionApi {
         &self,
         request: Request<wire::ListSuppressionsRequest>,
     ) -> Answer<wire::ListSuppressionsResponse> {
-        let (hop, asked) = (Hop::of(request.metadata())?, request.get_ref());
-        let workspace = self.admit(&hop, &asked.workspace)?;
+        let (scope, asked) = (RequestScope::of(request.metadata())?, request.get_ref());
+        let workspace = self.admit(&scope, &asked.workspace)?;
         let filter = Filter::new(workspace, asked.filter.as_ref())?;
         let listed = if asked.address.is_empty() {
-            let page = || list::page(&self.0, &hop, &filter, asked);
-            self.0.read(&hop, page).await
+            let page = || list::page(&self.0, &scope, &filter, asked);
+            self.0.read(&scope, page).await
         } else {
             list::look_up(&self.0, &filter, &asked.address).await
         };
@@ -62,7 +62,7 @@ impl SuppressionService for SuppressionApi {
         request: Request<wire::AddSuppressionsRequest>,
     ) -> Answer<wire::AddSuppressionsResponse> {
         let asked = request.get_ref();
-        let workspace = self.admit(&Hop::of(request.metadata())?, &asked.workspace)?;
+        let workspace = self.admit(&RequestScope::of(request.metadata())?, &asked.workspace)?;
         check_count("suppressions", asked.suppressions.len())?;
         self.0.audit("AddSuppressions", &request).await?;
         let added = add::add(&self.0, &workspace, &asked.suppressions);
@@ -74,7 +74,7 @@ impl SuppressionService for SuppressionApi {
         request: Request<wire::RemoveSuppressionsRequest>,
     ) -> Answer<wire::RemoveSuppressionsResponse> {
         let asked = request.get_ref();
-        let workspace = self.admit(&Hop::of(request.metadata())?, &asked.workspace)?;
+        let workspace = self.admit(&RequestScope::of(request.metadata())?, &asked.workspace)?;
         check_count("addresses", asked.addresses.len())?;
         let filter = Filter::new(workspace, asked.filter.as_ref())?;
         self.0.audit("RemoveSuppressions", &request).await?;
@@ -86,7 +86,7 @@ impl SuppressionService for SuppressionApi {
         &self,
         request: Request<wire::ResolveMessageTokenRequest>,
     ) -> Answer<wire::ResolveMessageTokenResponse> {
-        let workspaces = Hop::of(request.metadata())?.workspaces;
+        let workspaces = RequestScope::of(request.metadata())?.workspaces;
         let resolved = token::resolve(&self.0, &workspaces, &request.get_ref().message_token);
         resolved.await.map(Response::new)
     }

@@ -15,7 +15,7 @@ use crate::limits::{
 };
 use crate::node::Node;
 use crate::quotas::Quota;
-use crate::router::Hop;
+use crate::router::RequestScope;
 use crate::workspaces;
 
 /// Counts on in the partitions that this node leads, and tells them who has reached a quota. Ends with
@@ -99,7 +99,7 @@ async fn look_at_limited(node: &Node) -> Result<(), Status> {
             page_token,
             names: names.clone(),
         };
-        let page = workspaces::list(node, &Hop::default(), &request).await?;
+        let page = workspaces::list(node, &RequestScope::default(), &request).await?;
         for listed in &page.workspaces {
             let Ok(workspace) = WorkspaceId::new(&listed.name) else {
                 continue;

@@ -40,7 +40,7 @@ use crate::limits::{
     CLAIM_SPAN, WORKER_CREDIT_DEFAULT, WORKER_CREDIT_MAX, WORKER_MESSAGES_QUEUED_MAX,
 };
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 use crate::status::readable;
 
 /// The gRPC service.
@@ -99,11 +99,11 @@ impl WorkerService for WorkerApi {
         request: Request<Streaming<wire::WorkRequest>>,
     ) -> Result<Response<Self::WorkStream>, Status> {
         let (answers, stream) = mpsc::channel(WORKER_MESSAGES_QUEUED_MAX);
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let node = Arc::clone(&self.node);
         let requests = request.into_inner();
         self.node.tasks().spawn(async move {
-            if let Err(status) = serve_worker((node, hop), requests, answers.clone()).await {
+            if let Err(status) = serve_worker((node, scope), requests, answers.clone()).await {
                 // The worker may be gone already; then nobody needs the reason.
                 drop(
                     answers
@@ -123,9 +123,9 @@ impl WorkerService for WorkerApi {
         &self,
         request: Request<wire::SettleRequest>,
     ) -> Result<Response<wire::SettleResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let outcomes = request.into_inner().outcomes;
-        let Settled { results, .. } = settle(&self.node, &hop, outcomes).await?;
+        let Settled { results, .. } = settle(&self.node, &scope, outcomes).await?;
         Ok(Response::new(wire::SettleResponse { results }))
     }
 
@@ -133,8 +133,8 @@ impl WorkerService for WorkerApi {
         &self,
         request: Request<wire::ConfirmRequest>,
     ) -> Result<Response<wire::ConfirmResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
-        let confirmed = confirm::confirm(&self.node, &hop, request.into_inner()).await?;
+        let scope = RequestScope::of(request.metadata())?;
+        let confirmed = confirm::confirm(&self.node, &scope, request.into_inner()).await?;
         Ok(Response::new(confirmed))
     }
 }
@@ -142,7 +142,7 @@ impl WorkerService for WorkerApi {
 /// Serves one stream from its subscription to its end. What was not written by then is offered
 /// again at once, what was written and is unanswered when its claim expires.
 async fn serve_worker(
-    (node, hop): (Arc<Node>, Hop),
+    (node, scope): (Arc<Node>, RequestScope),
     mut requests: Streaming<wire::WorkRequest>,
     answers: Answers,
 ) -> Result<(), Status> {
@@ -158,7 +158,7 @@ async fn serve_worker(
     };
     // Room for all the credit a worker may have, so that no hand-over is dropped.
     let (hand_overs, effects) = mpsc::channel(WORKER_CREDIT_MAX as usize);
-    let stream = WorkerStream::open((node, hop), subscribe, hand_overs, &answers).await?;
+    let stream = WorkerStream::open((node, scope), subscribe, hand_overs, &answers).await?;
     stream.run(requests, effects, answers).await
 }
 
@@ -174,16 +174,16 @@ struct WorkerStream {
 
 impl WorkerStream {
     async fn open(
-        (node, hop): (Arc<Node>, Hop),
+        (node, scope): (Arc<Node>, RequestScope),
         subscribe: wire::Subscribe,
         hand_overs: mpsc::Sender<HandOver>,
         answers: &Answers,
     ) -> Result<Self, ServerError> {
         let (workspace, destinations, n_credit) = checked(&subscribe)?;
-        hop.workspaces.admit(&workspace)?;
+        scope.workspaces.admit(&workspace)?;
         let ledger = Ledger::new(n_credit, node.now());
         let worker = node.next_worker_id();
-        let over_another_node = hop.is_hop;
+        let over_another_node = scope.is_forwarded;
         // What this node does not lead is the other node's to tell.
         let without_leader = if over_another_node {
             Vec::new()
@@ -212,7 +212,7 @@ impl WorkerStream {
                 reason: "the worker disconnected".to_owned(),
             });
         }
-        let remote_streams = RemoteStreams::new(Arc::clone(&node), &hop, subscribe.clone());
+        let remote_streams = RemoteStreams::new(Arc::clone(&node), &scope, subscribe.clone());
         let subscription = Subscription {
             worker,
             workspace,
@@ -222,7 +222,7 @@ impl WorkerStream {
             claim_span: CLAIM_SPAN,
         };
         let subscription = NodeSubscription::open(node.hosted(), subscription, hand_overs);
-        let settlements = settlements(&node, hop);
+        let settlements = settlements(&node, scope);
         Ok(Self {
             node,
             worker,
@@ -424,12 +424,12 @@ impl WorkerStream {
 }
 
 /// Outcomes that are recorded by the table of leaders.
-fn settlements(node: &Arc<Node>, hop: Hop) -> Settlements {
+fn settlements(node: &Arc<Node>, scope: RequestScope) -> Settlements {
     let node = Arc::clone(node);
-    let hop = Arc::new(hop);
+    let scope = Arc::new(scope);
     Settlements::new(Box::new(move |outcomes| {
-        let (node, hop) = (Arc::clone(&node), Arc::clone(&hop));
-        async move { settle_each(&node, &hop, outcomes).await }.boxed()
+        let (node, scope) = (Arc::clone(&node), Arc::clone(&scope));
+        async move { settle_each(&node, &scope, outcomes).await }.boxed()
     }))
 }
 

@@ -14,7 +14,7 @@ use crate::error::ServerError;
 use crate::node::Node;
 use crate::paging::{Page, page_size, token_parts, token_text};
 use crate::quotas::Quota;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -36,9 +36,11 @@ impl WorkspaceService for WorkspaceApi {
         &self,
         request: Request<wire::ListWorkspacesRequest>,
     ) -> Result<Response<wire::ListWorkspacesResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
-        let read = self.node.read(&hop, || list(&self.node, &hop, &request));
+        let read = self
+            .node
+            .read(&scope, || list(&self.node, &scope, &request));
         read.await.map(Response::new)
     }
 
@@ -69,17 +71,17 @@ impl WorkspaceService for WorkspaceApi {
 /// One page of them, added up over the partitions that are meant.
 pub(crate) async fn list(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::ListWorkspacesRequest,
 ) -> Result<wire::ListWorkspacesResponse, Status> {
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     let n_max = page_size(request.page_size)?;
     let after = token_parts(&request.page_token)?.map(|(_, last)| last);
     let is_meant = |workspace: &WorkspaceId| {
         let name = workspace.as_str();
         after.as_deref().is_none_or(|after| name > after)
             && (request.names.is_empty() || request.names.iter().any(|only| only == name))
-            && hop.workspaces.admit(workspace).is_ok()
+            && scope.workspaces.admit(workspace).is_ok()
     };
     let quotas = node.quotas().all();
     let mut found: BTreeMap<String, Usage> = BTreeMap::new();

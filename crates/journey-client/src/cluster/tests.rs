@@ -46,7 +46,7 @@ async fn each_event_goes_straight_to_the_leader_of_its_customer() {
     let seen = cluster.seen();
     assert_eq!(seen.n_accepted, 120);
     assert_eq!(seen.n_redirects, 0);
-    assert_eq!(seen.n_hops, 0, "none had to be sent on");
+    assert_eq!(seen.n_forwarded, 0, "none had to be sent on");
     assert!(
         seen.n_by_node.values().all(|n| *n > 0),
         "{:?}",

@@ -18,7 +18,7 @@ use tokio::time::timeout;
 
 use crate::error::ServerError;
 use crate::node::{Node, within};
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// As many numbers of 20 digits as fit into a name beside the revision.
 const AGGREGATES_PER_REQUEST_MAX: usize = SETTING_NAME_SIZE_BYTES_MAX / 21 - 1;
@@ -125,8 +125,11 @@ async fn outcome(node: &Node, revision: u64) -> String {
     let mut metadata = node.metadata().watch();
     let filled = metadata.wait_for(|it| FillRequest::all(it).all(|it| it.revision != revision));
     let is_filled = matches!(timeout(PUBLISH_WAIT_MAX, filled).await, Ok(Ok(_)));
-    let (hop, request) = (Hop::default(), wire::DescribeArchiveRequest::default());
-    let described = timeout(PUBLISH_WAIT_MAX, super::describe(node, &hop, &request)).await;
+    let (scope, request) = (
+        RequestScope::default(),
+        wire::DescribeArchiveRequest::default(),
+    );
+    let described = timeout(PUBLISH_WAIT_MAX, super::describe(node, &scope, &request)).await;
     let Ok(Ok(archive)) = described else {
         return "is backfilled from the events that the event archive retains: see `journeyctl event status`".to_owned();
     };

@@ -16,9 +16,9 @@ use tonic::Status;
 use super::limits::HOLDOUTS_MAX;
 use crate::absent_traits::sample;
 use crate::counts::{counts_to_wire, merge_counts, sum_here};
-use crate::limits::HOP_ANSWER_SIZE_BYTES_MAX;
+use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 use crate::{results, segments};
 
 /// Codes of obstacles: a step did not do what it is for.
@@ -40,17 +40,17 @@ pub(super) struct Estate {
 }
 
 impl Estate {
-    pub(super) async fn of(node: &Node, hop: &Hop) -> Result<Self, Status> {
+    pub(super) async fn of(node: &Node, scope: &RequestScope) -> Result<Self, Status> {
         let mut estate = Self {
-            catalog: node.catalog_for(&hop.workspaces),
-            counts: counts(node, hop).await?,
-            sample: sample(node, &hop.workspaces).await,
+            catalog: node.catalog_for(&scope.workspaces),
+            counts: counts(node, scope).await?,
+            sample: sample(node, &scope.workspaces).await,
             ..Self::default()
         };
-        estate.harmful = estate.worse_than_holdout(node, hop).await?;
+        estate.harmful = estate.worse_than_holdout(node, scope).await?;
         let mut request = wire::ListSegmentsRequest::default();
         loop {
-            let page = segments::list(node, hop, &request).await?;
+            let page = segments::list(node, scope, &request).await?;
             estate.segments.extend(page.segments);
             if page.next_page_token.is_empty() {
                 return Ok(estate);
@@ -85,7 +85,7 @@ impl Estate {
     async fn worse_than_holdout(
         &self,
         node: &Node,
-        hop: &Hop,
+        scope: &RequestScope,
     ) -> Result<BTreeMap<JourneyId, String>, Status> {
         let journeys = self.journeys();
         let mut tried: Vec<_> = journeys.filter(|(it, _)| it.policy.holdout > 0).collect();
@@ -93,7 +93,7 @@ impl Estate {
         tried.truncate(HOLDOUTS_MAX);
         let mut asked = Vec::new();
         for (plan, _) in &tried {
-            asked.push(results::answer(node, hop, &plan.journey));
+            asked.push(results::answer(node, scope, &plan.journey));
         }
         let answers = try_join_all(asked).await?;
         let harmful = tried.iter().zip(answers).filter_map(|((plan, _), answer)| {
@@ -110,11 +110,11 @@ impl Estate {
 /// The counts of every journey, added up over the partitions that are meant.
 pub(super) async fn counts(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
 ) -> Result<BTreeMap<String, wire::JourneyCounts>, Status> {
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     let mut sums = BTreeMap::new();
-    for id in node.catalog_for(&hop.workspaces).journeys.keys() {
+    for id in node.catalog_for(&scope.workspaces).journeys.keys() {
         let mut sum = counts_to_wire(&sum_here(&spread.here, id, 0), node.now());
         // The others would be most of what nodes send one another.
         let is_ranked = |code: &str| code == PARKED || FAILURES.contains(&code);
@@ -124,7 +124,7 @@ pub(super) async fn counts(
     }
     let call = |channel, request| async move {
         let service = AtlasServiceClient::new(channel);
-        let mut service = service.max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX);
+        let mut service = service.max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX);
         service.get_atlas(request).await
     };
     let request = wire::GetAtlasRequest::default();

@@ -20,18 +20,18 @@ use crate::limits::{
     TASK_LINES_MAX, TASKS_LISTED_MAX,
 };
 use crate::node::Node;
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 use crate::set_aside::id_text;
 use crate::waits_for::held_by_operation;
 
 pub(super) async fn list(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::ListQueuesRequest,
 ) -> Result<wire::ListQueuesResponse, Status> {
     let workspace = workspace_id(&request.workspace)
         .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    hop.workspaces.admit(&workspace)?;
+    scope.workspaces.admit(&workspace)?;
     let mut all = wire::ListQueuesResponse::default();
     let catalog = node.catalog().serving(&workspace);
     for step in catalog
@@ -61,7 +61,7 @@ pub(super) async fn list(
     if all.queues.is_empty() {
         return Ok(all);
     }
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     for handle in &spread.here {
         look_through((node, handle), (&workspace, &request.queue), &mut all).await?;
     }
@@ -230,7 +230,7 @@ fn lines(work: &WorkBody) -> Vec<String> {
 
 pub(super) async fn complete(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::CompleteTaskRequest,
 ) -> Result<wire::CompleteTaskResponse, Status> {
     let id = request
@@ -244,7 +244,7 @@ pub(super) async fn complete(
             "is not a task id of this cluster; `journeyctl queue show` lists the ids",
         )
     })?;
-    hop.workspaces.admit(&id.customer.workspace)?;
+    scope.workspaces.admit(&id.customer.workspace)?;
     let result = read_value(None, &request.result_json)
         .map_err(|fault| ServerError::invalid("result_json", fault.to_string()))?;
     if result.size_bytes() > VARS_SIZE_BYTES_MAX || !result.depth_is_fine() {
@@ -255,15 +255,15 @@ pub(super) async fn complete(
         .into());
     }
     let partition = node.partition_of(&id.customer);
-    match node.reader_of(hop, partition).await? {
+    match node.reader_of(scope, partition).await? {
         Target::Here(handle) => Ok(complete_here(node, &handle, &id, result).await?),
         Target::There(leader) => {
             let call = |channel| async {
                 CareServiceClient::new(channel)
-                    .complete_task(hop_request(request.clone(), &[]))
+                    .complete_task(peer_request(request.clone(), &[]))
                     .await
             };
-            node.hop(partition, leader, call).await
+            node.forward(partition, leader, call).await
         }
         Target::Nowhere => Err(node.not_leader(partition).into()),
     }

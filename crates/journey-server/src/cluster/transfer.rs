@@ -14,25 +14,25 @@ use tonic::Status;
 use crate::error::ServerError;
 use crate::limits::{TRANSFER_SEEN_MAX, WRITE_ATTEMPTS_MAX};
 use crate::node::Node;
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 use crate::survey_source::SurveySource;
 
 /// Carries the request out where the partition is led.
 pub(super) async fn transfer(
     (node, source): (&Node, &dyn SurveySource),
-    hop: &Hop,
+    scope: &RequestScope,
     request: wire::TransferLeaderRequest,
 ) -> Result<wire::TransferLeaderResponse, Status> {
     let partition = PartitionId::new(request.partition);
     let to = NodeId::new(request.to_node);
     let target = transfer_target(&node.metadata().current(), partition, to)?;
-    match node.target_for(hop, partition)? {
+    match node.target_for(scope, partition)? {
         Target::There(leader) => {
             let call = |channel| async move {
                 let mut service = ClusterServiceClient::new(channel);
-                service.transfer_leader(hop_request(request, &[])).await
+                service.transfer_leader(peer_request(request, &[])).await
             };
-            node.hop(partition, leader, call).await
+            node.forward(partition, leader, call).await
         }
         Target::Here(handle) if !handle.leads() => Err(node.not_leader(partition).into()),
         Target::Here(_) => {

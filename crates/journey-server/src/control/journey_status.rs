@@ -15,7 +15,7 @@ use crate::customers::internal;
 use crate::error::ServerError;
 use crate::limits::{CUSTOMERS_READ_AT_ONCE, UNANSWERED_COUNT_MAX};
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// Adds up what the partitions say that are meant.
 ///
@@ -23,12 +23,12 @@ use crate::router::Hop;
 /// [`ServerError::NotLeader`] while a partition cannot be asked.
 pub(crate) async fn journey_status(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     journey: &JourneyId,
 ) -> Result<wire::JourneyControl, Status> {
     let catalog = node.catalog();
     let control = catalog.controls.get(journey);
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     let counts = sum_here(&spread.here, journey, 0);
     let is_behind = |partition: &&PartitionHandle| partition.n_sweeps() < catalog.n_sweeps();
     let n_behind = spread.here.iter().filter(is_behind).count();

@@ -18,7 +18,7 @@ use crate::error::ServerError;
 use crate::limits::{CUSTOMERS_READ_AT_ONCE, RETRY_PAGE_MAX};
 use crate::node::Node;
 use crate::paging::{customer_of_token, token_of_customer, token_parts, token_text};
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 
 /// One page: as many customers as are looked at in [`RETRY_PAGE_MAX`].
 ///
@@ -27,23 +27,23 @@ use crate::router::{Hop, Target, hop_request};
 /// has taken effect, and the same call may be repeated.
 pub(crate) async fn retry(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: wire::RetryJourneyRequest,
 ) -> Result<wire::RetryJourneyResponse, Status> {
-    let catalog = node.catalog_for(&hop.workspaces);
+    let catalog = node.catalog_for(&scope.workspaces);
     let parked = Arc::new(parked_instances(&catalog, &request)?);
     let token = token_parts(&request.page_token)?.unwrap_or_default();
     let (first, mut after) = (PartitionId::new(token.0), token.1);
     let deadline = Instant::now() + RETRY_PAGE_MAX;
     let mut page = wire::RetryJourneyResponse::default();
-    let partitions = node.partition_ids().filter(|it| hop.means(*it));
+    let partitions = node.partition_ids().filter(|it| scope.means(*it));
     for partition in partitions.filter(|partition| *partition >= first) {
         let after = std::mem::take(&mut after);
         if Instant::now() > deadline {
             page.next_page_token = token_text(partition.get(), &after);
             return Ok(page);
         }
-        let next = match node.reader_of(hop, partition).await? {
+        let next = match node.reader_of(scope, partition).await? {
             Target::Here(handle) => {
                 let visit = Visit {
                     node,
@@ -60,13 +60,13 @@ pub(crate) async fn retry(
                     ..request.clone()
                 };
                 let call = |channel| {
-                    let request = hop_request(request.clone(), &[partition]);
+                    let request = peer_request(request.clone(), &[partition]);
                     async move {
                         let mut service = JourneyServiceClient::new(channel);
                         service.retry_journey(request).await
                     }
                 };
-                let other = node.hop(partition, leader, call).await?;
+                let other = node.forward(partition, leader, call).await?;
                 page.people += other.people;
                 page.instances += other.instances;
                 other.next_page_token

@@ -12,7 +12,7 @@ use tonic::{Request, Response, Status};
 use super::{CustomerApi, Service, internal, service};
 use crate::convert::requested_customer;
 use crate::error::ServerError;
-use crate::router::{Hop, Leader, Target, hop_request};
+use crate::router::{Leader, RequestScope, Target, peer_request};
 
 /// A request about one customer.
 pub(super) trait AboutCustomer: Clone + Send + Sync {
@@ -56,11 +56,11 @@ impl CustomerApi {
     where
         F: Future<Output = Result<Response<A>, Status>>,
     {
-        let mut hop = Hop::of(request.metadata())?;
+        let mut scope = RequestScope::of(request.metadata())?;
         let mut request = request.into_inner();
         loop {
             let attempt = || async {
-                match self.find(&hop, &request).await? {
+                match self.find(&scope, &request).await? {
                     CustomerLocation::Here(_, state) if !state.is_person() => {
                         Ok(Continue(state.key.clone()))
                     }
@@ -69,12 +69,12 @@ impl CustomerApi {
                     }
                     CustomerLocation::There(partition, leader) => {
                         let call =
-                            |channel| ask(service(channel), hop_request(request.clone(), &[]));
-                        self.node.hop(partition, leader, call).await.map(Break)
+                            |channel| ask(service(channel), peer_request(request.clone(), &[]));
+                        self.node.forward(partition, leader, call).await.map(Break)
                     }
                 }
             };
-            let merged = match self.node.read(&hop, attempt).await? {
+            let merged = match self.node.read(&scope, attempt).await? {
                 Break(answer) => return Ok(Response::new(answer)),
                 Continue(merged) => merged,
             };
@@ -87,22 +87,22 @@ impl CustomerApi {
                     .customer
                     .to_string(),
             );
-            hop = Hop::default();
+            scope = RequestScope::default();
         }
     }
 
     /// The customer here, or where to ask.
     async fn find(
         &self,
-        hop: &Hop,
+        scope: &RequestScope,
         request: &impl AboutCustomer,
     ) -> Result<CustomerLocation, ServerError> {
         let (workspace, customer_id, options) = request.customer();
         let key = requested_customer(workspace, customer_id)?;
-        hop.workspaces.admit(&key.workspace)?;
+        scope.workspaces.admit(&key.workspace)?;
         let partition = self.node.partition_of(&key);
         let options = options.unwrap_or_default();
-        let handle = match self.reader(hop, partition, options).await? {
+        let handle = match self.reader(scope, partition, options).await? {
             Target::Here(handle) => handle,
             Target::There(leader) => return Ok(CustomerLocation::There(partition, leader)),
             Target::Nowhere => return Err(self.node.not_leader(partition)),
@@ -116,7 +116,7 @@ impl CustomerApi {
     /// Who answers a read: the leader, or any replica that is as far as the read asks.
     async fn reader(
         &self,
-        hop: &Hop,
+        scope: &RequestScope,
         partition: PartitionId,
         options: wire::ReadOptions,
     ) -> Result<Target, ServerError> {
@@ -124,7 +124,7 @@ impl CustomerApi {
         if any_replica_will_do && let Some(handle) = self.node.partition(partition) {
             return Ok(Target::Here(handle));
         }
-        self.node.reader_of(hop, partition).await
+        self.node.reader_of(scope, partition).await
     }
 }
 

@@ -17,7 +17,7 @@ use crate::customers::internal;
 use crate::error::ServerError;
 use crate::limits::{LEARNED_SHARED_EVERY, LEARNED_SIZE_BYTES_MAX};
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// Until the node stops. While some partition does not answer, the others decide by what they knew.
 pub async fn share_learned(node: Arc<Node>) {
@@ -55,7 +55,7 @@ pub(super) fn sums_of(partitions: &[PartitionHandle]) -> wire::GetSumsResponse {
 }
 
 async fn gather(node: &Node) -> Result<Learned, Status> {
-    let spread = node.spread(&Hop::default()).await?;
+    let spread = node.spread(&RequestScope::default()).await?;
     let mut parts: Vec<_> = spread
         .here
         .iter()
@@ -87,12 +87,12 @@ async fn gather(node: &Node) -> Result<Learned, Status> {
 
 pub(super) async fn report(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::GetLearnedRequest,
 ) -> Result<wire::GetLearnedResponse, Status> {
     let workspace = workspace_id(&request.workspace)
         .map_err(|error| ServerError::invalid("workspace", error.to_string()))?;
-    hop.workspaces.admit(&workspace)?;
+    scope.workspaces.admit(&workspace)?;
     let learned = gather(node).await?;
     let catalog = node.catalog().within(&workspace).serving(&workspace);
     let point = catalog

@@ -16,7 +16,7 @@ use crate::customers::internal;
 use crate::error::ServerError;
 use crate::limits::{BACKUP_ERASURE_INTERVAL, PAGE_SIZE_MAX};
 use crate::node::Node;
-use crate::router::{Hop, Leader, hop_request};
+use crate::router::{Leader, RequestScope, peer_request};
 
 /// Erases the person behind an identifier. An e-mail address or a phone number is erased both as typed
 /// and in its normalized spelling.
@@ -73,10 +73,10 @@ async fn erase_person(node: &Node, key: &CustomerKey) -> Result<wire::Person, St
 /// Of this node, and unless it is asked by one, of all others.
 pub(super) async fn status(
     node: &Node,
-    is_hop: bool,
+    is_forwarded: bool,
     backups: &str,
 ) -> Result<wire::GetErasuresResponse, Status> {
-    if is_hop {
+    if is_forwarded {
         return Ok(of_this_node(node).await?);
     }
     if !backups.is_empty() {
@@ -94,7 +94,7 @@ pub(super) async fn status(
                     address: address.clone(),
                 })?;
                 service(channel)
-                    .get_erasures(hop_request(wire::GetErasuresRequest::default(), &[]))
+                    .get_erasures(peer_request(wire::GetErasuresRequest::default(), &[]))
                     .await
             };
             let silent = || wire::GetErasuresResponse {
@@ -221,7 +221,7 @@ async fn erase_from_place(node: &Node, place: Option<String>) -> Result<(), Stat
             ..Default::default()
         };
         loop {
-            let page = node.relay(&Hop::default(), &request).await?.erased;
+            let page = node.relay(&RequestScope::default(), &request).await?.erased;
             request.skip += page.len() as u64;
             for it in &page {
                 let customer = requested_customer(&it.workspace, &it.customer_id)?;

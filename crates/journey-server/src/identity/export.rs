@@ -19,7 +19,7 @@ use crate::care::care_to_wire;
 use crate::customers::internal;
 use crate::limits::{EXPORT_READS_FOR, EXPORTED_EVENTS_SIZE_BYTES_MAX};
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// What `format` says.
 pub(super) const FORMAT: &str = "journeyd customer 1";
@@ -128,7 +128,7 @@ async fn read_events(
     state: &CustomerState,
     events: &mut Vec<Value>,
 ) -> Result<bool, Status> {
-    let (hop, mut size_bytes) = (Hop::default(), 0);
+    let (scope, mut size_bytes) = (RequestScope::default(), 0);
     let own = [(state.key.clone(), Timestamp::MAX)].into_iter();
     let own = own.chain(earlier_identifiers(state));
     let others = state.identity.merges.split_from.iter();
@@ -145,7 +145,7 @@ async fn read_events(
         };
         loop {
             let page = match node
-                .read(&hop, || archive::read(node, &hop, &request))
+                .read(&scope, || archive::read(node, &scope, &request))
                 .await
             {
                 // The archive is off.

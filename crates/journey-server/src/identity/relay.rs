@@ -21,11 +21,12 @@ use crate::convert::requested_customer;
 use crate::customers::internal;
 use crate::error::ServerError;
 use crate::limits::{
-    HOP_ANSWER_SIZE_BYTES_MAX, IDENTITY_LOOK_INTERVAL, IDENTITY_WAIT_MAX, RELAY_SIZE_BYTES_AT_ONCE,
+    FORWARD_ANSWER_SIZE_BYTES_MAX, IDENTITY_LOOK_INTERVAL, IDENTITY_WAIT_MAX,
+    RELAY_SIZE_BYTES_AT_ONCE,
 };
 use crate::node::Node;
 use crate::refusals::rejection_code;
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 
 /// The result of a delivery.
 pub(super) struct Arrival {
@@ -38,7 +39,7 @@ pub(super) struct Arrival {
 }
 
 pub(super) fn service(channel: CallChannel) -> IdentityServiceClient<CallChannel> {
-    IdentityServiceClient::new(channel).max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX)
+    IdentityServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
 }
 
 /// Looks until customers have done what they were asked.
@@ -64,7 +65,10 @@ pub(super) async fn until<T, F: Future<Output = Result<Option<T>, Status>>>(
 impl Node {
     /// A customer as its leader has it, be it merged or erased.
     pub(crate) async fn identifier(&self, key: &CustomerKey) -> Result<Remembered, Status> {
-        let rows = self.relay(&Hop::default(), &about(key)).await?.rows;
+        let rows = self
+            .relay(&RequestScope::default(), &about(key))
+            .await?
+            .rows;
         let (state, segments) = rows
             .split_first()
             .ok_or_else(|| ServerError::no_customer(key))?;
@@ -150,7 +154,7 @@ impl Node {
             backup_mark: mark.get(),
             ..about(key)
         };
-        let answer = self.relay(&Hop::default(), &request).await?;
+        let answer = self.relay(&RequestScope::default(), &request).await?;
         let reply = answer.answer.map(|bytes| decode_relay_message(&bytes));
         Ok(Arrival {
             n_messages: answer.arrived as usize,
@@ -162,16 +166,16 @@ impl Node {
     /// Carries a request out where its partition is led. All of them may be repeated, as reads are.
     pub(super) fn relay<'r>(
         &'r self,
-        hop: &'r Hop,
+        scope: &'r RequestScope,
         request: &'r wire::RelayRequest,
     ) -> BoxFuture<'r, Result<wire::RelayResponse, Status>> {
         let customer = || requested_customer(&request.workspace, &request.customer_id);
-        Box::pin(self.read(hop, move || async move {
+        Box::pin(self.read(scope, move || async move {
             let partition = match request.erased_of {
                 Some(partition) => PartitionId::new(partition),
                 None => self.partition_of(&customer()?),
             };
-            match self.reader_of(hop, partition).await? {
+            match self.reader_of(scope, partition).await? {
                 Target::Here(handle) if request.erased_of.is_some() => {
                     Ok(erasures::page(handle, request).await?)
                 }
@@ -184,10 +188,10 @@ impl Node {
                 Target::There(leader) => {
                     let call = |channel| async {
                         service(channel)
-                            .relay(hop_request(request.clone(), &[]))
+                            .relay(peer_request(request.clone(), &[]))
                             .await
                     };
-                    self.hop(partition, leader, call).await
+                    self.forward(partition, leader, call).await
                 }
                 Target::Nowhere => Err(self.not_leader(partition).into()),
             }

@@ -24,7 +24,7 @@ use crate::convert::{event_from_wire, workspace_id};
 use crate::error::ServerError;
 use crate::limits::EVENTS_PER_BATCH_MAX;
 use crate::node::{Commands, Node};
-use crate::router::{Hop, Leader};
+use crate::router::{Leader, RequestScope};
 use crate::shares::SharesUnderWay;
 
 /// Said of an accepted event that names two ids of one customer.
@@ -33,7 +33,10 @@ const NOT_MERGED_YET: &str = "not_merged_yet";
 /// How the shares of a batch are routed.
 pub(super) enum Routing<'w> {
     /// Each by itself; in order after failures, where that is asked for.
-    Single { hop: &'w Hop, in_order: bool },
+    Single {
+        scope: &'w RequestScope,
+        in_order: bool,
+    },
     /// In the order of a stream.
     Stream(&'w mut StreamLanes),
 }
@@ -42,7 +45,7 @@ impl Routing<'_> {
     /// Refuses an event of a workspace that the caller's token is not for.
     fn admit(&self, event: &wire::CustomerEvent) -> Result<(), ServerError> {
         let workspaces = match self {
-            Self::Single { hop, .. } => &hop.workspaces,
+            Self::Single { scope, .. } => &scope.workspaces,
             Self::Stream(lanes) => lanes.workspaces(),
         };
         if *workspaces == Workspaces::All {
@@ -251,7 +254,7 @@ fn route_of(
     first: &wire::CustomerEvent,
 ) -> Route {
     match routing {
-        Routing::Single { hop, .. } => current_route(node, hop, partition),
+        Routing::Single { scope, .. } => current_route(node, scope, partition),
         Routing::Stream(lanes) => lanes.route_of(partition, first),
     }
 }

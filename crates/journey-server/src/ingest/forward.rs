@@ -15,9 +15,9 @@ use tonic::Status;
 use tonic::metadata::MetadataValue;
 
 use super::results::failed_as;
-use crate::limits::{HOP_ATTEMPTS_MAX, HOP_REPLACED_GRACE, REQUEST_SIZE_BYTES_MAX};
+use crate::limits::{FORWARD_ATTEMPTS_MAX, FORWARD_REPLACED_GRACE, REQUEST_SIZE_BYTES_MAX};
 use crate::node::Node;
-use crate::router::{Leader, hop_request};
+use crate::router::{Leader, peer_request};
 
 /// Request metadata: nothing of a partition after what failed for now.
 pub(super) const IN_ORDER: &str = "journey-in-order";
@@ -77,7 +77,7 @@ pub(super) async fn forward(
         Err(status) => (vec![failed_as(&status); n_events], Some(status)),
     };
     let mut asked = vec![leader; n_events];
-    for _ in 1..HOP_ATTEMPTS_MAX {
+    for _ in 1..FORWARD_ATTEMPTS_MAX {
         let again = led_elsewhere(&node, &forwarded, &results, &asked);
         if again.is_empty() {
             break;
@@ -145,7 +145,7 @@ async fn forward_once(
     let channel = node.channels().of(leader)?;
     let called = async {
         let mut service = ingest_service(channel);
-        let mut request = hop_request(request, &[]);
+        let mut request = peer_request(request, &[]);
         if in_order {
             let yes = MetadataValue::from_static("1");
             request.metadata_mut().insert(IN_ORDER, yes);
@@ -153,11 +153,11 @@ async fn forward_once(
         let answered = service.ingest(request).await?;
         Ok(answered.into_inner().results)
     };
-    let sent = (Instant::now(), HOP_REPLACED_GRACE);
+    let sent = (Instant::now(), FORWARD_REPLACED_GRACE);
     let answered: Result<_, Status> = node
         .until_replaced(leader, &partitions, sent, called)
         .await?;
-    answered.map_err(|status| node.hop_failed(leader, &partitions, status))
+    answered.map_err(|status| node.forward_failed(leader, &partitions, status))
 }
 
 pub(super) fn ingest_service(channel: CallChannel) -> IngestServiceClient<CallChannel> {

@@ -28,17 +28,17 @@ use super::route::{Route, current_route};
 use crate::access::Workspaces;
 use crate::convert::event_from_wire;
 use crate::error::ServerError;
-use crate::limits::{HOP_ANSWER_MAX, LANE_BATCHES_MAX, LANE_REPLACED_GRACE, LEADERLESS_PAUSE};
+use crate::limits::{FORWARD_ANSWER_MAX, LANE_BATCHES_MAX, LANE_REPLACED_GRACE, LEADERLESS_PAUSE};
 use crate::node::Node;
-use crate::router::{Hop, Leader, RouteTable, no_answer};
+use crate::router::{Leader, RequestScope, RouteTable, no_answer};
 use crate::shares::ShareGuard;
 
 /// The routing of one stream.
 pub(super) struct StreamLanes {
     node: Arc<Node>,
-    hop: Hop,
+    scope: RequestScope,
     /// What its events are taken for: see [`taken_for`].
-    taken_for: Hop,
+    taken_for: RequestScope,
     orders: BTreeMap<PartitionId, PartitionOrder>,
     lanes: BTreeMap<NodeId, Lane>,
     /// The routes by which every partition goes where it is led.
@@ -48,10 +48,10 @@ pub(super) struct StreamLanes {
 /// What the events of a stream are taken for. One that another node has sent here, since this one
 /// led a partition until just now, goes on to whoever leads instead, as if it came from a client: a
 /// stream cannot be turned away without breaking its order.
-fn taken_for(hop: &Hop) -> Hop {
-    Hop {
-        is_hop: hop.is_hop && !hop.may_go_on,
-        ..hop.clone()
+fn taken_for(scope: &RequestScope) -> RequestScope {
+    RequestScope {
+        is_forwarded: scope.is_forwarded && !scope.may_go_on,
+        ..scope.clone()
     }
 }
 
@@ -137,11 +137,11 @@ impl PartitionOrder {
 }
 
 impl StreamLanes {
-    pub(super) fn new(node: Arc<Node>, hop: Hop) -> Self {
+    pub(super) fn new(node: Arc<Node>, scope: RequestScope) -> Self {
         Self {
             node,
-            taken_for: taken_for(&hop),
-            hop,
+            taken_for: taken_for(&scope),
+            scope,
             orders: BTreeMap::new(),
             lanes: BTreeMap::new(),
             followed: Arc::default(),
@@ -150,12 +150,12 @@ impl StreamLanes {
 
     /// What its events may touch.
     pub(super) const fn workspaces(&self) -> &Workspaces {
-        &self.hop.workspaces
+        &self.scope.workspaces
     }
 
     /// Whether the stream comes from another node.
-    pub(super) const fn is_hop(&self) -> bool {
-        self.hop.is_hop
+    pub(super) const fn is_forwarded(&self) -> bool {
+        self.scope.is_forwarded
     }
 
     /// Waits, where leaders have moved, until what is under way to the ones before has come back:
@@ -186,9 +186,9 @@ impl StreamLanes {
         partition: PartitionId,
         first: &wire::CustomerEvent,
     ) -> Route {
-        let (node, hop) = (&self.node, &self.taken_for);
+        let (node, scope) = (&self.node, &self.taken_for);
         let order = self.orders.entry(partition).or_default();
-        order.route(first, node.now(), || current_route(node, hop, partition))
+        order.route(first, node.now(), || current_route(node, scope, partition))
     }
 
     /// The order under which a share is submitted here. A share that begins with the event that
@@ -278,7 +278,7 @@ impl StreamLanes {
         }
         if !is_open {
             let channel = self.node.channels().of(leader)?;
-            let lane = Lane::open((&self.node, &self.hop), channel, leader.address.clone());
+            let lane = Lane::open((&self.node, &self.scope), channel, leader.address.clone());
             self.lanes.insert(leader.node, lane);
         }
         Ok(&self.lanes[&leader.node])
@@ -324,18 +324,18 @@ struct Lane {
 }
 
 impl Lane {
-    fn open((node, hop): (&Node, &Hop), channel: CallChannel, address: String) -> Self {
+    fn open((node, scope): (&Node, &RequestScope), channel: CallChannel, address: String) -> Self {
         let (shares, queue) = mpsc::channel(LANE_BATCHES_MAX);
         let closed = CancellationToken::new();
         let guard = closed.clone().drop_guard();
         let given_up = closed.clone();
-        let hop = hop.clone();
+        let scope = scope.clone();
         node.tasks().spawn(async move {
             let _closes = guard;
             tokio::select! {
                 biased;
                 () = given_up.cancelled() => {}
-                () = run_lane((channel, hop), queue) => {}
+                () = run_lane((channel, scope), queue) => {}
             }
         });
         Self {
@@ -370,11 +370,14 @@ fn ended(leader: &Leader) -> ServerError {
 
 /// Carries shares there and results back until the client's stream is gone and all is answered, or
 /// the connection is gone: then what is unanswered is dropped, and its outcome is unknown.
-async fn run_lane((channel, hop): (CallChannel, Hop), mut shares: mpsc::Receiver<LaneShare>) {
+async fn run_lane(
+    (channel, scope): (CallChannel, RequestScope),
+    mut shares: mpsc::Receiver<LaneShare>,
+) {
     let (requests, queue) = mpsc::channel(LANE_BATCHES_MAX);
     let mut service = ingest_service(channel);
-    let opened = service.ingest_stream(hop.streamed_on(ReceiverStream::new(queue)));
-    let Ok(Ok(opened)) = timeout(HOP_ANSWER_MAX, opened).await else {
+    let opened = service.ingest_stream(scope.streamed_on(ReceiverStream::new(queue)));
+    let Ok(Ok(opened)) = timeout(FORWARD_ANSWER_MAX, opened).await else {
         return;
     };
     let mut responses = opened.into_inner();

@@ -19,7 +19,7 @@ use crate::error::ServerError;
 use crate::limits::EVENTS_PER_BATCH_MAX;
 use crate::node::{Commands, Node};
 use crate::producers::{position_from_wire, producer_id};
-use crate::router::{Hop, Leader, hop_request};
+use crate::router::{Leader, RequestScope, peer_request};
 use crate::shares::SharesUnderWay;
 
 /// Places in the request, their partitions, their events.
@@ -35,7 +35,7 @@ struct Sorted {
 /// One result for each event. Without `retry` it is final, or says `PRODUCER_REFUSED`.
 pub(crate) async fn produce(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: wire::ProduceRequest,
 ) -> Result<Vec<wire::EventResult>, Status> {
     node.must_store(StoredFormat::PRODUCERS)?;
@@ -53,7 +53,7 @@ pub(crate) async fn produce(
     let pass = node.pass(|| partitions().collect()).await;
     let (producer, mode) = (request.producer.clone(), request.mode);
     let mut results = vec![wire::EventResult::default(); n_events];
-    let sorted = sort(node, hop, request, &mut results)?;
+    let sorted = sort(node, scope, request, &mut results)?;
     let mut under_way = SharesUnderWay::begin();
     for (partition, (positions, commands, numbers)) in sorted.here {
         let order = SubmissionOrder::numbered(numbers.into());
@@ -69,10 +69,10 @@ pub(crate) async fn produce(
         };
         let sent = async move {
             let call = |channel| {
-                let request = hop_request(share.clone(), &[]);
+                let request = peer_request(share.clone(), &[]);
                 async move { ProducerServiceClient::new(channel).produce(request).await }
             };
-            let answered = node.hop_once(&leader, &partitions, &call).await?;
+            let answered = node.try_forward(&leader, &partitions, &call).await?;
             Ok(answered.results)
         };
         under_way.sent_on(positions, sent.boxed());
@@ -113,7 +113,7 @@ fn partition_of(node: &Node, numbered: &wire::NumberedEvent) -> Option<Partition
 /// Puts each event where it goes; what is refused at once has its result.
 fn sort(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: wire::ProduceRequest,
     results: &mut [wire::EventResult],
 ) -> Result<Sorted, ServerError> {
@@ -125,7 +125,7 @@ fn sort(
     for (position, numbered) in request.events.into_iter().enumerate() {
         if let Some(partition) = partition_of(node, &numbered) {
             let route = routes.entry(partition);
-            match route.or_insert_with(|| current_route(node, hop, partition)) {
+            match route.or_insert_with(|| current_route(node, scope, partition)) {
                 Route::Here => {}
                 Route::There(leader) => {
                     let share = sorted.there.entry(leader.clone()).or_default();

@@ -5,7 +5,7 @@ use journey_types::PartitionId;
 
 use crate::error::ServerError;
 use crate::node::Node;
-use crate::router::{Hop, Leader, Target};
+use crate::router::{Leader, RequestScope, Target};
 
 /// Where the events of one partition go.
 #[derive(Debug, Clone, PartialEq)]
@@ -17,8 +17,8 @@ pub(super) enum Route {
 }
 
 /// Where they go if nothing before them matters.
-pub(super) fn current_route(node: &Node, hop: &Hop, partition: PartitionId) -> Route {
-    match node.target_for(hop, partition) {
+pub(super) fn current_route(node: &Node, scope: &RequestScope, partition: PartitionId) -> Route {
+    match node.target_for(scope, partition) {
         Ok(Target::Here(_)) => Route::Here,
         Ok(Target::There(leader)) => Route::There(leader),
         Ok(Target::Nowhere) => refused(&node.not_leader(partition)),

@@ -19,16 +19,16 @@ use crate::error::ServerError;
 use crate::graph::graph_to_wire;
 use crate::node::Node;
 use crate::paging::{Page, page_size, token_parts, token_text};
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// The counts of one journey in every partition that is meant.
 async fn counts_of(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     id: &JourneyId,
     version: u32,
 ) -> Result<wire::JourneyCounts, Status> {
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     let counts = sum_here(&spread.here, id, version);
     let mut sum = counts_to_wire(&counts, node.now());
     if let Some(versions) = node.catalog().journeys.get(id) {
@@ -51,7 +51,7 @@ async fn counts_of(
     for counts in elsewhere.into_iter().filter_map(|answer| answer.counts) {
         merge_counts(&mut sum, counts);
     }
-    if !hop.is_hop {
+    if !scope.is_forwarded {
         total_statuses(&mut sum);
     }
     Ok(sum)
@@ -60,13 +60,13 @@ async fn counts_of(
 /// One page of them.
 pub(super) async fn list(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::ListJourneysRequest,
 ) -> Result<wire::ListJourneysResponse, Status> {
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     let n_max = page_size(request.page_size)?;
     let after = token_parts(&request.page_token)?.map(|(_, last)| last);
-    let catalog = node.catalog_for(&hop.workspaces);
+    let catalog = node.catalog_for(&scope.workspaces);
     let is_later = |id: &&JourneyId| after.as_deref().is_none_or(|after| id.as_str() > after);
     // Filled without counts, so that a page has the same journeys at every node.
     let mut page = Page::new(n_max);
@@ -108,15 +108,15 @@ pub(super) async fn list(
 /// One of them, with the text and the graph of the version asked for.
 pub(super) async fn get(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::GetJourneyRequest,
 ) -> Result<wire::GetJourneyResponse, Status> {
-    let catalog = node.catalog_for(&hop.workspaces);
+    let catalog = node.catalog_for(&scope.workspaces);
     let id = journey_id(&request.id)?;
     if catalog.newest_plan(&id).is_none() {
         return Err(no_journey(&request.id).into());
     }
-    let counts = counts_of(node, hop, &id, 0).await?;
+    let counts = counts_of(node, scope, &id, 0).await?;
     let journey =
         journey_to_wire(node, &catalog, &id, &counts).ok_or_else(|| no_journey(&request.id))?;
     let version = if request.version == 0 {
@@ -143,11 +143,11 @@ pub(super) async fn get(
 /// What was counted of one.
 pub(super) async fn counts(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::GetJourneyCountsRequest,
 ) -> Result<wire::GetJourneyCountsResponse, Status> {
     let id = journey_id(&request.id)?;
-    let catalog = node.catalog_for(&hop.workspaces);
+    let catalog = node.catalog_for(&scope.workspaces);
     if catalog.newest_plan(&id).is_none() {
         return Err(no_journey(&request.id).into());
     }
@@ -155,7 +155,7 @@ pub(super) async fn counts(
     if request.version != 0 && catalog.plan(&id, version).is_none() {
         return Err(no_version(&catalog, &id, request.version).into());
     }
-    let mut counts = counts_of(node, hop, &id, request.version).await?;
+    let mut counts = counts_of(node, scope, &id, request.version).await?;
     let catalog = node.catalog();
     let plan = match request.version {
         0 => catalog.newest_plan(&id),

@@ -15,7 +15,7 @@ use super::start::{Asker, documents_of};
 use crate::error::ServerError;
 use crate::limits::CANARY_LOOK_INTERVAL;
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 use crate::{control, results};
 
 /// Who has asked, where the cluster acts by itself.
@@ -51,7 +51,7 @@ async fn look_after(
     let Some(canary) = &control.canary else {
         return Ok(());
     };
-    let results = results::answer(node, &Hop::default(), journey).await?;
+    let results = results::answer(node, &RequestScope::default(), journey).await?;
     let (verb, reason) = match judge(canary, &results.experiments, node.now()) {
         Judgement::Harms(reason) => (Verb::Revert(canary.operation), reason),
         // Nothing can go wrong in a pause, so it proves nothing.

@@ -24,7 +24,7 @@ use crate::error::ServerError;
 use crate::journeys::{publish, refuse_canaries, sources_of};
 use crate::limits::CANARY_BAKE_DEFAULT;
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 use crate::{approval, catalogs};
 
 /// Sound files on top of what is live.
@@ -158,10 +158,10 @@ impl Edit {
 /// What changes, and what becomes of one page of customers.
 pub(super) async fn plan(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::PlanEditRequest,
 ) -> Result<wire::PlanEditResponse, Status> {
-    let edit = Edit::of(node, &hop.workspaces, &request.files).await?;
+    let edit = Edit::of(node, &scope.workspaces, &request.files).await?;
     let draft = edit.draft(node, Asker::default(), None)?;
     let with_token = |page_token| wire::PlanEditRequest {
         page_token,
@@ -173,7 +173,8 @@ pub(super) async fn plan(
             .await?;
         Ok(answer.map(|it| it.effect.unwrap_or_default()))
     };
-    let effect = preview::page((node, hop), &draft, &request.page_token, with_token, call).await?;
+    let effect =
+        preview::page((node, scope), &draft, &request.page_token, with_token, call).await?;
     Ok(wire::PlanEditResponse {
         plan_id: edit.id(),
         documents: edit.changed.iter().map(|it| edit.described(it)).collect(),

@@ -13,22 +13,22 @@ use super::preview::add_counts;
 use crate::access::Workspaces;
 use crate::error::ServerError;
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 /// The one of that number, or for 0 all of them, in the partitions that are meant.
 pub(super) async fn list(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     number: u32,
 ) -> Result<Vec<wire::Operation>, Status> {
-    let spread = node.spread(hop).await?;
+    let spread = node.spread(scope).await?;
     let catalog = node.catalog();
     let asked = catalog
         .operations
         .keys()
         .rev()
         .filter(|it| number == 0 || number == **it);
-    let asked = asked.filter_map(|it| theirs(&catalog, &hop.workspaces, *it).ok());
+    let asked = asked.filter_map(|it| theirs(&catalog, &scope.workspaces, *it).ok());
     let mut listed: Vec<wire::Operation> = asked
         .map(|operation| wire::Operation {
             reverted_by: catalog.reverted_by(operation.number).unwrap_or(0),
@@ -58,7 +58,7 @@ pub(super) async fn list(
             }
         }
     }
-    if hop.workspaces != Workspaces::All {
+    if scope.workspaces != Workspaces::All {
         // The customers of all workspaces are visited, and how many others have is theirs to know.
         listed.iter_mut().for_each(|it| it.customers_left = 0);
     }

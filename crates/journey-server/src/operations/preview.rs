@@ -25,27 +25,33 @@ use crate::error::ServerError;
 use crate::limits::{CUSTOMERS_READ_AT_ONCE, ENROLLMENTS_PER_CALL_MAX, RETRY_PAGE_MAX};
 use crate::node::Node;
 use crate::paging::{customer_of_token, token_of_customer, token_parts, token_text};
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 use crate::{catalogs, enroll};
 
 /// One page of customers, or those of a list.
 pub(super) async fn preview(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::PreviewOperationRequest,
 ) -> Result<wire::OperationEffect, Status> {
     let (_, catalog) = catalogs::current(node).await?;
     let mut draft = Asker::default().draft(node, &catalog)?;
-    add_directives(&mut draft, (&catalog, &hop.workspaces), &request.directives)?;
+    add_directives(
+        &mut draft,
+        (&catalog, &scope.workspaces),
+        &request.directives,
+    )?;
     if !request.customers.is_empty() {
-        return node.read(hop, || of_list(node, hop, &draft, request)).await;
+        return node
+            .read(scope, || of_list(node, scope, &draft, request))
+            .await;
     }
     let with_token = |page_token| wire::PreviewOperationRequest {
         page_token,
         ..request.clone()
     };
     page(
-        (node, hop),
+        (node, scope),
         &draft,
         &request.page_token,
         with_token,
@@ -66,7 +72,7 @@ async fn ask_elsewhere(
 /// One page: as many customers as are looked at in [`RETRY_PAGE_MAX`]. Partitions that are led elsewhere
 /// are asked by `call`, with the request for a token.
 pub(super) async fn page<M, F>(
-    (node, hop): (&Node, &Hop),
+    (node, scope): (&Node, &RequestScope),
     draft: &OperationDraft<'_>,
     token: &str,
     with_token: impl Fn(String) -> M,
@@ -85,25 +91,25 @@ where
     let deadline = Instant::now() + RETRY_PAGE_MAX;
     for partition in node
         .partition_ids()
-        .filter(|it| hop.means(*it) && *it >= first)
+        .filter(|it| scope.means(*it) && *it >= first)
     {
         let after = std::mem::take(&mut after);
         if Instant::now() > deadline {
             page.next_page_token = token_text(partition.get(), &after);
             break;
         }
-        let more = match node.reader_of(hop, partition).await? {
+        let more = match node.reader_of(scope, partition).await? {
             Target::Here(handle) => {
-                look(Trial::new(node, &handle, &catalog), hop, &after, deadline).await?
+                look(Trial::new(node, &handle, &catalog), scope, &after, deadline).await?
             }
             Target::There(leader) => {
                 let call = |channel| {
                     let request = with_token(token_text(partition.get(), &after));
-                    let mut request = hop_request(request, &[partition]);
-                    hop.workspaces.mark(&mut request);
+                    let mut request = peer_request(request, &[partition]);
+                    scope.workspaces.mark(&mut request);
                     call(channel, request)
                 };
-                node.hop(partition, leader, call).await?
+                node.forward(partition, leader, call).await?
             }
             Target::Nowhere => return Err(node.not_leader(partition).into()),
         };
@@ -118,7 +124,7 @@ where
 /// Goes on behind the customer that a token names.
 async fn look(
     mut trial: Trial<'_>,
-    hop: &Hop,
+    scope: &RequestScope,
     after: &str,
     deadline: Instant,
 ) -> Result<wire::OperationEffect, Status> {
@@ -134,7 +140,8 @@ async fn look(
                 tokio::task::yield_now().await;
             }
             let state = state.map_err(internal)?;
-            if hop.workspaces.admit(&state.key.workspace).is_ok() && !state.key.is_address_record()
+            if scope.workspaces.admit(&state.key.workspace).is_ok()
+                && !state.key.is_address_record()
             {
                 trial.decide(&state, &Command::FollowControls);
             }
@@ -156,7 +163,7 @@ async fn look(
 /// What enroll calls for these customers would do.
 async fn of_list(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     draft: &OperationDraft<'_>,
     request: &wire::PreviewOperationRequest,
 ) -> Result<wire::OperationEffect, Status> {
@@ -186,14 +193,14 @@ async fn of_list(
         // Who cannot be read would not enter.
         if let Ok((customer, enrollment)) = enroll::read(&request.workspace, &launch.journey, &one)
         {
-            hop.workspaces.admit(&customer.workspace)?;
+            scope.workspaces.admit(&customer.workspace)?;
             listed
                 .entry(node.partition_of(&customer))
                 .or_default()
                 .push((customer, enrollment));
         }
     }
-    let (spread, catalog) = (node.spread(hop).await?, draft.in_force());
+    let (spread, catalog) = (node.spread(scope).await?, draft.in_force());
     let mut sum = wire::OperationEffect::default();
     for handle in &spread.here {
         let mut trial = Trial::new(node, handle, &catalog);

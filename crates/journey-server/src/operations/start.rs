@@ -21,7 +21,7 @@ use crate::limits::{
     OPERATION_ID_SIZE_BYTES_MAX, OPERATION_REASON_SIZE_BYTES_MAX, SURVEY_ANSWER_MAX,
 };
 use crate::node::Node;
-use crate::router::Hop;
+use crate::router::RequestScope;
 use crate::{catalogs, control};
 
 /// Who asks, why, and under which id.
@@ -86,7 +86,7 @@ pub(super) async fn start(
     let (revision, _) = written.await?;
     let number = number.into_inner();
     let (_, catalog) = catalogs::current(node).await?;
-    let missing = catalogs::not_adopting(node, &Hop::default(), revision).await;
+    let missing = catalogs::not_adopting(node, &RequestScope::default(), revision).await;
     let adopted_at = Instant::now();
     let directives = catalog
         .operations
@@ -180,7 +180,11 @@ pub(crate) async fn make_room(node: &Node) -> Result<(), ServerError> {
 
 /// How far an operation has come; `None` where some partition does not say so in time.
 async fn progress(node: &Node, number: u32) -> Option<wire::Operation> {
-    let listed = tokio::time::timeout(SURVEY_ANSWER_MAX, list(node, &Hop::default(), number)).await;
+    let listed = tokio::time::timeout(
+        SURVEY_ANSWER_MAX,
+        list(node, &RequestScope::default(), number),
+    )
+    .await;
     listed.ok()?.ok()?.pop()
 }
 

@@ -9,18 +9,19 @@ use tonic::transport::Endpoint;
 
 use crate::error::ServerError;
 use crate::limits::{
-    HOP_CHANNELS_MAX, HOP_CONNECT_MAX, HOP_KEEPALIVE_ANSWER_MAX, HOP_KEEPALIVE_INTERVAL,
+    FORWARD_CHANNELS_MAX, FORWARD_CONNECT_MAX, FORWARD_KEEPALIVE_ANSWER_MAX,
+    FORWARD_KEEPALIVE_INTERVAL,
 };
 use crate::router::Leader;
 
 /// The pool.
 #[derive(Debug)]
-pub(crate) struct HopChannels {
+pub(crate) struct ForwardChannels {
     dialer: Dialer,
     by_address: Mutex<BTreeMap<String, CallChannel>>,
 }
 
-impl HopChannels {
+impl ForwardChannels {
     pub(crate) fn new(dialer: Dialer) -> Self {
         Self {
             dialer,
@@ -34,7 +35,7 @@ impl HopChannels {
         if let Some(channel) = by_address.get(&leader.address) {
             return Ok(channel.clone());
         }
-        if by_address.len() >= HOP_CHANNELS_MAX {
+        if by_address.len() >= FORWARD_CHANNELS_MAX {
             // Nodes that left, mostly: whoever is still needed is connected again.
             by_address.clear();
         }
@@ -47,11 +48,11 @@ impl HopChannels {
                 ),
             })?;
         let endpoint = endpoint
-            .connect_timeout(HOP_CONNECT_MAX)
+            .connect_timeout(FORWARD_CONNECT_MAX)
             .tcp_nodelay(true)
             // A node that is frozen or cut off does not close its connections.
-            .http2_keep_alive_interval(HOP_KEEPALIVE_INTERVAL)
-            .keep_alive_timeout(HOP_KEEPALIVE_ANSWER_MAX)
+            .http2_keep_alive_interval(FORWARD_KEEPALIVE_INTERVAL)
+            .keep_alive_timeout(FORWARD_KEEPALIVE_ANSWER_MAX)
             .keep_alive_while_idle(true)
             .initial_stream_window_size(1 << 20)
             .initial_connection_window_size(4 << 20);

@@ -10,8 +10,8 @@ use tokio::time::{Instant, sleep, timeout_at};
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
-use super::hop::reason_of;
-use super::{Hop, Target};
+use super::forward::reason_of;
+use super::{RequestScope, Target};
 use crate::error::ServerError;
 use crate::limits::{READ_MAX, READ_PAUSE};
 use crate::node::Node;
@@ -24,7 +24,11 @@ impl Node {
     ///
     /// # Errors
     /// What the read itself says, or `UNAVAILABLE` with the last reason for which nobody answered.
-    pub(crate) async fn read<T, F>(&self, hop: &Hop, attempt: impl Fn() -> F) -> Result<T, Status>
+    pub(crate) async fn read<T, F>(
+        &self,
+        scope: &RequestScope,
+        attempt: impl Fn() -> F,
+    ) -> Result<T, Status>
     where
         F: Future<Output = Result<T, Status>>,
     {
@@ -38,7 +42,7 @@ impl Node {
                 Err(_) => return Err(nobody_in_time().into()),
             };
             let is_last = Instant::now() + READ_PAUSE >= deadline;
-            if hop.is_hop || self.routes().is_alone() || is_last {
+            if scope.is_forwarded || self.routes().is_alone() || is_last {
                 return Err(failed);
             }
             tracing::debug!(status = %failed, "read again");
@@ -54,10 +58,10 @@ impl Node {
     /// then.
     pub(crate) async fn reader_of(
         &self,
-        hop: &Hop,
+        scope: &RequestScope,
         partition: PartitionId,
     ) -> Result<Target, ServerError> {
-        match self.target_for(hop, partition)? {
+        match self.target_for(scope, partition)? {
             // A partition that has stopped for good is read as it stands, wherever that is.
             Target::Here(handle)
                 if !self.routes().is_alone() && !handle.leads() && handle.stopped().is_none() =>

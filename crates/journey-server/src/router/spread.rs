@@ -12,7 +12,7 @@ use tonic::{Request, Response, Status};
 use crate::access::Workspaces;
 use crate::error::ServerError;
 use crate::node::Node;
-use crate::router::{Hop, Leader, Target, hop_request};
+use crate::router::{Leader, RequestScope, Target, peer_request};
 
 /// The partitions that are meant, by where they are led.
 #[derive(Debug, Default)]
@@ -28,16 +28,16 @@ impl Node {
     ///
     /// # Errors
     /// [`ServerError::NotLeader`] for one that cannot be asked now.
-    pub(crate) async fn spread(&self, hop: &Hop) -> Result<Spread, ServerError> {
+    pub(crate) async fn spread(&self, scope: &RequestScope) -> Result<Spread, ServerError> {
         let mut spread = Spread {
-            workspaces: hop.workspaces.clone(),
+            workspaces: scope.workspaces.clone(),
             ..Spread::default()
         };
         let meant = self
             .partition_ids()
-            .filter(|partition| hop.means(*partition));
-        let readers =
-            meant.map(|partition| async move { (partition, self.reader_of(hop, partition).await) });
+            .filter(|partition| scope.means(*partition));
+        let readers = meant
+            .map(|partition| async move { (partition, self.reader_of(scope, partition).await) });
         for (partition, reader) in join_all(readers).await {
             match reader? {
                 Target::Here(handle) => spread.here.push(handle),
@@ -66,11 +66,11 @@ impl Spread {
             async move {
                 let distinct = partitions.iter().copied().collect();
                 let request = || {
-                    let mut request = hop_request(message.clone(), partitions);
+                    let mut request = peer_request(message.clone(), partitions);
                     self.workspaces.mark(&mut request);
                     request
                 };
-                node.hop_once(leader, &distinct, &|channel| call(channel, request()))
+                node.try_forward(leader, &distinct, &|channel| call(channel, request()))
                     .await
             }
         });

@@ -21,9 +21,9 @@ use crate::access::Workspaces;
 use crate::convert::{exact_text, struct_from_map, timestamp_to_wire};
 use crate::customers::internal;
 use crate::error::ServerError;
-use crate::limits::{HOP_ANSWER_SIZE_BYTES_MAX, STOPPED_QUEUES_SHOWN_MAX};
+use crate::limits::{FORWARD_ANSWER_SIZE_BYTES_MAX, STOPPED_QUEUES_SHOWN_MAX};
 use crate::node::Node;
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -41,9 +41,9 @@ impl DeadLetterApi {
     /// What lies here and elsewhere, and the queues that are stopped by it.
     async fn sums(
         &self,
-        hop: &Hop,
+        scope: &RequestScope,
     ) -> Result<(wire::SetAsideSum, Vec<wire::StoppedQueue>), Status> {
-        let spread = self.node.spread(hop).await?;
+        let spread = self.node.spread(scope).await?;
         let held = spread.here.iter().map(|handle| handle.held().0);
         let mut held = sum(held, DEAD_LETTERS_SIZE_BYTES_MAX);
         let mut stopped = stopped_queues(&spread.here).await;
@@ -54,10 +54,10 @@ impl DeadLetterApi {
         }
         // What stands still for want of a connector names the journeys of everybody.
         stopped.retain(|queue| match WorkspaceId::new(&queue.workspace) {
-            Ok(workspace) => hop.workspaces.admit(&workspace).is_ok(),
-            Err(_) => hop.workspaces == Workspaces::All,
+            Ok(workspace) => scope.workspaces.admit(&workspace).is_ok(),
+            Err(_) => scope.workspaces == Workspaces::All,
         });
-        if !hop.is_hop && stopped.len() > STOPPED_QUEUES_SHOWN_MAX {
+        if !scope.is_forwarded && stopped.len() > STOPPED_QUEUES_SHOWN_MAX {
             let n_more = stopped.len() - STOPPED_QUEUES_SHOWN_MAX;
             stopped.truncate(STOPPED_QUEUES_SHOWN_MAX);
             stopped.push(wire::StoppedQueue {
@@ -70,20 +70,20 @@ impl DeadLetterApi {
 
     async fn get_dead_letter_once(
         &self,
-        hop: &Hop,
+        scope: &RequestScope,
         request: &wire::GetDeadLetterRequest,
     ) -> Result<wire::GetDeadLetterResponse, Status> {
         let id = parsed_id(&self.node, &request.effect_id)
             .map_err(|reason| ServerError::invalid("effect_id", reason))?;
-        hop.workspaces.admit(&id.customer.workspace)?;
-        let handle = match target_of_id(&self.node, hop, &id).await? {
+        scope.workspaces.admit(&id.customer.workspace)?;
+        let handle = match target_of_id(&self.node, scope, &id).await? {
             (_, Target::Here(handle)) => handle,
             (partition, Target::There(leader)) => {
                 let call = |channel| {
-                    let request = hop_request(request.clone(), &[]);
+                    let request = peer_request(request.clone(), &[]);
                     async move { service(channel).get_dead_letter(request).await }
                 };
-                return self.node.hop(partition, leader, call).await;
+                return self.node.forward(partition, leader, call).await;
             }
             (partition, Target::Nowhere) => return Err(self.node.not_leader(partition).into()),
         };
@@ -174,7 +174,7 @@ fn missing_connectors(node: &Node) -> impl Iterator<Item = wire::StoppedQueue> {
 }
 
 fn service(channel: CallChannel) -> DeadLetterServiceClient<CallChannel> {
-    DeadLetterServiceClient::new(channel).max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX)
+    DeadLetterServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
 }
 
 #[tonic::async_trait]
@@ -183,11 +183,11 @@ impl DeadLetterService for DeadLetterApi {
         &self,
         request: Request<wire::ListSetAsideRequest>,
     ) -> Result<Response<wire::ListDeadLettersResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let list = || async {
-            let (page, next_page_token) = list_page(&self.node, &hop, &request).await?;
-            let (held, stopped_queues) = self.sums(&hop).await?;
+            let (page, next_page_token) = list_page(&self.node, &scope, &request).await?;
+            let (held, stopped_queues) = self.sums(&scope).await?;
             Ok(wire::ListDeadLettersResponse {
                 next_page_token,
                 held: Some(held),
@@ -195,18 +195,18 @@ impl DeadLetterService for DeadLetterApi {
                 ..page
             })
         };
-        self.node.read(&hop, list).await.map(Response::new)
+        self.node.read(&scope, list).await.map(Response::new)
     }
 
     async fn get_dead_letter(
         &self,
         request: Request<wire::GetDeadLetterRequest>,
     ) -> Result<Response<wire::GetDeadLetterResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let read = self
             .node
-            .read(&hop, || self.get_dead_letter_once(&hop, &request));
+            .read(&scope, || self.get_dead_letter_once(&scope, &request));
         read.await.map(Response::new)
     }
 

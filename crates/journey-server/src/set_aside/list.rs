@@ -12,7 +12,7 @@ use super::{Customers, Filter, list_start, partitions_meant, token_behind_all};
 use crate::limits::PAGE_SIZE_BYTES_MAX;
 use crate::node::Node;
 use crate::paging::{page_size, token_text};
-use crate::router::{Hop, Spread, Target, hop_request};
+use crate::router::{RequestScope, Spread, Target, peer_request};
 
 /// What one of the lists is made of.
 pub(crate) trait Listing: Message + Default {
@@ -35,15 +35,15 @@ pub(crate) trait Listing: Message + Default {
 /// One page; the text is the token of the next.
 pub(crate) async fn list_page<L: Listing>(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::ListSetAsideRequest,
 ) -> Result<(L, String), Status> {
     let n_max = page_size(request.page_size)?;
-    let filter = Filter::of(hop, request.filter.clone())?;
+    let filter = Filter::of(scope, request.filter.clone())?;
     let (first, mut after) = list_start(&request.page_token)?;
     let mut page = L::default();
     let mut size_bytes = 0;
-    for partition in partitions_meant(node, hop, &filter) {
+    for partition in partitions_meant(node, scope, &filter) {
         if partition < first {
             continue;
         }
@@ -52,7 +52,7 @@ pub(crate) async fn list_page<L: Listing>(
             return Ok((page, token_text(partition.get(), "")));
         }
         let after = std::mem::take(&mut after);
-        match node.reader_of(hop, partition).await? {
+        match node.reader_of(scope, partition).await? {
             Target::Here(handle) => {
                 let mut customers = Customers::of(&handle, &filter, &after)?;
                 while let Some((token, state)) = customers.next()? {
@@ -71,8 +71,8 @@ pub(crate) async fn list_page<L: Listing>(
                     page_token: token_text(partition.get(), &after),
                     filter: request.filter.clone(),
                 };
-                let call = |channel| L::ask(channel, hop_request(request.clone(), &[partition]));
-                let found = node.hop(partition, leader, call).await?;
+                let call = |channel| L::ask(channel, peer_request(request.clone(), &[partition]));
+                let found = node.forward(partition, leader, call).await?;
                 let found_bytes = found.encoded_len();
                 if page.n() > 0 && size_bytes + found_bytes > PAGE_SIZE_BYTES_MAX {
                     // All of it goes on the next page.

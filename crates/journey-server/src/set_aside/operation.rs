@@ -16,7 +16,7 @@ use super::{Customers, Filter, id_text, parsed_id, partitions_meant, put_answer}
 use crate::error::ServerError;
 use crate::limits::SET_ASIDE_PER_CALL_MAX;
 use crate::node::Node;
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 use crate::shares::Shares;
 
 /// What is done.
@@ -109,7 +109,7 @@ pub(crate) async fn carry_out(
     operation: SetAsideOperation,
     request: Request<wire::SetAsideRequest>,
 ) -> Result<Response<wire::SetAsideReport>, Status> {
-    let hop = Hop::of(request.metadata())?;
+    let scope = RequestScope::of(request.metadata())?;
     let asked = request.into_inner();
     let is_dry = asked.dry_run;
     let concerned = || -> BTreeSet<PartitionId> {
@@ -119,13 +119,13 @@ pub(crate) async fn carry_out(
     // Let go of at once: one partition after the other gets its commands, and nobody is to wait for
     // that.
     drop(node.pass(concerned).await);
-    node.must_lead(&hop, concerned())?;
-    let meant = || meant(node, &hop, operation, asked.clone());
-    let meant = node.read(&hop, meant).await?;
+    node.must_lead(&scope, concerned())?;
+    let meant = || meant(node, &scope, operation, asked.clone());
+    let meant = node.read(&scope, meant).await?;
     let report = if is_dry {
         dry_run(meant)
     } else {
-        do_to(node, &hop, operation, meant).await
+        do_to(node, &scope, operation, meant).await
     };
     Ok(Response::new(report))
 }
@@ -133,7 +133,7 @@ pub(crate) async fn carry_out(
 /// The ids that are meant: those given, or with a filter those that every partition finds.
 async fn meant(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     operation: SetAsideOperation,
     asked: wire::SetAsideRequest,
 ) -> Result<Meant, Status> {
@@ -152,11 +152,11 @@ async fn meant(
     if !asked.ids.is_empty() {
         return Ok((asked.ids, false));
     }
-    let filter = Filter::of(hop, asked.filter.clone())?;
+    let filter = Filter::of(scope, asked.filter.clone())?;
     let mut ids = Vec::new();
     let mut has_more = false;
-    for partition in partitions_meant(node, hop, &filter) {
-        match node.reader_of(hop, partition).await? {
+    for partition in partitions_meant(node, scope, &filter) {
+        match node.reader_of(scope, partition).await? {
             Target::Here(handle) => ids.extend(found_here(node, &handle, operation, &filter)?),
             Target::There(leader) => {
                 let asked = wire::SetAsideRequest {
@@ -164,8 +164,8 @@ async fn meant(
                     ..asked.clone()
                 };
                 let call =
-                    |channel| operation.ask(channel, hop_request(asked.clone(), &[partition]));
-                let report = node.hop(partition, leader, call).await?;
+                    |channel| operation.ask(channel, peer_request(asked.clone(), &[partition]));
+                let report = node.forward(partition, leader, call).await?;
                 has_more |= report.more;
                 ids.extend(report.results.into_iter().map(|result| result.id));
             }
@@ -200,7 +200,7 @@ fn found_here(
 /// Carries out one command for each id, each in its customer's partition.
 async fn do_to(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     operation: SetAsideOperation,
     (ids, more): Meant,
 ) -> wire::SetAsideReport {
@@ -213,7 +213,7 @@ async fn do_to(
         };
         match parsed_id(node, &text) {
             Err(reason) => result.note = reason,
-            Ok(id) if hop.workspaces.admit(&id.customer.workspace).is_err() => {
+            Ok(id) if scope.workspaces.admit(&id.customer.workspace).is_err() => {
                 result.note = "it belongs to a workspace that the token cannot access".to_owned();
             }
             Ok(id) => {
@@ -225,8 +225,8 @@ async fn do_to(
     }
     let send_on = |partition, leader, ids| async move {
         let asked = operation.request(ids);
-        let call = |channel| operation.ask(channel, hop_request(asked.clone(), &[]));
-        let report = node.hop(partition, leader, call).await?;
+        let call = |channel| operation.ask(channel, peer_request(asked.clone(), &[]));
+        let report = node.forward(partition, leader, call).await?;
         Ok(report.results)
     };
     let failed = |result: &mut wire::SetAsideResult, status: &Status| {
@@ -236,7 +236,7 @@ async fn do_to(
     // One partition after the other, a mailbox at a time: what an operator does need not crowd
     // ingest out.
     for share in shares.one_by_one() {
-        let under_way = share.submit((node, hop), send_on);
+        let under_way = share.submit((node, scope), send_on);
         let answered = |result: &mut _, _, answer| put_answer(result, answer);
         under_way
             .finish(node.answer_max(), &mut results, answered, failed)

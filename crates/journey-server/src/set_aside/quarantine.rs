@@ -20,9 +20,9 @@ use super::{
 use crate::convert::{exact_text, requested_customer, struct_from_map, timestamp_to_wire};
 use crate::customers::internal;
 use crate::error::ServerError;
-use crate::limits::HOP_ANSWER_SIZE_BYTES_MAX;
+use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use crate::node::Node;
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -38,8 +38,8 @@ impl QuarantineApi {
     }
 
     /// What lies here and elsewhere.
-    async fn held(&self, hop: &Hop) -> Result<wire::SetAsideSum, Status> {
-        let spread = self.node.spread(hop).await?;
+    async fn held(&self, scope: &RequestScope) -> Result<wire::SetAsideSum, Status> {
+        let spread = self.node.spread(scope).await?;
         let held = spread.here.iter().map(|handle| handle.held().1);
         let mut held = sum(held, QUARANTINE_SIZE_BYTES_MAX);
         for other in sums_elsewhere::<wire::ListQuarantinedResponse>(&self.node, &spread).await? {
@@ -59,20 +59,20 @@ impl QuarantineApi {
 
     async fn get_quarantined_once(
         &self,
-        hop: &Hop,
+        scope: &RequestScope,
         request: &wire::GetQuarantinedRequest,
     ) -> Result<wire::GetQuarantinedResponse, Status> {
         let id = parsed_id(&self.node, &request.id)
             .map_err(|reason| ServerError::invalid("id", reason))?;
-        hop.workspaces.admit(&id.customer.workspace)?;
-        let handle = match target_of_id(&self.node, hop, &id).await? {
+        scope.workspaces.admit(&id.customer.workspace)?;
+        let handle = match target_of_id(&self.node, scope, &id).await? {
             (_, Target::Here(handle)) => handle,
             (partition, Target::There(leader)) => {
                 let call = |channel| {
-                    let request = hop_request(request.clone(), &[]);
+                    let request = peer_request(request.clone(), &[]);
                     async move { service(channel).get_quarantined(request).await }
                 };
-                return self.node.hop(partition, leader, call).await;
+                return self.node.forward(partition, leader, call).await;
             }
             (partition, Target::Nowhere) => return Err(self.node.not_leader(partition).into()),
         };
@@ -128,7 +128,7 @@ impl Listing for wire::ListQuarantinedResponse {
 }
 
 fn service(channel: CallChannel) -> QuarantineServiceClient<CallChannel> {
-    QuarantineServiceClient::new(channel).max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX)
+    QuarantineServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
 }
 
 #[tonic::async_trait]
@@ -137,29 +137,29 @@ impl QuarantineService for QuarantineApi {
         &self,
         request: Request<wire::ListSetAsideRequest>,
     ) -> Result<Response<wire::ListQuarantinedResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         refuse_letters_only(request.get_ref().filter.as_ref())?;
         let request = request.into_inner();
         let list = || async {
-            let (page, next_page_token) = list_page(&self.node, &hop, &request).await?;
+            let (page, next_page_token) = list_page(&self.node, &scope, &request).await?;
             Ok(wire::ListQuarantinedResponse {
                 next_page_token,
-                held: Some(self.held(&hop).await?),
+                held: Some(self.held(&scope).await?),
                 ..page
             })
         };
-        self.node.read(&hop, list).await.map(Response::new)
+        self.node.read(&scope, list).await.map(Response::new)
     }
 
     async fn get_quarantined(
         &self,
         request: Request<wire::GetQuarantinedRequest>,
     ) -> Result<Response<wire::GetQuarantinedResponse>, Status> {
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let read = self
             .node
-            .read(&hop, || self.get_quarantined_once(&hop, &request));
+            .read(&scope, || self.get_quarantined_once(&scope, &request));
         read.await.map(Response::new)
     }
 
@@ -186,19 +186,19 @@ impl QuarantineService for QuarantineApi {
         request: Request<wire::ReleaseCustomerRequest>,
     ) -> Result<Response<wire::ReleaseCustomerResponse>, Status> {
         self.node.audit("ReleaseCustomer", &request).await?;
-        let hop = Hop::of(request.metadata())?;
+        let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let key = requested_customer(&request.workspace, &request.customer_id)?;
-        hop.workspaces.admit(&key.workspace)?;
+        scope.workspaces.admit(&key.workspace)?;
         let partition = self.node.partition_of(&key);
         let pass = self.node.pass(|| BTreeSet::from([partition])).await;
-        if let Target::There(leader) = self.node.target_for(&hop, partition)? {
+        if let Target::There(leader) = self.node.target_for(&scope, partition)? {
             drop(pass);
             let call = |channel| {
-                let request = hop_request(request.clone(), &[]);
+                let request = peer_request(request.clone(), &[]);
                 async move { service(channel).release_customer(request).await }
             };
-            let released = self.node.hop(partition, leader, call).await;
+            let released = self.node.forward(partition, leader, call).await;
             return released.map(Response::new);
         }
         let submitted = self

@@ -15,7 +15,7 @@ use crate::error::ServerError;
 use crate::limits::SOURCE_ANSWER_MAX;
 use crate::node::Node;
 use crate::producers;
-use crate::router::{Hop, Leader, hop_request};
+use crate::router::{Leader, RequestScope, peer_request};
 
 /// Of several nodes, a source is as the first of these that one of them is.
 const TELLING: [SourceState; 5] = [
@@ -62,14 +62,18 @@ pub(super) async fn of_others(node: &Node, name: &str) -> (Vec<wire::Source>, Ve
         };
         let call = |channel| {
             let name = name.to_owned();
-            let request = hop_request(wire::ListSourcesRequest { name }, &[]);
+            let request = peer_request(wire::ListSourcesRequest { name }, &[]);
             async move {
                 SourceServiceClient::new(channel)
                     .list_sources(request)
                     .await
             }
         };
-        let answered = timeout(SOURCE_ANSWER_MAX, node.hop_once(&other, &[].into(), &call)).await;
+        let answered = timeout(
+            SOURCE_ANSWER_MAX,
+            node.try_forward(&other, &[].into(), &call),
+        )
+        .await;
         let answered = answered.ok().and_then(Result::ok);
         answered.ok_or_else(|| format!("node {id} does not answer"))
     });
@@ -88,8 +92,8 @@ pub(super) async fn of_cluster(
     node: &Node,
     name: &str,
 ) -> Result<wire::ListSourcesResponse, ServerError> {
-    let hop = Hop::default();
-    let producers = timeout(SOURCE_ANSWER_MAX, producers::list(node, &hop, name));
+    let scope = RequestScope::default();
+    let producers = timeout(SOURCE_ANSWER_MAX, producers::list(node, &scope, name));
     let ((others, mut gaps), producers) = join(of_others(node, name), producers).await;
     let mut found: BTreeMap<String, wire::Source> = BTreeMap::new();
     for source in own(node, name).sources.into_iter().chain(others) {

@@ -14,18 +14,22 @@ use crate::node::Node;
 use crate::producers::{
     advance, list, position_to_wire, set_aside_to_wire, watermark_from_wire, watermark_to_wire,
 };
-use crate::router::Hop;
+use crate::router::RequestScope;
 
 pub(super) struct ClusterSink<'s> {
     node: &'s Node,
     source: &'s SourceOptions,
-    hop: Hop,
+    scope: RequestScope,
 }
 
 impl<'s> ClusterSink<'s> {
     pub(super) fn new(node: &'s Node, source: &'s SourceOptions) -> Self {
-        let hop = Hop::default();
-        Self { node, source, hop }
+        let scope = RequestScope::default();
+        Self {
+            node,
+            source,
+            scope,
+        }
     }
 }
 
@@ -36,7 +40,7 @@ impl Sink for ClusterSink<'_> {
     }
 
     async fn watermarks(&self) -> Result<Vec<Watermark>, String> {
-        let found = list(self.node, &self.hop, self.source.name.as_str()).await;
+        let found = list(self.node, &self.scope, self.source.name.as_str()).await;
         let found = found.map_err(in_words)?.into_iter();
         let watermarks = found.flat_map(|producer| producer.watermarks);
         Ok(watermarks.map(watermark_from_wire).collect())
@@ -57,7 +61,7 @@ impl Sink for ClusterSink<'_> {
             events: numbered.collect(),
             mode: mode.into(),
         };
-        let results = produce(self.node, &self.hop, request).await;
+        let results = produce(self.node, &self.scope, request).await;
         Ok(results
             .map_err(in_words)?
             .into_iter()
@@ -76,7 +80,7 @@ impl Sink for ClusterSink<'_> {
             set_aside: set_aside.iter().map(set_aside_to_wire).collect(),
             forget: false,
         };
-        let advanced = advance(self.node, &self.hop, request).await;
+        let advanced = advance(self.node, &self.scope, request).await;
         advanced.map_err(in_words)
     }
 }

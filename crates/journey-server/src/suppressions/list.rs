@@ -13,11 +13,11 @@ use super::records::{find, suppression_to_wire};
 use crate::customers::internal;
 use crate::error::ServerError;
 use crate::limits::{
-    CUSTOMERS_LOOKED_AT_PER_PAGE, CUSTOMERS_READ_AT_ONCE, HOP_ANSWER_SIZE_BYTES_MAX,
+    CUSTOMERS_LOOKED_AT_PER_PAGE, CUSTOMERS_READ_AT_ONCE, FORWARD_ANSWER_SIZE_BYTES_MAX,
 };
 use crate::node::Node;
 use crate::paging::{Page, not_of_this_list, page_size, token_parts, token_text};
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 
 /// Looks up one address, with the customers who have it.
 pub(super) async fn look_up(
@@ -43,7 +43,7 @@ pub(super) async fn look_up(
 /// Scans from the page token until the page is full or the scan limit is reached.
 pub(super) async fn page(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     filter: &Filter,
     request: &wire::ListSuppressionsRequest,
 ) -> Result<wire::ListSuppressionsResponse, Status> {
@@ -58,10 +58,10 @@ pub(super) async fn page(
             break;
         }
         let after = std::mem::take(&mut after);
-        if !hop.means(partition) {
+        if !scope.means(partition) {
             continue;
         }
-        match node.reader_of(hop, partition).await? {
+        match node.reader_of(scope, partition).await? {
             Target::Here(handle) => scan.read_local(&handle, &after, filter).await?,
             Target::There(leader) => {
                 let request = wire::ListSuppressionsRequest {
@@ -70,12 +70,12 @@ pub(super) async fn page(
                     ..request.clone()
                 };
                 let call = |channel: CallChannel| {
-                    let request = hop_request(request.clone(), &[partition]);
+                    let request = peer_request(request.clone(), &[partition]);
                     let mut service = SuppressionServiceClient::new(channel)
-                        .max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX);
+                        .max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX);
                     async move { service.list_suppressions(request).await }
                 };
-                let remote = node.hop(partition, leader, call).await?;
+                let remote = node.forward(partition, leader, call).await?;
                 scan.add_remote(partition, remote);
             }
             Target::Nowhere => return Err(node.not_leader(partition).into()),

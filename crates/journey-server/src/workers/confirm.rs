@@ -10,36 +10,36 @@ use crate::convert::timestamp_to_wire;
 use crate::customers::internal;
 use crate::error::ServerError;
 use crate::node::Node;
-use crate::router::{Hop, Target, hop_request};
+use crate::router::{RequestScope, Target, peer_request};
 
 /// Asks the leader of the effect's customer, which proves with one round to a quorum that it leads.
 pub(super) async fn confirm(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: wire::ConfirmRequest,
 ) -> Result<wire::ConfirmResponse, Status> {
     let effect = effect_of(node, &request.effect_id)
         .map_err(|reason| ServerError::invalid("effect_id", reason))?;
-    hop.workspaces.admit(&effect.customer.workspace)?;
-    node.read(hop, || confirm_once(node, hop, &request, &effect))
+    scope.workspaces.admit(&effect.customer.workspace)?;
+    node.read(scope, || confirm_once(node, scope, &request, &effect))
         .await
 }
 
 async fn confirm_once(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     request: &wire::ConfirmRequest,
     effect: &EffectId,
 ) -> Result<wire::ConfirmResponse, Status> {
     let partition = node.partition_of(&effect.customer);
-    let handle = match node.reader_of(hop, partition).await? {
+    let handle = match node.reader_of(scope, partition).await? {
         Target::Here(handle) => handle,
         Target::There(leader) => {
             let call = |channel| {
-                let request = hop_request(request.clone(), &[]);
+                let request = peer_request(request.clone(), &[]);
                 async move { service(channel).confirm(request).await }
             };
-            return node.hop(partition, leader, call).await;
+            return node.forward(partition, leader, call).await;
         }
         Target::Nowhere => return Err(node.not_leader(partition).into()),
     };

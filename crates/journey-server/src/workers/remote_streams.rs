@@ -12,7 +12,7 @@
 //! opened again; what was handed out on it stays with the worker, whose outcomes go by the table
 //! then.
 
-mod hop_stream;
+mod forwarded_stream;
 mod remote_credit;
 
 use std::collections::BTreeMap;
@@ -24,14 +24,14 @@ use journey_types::NodeId;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 
-pub(super) use self::hop_stream::ReceivedMessage;
-use self::hop_stream::{HopMessage, HopStream};
+pub(super) use self::forwarded_stream::ReceivedMessage;
+use self::forwarded_stream::{ForwardedMessage, ForwardedStream};
 use self::remote_credit::RemoteCredit;
 pub(super) use self::remote_credit::RemoteEvent;
 use super::credit::Ledger;
-use crate::limits::{HOP_STREAM_PAUSE, WORKER_MESSAGES_QUEUED_MAX};
+use crate::limits::{FORWARD_STREAM_PAUSE, WORKER_MESSAGES_QUEUED_MAX};
 use crate::node::Node;
-use crate::router::{Hop, Leader, RouteTable};
+use crate::router::{Leader, RequestScope, RouteTable};
 
 /// The streams to other nodes.
 pub(super) struct RemoteStreams {
@@ -49,11 +49,11 @@ pub(super) struct RemoteStreams {
 }
 
 impl RemoteStreams {
-    pub(super) fn new(node: Arc<Node>, hop: &Hop, subscribe: wire::Subscribe) -> Self {
+    pub(super) fn new(node: Arc<Node>, scope: &RequestScope, subscribe: wire::Subscribe) -> Self {
         let (sender, receiver) = mpsc::channel(WORKER_MESSAGES_QUEUED_MAX);
-        let mut looks = tokio::time::interval(HOP_STREAM_PAUSE);
+        let mut looks = tokio::time::interval(FORWARD_STREAM_PAUSE);
         looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let routes = (!hop.is_hop).then(|| node.routes().watch());
+        let routes = (!scope.is_forwarded).then(|| node.routes().watch());
         Self {
             node,
             subscribe,
@@ -98,8 +98,8 @@ impl RemoteStreams {
 
     /// Takes in what came.
     pub(super) fn take(&mut self, received: ReceivedMessage, ledger: &mut Ledger) -> RemoteEvent {
-        if matches!(received.incoming, HopMessage::Ended) {
-            let again_at = Instant::now() + HOP_STREAM_PAUSE * 2;
+        if matches!(received.incoming, ForwardedMessage::Ended) {
+            let again_at = Instant::now() + FORWARD_STREAM_PAUSE * 2;
             self.retry_at.insert(received.node, again_at);
         }
         self.credit.take(received, ledger)
@@ -134,7 +134,7 @@ impl RemoteStreams {
             credit: lent,
             ..self.subscribe.clone()
         };
-        let opened = HopStream::open(
+        let opened = ForwardedStream::open(
             (&self.node, leader),
             subscribe,
             (self.n_opened, self.sender.clone()),
@@ -146,7 +146,7 @@ impl RemoteStreams {
 /// Other nodes that lead something and have no stream yet.
 fn missing(
     table: &RouteTable,
-    streams: &BTreeMap<NodeId, HopStream>,
+    streams: &BTreeMap<NodeId, ForwardedStream>,
     retry_at: &BTreeMap<NodeId, Instant>,
 ) -> Vec<Leader> {
     let leads = |node: &NodeId| table.leaders.values().any(|leader| leader == node);
@@ -165,6 +165,6 @@ fn missing(
 }
 
 const _: () = assert!(
-    HOP_STREAM_PAUSE.as_millis() < Duration::from_secs(1).as_millis(),
+    FORWARD_STREAM_PAUSE.as_millis() < Duration::from_secs(1).as_millis(),
     "credit moves well before a claim could run out"
 );

@@ -19,10 +19,10 @@ use super::credit::Attempt;
 use crate::convert::read_value;
 use crate::error::ServerError;
 use crate::former_life::{check_effect, check_origin};
-use crate::limits::{HOP_ANSWER_SIZE_BYTES_MAX, OUTCOMES_PER_MESSAGE_MAX};
+use crate::limits::{FORWARD_ANSWER_SIZE_BYTES_MAX, OUTCOMES_PER_MESSAGE_MAX};
 use crate::node::Node;
 use crate::refusals::CallFailure;
-use crate::router::{Hop, Leader, Target, hop_request};
+use crate::router::{Leader, RequestScope, Target, peer_request};
 use crate::set_aside::id_text;
 use crate::shares::Shares;
 
@@ -37,19 +37,19 @@ pub(super) struct Settled {
 /// Records outcomes, each on the partition of its customer, and answers them in their order.
 pub(super) async fn settle(
     node: &Node,
-    hop: &Hop,
+    scope: &RequestScope,
     outcomes: Vec<wire::Outcome>,
 ) -> Result<Settled, ServerError> {
     check_number(&outcomes)?;
-    if hop.is_hop {
+    if scope.is_forwarded {
         let places = || {
             let places = outcomes.iter().filter_map(|one| place_of(node, one));
             places.collect::<BTreeSet<PartitionId>>()
         };
         drop(node.pass(places).await);
-        node.must_lead(hop, places())?;
+        node.must_lead(scope, places())?;
     }
-    Ok(settle_each(node, hop, outcomes).await)
+    Ok(settle_each(node, scope, outcomes).await)
 }
 
 /// Refuses a message that holds more outcomes than it may.
@@ -74,7 +74,11 @@ pub(super) fn place_of(node: &Node, outcome: &wire::Outcome) -> Place {
 }
 
 /// The same of as many as are allowed.
-pub(super) async fn settle_each(node: &Node, hop: &Hop, outcomes: Vec<wire::Outcome>) -> Settled {
+pub(super) async fn settle_each(
+    node: &Node,
+    scope: &RequestScope,
+    outcomes: Vec<wire::Outcome>,
+) -> Settled {
     let places = || {
         let places = outcomes.iter().filter_map(|one| place_of(node, one));
         places.collect()
@@ -85,7 +89,7 @@ pub(super) async fn settle_each(node: &Node, hop: &Hop, outcomes: Vec<wire::Outc
     let mut shares = Shares::default();
     for (position, outcome) in outcomes.into_iter().enumerate() {
         let admitted = read(node, &outcome).and_then(|(attempt, command)| {
-            let admitted = hop.workspaces.admit(&attempt.customer.workspace);
+            let admitted = scope.workspaces.admit(&attempt.customer.workspace);
             admitted.map_err(|error| error.to_string())?;
             Ok((attempt, command))
         });
@@ -98,7 +102,7 @@ pub(super) async fn settle_each(node: &Node, hop: &Hop, outcomes: Vec<wire::Outc
             Err(reason) => refuse(&mut results[position], reason, false),
         }
     }
-    let under_way = shares.submit((node, hop), |partition, leader, outcomes| {
+    let under_way = shares.submit((node, scope), |partition, leader, outcomes| {
         settle_there(node, (partition, leader), outcomes)
     });
     drop(pass);
@@ -131,10 +135,10 @@ async fn settle_there(
 ) -> Result<Vec<wire::OutcomeResult>, Status> {
     let request = wire::SettleRequest { outcomes };
     let call = |channel| {
-        let request = hop_request(request.clone(), &[]);
+        let request = peer_request(request.clone(), &[]);
         async move { service(channel).settle(request).await }
     };
-    let answered = node.hop(partition, leader, call).await?;
+    let answered = node.forward(partition, leader, call).await?;
     // The next one goes by the table again, should this one have been refused.
     if answered.results.iter().any(|result| result.retry) {
         node.routes().unlearn(partition);
@@ -143,7 +147,7 @@ async fn settle_there(
 }
 
 pub(super) fn service(channel: CallChannel) -> WorkerServiceClient<CallChannel> {
-    WorkerServiceClient::new(channel).max_decoding_message_size(HOP_ANSWER_SIZE_BYTES_MAX)
+    WorkerServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
 }
 
 fn unsettled(outcome: &wire::Outcome) -> wire::OutcomeResult {

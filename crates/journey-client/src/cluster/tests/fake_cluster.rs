@@ -47,7 +47,7 @@ struct State {
 pub(super) struct Seen {
     pub(super) n_accepted: usize,
     pub(super) n_redirects: usize,
-    pub(super) n_hops: usize,
+    pub(super) n_forwarded: usize,
     pub(super) n_failures: usize,
     pub(super) n_unanswered: usize,
     pub(super) n_by_node: BTreeMap<usize, usize>,
@@ -356,7 +356,7 @@ impl State {
             self.seen.n_redirects += 1;
             return refused("NOT_LEADER", &node.shared.addresses[leader]);
         }
-        self.seen.n_hops += usize::from(leader != node.at);
+        self.seen.n_forwarded += usize::from(leader != node.at);
         let name = (event.customer_id.clone(), event.id.clone());
         if let Some(n_times) = self.failing.get_mut(&name).filter(|n_times| **n_times > 0) {
             *n_times -= 1;

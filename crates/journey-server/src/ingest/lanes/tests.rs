@@ -9,7 +9,7 @@ use tonic::transport::Endpoint;
 use tonic::{Request, Response, Streaming};
 
 use super::*;
-use crate::router::HopChannels;
+use crate::router::ForwardChannels;
 
 fn event(id: &str) -> wire::CustomerEvent {
     wire::CustomerEvent {
@@ -168,7 +168,7 @@ async fn lane_to(n_answered: usize) -> (mpsc::Sender<LaneShare>, tokio::task::Jo
     let (shares, queue) = mpsc::channel(LANE_BATCHES_MAX);
     (
         shares,
-        tokio::spawn(run_lane((channel.into(), Hop::default()), queue)),
+        tokio::spawn(run_lane((channel.into(), RequestScope::default()), queue)),
     )
 }
 
@@ -221,14 +221,18 @@ async fn a_lane_to_a_node_that_says_nothing_is_given_up_before_its_deadline() {
         node: NodeId::new(2),
         address: silent.local_addr().unwrap().to_string(),
     };
-    let channel = HopChannels::new(journey_transport::Dialer::default())
+    let channel = ForwardChannels::new(journey_transport::Dialer::default())
         .of(&leader)
         .unwrap();
     let (shares, queue) = mpsc::channel(LANE_BATCHES_MAX);
-    let lane = tokio::spawn(run_lane((channel, Hop::default()), queue));
+    let lane = tokio::spawn(run_lane((channel, RequestScope::default()), queue));
     let begun = Instant::now();
     let answer = send(&shares, "1").await;
     assert!(answer.await.is_err());
     lane.await.unwrap();
-    assert!(begun.elapsed() < HOP_ANSWER_MAX, "{:?}", begun.elapsed());
+    assert!(
+        begun.elapsed() < FORWARD_ANSWER_MAX,
+        "{:?}",
+        begun.elapsed()
+    );
 }

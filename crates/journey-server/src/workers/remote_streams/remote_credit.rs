@@ -7,7 +7,9 @@ use journey_proto::v1::work_request::Request as WorkMessage;
 use journey_types::{NodeId, Timestamp};
 use journey_wire::timestamp_from_wire;
 
-use super::hop_stream::{AttemptName, HopMessage, HopStream, ReceivedMessage, RemoteAttempt};
+use super::forwarded_stream::{
+    AttemptName, ForwardedMessage, ForwardedStream, ReceivedMessage, RemoteAttempt,
+};
 use crate::router::{Leader, RouteTable};
 use crate::workers::credit::Ledger;
 use crate::workers::unsent::Unsent;
@@ -25,14 +27,14 @@ pub(in crate::workers) enum RemoteEvent {
 /// The open streams, and what is left of those that broke.
 #[derive(Default)]
 pub(super) struct RemoteCredit {
-    streams: BTreeMap<NodeId, HopStream>,
+    streams: BTreeMap<NodeId, ForwardedStream>,
     /// Attempts from streams that broke; each holds one credit.
     orphans: BTreeMap<AttemptName, RemoteAttempt>,
     n_looks: u64,
 }
 
 impl RemoteCredit {
-    pub(super) const fn streams(&self) -> &BTreeMap<NodeId, HopStream> {
+    pub(super) const fn streams(&self) -> &BTreeMap<NodeId, ForwardedStream> {
         &self.streams
     }
 
@@ -40,7 +42,7 @@ impl RemoteCredit {
         self.streams.is_empty() && self.orphans.is_empty()
     }
 
-    pub(super) fn opened(&mut self, node: NodeId, mut stream: HopStream) {
+    pub(super) fn opened(&mut self, node: NodeId, mut stream: ForwardedStream) {
         stream.lent_at_look = self.n_looks;
         self.streams.insert(node, stream);
     }
@@ -65,7 +67,7 @@ impl RemoteCredit {
             return RemoteEvent::Nothing;
         }
         match incoming {
-            HopMessage::Effect(effect, unsent) => {
+            ForwardedMessage::Effect(effect, unsent) => {
                 stream.is_active = true;
                 let until = effect.until.as_ref().map(timestamp_from_wire);
                 let held = RemoteAttempt {
@@ -76,7 +78,7 @@ impl RemoteCredit {
                 stream.held.insert(name, held);
                 RemoteEvent::Effect(effect, unsent)
             }
-            HopMessage::Results(results) => {
+            ForwardedMessage::Results(results) => {
                 let (mut answered, mut other_ways) = (Vec::new(), Vec::new());
                 for result in results {
                     let name = (result.effect_id.clone(), result.attempt);
@@ -98,14 +100,14 @@ impl RemoteCredit {
                 }
                 RemoteEvent::Results(answered, other_ways)
             }
-            HopMessage::Recalled(n_credit) => {
+            ForwardedMessage::Recalled(n_credit) => {
                 stream.is_recalling = false;
                 let n_credit = n_credit.min(stream.lent);
                 stream.lent -= n_credit;
                 ledger.grant(n_credit);
                 RemoteEvent::Nothing
             }
-            HopMessage::Ended => RemoteEvent::Results(Vec::new(), self.end(node, ledger)),
+            ForwardedMessage::Ended => RemoteEvent::Results(Vec::new(), self.end(node, ledger)),
         }
     }
 
@@ -253,7 +255,7 @@ impl RemoteCredit {
 
     /// Calls back what lies idle at the node that has most of it.
     fn call_back(&mut self) {
-        let is_idle = |stream: &&mut HopStream| {
+        let is_idle = |stream: &&mut ForwardedStream| {
             !stream.is_active && !stream.is_recalling && stream.n_unused() > 0
         };
         let streams = self.streams.values_mut().filter(is_idle);

@@ -40,12 +40,12 @@ fn open(remote: &mut RemoteCredit, node: u64, generation: u64, credit: u32) -> R
     let (requests, queue) = mpsc::channel(16);
     let Leader { node, address } = leader(node);
     let ends = CancellationToken::new().drop_guard();
-    let stream = HopStream::new((generation, address), (credit, requests), ends);
+    let stream = ForwardedStream::new((generation, address), (credit, requests), ends);
     remote.opened(node, stream);
     queue
 }
 
-fn received(node: u64, generation: u64, incoming: HopMessage) -> ReceivedMessage {
+fn received(node: u64, generation: u64, incoming: ForwardedMessage) -> ReceivedMessage {
     ReceivedMessage {
         node: NodeId::new(node),
         generation,
@@ -53,7 +53,7 @@ fn received(node: u64, generation: u64, incoming: HopMessage) -> ReceivedMessage
     }
 }
 
-fn effect(id: &str, until_ms: i64) -> HopMessage {
+fn effect(id: &str, until_ms: i64) -> ForwardedMessage {
     let until = Some(journey_wire::timestamp_to_wire(at(until_ms)));
     let effect = wire::Effect {
         effect_id: id.to_owned(),
@@ -61,7 +61,7 @@ fn effect(id: &str, until_ms: i64) -> HopMessage {
         until,
         ..Default::default()
     };
-    HopMessage::Effect(Box::new(effect), Unsent::of_nothing())
+    ForwardedMessage::Effect(Box::new(effect), Unsent::of_nothing())
 }
 
 fn outcome(id: &str) -> wire::Outcome {
@@ -121,7 +121,7 @@ fn idle_credit_is_called_back_when_there_is_none_here_and_lent_where_it_is_used_
     assert!(matches!(asked, Some(WorkMessage::Recall(_))), "{asked:?}");
     remote.even_out(Vec::new(), &mut ledger);
     assert!(to_two.try_recv().is_err(), "asked once at a time");
-    remote.take(received(2, 1, HopMessage::Recalled(4)), &mut ledger);
+    remote.take(received(2, 1, ForwardedMessage::Recalled(4)), &mut ledger);
     assert_eq!((remote.n_credit(), here(&ledger)), (0, 4));
     // Now node 3 has its share, and node 2, which has none left, too.
     let to_open = remote.even_out(vec![leader(3)], &mut ledger);
@@ -160,7 +160,7 @@ fn an_outcome_goes_back_the_way_its_effect_came() {
         panic!("no outcomes");
     };
     assert_eq!(sent.outcomes, [outcome("e1")]);
-    let results = HopMessage::Results(vec![result("e1", false, "")]);
+    let results = ForwardedMessage::Results(vec![result("e1", false, "")]);
     let RemoteEvent::Results(answered, other_ways) =
         remote.take(received(2, 1, results), &mut ledger)
     else {
@@ -175,7 +175,7 @@ fn an_outcome_whose_leader_has_moved_goes_another_way_instead_of_failing() {
     let _to_two = open(&mut remote, 2, 1, 2);
     remote.take(received(2, 1, effect("e1", 30_000)), &mut ledger);
     remote.send_back(vec![outcome("e1")]);
-    let moved = HopMessage::Results(vec![result("e1", true, "NOT_LEADER: node 3 leads")]);
+    let moved = ForwardedMessage::Results(vec![result("e1", true, "NOT_LEADER: node 3 leads")]);
     let RemoteEvent::Results(answered, other_ways) =
         remote.take(received(2, 1, moved), &mut ledger)
     else {
@@ -195,7 +195,7 @@ fn a_stream_that_breaks_gives_back_what_is_unused_and_keeps_what_was_handed_out(
     }
     remote.send_back(vec![outcome("e2")]);
     let RemoteEvent::Results(_, other_ways) =
-        remote.take(received(2, 1, HopMessage::Ended), &mut ledger)
+        remote.take(received(2, 1, ForwardedMessage::Ended), &mut ledger)
     else {
         panic!("no results");
     };
@@ -223,12 +223,12 @@ fn what_an_older_stream_to_the_same_node_still_says_counts_for_nothing() {
     let (mut remote, mut ledger) = (RemoteCredit::default(), ledger(2));
     ledger.withdraw();
     let _first = open(&mut remote, 2, 1, 2);
-    remote.take(received(2, 1, HopMessage::Ended), &mut ledger);
+    remote.take(received(2, 1, ForwardedMessage::Ended), &mut ledger);
     ledger.withdraw();
     let _second = open(&mut remote, 2, 2, 2);
     let late = remote.take(received(2, 1, effect("e1", 30_000)), &mut ledger);
     assert!(matches!(late, RemoteEvent::Nothing), "its claim runs out");
-    remote.take(received(2, 1, HopMessage::Ended), &mut ledger);
+    remote.take(received(2, 1, ForwardedMessage::Ended), &mut ledger);
     assert_eq!((here(&ledger), remote.n_credit()), (0, 2));
 }
 

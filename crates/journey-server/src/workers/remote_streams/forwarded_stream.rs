@@ -14,14 +14,14 @@ use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tonic::Streaming;
 
-use crate::limits::{HOP_ANSWER_MAX, HOP_WIND_UP_MAX, WORKER_MESSAGES_QUEUED_MAX};
+use crate::limits::{FORWARD_ANSWER_MAX, FORWARD_WIND_UP_MAX, WORKER_MESSAGES_QUEUED_MAX};
 use crate::node::Node;
-use crate::router::{Leader, streamed_hop_request};
+use crate::router::{Leader, streamed_peer_request};
 use crate::workers::settle::service;
 use crate::workers::unsent::Unsent;
 
 /// What another node sends.
-pub(in crate::workers) enum HopMessage {
+pub(in crate::workers) enum ForwardedMessage {
     Effect(Box<wire::Effect>, Unsent),
     Results(Vec<wire::OutcomeResult>),
     Recalled(u32),
@@ -33,7 +33,7 @@ pub(in crate::workers) enum HopMessage {
 pub(in crate::workers) struct ReceivedMessage {
     pub(super) node: NodeId,
     pub(super) generation: u64,
-    pub(super) incoming: HopMessage,
+    pub(super) incoming: ForwardedMessage,
 }
 
 /// Names an attempt in the worker's words: effect id and number.
@@ -48,7 +48,7 @@ pub(super) struct RemoteAttempt {
 }
 
 /// An open stream. Dropping it ends it.
-pub(super) struct HopStream {
+pub(super) struct ForwardedStream {
     pub(super) generation: u64,
     pub(super) address: String,
     /// Credit that is there: unused, or held against it.
@@ -63,7 +63,7 @@ pub(super) struct HopStream {
     _ends: DropGuard,
 }
 
-impl HopStream {
+impl ForwardedStream {
     /// Opens it with credit; what comes of it comes over the channel.
     pub(super) fn open(
         (node, leader): (&Arc<Node>, &Leader),
@@ -78,7 +78,7 @@ impl HopStream {
         let has_room = requests.try_send(first).is_ok();
         debug_assert!(has_room, "a new channel has room");
         let end = CancellationToken::new();
-        let reader = HopReader {
+        let reader = ForwardedReader {
             node: Arc::clone(node),
             from: leader.node,
             generation,
@@ -126,7 +126,7 @@ impl HopStream {
 }
 
 /// The receiving half of a stream.
-struct HopReader {
+struct ForwardedReader {
     node: Arc<Node>,
     from: NodeId,
     generation: u64,
@@ -135,19 +135,23 @@ struct HopReader {
     ended: CancellationToken,
 }
 
-impl HopReader {
+impl ForwardedReader {
     /// Takes in what comes until the stream is over.
     async fn run(self, channel: Option<CallChannel>, queue: mpsc::Receiver<wire::WorkRequest>) {
         if let Some(channel) = channel {
             let mut service = service(channel);
-            let opened = service.work(streamed_hop_request(ReceiverStream::new(queue)));
-            if let Ok(Ok(opened)) = timeout(HOP_ANSWER_MAX, opened).await {
+            let opened = service.work(streamed_peer_request(ReceiverStream::new(queue)));
+            if let Ok(Ok(opened)) = timeout(FORWARD_ANSWER_MAX, opened).await {
                 self.receive(opened.into_inner()).await;
             }
         }
         if !self.ended.is_cancelled() {
             // The worker may be gone: then nobody asks.
-            drop(self.sender.send(self.received(HopMessage::Ended)).await);
+            drop(
+                self.sender
+                    .send(self.received(ForwardedMessage::Ended))
+                    .await,
+            );
         }
     }
 
@@ -173,22 +177,22 @@ impl HopReader {
                 drop(self.incoming(response));
             }
         };
-        drop(timeout(HOP_WIND_UP_MAX, given_back).await);
+        drop(timeout(FORWARD_WIND_UP_MAX, given_back).await);
     }
 
-    fn incoming(&self, response: wire::WorkResponse) -> Option<HopMessage> {
+    fn incoming(&self, response: wire::WorkResponse) -> Option<ForwardedMessage> {
         match response.response? {
             WorkAnswer::Effect(effect) => {
                 let unsent = Unsent::of_effect(&self.node, &effect);
-                Some(HopMessage::Effect(Box::new(effect), unsent))
+                Some(ForwardedMessage::Effect(Box::new(effect), unsent))
             }
-            WorkAnswer::Results(results) => Some(HopMessage::Results(results.results)),
-            WorkAnswer::Recalled(recalled) => Some(HopMessage::Recalled(recalled.credit)),
+            WorkAnswer::Results(results) => Some(ForwardedMessage::Results(results.results)),
+            WorkAnswer::Recalled(recalled) => Some(ForwardedMessage::Recalled(recalled.credit)),
             WorkAnswer::Subscribed(_) => None,
         }
     }
 
-    const fn received(&self, incoming: HopMessage) -> ReceivedMessage {
+    const fn received(&self, incoming: ForwardedMessage) -> ReceivedMessage {
         ReceivedMessage {
             node: self.from,
             generation: self.generation,

@@ -15,19 +15,19 @@ use tonic_types::StatusExt as _;
 
 use crate::access::Workspaces;
 use crate::error::ServerError;
-use crate::limits::{HOP_ANSWER_MAX, HOP_ATTEMPTS_MAX, HOP_REPLACED_GRACE};
+use crate::limits::{FORWARD_ANSWER_MAX, FORWARD_ATTEMPTS_MAX, FORWARD_REPLACED_GRACE};
 use crate::node::Node;
 use crate::observe::TRACE_PARENT;
 use crate::router::{Leader, RouteTable, Target};
 
 /// Request metadata: it was sent on by another node; never send it on again.
-const HOP: &str = "journey-hop";
+const FORWARDED: &str = "journey-hop";
 /// Its value on the way from the node that the client asked.
 const FIRST: &str = "1";
 /// Its value on the way from a node that has just handed its partition over.
 const LAST: &str = "2";
 /// Request metadata beside it: the partitions that are meant, where the request itself names none.
-const HOP_PARTITIONS: &str = "journey-hop-partitions";
+const FORWARDED_PARTITIONS: &str = "journey-hop-partitions";
 /// The reason of the refusal that names the leader.
 const NOT_LEADER: &str = "NOT_LEADER";
 /// The reason of a refusal that took no effect.
@@ -35,9 +35,9 @@ const UNAVAILABLE: &str = "UNAVAILABLE";
 
 /// Whether and how a request came over another node, and which workspaces it may touch.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Hop {
+pub(crate) struct RequestScope {
     /// It did: what is not led here is refused.
-    pub(crate) is_hop: bool,
+    pub(crate) is_forwarded: bool,
     /// It may be sent on once more, where it cannot be refused.
     pub(crate) may_go_on: bool,
     /// Only these partitions are meant.
@@ -46,15 +46,16 @@ pub(crate) struct Hop {
     pub(crate) workspaces: Workspaces,
 }
 
-impl Hop {
+impl RequestScope {
     /// Reads a request's metadata.
     pub(crate) fn of(metadata: &MetadataMap) -> Result<Self, ServerError> {
         let workspaces = Workspaces::of(metadata)?;
-        let hop = metadata.get(HOP);
-        let (is_hop, may_go_on) = (hop.is_some(), hop.is_some_and(|hop| hop == FIRST));
-        let Some(named) = metadata.get(HOP_PARTITIONS).filter(|_| is_hop) else {
+        let scope = metadata.get(FORWARDED);
+        let (is_forwarded, may_go_on) =
+            (scope.is_some(), scope.is_some_and(|scope| scope == FIRST));
+        let Some(named) = metadata.get(FORWARDED_PARTITIONS).filter(|_| is_forwarded) else {
             return Ok(Self {
-                is_hop,
+                is_forwarded,
                 may_go_on,
                 only: None,
                 workspaces,
@@ -65,11 +66,14 @@ impl Hop {
             .map(|number| number.parse().map(PartitionId::new))
             .collect();
         let only = only.map_err(|_| {
-            ServerError::invalid(HOP_PARTITIONS, "is not a list of partitions such as 0,3,5")
+            ServerError::invalid(
+                FORWARDED_PARTITIONS,
+                "is not a list of partitions such as 0,3,5",
+            )
         })?;
         let only = Some(only);
         Ok(Self {
-            is_hop,
+            is_forwarded,
             may_go_on,
             only,
             workspaces,
@@ -79,10 +83,10 @@ impl Hop {
     /// A request whose stream goes on as long as it is needed, one hop further than the one that it
     /// carries on.
     pub(crate) fn streamed_on<M>(&self, message: M) -> Request<M> {
-        let mut request = streamed_hop_request(message);
-        if self.is_hop {
+        let mut request = streamed_peer_request(message);
+        if self.is_forwarded {
             let last = MetadataValue::from_static(LAST);
-            request.metadata_mut().insert(HOP, last);
+            request.metadata_mut().insert(FORWARDED, last);
         }
         request
     }
@@ -95,24 +99,24 @@ impl Hop {
     }
 }
 
-/// A request on its hop, with a deadline.
-pub(crate) fn hop_request<M>(message: M, only: &[PartitionId]) -> Request<M> {
-    let mut request = streamed_hop_request(message);
-    request.set_timeout(HOP_ANSWER_MAX);
+/// A forwarded request, with a deadline.
+pub(crate) fn peer_request<M>(message: M, only: &[PartitionId]) -> Request<M> {
+    let mut request = streamed_peer_request(message);
+    request.set_timeout(FORWARD_ANSWER_MAX);
     if !only.is_empty() {
         let numbers: Vec<String> = only.iter().map(ToString::to_string).collect();
         let named = numbers.join(",").parse();
         let named = named.expect("digits and commas fit into metadata");
-        request.metadata_mut().insert(HOP_PARTITIONS, named);
+        request.metadata_mut().insert(FORWARDED_PARTITIONS, named);
     }
     request
 }
 
 /// A request whose stream goes on as long as it is needed.
-pub(crate) fn streamed_hop_request<M>(message: M) -> Request<M> {
+pub(crate) fn streamed_peer_request<M>(message: M) -> Request<M> {
     let mut request = Request::new(message);
     let first = MetadataValue::from_static(FIRST);
-    request.metadata_mut().insert(HOP, first);
+    request.metadata_mut().insert(FORWARDED, first);
     let trace = traceparent().and_then(|trace| trace.to_string().parse().ok());
     if let Some(trace) = trace {
         request.metadata_mut().insert(TRACE_PARENT, trace);
@@ -157,13 +161,13 @@ impl Node {
     /// The same for a request that may have come over another node: then it ends here.
     pub(crate) fn target_for(
         &self,
-        hop: &Hop,
+        scope: &RequestScope,
         partition: PartitionId,
     ) -> Result<Target, ServerError> {
         let target = self.target(partition);
         match &target {
             Target::Here(_) => Ok(target),
-            Target::There(_) if !hop.is_hop => Ok(target),
+            Target::There(_) if !scope.is_forwarded => Ok(target),
             Target::There(_) | Target::Nowhere => Err(self.not_leader(partition)),
         }
     }
@@ -172,11 +176,11 @@ impl Node {
     /// who leads.
     pub(crate) fn must_lead(
         &self,
-        hop: &Hop,
+        scope: &RequestScope,
         partitions: impl IntoIterator<Item = PartitionId>,
     ) -> Result<(), ServerError> {
-        for partition in partitions.into_iter().filter(|_| hop.is_hop) {
-            match self.target_for(hop, partition)? {
+        for partition in partitions.into_iter().filter(|_| scope.is_forwarded) {
+            match self.target_for(scope, partition)? {
                 Target::Here(handle) if handle.leads() || handle.stopped().is_some() => {}
                 Target::Here(_) | Target::There(_) | Target::Nowhere => {
                     return Err(self.not_leader(partition));
@@ -196,7 +200,7 @@ impl Node {
 
     /// Calls the leader of a partition, and where it cannot be reached or says that another node
     /// leads, that one.
-    pub(crate) async fn hop<R, F>(
+    pub(crate) async fn forward<R, F>(
         &self,
         partition: PartitionId,
         leader: Leader,
@@ -207,8 +211,8 @@ impl Node {
     {
         let partitions = BTreeSet::from([partition]);
         let mut asked = leader;
-        for _ in 1..HOP_ATTEMPTS_MAX {
-            let status = match self.hop_once(&asked, &partitions, &call).await {
+        for _ in 1..FORWARD_ATTEMPTS_MAX {
+            let status = match self.try_forward(&asked, &partitions, &call).await {
                 Err(status) => status,
                 answered => return answered,
             };
@@ -218,7 +222,7 @@ impl Node {
                 None => return Err(status),
             }
         }
-        self.hop_once(&asked, &partitions, &call).await
+        self.try_forward(&asked, &partitions, &call).await
     }
 
     /// Who is to be asked instead of a node that has refused, if the refusal took no effect and
@@ -246,7 +250,7 @@ impl Node {
 
     /// What a failed call means to its caller. One that could not even be sent is a reason to ask
     /// somebody else.
-    pub(crate) fn hop_failed(
+    pub(crate) fn forward_failed(
         &self,
         leader: &Leader,
         partitions: &BTreeSet<PartitionId>,
@@ -261,7 +265,7 @@ impl Node {
     }
 
     /// Calls the node that leads these partitions.
-    pub(crate) async fn hop_once<R, F>(
+    pub(crate) async fn try_forward<R, F>(
         &self,
         leader: &Leader,
         partitions: &BTreeSet<PartitionId>,
@@ -271,13 +275,13 @@ impl Node {
         F: Future<Output = Result<Response<R>, Status>>,
     {
         let channel = self.channels().of(leader)?;
-        let sent = (Instant::now(), HOP_REPLACED_GRACE);
+        let sent = (Instant::now(), FORWARD_REPLACED_GRACE);
         let called = self
             .until_replaced(leader, partitions, sent, call(channel))
             .await?;
         called
             .map(Response::into_inner)
-            .map_err(|status| self.hop_failed(leader, partitions, status))
+            .map_err(|status| self.forward_failed(leader, partitions, status))
     }
 
     /// Waits for another node's answer to what was sent then, up to a deadline, or for so long after
@@ -293,7 +297,7 @@ impl Node {
             biased;
             answered = answer => Ok(answered),
             () = self.replaced(leader, partitions, grace) => Err(no_answer(leader).into()),
-            () = tokio::time::sleep_until(sent_at + HOP_ANSWER_MAX) => Err(no_answer(leader).into()),
+            () = tokio::time::sleep_until(sent_at + FORWARD_ANSWER_MAX) => Err(no_answer(leader).into()),
         }
     }
 
