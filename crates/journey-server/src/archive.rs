@@ -58,8 +58,8 @@ async fn describe(
     request: &wire::DescribeArchiveRequest,
 ) -> Result<wire::DescribeArchiveResponse, Status> {
     let workspace = admitted(scope, &request.workspace)?;
-    let spread = node.spread(scope).await?;
-    let here = spread.here.iter().map(|handle| async {
+    let scatter = node.scatter(scope).await?;
+    let here = scatter.here.iter().map(|handle| async {
         let archive = archive_of(node, handle, None).await?;
         Ok::<_, ServerError>(wire::PartitionArchive {
             partition: handle.partition().get(),
@@ -69,7 +69,7 @@ async fn describe(
     });
     let mut partitions = try_join_all(here).await?;
     let call = |channel, request| async { service(channel).describe_archive(request).await };
-    for there in spread.ask(node, request, call).await? {
+    for there in scatter.ask(node, request, call).await? {
         partitions.extend(there.partitions);
     }
     partitions.sort_by_key(|it| it.partition);

@@ -62,7 +62,7 @@ impl DecisionService for DecisionApi {
         Ok(Response::new(learned::sums_of(
             &self
                 .0
-                .spread(&RequestScope::of(request.metadata())?)
+                .scatter(&RequestScope::of(request.metadata())?)
                 .await?
                 .here,
         )))

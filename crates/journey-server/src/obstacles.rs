@@ -24,12 +24,12 @@ pub(crate) async fn list(
     request: &wire::ListObstaclesRequest,
 ) -> Result<wire::ListObstaclesResponse, Status> {
     check_codes(&request.codes)?;
-    let spread = node.spread(scope).await?;
+    let scatter = node.scatter(scope).await?;
     let now = node.now();
     let mut found = Found::new();
     for id in node.catalog_for(&scope.workspaces).journeys.keys() {
         let mut sum = JourneyCounts::default();
-        for partition in &spread.here {
+        for partition in &scatter.here {
             sum.add_obstacles(&partition.obstacles(id));
         }
         let mut obstacles = obstacles_to_wire(&sum, now);
@@ -39,7 +39,7 @@ pub(crate) async fn list(
         found.insert(id.to_string(), obstacles);
     }
     let call = |channel, request| async move { service(channel).list_obstacles(request).await };
-    let elsewhere: Vec<wire::ListObstaclesResponse> = spread.ask(node, request, call).await?;
+    let elsewhere: Vec<wire::ListObstaclesResponse> = scatter.ask(node, request, call).await?;
     for answer in elsewhere {
         let mut others = Found::new();
         for other in answer.obstacles {

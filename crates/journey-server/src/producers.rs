@@ -91,14 +91,14 @@ async fn advance_at_once(
     request: &wire::AdvanceRequest,
 ) -> Result<(), Status> {
     let advance: Advance = advance_from_wire(request)?;
-    let spread = node.spread(scope).await?;
-    let here = spread.here.iter();
+    let scatter = node.scatter(scope).await?;
+    let here = scatter.here.iter();
     let here = here.map(|partition| within(node.answer_max(), partition.advance(advance.clone())));
     let call = |channel, request| async move {
         let mut service = ProducerServiceClient::new(channel);
         service.advance(request).await
     };
-    let (here, there) = join(join_all(here), spread.ask(node, request, call)).await;
+    let (here, there) = join(join_all(here), scatter.ask(node, request, call)).await;
     for answer in here {
         if let Err(refusal) = answer.unwrap_or(Err(Refusal::OutcomeUnknown)) {
             let reason = refusal.to_string();
@@ -119,9 +119,9 @@ pub(crate) async fn list(
     name: &str,
 ) -> Result<Vec<wire::Producer>, Status> {
     node.read(scope, || async {
-        let spread = node.spread(scope).await?;
+        let scatter = node.scatter(scope).await?;
         let mut found = BTreeMap::new();
-        for partition in &spread.here {
+        for partition in &scatter.here {
             let own: Vec<wire::Producer> = partition.read_producers(|all| {
                 let meant = all.0.iter();
                 let meant = meant.filter(|(id, _)| name.is_empty() || id.as_str() == name);
@@ -136,7 +136,7 @@ pub(crate) async fn list(
             let mut service = ProducerServiceClient::new(channel);
             service.list_producers(request).await
         };
-        let others: Vec<wire::ListProducersResponse> = spread.ask(node, &request, call).await?;
+        let others: Vec<wire::ListProducersResponse> = scatter.ask(node, &request, call).await?;
         let others = others.into_iter().flat_map(|it| it.producers);
         others.for_each(|it| merge(&mut found, it));
         Ok(found.into_values().collect())

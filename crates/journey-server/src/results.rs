@@ -36,8 +36,8 @@ pub(crate) async fn answer(
     scope: &RequestScope,
     journey: &JourneyId,
 ) -> Result<wire::GetJourneyResultsResponse, Status> {
-    let spread = node.spread(scope).await?;
-    let mut sums = sums_here(&spread.here, journey);
+    let scatter = node.scatter(scope).await?;
+    let mut sums = sums_here(&scatter.here, journey);
     let request = wire::GetJourneyResultsRequest {
         id: journey.to_string(),
     };
@@ -50,7 +50,7 @@ pub(crate) async fn answer(
             answered => answered,
         }
     };
-    let elsewhere: Vec<wire::GetJourneyResultsResponse> = spread.ask(node, &request, call).await?;
+    let elsewhere: Vec<wire::GetJourneyResultsResponse> = scatter.ask(node, &request, call).await?;
     for results in elsewhere.into_iter().flat_map(|answer| answer.experiments) {
         let of_phase = sums.entry((results.step, results.phase)).or_default();
         for arm in results.arms {

@@ -97,7 +97,7 @@ pub(crate) async fn unused(
     if unused.is_empty() {
         return Ok(unused);
     }
-    let spread = node.spread(scope).await?;
+    let scatter = node.scatter(scope).await?;
     let request = wire::AwaitRevisionRequest {
         revision: catalog.revision.get(),
         find_unused: true,
@@ -106,7 +106,7 @@ pub(crate) async fn unused(
         let mut service = JourneyServiceClient::new(channel);
         service.await_revision(request).await
     };
-    let elsewhere: Vec<wire::AwaitRevisionResponse> = spread.ask(node, &request, call).await?;
+    let elsewhere: Vec<wire::AwaitRevisionResponse> = scatter.ask(node, &request, call).await?;
     for other in elsewhere {
         let other = other.unused.into_iter();
         let other = other
@@ -115,7 +115,7 @@ pub(crate) async fn unused(
         unused.retain(|(journey, version)| other.contains(&(journey.to_string(), version.get())));
     }
     let until = Instant::now() + UNUSED_LOOK_MAX;
-    for handle in &spread.here {
+    for handle in &scatter.here {
         look(handle, catalog, Some(until)).await?;
         let found = handle.unused_versions();
         unused.retain(|version| found.contains(version));

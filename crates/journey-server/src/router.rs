@@ -13,7 +13,7 @@ mod channels;
 mod forward;
 mod pass;
 mod read;
-mod spread;
+mod scatter;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ pub(crate) use self::channels::ForwardChannels;
 pub(crate) use self::forward::{
     RequestScope, hint_of, no_answer, peer_request, reason_of, streamed_peer_request,
 };
-pub(crate) use self::spread::Spread;
+pub(crate) use self::scatter::Scatter;
 
 /// Who leads what, as this node knows it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

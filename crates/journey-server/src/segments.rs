@@ -18,7 +18,7 @@ pub(crate) async fn list(
     scope: &RequestScope,
     request: &wire::ListSegmentsRequest,
 ) -> Result<wire::ListSegmentsResponse, Status> {
-    let spread = node.spread(scope).await?;
+    let scatter = node.scatter(scope).await?;
     let n_max = page_size(request.page_size)?;
     let after = token_parts(&request.page_token)?.map(|(_, last)| last);
     let catalog = node.catalog_for(&scope.workspaces);
@@ -33,12 +33,12 @@ pub(crate) async fn list(
     let next_page_token = last.map_or_else(String::new, |last| token_text(0, &last.id));
     let mut segments = page.into_items();
     let n_sweeps = node.catalog().n_sweeps();
-    let n_behind = spread.here.iter();
+    let n_behind = scatter.here.iter();
     let n_behind = n_behind.filter(|partition| partition.n_sweeps() < n_sweeps);
     let n_behind = u32::try_from(n_behind.count()).unwrap_or(u32::MAX);
     for segment in &mut segments {
         let condition = condition_of(&catalog, &segment.id)?;
-        let members = spread
+        let members = scatter
             .here
             .iter()
             .map(|partition| partition.n_meeting(condition));
@@ -46,7 +46,7 @@ pub(crate) async fn list(
         segment.partitions_behind = n_behind;
     }
     let call = |channel, request| async move { service(channel).list_segments(request).await };
-    let elsewhere: Vec<wire::ListSegmentsResponse> = spread.ask(node, request, call).await?;
+    let elsewhere: Vec<wire::ListSegmentsResponse> = scatter.ask(node, request, call).await?;
     for other in elsewhere.into_iter().flat_map(|page| page.segments) {
         if let Some(segment) = segments.iter_mut().find(|segment| segment.id == other.id) {
             segment.members += other.members;

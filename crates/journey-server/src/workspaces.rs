@@ -74,7 +74,7 @@ pub(crate) async fn list(
     scope: &RequestScope,
     request: &wire::ListWorkspacesRequest,
 ) -> Result<wire::ListWorkspacesResponse, Status> {
-    let spread = node.spread(scope).await?;
+    let scatter = node.scatter(scope).await?;
     let n_max = page_size(request.page_size)?;
     let after = token_parts(&request.page_token)?.map(|(_, last)| last);
     let is_meant = |workspace: &WorkspaceId| {
@@ -93,7 +93,7 @@ pub(crate) async fn list(
     for workspace in quotas.keys().filter(|it| is_meant(it)) {
         add(workspace.as_str(), Usage::default());
     }
-    let counted: Vec<Option<Usages>> = spread.here.iter().map(|it| it.usage()).collect();
+    let counted: Vec<Option<Usages>> = scatter.here.iter().map(|it| it.usage()).collect();
     let n_counting = counted.iter().filter(|it| it.is_none()).count();
     let mut n_counting = u32::try_from(n_counting).unwrap_or(u32::MAX);
     for (workspace, taken) in counted.into_iter().flatten().flatten() {
@@ -105,7 +105,7 @@ pub(crate) async fn list(
         let mut service = WorkspaceServiceClient::new(channel);
         service.list_workspaces(request).await
     };
-    let elsewhere: Vec<wire::ListWorkspacesResponse> = spread.ask(node, request, call).await?;
+    let elsewhere: Vec<wire::ListWorkspacesResponse> = scatter.ask(node, request, call).await?;
     // Of what lies behind the end of another node's page nobody knows all yet.
     let mut known_to: Option<String> = None;
     for page in elsewhere {

@@ -112,10 +112,10 @@ pub(super) async fn counts(
     node: &Node,
     scope: &RequestScope,
 ) -> Result<BTreeMap<String, wire::JourneyCounts>, Status> {
-    let spread = node.spread(scope).await?;
+    let scatter = node.scatter(scope).await?;
     let mut sums = BTreeMap::new();
     for id in node.catalog_for(&scope.workspaces).journeys.keys() {
-        let mut sum = counts_to_wire(&sum_here(&spread.here, id, 0), node.now());
+        let mut sum = counts_to_wire(&sum_here(&scatter.here, id, 0), node.now());
         // The others would be most of what nodes send one another.
         let is_ranked = |code: &str| code == PARKED || FAILURES.contains(&code);
         sum.obstacles.retain(|obstacle| is_ranked(&obstacle.code));
@@ -128,7 +128,7 @@ pub(super) async fn counts(
         service.get_atlas(request).await
     };
     let request = wire::GetAtlasRequest::default();
-    let elsewhere: Vec<wire::Atlas> = spread.ask(node, &request, call).await?;
+    let elsewhere: Vec<wire::Atlas> = scatter.ask(node, &request, call).await?;
     for (id, counts) in elsewhere.into_iter().flat_map(|atlas| atlas.counts) {
         merge_counts(sums.entry(id).or_default(), counts);
     }

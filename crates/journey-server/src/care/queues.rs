@@ -61,13 +61,13 @@ pub(super) async fn list(
     if all.queues.is_empty() {
         return Ok(all);
     }
-    let spread = node.spread(scope).await?;
-    for handle in &spread.here {
+    let scatter = node.scatter(scope).await?;
+    for handle in &scatter.here {
         look_through((node, handle), (&workspace, &request.queue), &mut all).await?;
     }
     let call =
         |channel, request| async { CareServiceClient::new(channel).list_queues(request).await };
-    for there in spread.ask(node, request, call).await? {
+    for there in scatter.ask(node, request, call).await? {
         there
             .queues
             .into_iter()

@@ -28,11 +28,11 @@ pub(crate) async fn journey_status(
 ) -> Result<wire::JourneyControl, Status> {
     let catalog = node.catalog();
     let control = catalog.controls.get(journey);
-    let spread = node.spread(scope).await?;
-    let counts = sum_here(&spread.here, journey, 0);
+    let scatter = node.scatter(scope).await?;
+    let counts = sum_here(&scatter.here, journey, 0);
     let is_behind = |partition: &&PartitionHandle| partition.n_sweeps() < catalog.n_sweeps();
-    let n_behind = spread.here.iter().filter(is_behind).count();
-    let unanswered = unanswered(&spread.here, journey, node.now()).await?;
+    let n_behind = scatter.here.iter().filter(is_behind).count();
+    let unanswered = unanswered(&scatter.here, journey, node.now()).await?;
     let mut sum = wire::JourneyControl {
         journey: journey.to_string(),
         paused: control.and_then(|it| it.paused.as_ref().map(instruction_to_wire)),
@@ -51,7 +51,7 @@ pub(crate) async fn journey_status(
         let mut service = JourneyServiceClient::new(channel);
         service.get_journey_control(request).await
     };
-    let others: Vec<wire::JourneyControl> = spread.ask(node, &request, call).await?;
+    let others: Vec<wire::JourneyControl> = scatter.ask(node, &request, call).await?;
     for other in others {
         sum.people += other.people;
         sum.instances += other.instances;

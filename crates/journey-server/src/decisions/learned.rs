@@ -55,8 +55,8 @@ pub(super) fn sums_of(partitions: &[PartitionHandle]) -> wire::GetSumsResponse {
 }
 
 async fn gather(node: &Node) -> Result<Learned, Status> {
-    let spread = node.spread(&RequestScope::default()).await?;
-    let mut parts: Vec<_> = spread
+    let scatter = node.scatter(&RequestScope::default()).await?;
+    let mut parts: Vec<_> = scatter
         .here
         .iter()
         .flat_map(PartitionHandle::learned_sums)
@@ -67,7 +67,7 @@ async fn gather(node: &Node) -> Result<Learned, Status> {
             .get_sums(request)
             .await
     };
-    for (subject, counts) in spread
+    for (subject, counts) in scatter
         .ask(node, &wire::GetSumsRequest {}, call)
         .await?
         .into_iter()

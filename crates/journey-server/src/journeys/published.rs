@@ -28,11 +28,11 @@ async fn counts_of(
     id: &JourneyId,
     version: u32,
 ) -> Result<wire::JourneyCounts, Status> {
-    let spread = node.spread(scope).await?;
-    let counts = sum_here(&spread.here, id, version);
+    let scatter = node.scatter(scope).await?;
+    let counts = sum_here(&scatter.here, id, version);
     let mut sum = counts_to_wire(&counts, node.now());
     if let Some(versions) = node.catalog().journeys.get(id) {
-        sum.goal_values = goal_values_here(&spread.here, versions, version);
+        sum.goal_values = goal_values_here(&scatter.here, versions, version);
     }
     let request = wire::GetJourneyCountsRequest {
         id: id.to_string(),
@@ -47,7 +47,7 @@ async fn counts_of(
             answered => answered,
         }
     };
-    let elsewhere: Vec<wire::GetJourneyCountsResponse> = spread.ask(node, &request, call).await?;
+    let elsewhere: Vec<wire::GetJourneyCountsResponse> = scatter.ask(node, &request, call).await?;
     for counts in elsewhere.into_iter().filter_map(|answer| answer.counts) {
         merge_counts(&mut sum, counts);
     }
@@ -63,7 +63,7 @@ pub(super) async fn list(
     scope: &RequestScope,
     request: &wire::ListJourneysRequest,
 ) -> Result<wire::ListJourneysResponse, Status> {
-    let spread = node.spread(scope).await?;
+    let scatter = node.scatter(scope).await?;
     let n_max = page_size(request.page_size)?;
     let after = token_parts(&request.page_token)?.map(|(_, last)| last);
     let catalog = node.catalog_for(&scope.workspaces);
@@ -81,15 +81,15 @@ pub(super) async fn list(
     for journey in &mut journeys {
         let id = journey_id(&journey.id)?;
         let inside = journey.versions.iter().map(|version| {
-            let counts = sum_here(&spread.here, &id, *version);
+            let counts = sum_here(&scatter.here, &id, *version);
             (*version, counts.active() + counts.parked())
         });
         journey.inside_by_version = inside.filter(|(_, n)| *n > 0).collect();
-        let counts = sum_here(&spread.here, &id, 0);
+        let counts = sum_here(&scatter.here, &id, 0);
         (journey.entered, journey.active) = (counts.entered, counts.active());
     }
     let call = |channel, request| async move { service(channel).list_journeys(request).await };
-    let elsewhere = spread.ask(node, request, call).await?;
+    let elsewhere = scatter.ask(node, request, call).await?;
     for other in elsewhere.into_iter().flat_map(|page| page.journeys) {
         if let Some(journey) = journeys.iter_mut().find(|journey| journey.id == other.id) {
             journey.entered += other.entered;

@@ -21,7 +21,7 @@ pub(super) async fn list(
     scope: &RequestScope,
     number: u32,
 ) -> Result<Vec<wire::Operation>, Status> {
-    let spread = node.spread(scope).await?;
+    let scatter = node.scatter(scope).await?;
     let catalog = node.catalog();
     let asked = catalog
         .operations
@@ -32,8 +32,8 @@ pub(super) async fn list(
     let mut listed: Vec<wire::Operation> = asked
         .map(|operation| wire::Operation {
             reverted_by: catalog.reverted_by(operation.number).unwrap_or(0),
-            effect: (number != 0).then(|| effect_in(&spread.here, operation)),
-            ..to_wire(operation, &spread.here)
+            effect: (number != 0).then(|| effect_in(&scatter.here, operation)),
+            ..to_wire(operation, &scatter.here)
         })
         .collect();
     let call = |channel, request| async move {
@@ -42,8 +42,8 @@ pub(super) async fn list(
             .await
     };
     let request = wire::ListOperationsRequest { number };
-    let elsewhere: Vec<wire::ListOperationsResponse> = spread.ask(node, &request, call).await?;
-    for (mut answer, partitions) in elsewhere.into_iter().zip(spread.there.values()) {
+    let elsewhere: Vec<wire::ListOperationsResponse> = scatter.ask(node, &request, call).await?;
+    for (mut answer, partitions) in elsewhere.into_iter().zip(scatter.there.values()) {
         for operation in &mut listed {
             let mut others = answer.operations.iter_mut();
             let Some(other) = others.find(|it| it.number == operation.number) else {

@@ -200,9 +200,9 @@ async fn of_list(
                 .push((customer, enrollment));
         }
     }
-    let (spread, catalog) = (node.spread(scope).await?, draft.in_force());
+    let (scatter, catalog) = (node.scatter(scope).await?, draft.in_force());
     let mut sum = wire::OperationEffect::default();
-    for handle in &spread.here {
+    for handle in &scatter.here {
         let mut trial = Trial::new(node, handle, &catalog);
         for (customer, enrollment) in listed.remove(&handle.partition()).unwrap_or_default() {
             let state = handle.customer(&customer).map_err(internal)?;
@@ -212,7 +212,7 @@ async fn of_list(
         add_effect(&mut sum, trial.into_effect());
         tokio::task::yield_now().await;
     }
-    for more in spread.ask(node, request, ask_elsewhere).await? {
+    for more in scatter.ask(node, request, ask_elsewhere).await? {
         add_effect(&mut sum, more);
     }
     Ok(sum)

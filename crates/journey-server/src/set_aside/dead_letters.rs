@@ -43,12 +43,12 @@ impl DeadLetterApi {
         &self,
         scope: &RequestScope,
     ) -> Result<(wire::SetAsideSum, Vec<wire::StoppedQueue>), Status> {
-        let spread = self.node.spread(scope).await?;
-        let held = spread.here.iter().map(|handle| handle.held().0);
+        let scatter = self.node.scatter(scope).await?;
+        let held = scatter.here.iter().map(|handle| handle.held().0);
         let mut held = sum(held, DEAD_LETTERS_SIZE_BYTES_MAX);
-        let mut stopped = stopped_queues(&spread.here).await;
+        let mut stopped = stopped_queues(&scatter.here).await;
         stopped.extend(missing_connectors(&self.node));
-        for other in sums_elsewhere::<wire::ListDeadLettersResponse>(&self.node, &spread).await? {
+        for other in sums_elsewhere::<wire::ListDeadLettersResponse>(&self.node, &scatter).await? {
             add_sum(&mut held, other.held);
             stopped.extend(other.stopped_queues);
         }

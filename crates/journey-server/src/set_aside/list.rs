@@ -12,7 +12,7 @@ use super::{Customers, Filter, list_start, partitions_meant, token_behind_all};
 use crate::limits::PAGE_SIZE_BYTES_MAX;
 use crate::node::Node;
 use crate::paging::{page_size, token_text};
-use crate::router::{RequestScope, Spread, Target, peer_request};
+use crate::router::{RequestScope, Scatter, Target, peer_request};
 
 /// What one of the lists is made of.
 pub(crate) trait Listing: Message + Default {
@@ -93,10 +93,10 @@ pub(crate) async fn list_page<L: Listing>(
 /// Asks the nodes that lead other partitions for a page with nothing on it but their sums.
 pub(crate) async fn sums_elsewhere<L: Listing>(
     node: &Node,
-    spread: &Spread,
+    scatter: &Scatter,
 ) -> Result<Vec<L>, Status> {
     // Any that the caller may touch: nothing of it is on the page.
-    let workspace = spread.workspaces.list().into_iter().next();
+    let workspace = scatter.workspaces.list().into_iter().next();
     let filter = wire::SetAsideFilter {
         workspace: workspace.unwrap_or_default(),
         ..Default::default()
@@ -106,5 +106,5 @@ pub(crate) async fn sums_elsewhere<L: Listing>(
         filter: Some(filter),
         ..Default::default()
     };
-    spread.ask(node, &request, L::ask).await
+    scatter.ask(node, &request, L::ask).await
 }

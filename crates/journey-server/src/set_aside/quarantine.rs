@@ -39,10 +39,10 @@ impl QuarantineApi {
 
     /// What lies here and elsewhere.
     async fn held(&self, scope: &RequestScope) -> Result<wire::SetAsideSum, Status> {
-        let spread = self.node.spread(scope).await?;
-        let held = spread.here.iter().map(|handle| handle.held().1);
+        let scatter = self.node.scatter(scope).await?;
+        let held = scatter.here.iter().map(|handle| handle.held().1);
         let mut held = sum(held, QUARANTINE_SIZE_BYTES_MAX);
-        for other in sums_elsewhere::<wire::ListQuarantinedResponse>(&self.node, &spread).await? {
+        for other in sums_elsewhere::<wire::ListQuarantinedResponse>(&self.node, &scatter).await? {
             add_sum(&mut held, other.held);
         }
         Ok(held)

@@ -16,7 +16,7 @@ use crate::router::{Leader, RequestScope, Target, peer_request};
 
 /// The partitions that are meant, by where they are led.
 #[derive(Debug, Default)]
-pub(crate) struct Spread {
+pub(crate) struct Scatter {
     pub(crate) here: Vec<PartitionHandle>,
     pub(crate) there: BTreeMap<Leader, Vec<PartitionId>>,
     /// What the caller may touch; others are asked for no more.
@@ -28,10 +28,10 @@ impl Node {
     ///
     /// # Errors
     /// [`ServerError::NotLeader`] for one that cannot be asked now.
-    pub(crate) async fn spread(&self, scope: &RequestScope) -> Result<Spread, ServerError> {
-        let mut spread = Spread {
+    pub(crate) async fn scatter(&self, scope: &RequestScope) -> Result<Scatter, ServerError> {
+        let mut scatter = Scatter {
             workspaces: scope.workspaces.clone(),
-            ..Spread::default()
+            ..Scatter::default()
         };
         let meant = self
             .partition_ids()
@@ -40,16 +40,16 @@ impl Node {
             .map(|partition| async move { (partition, self.reader_of(scope, partition).await) });
         for (partition, reader) in join_all(readers).await {
             match reader? {
-                Target::Here(handle) => spread.here.push(handle),
-                Target::There(leader) => spread.there.entry(leader).or_default().push(partition),
+                Target::Here(handle) => scatter.here.push(handle),
+                Target::There(leader) => scatter.there.entry(leader).or_default().push(partition),
                 Target::Nowhere => return Err(self.not_leader(partition)),
             }
         }
-        Ok(spread)
+        Ok(scatter)
     }
 }
 
-impl Spread {
+impl Scatter {
     /// Asks every other node at once for what it leads.
     pub(crate) async fn ask<M, R, F>(
         &self,
