@@ -52,7 +52,7 @@ mod shredding;
 mod sources;
 mod start_partitions;
 mod state_hashes;
-mod survey_source;
+mod status_source;
 #[cfg(test)]
 mod test_node;
 mod transfer_before_stop;
@@ -378,7 +378,7 @@ fn compose(
             events: config.limits.events_in_flight as usize,
             ..IngestLimits::default()
         },
-        survey_source: Arc::clone(&context.local_member) as Arc<_>,
+        status_source: Arc::clone(&context.local_member) as Arc<_>,
         archives: Arc::clone(&context.archives),
         backup_source: Arc::new(SharedBackups(Arc::clone(&backups))),
         console: console::start(

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_discovery::limits::SORT_SIZE_BYTES_MAX;
-use journey_discovery::{Members, Selection, Study, Survey, Tally};
+use journey_discovery::{Analysis, Members, Selection, Study, Tally};
 use journey_types::limits::OCCURRED_AHEAD_MAX;
 use journey_types::{CustomerEvent, Timestamp};
 
@@ -58,14 +58,15 @@ pub(crate) async fn run(
 }
 
 impl Reader<'_> {
-    async fn survey<S: Study>(
+    async fn analyze<S: Study>(
         &mut self,
         events: &EventArguments,
         study: S,
     ) -> anyhow::Result<S::Report> {
-        let mut survey = Survey::new(study, SORT_SIZE_BYTES_MAX);
-        self.each(events, |event| Ok(survey.push(&event)?)).await?;
-        Ok(survey.finish()?)
+        let mut analysis = Analysis::new(study, SORT_SIZE_BYTES_MAX);
+        self.each(events, |event| Ok(analysis.push(&event)?))
+            .await?;
+        Ok(analysis.finish()?)
     }
 
     async fn each(

@@ -23,5 +23,5 @@ pub(crate) struct App {
     /// Pictures of journeys.
     pub(crate) layouts: Arc<Layouts>,
     /// One permit for each reading of the archive that may go on.
-    pub(crate) surveys: Arc<Semaphore>,
+    pub(crate) analyses: Arc<Semaphore>,
 }

@@ -11,7 +11,7 @@ use tokio::sync::Semaphore;
 
 use crate::access::Access;
 use crate::app::App;
-use crate::limits::{STREAMS_MAX, SURVEYS_AT_ONCE_MAX};
+use crate::limits::{ANALYSES_AT_ONCE_MAX, STREAMS_MAX};
 use crate::notices::Notices;
 use crate::pages::{self, Pages};
 use crate::{
@@ -52,7 +52,7 @@ impl Console {
             notices: Arc::new(Notices::default()),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             layouts: Arc::default(),
-            surveys: Arc::new(Semaphore::new(SURVEYS_AT_ONCE_MAX)),
+            analyses: Arc::new(Semaphore::new(ANALYSES_AT_ONCE_MAX)),
         };
         let way = (options.api_address.clone(), options.dialer.clone());
         let pages = Pages::new(app.clone(), way, make_pages);

@@ -1,7 +1,7 @@
 //! What people really do: the map, heat maps of pages, and what is different today.
 //!
 //! ```text
-//!   Question ─► the archive, as the caller may read it ─► Survey ─► kept for a minute ─► page
+//!   Question ─► the archive, as the caller may read it ─► Analysis ─► kept for a minute ─► page
 //! ```
 
 mod changes;

@@ -134,17 +134,17 @@ pub(crate) const FOLLOWED_MAX: usize = 25;
 pub(crate) const CUSTOMERS_NAMED_MAX: usize = 20;
 /// Maximum number of concurrent analyses of the archive. Each takes up to 100 MB. Further analyses
 /// wait.
-pub(crate) const SURVEYS_AT_ONCE_MAX: usize = 1;
+pub(crate) const ANALYSES_AT_ONCE_MAX: usize = 1;
 /// Maximum number of events in one analysis. The events stay in memory, because customer data is
 /// never written to a node's disk unencrypted. At the limit, reading stops and the result is
 /// partial.
-pub(crate) const SURVEYED_EVENTS_MAX: u64 = 500_000;
+pub(crate) const ANALYZED_EVENTS_MAX: u64 = 500_000;
 /// How long an analysis reads the archive before it returns a partial result. It also bounds the
 /// wait for a free slot, after which the request fails.
-pub(crate) const SURVEY_PATIENCE: Duration = Duration::from_secs(30);
+pub(crate) const ANALYSIS_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long the result of an analysis is cached: long enough that moving a slider needs no new
 /// analysis, and short enough that an erasure takes effect soon.
-pub(crate) const SURVEY_KEPT_FOR: Duration = Duration::from_secs(60);
+pub(crate) const ANALYSIS_KEPT_FOR: Duration = Duration::from_secs(60);
 /// Maximum number of rows in a discovery table: as many as a user reads. Only the most frequent
 /// rows are shown.
 pub(crate) const DISCOVERED_ROWS_MAX: usize = 50;

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_types::{CustomerEvent, TimeSpan, Timestamp};
 use serde::Serialize;
 
+use crate::analysis::Study;
 use crate::error::DiscoveryError;
 use crate::fields::{field, number};
 use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
-use crate::survey::Study;
 
 /// Which of the things that somebody touched gets her goal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,8 +1,8 @@
-//! Why a survey does not come to its end.
+//! Why an analysis does not come to its end.
 
 use std::io;
 
-/// A survey that failed.
+/// An analysis that failed.
 #[derive(Debug, thiserror::Error)]
 pub enum DiscoveryError {
     /// Events that do not fit into memory could not be written or read back.

@@ -5,18 +5,18 @@
 //! events in a sorter with bounded memory.
 //!
 //! ```text
-//!   unordered events ──► Survey ─► events per person ─► Study ─► Map and draft, heat map,
+//!   unordered events ──► Analysis ─► events per person ─► Study ─► Map and draft, heat map,
 //!                                                                attribution, topics, preferences
 //!   facts of a replay ─► Conformance ─► Lived
 //!   live events ───────► Watch ─► Evidence, summed over partitions ─► Alerts
 //! ```
 //!
-//! Entry points: [`Survey`] runs an analysis, [`Conformance`] compares behavior with a journey, and
-//! [`Watch`] detects anomalies.
+//! Entry points: [`Analysis`] runs an analysis, [`Conformance`] compares behavior with a journey,
+//! and [`Watch`] detects anomalies.
 
+mod analysis;
 mod selection;
 mod sighting;
-mod survey;
 
 mod draft;
 mod map;
@@ -41,6 +41,7 @@ mod tally;
 mod waits;
 pub mod words;
 
+pub use analysis::{Analysis, Study};
 pub use chance::MomentOfTruth;
 pub use conformance::{Conformance, Instead, Lived, LivedStep, Way};
 pub use credit::{Credit, CreditRule, CreditStudy, Credited};
@@ -51,7 +52,6 @@ pub use names::Names;
 pub use preferences::{Preference, PreferenceStudy};
 pub use selection::{Condition, Members, Selection};
 pub use sighting::{Seen, Sighting};
-pub use survey::{Study, Survey};
 pub use tally::{Case, Tally};
 pub use topics::{Topic, TopicStudy};
 pub use touchpoints::{Touchpoint, touchpoints};

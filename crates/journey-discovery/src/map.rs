@@ -9,6 +9,7 @@ use journey_types::{CustomerEvent, TimeSpan, Timestamp};
 
 pub use self::report::{Group, Map, Path, Step, Transition, Walk};
 use self::sums::Sums;
+use crate::analysis::Study;
 use crate::draft::Drafting;
 use crate::error::{DiscoveryError, at_most};
 use crate::fields::{Grouping, field, names_failure, property, tells_of_error};
@@ -16,7 +17,6 @@ use crate::frequent::Passage;
 use crate::limits::{CASE_IDLE, GROUPS_MAX, KINDS_MAX};
 use crate::names::{Name, Names, printable};
 use crate::sighting::{Seen, Sighting};
-use crate::survey::Study;
 use crate::tally::Case;
 
 /// What is asked of a map.

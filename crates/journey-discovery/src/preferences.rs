@@ -10,12 +10,12 @@ use std::num::NonZeroU64;
 use journey_types::{CustomerEvent, Timestamp};
 use serde::Serialize;
 
+use crate::analysis::Study;
 use crate::error::{DiscoveryError, at_most};
 use crate::fields::{Grouping, items};
 use crate::limits::KINDS_MAX;
 use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
-use crate::survey::Study;
 
 /// Finds every [`Preference`].
 #[derive(Debug)]

@@ -6,7 +6,7 @@ mod map;
 
 use journey_types::{CustomerEvent, CustomerKey, Timestamp, Value, WorkspaceId};
 
-use crate::{Study, Survey};
+use crate::{Analysis, Study};
 
 /// A Monday.
 const START_S: i64 = 1_767_571_200;
@@ -57,8 +57,8 @@ fn crowd(scripts: &[(usize, &str)]) -> Vec<CustomerEvent> {
 }
 
 /// With so little memory that events are laid aside.
-fn survey<S: Study>(study: S, events: &[CustomerEvent]) -> S::Report {
-    let mut survey = Survey::new(study, 32 * 1024);
-    events.iter().for_each(|it| survey.push(it).unwrap());
-    survey.finish().unwrap()
+fn analysis<S: Study>(study: S, events: &[CustomerEvent]) -> S::Report {
+    let mut analysis = Analysis::new(study, 32 * 1024);
+    events.iter().for_each(|it| analysis.push(it).unwrap());
+    analysis.finish().unwrap()
 }

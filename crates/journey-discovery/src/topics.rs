@@ -7,12 +7,12 @@ use journey_model::SENTIMENT;
 use journey_types::{CustomerEvent, Timestamp};
 use serde::Serialize;
 
+use crate::analysis::Study;
 use crate::error::{DiscoveryError, at_most};
 use crate::fields::{Grouping, items, number, property, says};
 use crate::limits::KINDS_MAX;
 use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
-use crate::survey::Study;
 
 /// The properties in which people say something.
 const TEXTS: [&str; 4] = ["text", "comment", "note", "feedback"];

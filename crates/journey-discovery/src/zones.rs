@@ -6,12 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_types::{CustomerEvent, Timestamp};
 use serde::Serialize;
 
+use crate::analysis::Study;
 use crate::error::{DiscoveryError, at_most};
 use crate::fields::{field, property, says};
 use crate::limits::KINDS_MAX;
 use crate::names::{Name, Names};
 use crate::sighting::{Seen, Sighting};
-use crate::survey::Study;
 
 /// The properties that name a page, as in the detectors of struggles.
 const PAGES: [&str; 4] = ["page", "path", "screen", "step"];

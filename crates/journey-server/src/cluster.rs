@@ -8,7 +8,7 @@ mod answers;
 mod findings;
 mod leadership_drain;
 mod node_state;
-mod survey;
+mod status_poll;
 mod table;
 mod transfer;
 mod upgrade;
@@ -21,9 +21,9 @@ use journey_types::{NodeId, PartitionId};
 use tonic::{Request, Response, Status};
 
 use crate::access::shown_token;
-use crate::cluster::answers::JudgedSurvey;
+use crate::cluster::answers::JudgedPoll;
 use crate::cluster::node_state::NodeChange;
-use crate::cluster::survey::{Survey, Surveys};
+use crate::cluster::status_poll::{StatusPoll, StatusPolls};
 use crate::error::ServerError;
 use crate::node::Node;
 use crate::router::RequestScope;
@@ -32,7 +32,7 @@ use crate::router::RequestScope;
 #[derive(Debug, Clone)]
 pub struct ClusterApi {
     node: Arc<Node>,
-    surveys: Arc<Surveys>,
+    polls: Arc<StatusPolls>,
 }
 
 impl ClusterApi {
@@ -41,16 +41,16 @@ impl ClusterApi {
     pub fn new(node: Arc<Node>) -> Self {
         Self {
             node,
-            surveys: Arc::default(),
+            polls: Arc::default(),
         }
     }
 
-    async fn survey(&self) -> Arc<Survey> {
+    async fn status_poll(&self) -> Arc<StatusPoll> {
         let own = self.node.routes().own();
         let own = own.unwrap_or_else(|| NodeId::new(0));
-        let source = self.node.survey_source();
+        let source = self.node.status_source();
         let metadata = self.node.metadata();
-        self.surveys.fresh(source, metadata, own).await
+        self.polls.fresh(source, metadata, own).await
     }
 
     async fn change_node(
@@ -60,8 +60,8 @@ impl ClusterApi {
     ) -> Result<Response<wire::ChangeNodeResponse>, Status> {
         self.node.audit(change.call(), &request).await?;
         let id = NodeId::new(request.into_inner().node);
-        let survey = self.survey().await;
-        let changed = node_state::change(&self.node, &survey, (id, change)).await?;
+        let poll = self.status_poll().await;
+        let changed = node_state::change(&self.node, &poll, (id, change)).await?;
         Ok(Response::new(changed))
     }
 }
@@ -82,16 +82,16 @@ impl ClusterService for ClusterApi {
         &self,
         _request: Request<wire::GetStatusRequest>,
     ) -> Result<Response<wire::GetStatusResponse>, Status> {
-        let survey = self.survey().await;
-        Ok(Response::new(JudgedSurvey::of(&survey).status()))
+        let poll = self.status_poll().await;
+        Ok(Response::new(JudgedPoll::of(&poll).status()))
     }
 
     async fn list_nodes(
         &self,
         _request: Request<wire::ListNodesRequest>,
     ) -> Result<Response<wire::ListNodesResponse>, Status> {
-        let survey = self.survey().await;
-        let nodes = JudgedSurvey::of(&survey).nodes();
+        let poll = self.status_poll().await;
+        let nodes = JudgedPoll::of(&poll).nodes();
         Ok(Response::new(wire::ListNodesResponse { nodes }))
     }
 
@@ -99,8 +99,8 @@ impl ClusterService for ClusterApi {
         &self,
         _request: Request<wire::ListPartitionsRequest>,
     ) -> Result<Response<wire::ListPartitionsResponse>, Status> {
-        let survey = self.survey().await;
-        let partitions = JudgedSurvey::of(&survey).partitions();
+        let poll = self.status_poll().await;
+        let partitions = JudgedPoll::of(&poll).partitions();
         Ok(Response::new(wire::ListPartitionsResponse { partitions }))
     }
 
@@ -109,8 +109,8 @@ impl ClusterService for ClusterApi {
         request: Request<wire::DescribePartitionRequest>,
     ) -> Result<Response<wire::DescribePartitionResponse>, Status> {
         let partition = PartitionId::new(request.into_inner().partition);
-        let survey = self.survey().await;
-        let described = JudgedSurvey::of(&survey).partition(partition);
+        let poll = self.status_poll().await;
+        let described = JudgedPoll::of(&poll).partition(partition);
         let described = described.ok_or_else(|| transfer::no_partition(partition))?;
         Ok(Response::new(wire::DescribePartitionResponse {
             partition: Some(described),
@@ -123,7 +123,7 @@ impl ClusterService for ClusterApi {
     ) -> Result<Response<wire::TransferLeaderResponse>, Status> {
         self.node.audit("TransferLeader", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
-        let parts = (self.node.as_ref(), self.node.survey_source());
+        let parts = (self.node.as_ref(), self.node.status_source());
         let answer = transfer::transfer(parts, &scope, request.into_inner()).await?;
         Ok(Response::new(answer))
     }
@@ -141,9 +141,9 @@ impl ClusterService for ClusterApi {
     ) -> Result<Response<wire::ChangeNodeResponse>, Status> {
         self.node.audit("UndrainNode", &request).await?;
         let id = NodeId::new(request.into_inner().node);
-        let survey = self.survey().await;
-        let mut answer = node_state::change(&self.node, &survey, (id, NodeChange::Undrain)).await?;
-        answer.changed |= leadership_drain::end(&self.node, &survey, id).await?;
+        let poll = self.status_poll().await;
+        let mut answer = node_state::change(&self.node, &poll, (id, NodeChange::Undrain)).await?;
+        answer.changed |= leadership_drain::end(&self.node, &poll, id).await?;
         Ok(Response::new(answer))
     }
 
@@ -153,8 +153,8 @@ impl ClusterService for ClusterApi {
     ) -> Result<Response<wire::DrainLeadersResponse>, Status> {
         self.node.audit("DrainLeaders", &request).await?;
         let id = NodeId::new(request.into_inner().node);
-        let survey = self.survey().await;
-        let drained = leadership_drain::begin(&self.node, &survey, id).await?;
+        let poll = self.status_poll().await;
+        let drained = leadership_drain::begin(&self.node, &poll, id).await?;
         Ok(Response::new(drained))
     }
 
@@ -197,9 +197,9 @@ impl ClusterService for ClusterApi {
         &self,
         _request: Request<wire::GetUpgradeRequest>,
     ) -> Result<Response<wire::Upgrade>, Status> {
-        let survey = self.survey().await;
+        let poll = self.status_poll().await;
         let in_force = self.node.metadata().current().stored_format();
-        Ok(Response::new(upgrade::status(&survey, in_force)))
+        Ok(Response::new(upgrade::status(&poll, in_force)))
     }
 
     async fn finalize_upgrade(
@@ -207,9 +207,9 @@ impl ClusterService for ClusterApi {
         request: Request<wire::FinalizeUpgradeRequest>,
     ) -> Result<Response<wire::Upgrade>, Status> {
         self.node.audit("FinalizeUpgrade", &request).await?;
-        let survey = self.survey().await;
-        upgrade::finalize(&self.node, &survey).await?;
+        let poll = self.status_poll().await;
+        upgrade::finalize(&self.node, &poll).await?;
         let in_force = self.node.metadata().current().stored_format();
-        Ok(Response::new(upgrade::status(&survey, in_force)))
+        Ok(Response::new(upgrade::status(&poll, in_force)))
     }
 }

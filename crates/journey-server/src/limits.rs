@@ -181,7 +181,7 @@ pub const WORKSPACE_SHARE_PERCENT: usize = 75;
 pub const PEEK_SIZE_BYTES_MAX: usize = 4 * 1024;
 /// How long a cluster status poll waits for one node: one second to connect and two for the report.
 /// After that, the node is reported as not responding.
-pub const SURVEY_ANSWER_MAX: Duration = Duration::from_secs(3);
+pub const STATUS_POLL_ANSWER_MAX: Duration = Duration::from_secs(3);
 /// Maximum number of attempts to write an operator's change to a node or placement record that is
 /// being modified concurrently. After the last attempt, the call fails.
 pub const WRITE_ATTEMPTS_MAX: u32 = 5;

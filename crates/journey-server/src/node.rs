@@ -39,7 +39,7 @@ use crate::quotas::Quotas;
 use crate::rate_limit::{RateLimit, WorkspaceRates};
 use crate::router::{ForwardChannels, Routes};
 use crate::sources::HostedSources;
-use crate::survey_source::SurveySource;
+use crate::status_source::StatusSource;
 
 /// Commands of one partition's share of a request.
 pub(crate) type Commands = Vec<(CustomerKey, Command)>;
@@ -71,7 +71,7 @@ pub struct NodeParts {
     /// What `Ingest` calls may hold at once.
     pub ingest_limits: IngestLimits,
     /// Where reports of replicas come from.
-    pub survey_source: Arc<dyn SurveySource>,
+    pub status_source: Arc<dyn StatusSource>,
     /// What callers are asked for.
     pub access: AccessRules,
     /// The events that its replicas keep.
@@ -323,8 +323,8 @@ impl Node {
     }
 
     /// Where reports of replicas come from.
-    pub(crate) fn survey_source(&self) -> &dyn SurveySource {
-        self.parts.survey_source.as_ref()
+    pub(crate) fn status_source(&self) -> &dyn StatusSource {
+        self.parts.status_source.as_ref()
     }
 
     /// What opens the console.

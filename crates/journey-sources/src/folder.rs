@@ -26,7 +26,9 @@ use self::lines::Line;
 use self::tray::{Ending, TakenFile, Tray};
 use crate::error::SourceError;
 use crate::limits::{EVENTS_AT_ONCE_MAX, POLL_WAIT};
-use crate::reader::{Bookmarks, Content, Lag, Reader, Reading, Record, Survey, blocking, no_place};
+use crate::reader::{
+    Bookmarks, Content, Lag, Reader, Reading, Record, TrackStatus, blocking, no_place,
+};
 
 /// A folder, and the file of it that is being read.
 pub(crate) struct Folder {
@@ -87,9 +89,9 @@ impl Folder {
 
 #[async_trait]
 impl Reader for Folder {
-    async fn survey(&mut self, _: &Bookmarks) -> Result<Vec<Survey>, SourceError> {
+    async fn poll_status(&mut self, _: &Bookmarks) -> Result<Vec<TrackStatus>, SourceError> {
         let track = self.with_tray(Tray::lock).await?;
-        Ok(vec![Survey {
+        Ok(vec![TrackStatus {
             track: track.ok_or(SourceError::Taken)?,
             history: "folder".to_owned(),
             earliest: (0, 0),

@@ -19,9 +19,11 @@ use self::batches::{Message, committed};
 use self::broker::{Broker, End, Layout};
 use crate::bookmark::Bookmark;
 use crate::error::SourceError;
-use crate::limits::{POLL_WAIT, READ_SIZE_BYTES_TARGET, SURVEY_INTERVAL};
+use crate::limits::{POLL_WAIT, READ_SIZE_BYTES_TARGET, STATUS_POLL_INTERVAL};
 use crate::options::{Connection, Sasl};
-use crate::reader::{Bookmarks, Content, Fault, Lag, Reader, Reading, Record, Survey, no_place};
+use crate::reader::{
+    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, TrackStatus, no_place,
+};
 
 /// Connections to the brokers that lead the partitions of a topic.
 pub(crate) struct Topic {
@@ -106,7 +108,7 @@ impl Topic {
     fn refuse(&self, partition: u64, fetched: &FetchResponsePartition) -> Result<(), SourceError> {
         match fetched.error_code {
             None => Ok(()),
-            // The next survey says what has happened.
+            // The next status poll says what has happened.
             Some(Refusal::OffsetOutOfRange) => Err(SourceError::Changed),
             Some(refusal) => Err(broker::refused(&self.name, Some(partition), refusal)),
         }
@@ -115,8 +117,8 @@ impl Topic {
 
 #[async_trait]
 impl Reader for Topic {
-    async fn survey(&mut self, known: &Bookmarks) -> Result<Vec<Survey>, SourceError> {
-        let mut surveys = Vec::new();
+    async fn poll_status(&mut self, known: &Bookmarks) -> Result<Vec<TrackStatus>, SourceError> {
+        let mut statuses = Vec::new();
         for (broker, partitions) in &self.leaders {
             let earliest = broker
                 .offsets(&self.name, partitions, End::Earliest)
@@ -127,7 +129,7 @@ impl Reader for Topic {
                     Some(known) => self.fault_of(known, (earliest, latest)).await?,
                     None => None,
                 };
-                surveys.push(Survey {
+                statuses.push(TrackStatus {
                     track: *track,
                     history: format!("topic {}", self.name),
                     earliest: (earliest, 0),
@@ -136,7 +138,7 @@ impl Reader for Topic {
                 });
             }
         }
-        Ok(surveys)
+        Ok(statuses)
     }
 
     async fn read(
@@ -144,7 +146,7 @@ impl Reader for Topic {
         bookmarks: &mut Bookmarks,
         _: Timestamp,
     ) -> Result<Reading, SourceError> {
-        if self.looked_at.elapsed() >= SURVEY_INTERVAL
+        if self.looked_at.elapsed() >= STATUS_POLL_INTERVAL
             && let Some((broker, _)) = self.leaders.first()
         {
             if broker.layout(&self.name).await? != self.layout {

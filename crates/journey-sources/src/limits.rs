@@ -43,7 +43,7 @@ pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(30);
 pub(crate) const POLL_WAIT: Duration = Duration::from_millis(200);
 /// Interval between polls for information that changes slowly or is expensive: a topic's partitions
 /// and the number of waiting outbox rows.
-pub(crate) const SURVEY_INTERVAL: Duration = Duration::from_secs(2);
+pub(crate) const STATUS_POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Maximum gap between two reads. After a longer gap, the topic, stream or table may have been
 /// replaced, so the reader restarts and verifies it again.
 pub(crate) const UNWATCHED_MAX: Duration = Duration::from_secs(5);

@@ -20,7 +20,9 @@ use crate::limits::{
     ANSWER_MAX, CONNECT_MAX, EVENTS_AT_ONCE_MAX, POLL_WAIT, READ_SIZE_BYTES_TARGET,
 };
 use crate::options::{Connection, address_of};
-use crate::reader::{Bookmarks, Content, Fault, Lag, Reader, Reading, Record, Survey, no_place};
+use crate::reader::{
+    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, TrackStatus, no_place,
+};
 
 /// A connection to a stream.
 pub(crate) struct Stream {
@@ -178,13 +180,13 @@ impl Stream {
 
 #[async_trait]
 impl Reader for Stream {
-    async fn survey(&mut self, known: &Bookmarks) -> Result<Vec<Survey>, SourceError> {
+    async fn poll_status(&mut self, known: &Bookmarks) -> Result<Vec<TrackStatus>, SourceError> {
         let (earliest, latest) = self.ends().await?;
         let fault = match known.get(&0) {
             Some(known) => self.fault_of(known, (earliest, latest)).await?,
             None => None,
         };
-        Ok(vec![Survey {
+        Ok(vec![TrackStatus {
             track: 0,
             history: format!("stream {}", self.name),
             earliest: (earliest, 0),

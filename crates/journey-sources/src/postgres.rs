@@ -16,9 +16,11 @@ use self::session::{Place, Row, Session, id_of};
 use crate::bookmark::Bookmark;
 use crate::decode::too_large;
 use crate::error::SourceError;
-use crate::limits::{HELD_BACK_TOLD_AFTER, POLL_WAIT, SURVEY_INTERVAL};
+use crate::limits::{HELD_BACK_TOLD_AFTER, POLL_WAIT, STATUS_POLL_INTERVAL};
 use crate::options::Connection;
-use crate::reader::{Bookmarks, Content, Fault, Lag, Reader, Reading, Record, Survey, no_place};
+use crate::reader::{
+    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, TrackStatus, no_place,
+};
 
 /// A connection to an outbox.
 pub(crate) struct Outbox {
@@ -106,7 +108,7 @@ impl Outbox {
 
 #[async_trait]
 impl Reader for Outbox {
-    async fn survey(&mut self, known: &Bookmarks) -> Result<Vec<Survey>, SourceError> {
+    async fn poll_status(&mut self, known: &Bookmarks) -> Result<Vec<TrackStatus>, SourceError> {
         let standing = self.session.standing(Place::default()).await?;
         if let Some(tx) = standing.newest_row.filter(|tx| *tx >= standing.n_begun) {
             return Err(SourceError::Failed(format!(
@@ -118,7 +120,7 @@ impl Reader for Outbox {
             Some(known) => self.fault_of(known, standing.n_begun).await?,
             None => None,
         };
-        Ok(vec![Survey {
+        Ok(vec![TrackStatus {
             track: 0,
             history: format!("the table with the OID {}", self.relation),
             earliest: Place::default(),
@@ -156,7 +158,7 @@ impl Reader for Outbox {
             let behind = part.checked_add(1).map_or((tx + 1, 0), |next| (tx, next));
             bookmark.pass(behind, (part, tx));
         }
-        let is_fresh = |at: Instant| at.elapsed() < SURVEY_INTERVAL && !has_caught_up;
+        let is_fresh = |at: Instant| at.elapsed() < STATUS_POLL_INTERVAL && !has_caught_up;
         let lag = match self.counted_at.is_some_and(is_fresh) {
             true => None,
             false => Some(self.lag((bookmark.next.serial, bookmark.next.part)).await?),

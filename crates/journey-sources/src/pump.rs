@@ -106,8 +106,8 @@ impl<'p> Pump<'p> {
         reader: &mut dyn Reader,
     ) -> Result<std::convert::Infallible, SourceError> {
         let known = patiently(|| known(self.sink)).await?;
-        let surveys = in_time(reader.survey(&known)).await?;
-        self.answered = beginning(self.options, &surveys, &known)?;
+        let statuses = in_time(reader.poll_status(&known)).await?;
+        self.answered = beginning(self.options, &statuses, &known)?;
         // Also what is known: a partition may lack it.
         self.advance().await?;
         let mut read = self.answered.clone();

@@ -21,10 +21,10 @@ pub(crate) type Bookmarks = BTreeMap<u64, Bookmark>;
 #[async_trait]
 pub(crate) trait Reader: Send {
     /// Every track as it is now, held against what was read of it.
-    async fn survey(&mut self, known: &Bookmarks) -> Result<Vec<Survey>, SourceError>;
+    async fn poll_status(&mut self, known: &Bookmarks) -> Result<Vec<TrackStatus>, SourceError>;
 
     /// The records that follow the bookmarks, which it moves behind them; after a short while none.
-    /// There is one for each track of the survey, and nobody else moves them.
+    /// There is one for each track of the status poll, and nobody else moves them.
     async fn read(
         &mut self,
         bookmarks: &mut Bookmarks,
@@ -42,7 +42,7 @@ pub(crate) trait Reader: Send {
 
 /// One track as it is now. Places are (serial, part).
 #[derive(Debug, Clone)]
-pub(crate) struct Survey {
+pub(crate) struct TrackStatus {
     pub(crate) track: u64,
     /// See [`Bookmark::history`].
     pub(crate) history: String,

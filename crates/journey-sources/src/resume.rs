@@ -5,7 +5,7 @@ use journey_types::{Position, Watermark};
 use crate::bookmark::Bookmark;
 use crate::error::SourceError;
 use crate::options::{SourceOptions, Start};
-use crate::reader::{self, Bookmarks, Fault, Survey, in_time};
+use crate::reader::{self, Bookmarks, Fault, TrackStatus, in_time};
 use crate::sink::Sink;
 
 /// Moves the watermarks of the tracks whose history was cut or replaced, with `anew` those of all,
@@ -27,11 +27,11 @@ pub async fn resume(
     }
     let known = known(sink).await?;
     let mut reader = in_time(reader::open(options)).await?;
-    let surveys = in_time(reader.survey(&known)).await?;
-    let moved = surveys.iter().filter_map(|survey| {
-        let known = known.get(&survey.track)?;
-        let fault = fault_of(survey, known);
-        (anew || fault.is_some()).then(|| moved(survey, known, fault.as_ref(), from))
+    let statuses = in_time(reader.poll_status(&known)).await?;
+    let moved = statuses.iter().filter_map(|status| {
+        let known = known.get(&status.track)?;
+        let fault = fault_of(status, known);
+        (anew || fault.is_some()).then(|| moved(status, known, fault.as_ref(), from))
     });
     let moved: Vec<Watermark> = moved
         .map(|bookmark| bookmark.map(|it| Watermark::from(&it)))
@@ -55,39 +55,39 @@ pub(crate) async fn known(sink: &dyn Sink) -> Result<Bookmarks, SourceError> {
 /// Where each track goes on by itself.
 pub(crate) fn beginning(
     options: &SourceOptions,
-    surveys: &[Survey],
+    statuses: &[TrackStatus],
     known: &Bookmarks,
 ) -> Result<Bookmarks, SourceError> {
-    let faults = surveys.iter();
-    let mut faults = faults.filter_map(|survey| fault_of(survey, known.get(&survey.track)?));
+    let faults = statuses.iter();
+    let mut faults = faults.filter_map(|status| fault_of(status, known.get(&status.track)?));
     if let Some(fault) = faults.next() {
         return Err(broken(options, &fault, faults.count()));
     }
     // A track that was added to a source has nothing from before its first start.
     let skips = options.start == Start::Latest && known.is_empty();
-    let bookmarks = surveys.iter().map(|survey| {
+    let bookmarks = statuses.iter().map(|status| {
         let first = || {
             at(
-                survey,
+                status,
                 1,
                 if skips {
-                    survey.latest
+                    status.latest
                 } else {
-                    survey.earliest
+                    status.earliest
                 },
             )
         };
-        let bookmark = known.get(&survey.track).cloned().unwrap_or_else(first);
-        (survey.track, bookmark)
+        let bookmark = known.get(&status.track).cloned().unwrap_or_else(first);
+        (status.track, bookmark)
     });
     Ok(bookmarks.collect())
 }
 
-fn fault_of(survey: &Survey, known: &Bookmark) -> Option<Fault> {
-    if survey.history == known.history {
-        return survey.fault.clone();
+fn fault_of(status: &TrackStatus, known: &Bookmark) -> Option<Fault> {
+    if status.history == known.history {
+        return status.fault.clone();
     }
-    let (then, now) = (&known.history, &survey.history);
+    let (then, now) = (&known.history, &status.history);
     Some(Fault::Replaced(format!(
         "it has read {then}, and this is {now}"
     )))
@@ -110,16 +110,16 @@ fn broken(options: &SourceOptions, fault: &Fault, n_more: usize) -> SourceError 
 }
 
 fn moved(
-    survey: &Survey,
+    status: &TrackStatus,
     known: &Bookmark,
     fault: Option<&Fault>,
     from: Start,
 ) -> Result<Bookmark, SourceError> {
     let stood = (known.next.serial, known.next.part);
     let place = match from {
-        Start::Earliest => survey.earliest,
-        Start::Latest => survey.latest,
-        Start::Same if (survey.earliest..=survey.latest).contains(&stood) => stood,
+        Start::Earliest => status.earliest,
+        Start::Latest => status.latest,
+        Start::Same if (status.earliest..=status.latest).contains(&stood) => stood,
         Start::Same => {
             let reason = "the previous position does not exist in the source; resume from `earliest` or `latest`";
             return Err(SourceError::Failed(reason.to_owned()));
@@ -127,23 +127,23 @@ fn moved(
     };
     if let Some(Fault::Cut(_)) = fault {
         // Its numbers mean what they did, so partitions keep those that they have taken.
-        let mut bookmark = at(survey, known.next.epoch, place);
+        let mut bookmark = at(status, known.next.epoch, place);
         bookmark.next = bookmark.next.max(known.next);
         return Ok(bookmark);
     }
-    Ok(at(survey, known.next.epoch + 1, place))
+    Ok(at(status, known.next.epoch + 1, place))
 }
 
-fn at(survey: &Survey, epoch: u64, (serial, part): (u64, u64)) -> Bookmark {
+fn at(status: &TrackStatus, epoch: u64, (serial, part): (u64, u64)) -> Bookmark {
     Bookmark {
-        track: survey.track,
+        track: status.track,
         next: Position {
             epoch,
             serial,
             part,
             item: 0,
         },
-        history: survey.history.clone(),
+        history: status.history.clone(),
         witness: None,
     }
 }

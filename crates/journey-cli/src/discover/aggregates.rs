@@ -15,7 +15,7 @@ pub(super) async fn zones(
     reader: &mut Reader<'_>,
     output: Output,
 ) -> anyhow::Result<()> {
-    let pages = reader.survey(&events, ZoneStudy::default()).await?;
+    let pages = reader.analyze(&events, ZoneStudy::default()).await?;
     if output.is_json() {
         return output.json(&json!({ "pages": pages }));
     }
@@ -66,7 +66,7 @@ pub(super) async fn credit(
     let has_values = arguments.value.is_some();
     let goal = (arguments.goal, arguments.value);
     let study = CreditStudy::new(goal, arguments.of, rule, arguments.within);
-    let credit = reader.survey(&arguments.events, study).await?;
+    let credit = reader.analyze(&arguments.events, study).await?;
     if output.is_json() {
         return output.json(&credit);
     }
@@ -98,7 +98,7 @@ pub(super) async fn topics(
     reader: &mut Reader<'_>,
     output: Output,
 ) -> anyhow::Result<()> {
-    let topics = reader.survey(&events, TopicStudy::new(by)).await?;
+    let topics = reader.analyze(&events, TopicStudy::new(by)).await?;
     if output.is_json() {
         return output.json(&json!({ "topics": topics }));
     }

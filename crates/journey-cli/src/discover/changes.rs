@@ -27,7 +27,7 @@ pub(super) async fn run(
             map,
             ..EventArguments::default()
         };
-        let alerts = reader.survey(&events, ChangeStudy::default()).await?;
+        let alerts = reader.analyze(&events, ChangeStudy::default()).await?;
         wire::ListChangesResponse {
             changes: alerts.all().iter().map(Into::into).collect(),
             ..Default::default()

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use journey_client::wire::{DescribeArchiveRequest, DescribeArchiveResponse, ReadArchiveRequest};
 use journey_client::{event_from_archive, timestamp_to_wire, wire_to_timestamp};
-use journey_discovery::{Study, Survey};
+use journey_discovery::{Analysis, Study};
 use journey_types::limits::OCCURRED_AHEAD_MAX;
 use maud::{Markup, html};
 use parking_lot::Mutex;
@@ -15,7 +15,7 @@ use super::question::Question;
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::count;
-use crate::limits::{SURVEY_KEPT_FOR, SURVEY_PATIENCE, SURVEYED_EVENTS_MAX};
+use crate::limits::{ANALYSIS_KEPT_FOR, ANALYSIS_TIMEOUT, ANALYZED_EVENTS_MAX};
 
 /// What a study has found.
 #[derive(Debug)]
@@ -51,15 +51,15 @@ impl<R: Send + Sync + 'static> Kept<R> {
         if let Some(kept) = kept.filter(|it| it.question == *question) {
             return Ok(kept);
         }
-        let seat = timeout(SURVEY_PATIENCE, Arc::clone(&app.surveys).acquire_owned()).await;
+        let seat = timeout(ANALYSIS_TIMEOUT, Arc::clone(&app.analyses).acquire_owned()).await;
         let Ok(Ok(seat)) = seat else {
             return Err(Fault::unusable(
                 "Another analysis is reading the archive. Try again.",
             ));
         };
-        let mut survey = Survey::new(study, usize::MAX);
-        let cut = read(app, &archive, question, &mut survey).await?;
-        let report = spawn_blocking(move || (survey.finish(), seat).0).await;
+        let mut analysis = Analysis::new(study, usize::MAX);
+        let cut = read(app, &archive, question, &mut analysis).await?;
+        let report = spawn_blocking(move || (analysis.finish(), seat).0).await;
         let answer = Arc::new(Answer {
             question: question.clone(),
             report: report.map_err(unusable)?.map_err(unusable)?,
@@ -73,7 +73,7 @@ impl<R: Send + Sync + 'static> Kept<R> {
         *self.0.lock() = Some(Arc::clone(answer));
         let (kept, answer) = (Arc::clone(&self.0), Arc::downgrade(answer));
         tokio::spawn(async move {
-            sleep(SURVEY_KEPT_FOR).await;
+            sleep(ANALYSIS_KEPT_FOR).await;
             kept.lock().take_if(|it| Arc::as_ptr(it) == answer.as_ptr());
         });
     }
@@ -95,12 +95,12 @@ async fn read<S: Study>(
     app: &App,
     archive: &DescribeArchiveResponse,
     question: &Question,
-    survey: &mut Survey<S>,
+    analysis: &mut Analysis<S>,
 ) -> Result<Option<(u64, usize, usize)>, Fault> {
     let now = wire_to_timestamp(&archive.now.unwrap_or_default());
     let selection = question.selection(app, now).await?;
     let since = selection.since.map(|it| it.minus(OCCURRED_AHEAD_MAX));
-    let (deadline, mut n_events) = (Instant::now() + SURVEY_PATIENCE, 0);
+    let (deadline, mut n_events) = (Instant::now() + ANALYSIS_TIMEOUT, 0);
     for (n_begun, partition) in (1..).zip(&archive.partitions) {
         let mut request = ReadArchiveRequest {
             workspace: question.workspace().to_owned(),
@@ -110,7 +110,7 @@ async fn read<S: Study>(
             ..Default::default()
         };
         loop {
-            if n_events >= SURVEYED_EVENTS_MAX || Instant::now() >= deadline {
+            if n_events >= ANALYZED_EVENTS_MAX || Instant::now() >= deadline {
                 return Ok(Some((n_events, n_begun, archive.partitions.len())));
             }
             let page = app.client.read_archive(request.clone()).await?;
@@ -119,7 +119,7 @@ async fn read<S: Study>(
                 let event = event.map_err(unusable)?;
                 if selection.takes(&event) {
                     n_events += 1;
-                    survey.push(&event).map_err(unusable)?;
+                    analysis.push(&event).map_err(unusable)?;
                 }
             }
             if page.is_last {

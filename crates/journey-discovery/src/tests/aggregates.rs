@@ -2,7 +2,7 @@
 
 use journey_types::TimeSpan;
 
-use super::{crowd, did, survey};
+use super::{analysis, crowd, did};
 use crate::{CreditRule, CreditStudy, PreferenceStudy, Selection, TopicStudy, ZoneCell, ZoneStudy};
 
 #[test]
@@ -22,7 +22,7 @@ fn zones_are_counted_by_page_and_device() {
             "page_viewed,name=/,device=phone identify,zone=Europe/Paris",
         ),
     ]);
-    let [map] = &survey(ZoneStudy::default(), &events)[..] else {
+    let [map] = &analysis(ZoneStudy::default(), &events)[..] else {
         panic!("not one page");
     };
     assert_eq!(map.devices, ["phone", "desk"]);
@@ -58,7 +58,7 @@ fn each_goal_is_credited_once_by_its_rule() {
             rule,
             TimeSpan::from_secs(300),
         );
-        let credit = survey(study, &did("ann", script));
+        let credit = analysis(study, &did("ann", script));
         let rows = credit.rows.iter();
         let rows = rows.map(|it| {
             format!(
@@ -85,7 +85,7 @@ fn topics_of_mentions_are_counted() {
             "mention,topic=price,sentiment=1 mention message_opened,topic=news",
         ),
     ]);
-    let topics = survey(TopicStudy::new(None), &events);
+    let topics = analysis(TopicStudy::new(None), &events);
     let told = topics.iter();
     let told = told.map(|it| {
         (
@@ -112,7 +112,7 @@ fn no_row_and_no_difference_of_rows_is_about_fewer_people() {
     ]);
     let attributes = ["colour", "size", "fuel"].map(str::to_owned).to_vec();
     let study = PreferenceStudy::new(attributes, None, 10.try_into().unwrap());
-    let rows = survey(study, &events);
+    let rows = analysis(study, &events);
     let rows = rows
         .iter()
         .map(|it| (&*it.attribute, it.value.as_deref(), it.people));

@@ -6,7 +6,7 @@ use rand::{Rng as _, SeedableRng as _};
 
 use super::{at, event};
 use crate::limits::SORT_SIZE_BYTES_MAX;
-use crate::{Alert, ChangeKind, ChangeStudy, Evidence, Survey, Watch};
+use crate::{Alert, Analysis, ChangeKind, ChangeStudy, Evidence, Watch};
 
 const HOUR: i64 = 3_600;
 const DAY: i64 = 24 * HOUR;
@@ -69,9 +69,9 @@ fn shop(seed: u64, until: i64, trouble: Trouble) -> Vec<CustomerEvent> {
 }
 
 fn alerts(events: &[CustomerEvent]) -> Vec<Alert> {
-    let mut survey = Survey::new(ChangeStudy::default(), SORT_SIZE_BYTES_MAX);
-    events.iter().for_each(|it| survey.push(it).unwrap());
-    survey.finish().unwrap().all().to_vec()
+    let mut analysis = Analysis::new(ChangeStudy::default(), SORT_SIZE_BYTES_MAX);
+    events.iter().for_each(|it| analysis.push(it).unwrap());
+    analysis.finish().unwrap().all().to_vec()
 }
 
 #[test]

@@ -9,7 +9,7 @@ use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::json;
 
-use super::{crowd, did, event, survey};
+use super::{analysis, crowd, did, event};
 use crate::chance::Share;
 use crate::limits::WALKS_MAX;
 use crate::waits::Waits;
@@ -28,7 +28,7 @@ fn options(goal: &str) -> MapOptions {
 /// With a late event, so that the other cases are over.
 fn map(options: MapOptions, events: &[CustomerEvent]) -> Map {
     let events = [events, &[event("late", 0, "late", 86_400)]].concat();
-    survey(MapStudy::new(options), &events)
+    analysis(MapStudy::new(options), &events)
 }
 
 /// Many events share their instant.
@@ -106,7 +106,7 @@ fn events_of_one_instant_whose_ids_count_nothing_stay_as_they_came() {
             id: id.parse().unwrap(),
             ..event("ann", 0, name, 0)
         });
-    let map = survey(MapStudy::new(options("")), &events.collect::<Vec<_>>());
+    let map = analysis(MapStudy::new(options("")), &events.collect::<Vec<_>>());
     assert_eq!(map.paths[0].walk.steps, ["a", "b", "c"]);
 }
 
@@ -153,7 +153,7 @@ fn a_key_or_a_pause_parts_cases() {
         case: Some("order".to_owned()),
         ..options("")
     };
-    let by_key = survey(MapStudy::new(by_key), &events);
+    let by_key = analysis(MapStudy::new(by_key), &events);
     let pairs = by_key.transitions.iter();
     let pairs = pairs.map(|it| (&*it.from, &*it.to, it.tally.examples[0].key()));
     assert_eq!(
@@ -165,7 +165,7 @@ fn a_key_or_a_pause_parts_cases() {
         by: Some(Grouping::Week),
         ..options("")
     };
-    let by_pause = survey(MapStudy::new(by_pause), &events);
+    let by_pause = analysis(MapStudy::new(by_pause), &events);
     assert_eq!((by_pause.people, by_pause.cases), (Some(1), 4));
     assert_eq!(by_pause.groups[0].name, "2026-01-05");
 }

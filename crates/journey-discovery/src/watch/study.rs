@@ -3,11 +3,11 @@
 use journey_types::{CustomerEvent, Timestamp};
 
 use super::{Alerts, SLOT_MS, SLOTS_KEPT, Watch, step_of};
+use crate::analysis::Study;
 use crate::error::DiscoveryError;
 use crate::limits::WATCHED_PEOPLE_MAX;
 use crate::names::Names;
 use crate::sighting::{Seen, Sighting};
-use crate::survey::Study;
 
 /// Finds all [`Alerts`].
 #[derive(Debug)]

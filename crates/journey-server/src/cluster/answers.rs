@@ -1,4 +1,4 @@
-//! A survey as answers on the wire.
+//! A status poll as answers on the wire.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,50 +7,50 @@ use journey_proto::v1 as wire;
 use journey_types::{N_SLOTS, NodeId, PartitionId};
 
 use crate::cluster::findings::{PartitionVerdict, findings, health_of, is_zone_safe, judge};
-use crate::cluster::survey::{GroupView, ReplicaView, Survey, SurveyedNode};
+use crate::cluster::status_poll::{GroupView, PolledNode, ReplicaView, StatusPoll};
 use crate::cluster::table::cluster_id_text;
 use crate::convert::timestamp_to_wire;
 
-/// A survey with every partition judged.
+/// A status poll with every partition judged.
 #[derive(Debug)]
-pub(super) struct JudgedSurvey<'s> {
-    survey: &'s Survey,
+pub(super) struct JudgedPoll<'s> {
+    poll: &'s StatusPoll,
     verdicts: BTreeMap<PartitionId, PartitionVerdict>,
 }
 
-impl<'s> JudgedSurvey<'s> {
-    pub(super) fn of(survey: &'s Survey) -> Self {
+impl<'s> JudgedPoll<'s> {
+    pub(super) fn of(poll: &'s StatusPoll) -> Self {
         let verdict = |(partition, placement): (PartitionId, &PartitionPlacement)| {
-            let group = survey.partition(partition, placement);
-            (partition, judge(survey, partition, placement, &group))
+            let group = poll.partition(partition, placement);
+            (partition, judge(poll, partition, placement, &group))
         };
-        let verdicts = survey.table.iter().map(verdict).collect();
-        Self { survey, verdicts }
+        let verdicts = poll.table.iter().map(verdict).collect();
+        Self { poll, verdicts }
     }
 
     /// The cluster as a whole.
     pub(super) fn status(&self) -> wire::GetStatusResponse {
-        let survey = self.survey;
-        let findings = findings(survey, &self.verdicts);
-        let nodes = survey.nodes.values();
+        let poll = self.poll;
+        let findings = findings(poll, &self.verdicts);
+        let nodes = poll.nodes.values();
         let zones: BTreeSet<&str> = nodes.map(|node| node.record.place.zone.as_str()).collect();
         wire::GetStatusResponse {
-            cluster_id: cluster_id_text(survey.cluster),
-            founded_at: Some(timestamp_to_wire(survey.founded_at)),
-            asked_node: survey.asked.get(),
-            version: survey.version,
+            cluster_id: cluster_id_text(poll.cluster),
+            founded_at: Some(timestamp_to_wire(poll.founded_at)),
+            asked_node: poll.asked.get(),
+            version: poll.version,
             health: health_of(&findings).into(),
             findings,
             metadata: Some(self.metadata()),
             partitions: Some(self.sums()),
             nodes: self.nodes(),
             zones: count(zones.len()),
-            zone_safe: is_zone_safe(survey),
+            zone_safe: is_zone_safe(poll),
         }
     }
 
     fn metadata(&self) -> wire::MetadataGroup {
-        let group = self.survey.metadata_group();
+        let group = self.poll.metadata_group();
         let leader = group.leader();
         wire::MetadataGroup {
             leader_node: leader.map_or(0, |(node, _)| node.get()),
@@ -64,13 +64,13 @@ impl<'s> JudgedSurvey<'s> {
     }
 
     fn metadata_voters(&self) -> BTreeSet<NodeId> {
-        let group = self.survey.metadata_group();
+        let group = self.poll.metadata_group();
         let voters = group.replicas.iter().filter(|view| group.votes(view));
         voters.map(|view| view.node).collect()
     }
 
     fn sums(&self) -> wire::PartitionSums {
-        let wanted = self.survey.replicas_wanted();
+        let wanted = self.poll.replicas_wanted();
         let number = |is_counted: &dyn Fn(&PartitionVerdict) -> bool| {
             let counted = self.verdicts.values().filter(|verdict| is_counted(verdict));
             count(counted.count())
@@ -87,11 +87,11 @@ impl<'s> JudgedSurvey<'s> {
     /// Every node.
     pub(super) fn nodes(&self) -> Vec<wire::ClusterNode> {
         let voters = self.metadata_voters();
-        let nodes = self.survey.nodes.values();
+        let nodes = self.poll.nodes.values();
         nodes.map(|node| self.node(node, &voters)).collect()
     }
 
-    fn node(&self, node: &SurveyedNode, voters: &BTreeSet<NodeId>) -> wire::ClusterNode {
+    fn node(&self, node: &PolledNode, voters: &BTreeSet<NodeId>) -> wire::ClusterNode {
         let record = &node.record;
         let report = node.report.as_ref().ok();
         let led = self.verdicts.values();
@@ -108,7 +108,7 @@ impl<'s> JudgedSurvey<'s> {
             serving: report.is_some_and(|report| report.serving),
             problems: report.map_or_else(Vec::new, |report| report.problems.clone()),
             leads: count(led.count()),
-            replicas: count(self.survey.table.replicas_of(record.id).count()),
+            replicas: count(self.poll.table.replicas_of(record.id).count()),
             release: report.map_or_else(String::new, |report| report.release.clone()),
             up_seconds: report.map_or(0, |report| report.up_seconds),
             metadata_voter: voters.contains(&record.id),
@@ -121,16 +121,16 @@ impl<'s> JudgedSurvey<'s> {
 
     /// Every partition.
     pub(super) fn partitions(&self) -> Vec<wire::Partition> {
-        let rows = self.survey.table.iter();
+        let rows = self.poll.table.iter();
         rows.filter_map(|(partition, _)| self.partition(partition))
             .collect()
     }
 
     /// One partition.
     pub(super) fn partition(&self, partition: PartitionId) -> Option<wire::Partition> {
-        let placement = self.survey.table.partition(partition)?;
+        let placement = self.poll.table.partition(partition)?;
         let verdict = self.verdicts.get(&partition)?;
-        let group = self.survey.partition(partition, placement);
+        let group = self.poll.partition(partition, placement);
         let leader = group.leader().map(|(_, report)| report);
         let last_index = leader.map_or(0, |leader| leader.last_index);
         let (first_slot, last_slot) = slots_of(partition.get(), count(self.verdicts.len()));

@@ -9,7 +9,7 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::ClusterHealth;
 use journey_types::{NodeId, PartitionId};
 
-use crate::cluster::survey::{GroupView, Survey, SurveyedNode};
+use crate::cluster::status_poll::{GroupView, PolledNode, StatusPoll};
 use crate::limits::CLOCK_SKEW_MAX;
 
 /// What is said of one partition.
@@ -25,16 +25,16 @@ pub(super) struct PartitionVerdict {
 
 /// Judges one partition.
 pub(super) fn judge(
-    survey: &Survey,
+    poll: &StatusPoll,
     partition: PartitionId,
     placement: &PartitionPlacement,
     group: &GroupView<'_>,
 ) -> PartitionVerdict {
-    let wanted = survey.replicas_wanted();
+    let wanted = poll.replicas_wanted();
     let n_in_order = group.n_in_order();
     let leader = group.leader().map(|(node, _)| node);
     let mut problems = Vec::new();
-    let stuck = leader.map_or_else(Vec::new, |node| stuck_at(survey, node, partition));
+    let stuck = leader.map_or_else(Vec::new, |node| stuck_at(poll, node, partition));
     let health = if leader.is_none() {
         problems.push(group.why_no_leader());
         ClusterHealth::Unhealthy
@@ -68,8 +68,8 @@ pub(super) fn judge(
 }
 
 /// What a node says of that partition: stopped, or with work that does not move.
-fn stuck_at(survey: &Survey, node: NodeId, partition: PartitionId) -> Vec<String> {
-    let report = survey
+fn stuck_at(poll: &StatusPoll, node: NodeId, partition: PartitionId) -> Vec<String> {
+    let report = poll
         .nodes
         .get(&node)
         .and_then(|node| node.report.as_ref().ok());
@@ -86,17 +86,17 @@ fn stuck_at(survey: &Survey, node: NodeId, partition: PartitionId) -> Vec<String
 
 /// Everything that is not as it should be, the worst first.
 pub(super) fn findings(
-    survey: &Survey,
+    poll: &StatusPoll,
     verdicts: &BTreeMap<PartitionId, PartitionVerdict>,
 ) -> Vec<wire::Finding> {
     let mut findings = Vec::new();
     findings.extend(without_leader(verdicts));
-    for node in survey.nodes.values() {
+    for node in poll.nodes.values() {
         findings.extend(node_finding(node, verdicts));
         findings.extend(clock_finding(node));
     }
-    findings.extend(metadata_finding(survey));
-    findings.extend(under_replicated(survey, verdicts));
+    findings.extend(metadata_finding(poll));
+    findings.extend(under_replicated(poll, verdicts));
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     findings
 }
@@ -135,7 +135,7 @@ fn without_leader(verdicts: &BTreeMap<PartitionId, PartitionVerdict>) -> Option<
 }
 
 fn node_finding(
-    node: &SurveyedNode,
+    node: &PolledNode,
     verdicts: &BTreeMap<PartitionId, PartitionVerdict>,
 ) -> Option<wire::Finding> {
     let record = &node.record;
@@ -178,7 +178,7 @@ fn node_finding(
 }
 
 /// A clock that is too far from the others: nothing goes by it, but on its own the node would.
-fn clock_finding(node: &SurveyedNode) -> Option<wire::Finding> {
+fn clock_finding(node: &PolledNode) -> Option<wire::Finding> {
     let skew_ms = node.report.as_ref().ok()?.clock_skew_ms;
     let skew = Duration::from_millis(skew_ms.unsigned_abs());
     let side = if skew_ms > 0 { "ahead of" } else { "behind" };
@@ -192,8 +192,8 @@ fn clock_finding(node: &SurveyedNode) -> Option<wire::Finding> {
     })
 }
 
-fn metadata_finding(survey: &Survey) -> Option<wire::Finding> {
-    let group = survey.metadata_group();
+fn metadata_finding(poll: &StatusPoll) -> Option<wire::Finding> {
+    let group = poll.metadata_group();
     if group.leader().is_some() {
         let mut replicas = group.replicas.iter();
         let (node, problem) =
@@ -218,10 +218,10 @@ fn metadata_finding(survey: &Survey) -> Option<wire::Finding> {
 
 /// One finding for all partitions that lack as many replicas: a node that is gone is in many.
 fn under_replicated(
-    survey: &Survey,
+    poll: &StatusPoll,
     verdicts: &BTreeMap<PartitionId, PartitionVerdict>,
 ) -> Vec<wire::Finding> {
-    let wanted = survey.replicas_wanted();
+    let wanted = poll.replicas_wanted();
     let mut by_number: BTreeMap<usize, Vec<u32>> = BTreeMap::new();
     for (partition, verdict) in verdicts {
         if verdict.leader.is_some() && verdict.n_in_order < wanted {
@@ -230,7 +230,7 @@ fn under_replicated(
         }
     }
     let is_moving = verdicts.values().any(|verdict| verdict.is_moving);
-    let silent = survey.nodes.values().any(|node| node.report.is_err());
+    let silent = poll.nodes.values().any(|node| node.report.is_err());
     let advice = if is_moving {
         "replicas are being moved or rebuilt; watch `journeyctl partition list --watch`"
     } else if silent {
@@ -254,13 +254,13 @@ fn under_replicated(
 
 /// Whether any one zone may be lost: the replicas of each partition lie in as many zones as there
 /// are replicas.
-pub(super) fn is_zone_safe(survey: &Survey) -> bool {
+pub(super) fn is_zone_safe(poll: &StatusPoll) -> bool {
     let zone_of = |node: NodeId| {
-        let node = survey.nodes.get(&node);
+        let node = poll.nodes.get(&node);
         node.map(|node| node.record.place.zone.as_str())
     };
-    survey.replicas_wanted() >= 3
-        && survey.table.partitions.iter().all(|placement| {
+    poll.replicas_wanted() >= 3
+        && poll.table.partitions.iter().all(|placement| {
             let voters = placement.of_role(ReplicaRole::Voter);
             let mut zones: Vec<_> = voters.filter_map(|placed| zone_of(placed.node)).collect();
             let n_voters = zones.len();

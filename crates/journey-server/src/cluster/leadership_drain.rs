@@ -6,19 +6,19 @@ use journey_types::NodeId;
 use tonic::{Code, Status};
 
 use crate::cluster::node_state::no_node;
-use crate::cluster::survey::{Survey, SurveyedNode};
+use crate::cluster::status_poll::{PolledNode, StatusPoll};
 use crate::error::ServerError;
 use crate::node::Node;
 
 /// Lets others lead what that node leads, and keeps it so.
 pub(super) async fn begin(
     node: &Node,
-    survey: &Survey,
+    poll: &StatusPoll,
     id: NodeId,
 ) -> Result<wire::DrainLeadersResponse, ServerError> {
-    let surveyed = may_drain(survey, id)?;
-    let address = address_of(survey, surveyed);
-    let answer = node.survey_source().drain_leaders(address, false).await;
+    let polled = may_drain(poll, id)?;
+    let address = address_of(poll, polled);
+    let answer = node.status_source().drain_leaders(address, false).await;
     let answer = answer.map_err(|status| refused(id, &status))?;
     Ok(wire::DrainLeadersResponse {
         changed: answer.changed,
@@ -28,35 +28,35 @@ pub(super) async fn begin(
 }
 
 /// Lets it lead again, and says whether it was not to.
-pub(super) async fn end(node: &Node, survey: &Survey, id: NodeId) -> Result<bool, ServerError> {
-    let surveyed = survey.nodes.get(&id);
-    let drains = |it: &&SurveyedNode| it.report.as_ref().is_ok_and(|it| it.drains_leaders);
-    let Some(surveyed) = surveyed.filter(drains) else {
+pub(super) async fn end(node: &Node, poll: &StatusPoll, id: NodeId) -> Result<bool, ServerError> {
+    let polled = poll.nodes.get(&id);
+    let drains = |it: &&PolledNode| it.report.as_ref().is_ok_and(|it| it.drains_leaders);
+    let Some(polled) = polled.filter(drains) else {
         // One that does not answer leads nothing, and begins anew when it is started.
         return Ok(false);
     };
-    let address = address_of(survey, surveyed);
-    let answer = node.survey_source().drain_leaders(address, true).await;
+    let address = address_of(poll, polled);
+    let answer = node.status_source().drain_leaders(address, true).await;
     Ok(answer.map_err(|status| refused(id, &status))?.changed)
 }
 
 /// Where other nodes reach it; none where it is this one.
-fn address_of(survey: &Survey, node: &SurveyedNode) -> Option<String> {
-    let is_other = node.record.id != survey.asked;
+fn address_of(poll: &StatusPoll, node: &PolledNode) -> Option<String> {
+    let is_other = node.record.id != poll.asked;
     is_other.then(|| node.record.place.peer_address.clone())
 }
 
 /// The node, if it answers and another one could lead instead.
-fn may_drain(survey: &Survey, id: NodeId) -> Result<&SurveyedNode, ServerError> {
-    let surveyed = survey.nodes.get(&id).ok_or_else(|| no_node(id))?;
-    if let Err(silence) = &surveyed.report {
+fn may_drain(poll: &StatusPoll, id: NodeId) -> Result<&PolledNode, ServerError> {
+    let polled = poll.nodes.get(&id).ok_or_else(|| no_node(id))?;
+    if let Err(silence) = &polled.report {
         let reason = format!("node {id} does not answer, so it leads nothing: {silence}");
         return Err(ServerError::Precondition { reason });
     }
     let may_lead = |report: &NodeReport| report.serving && !report.drains_leaders;
-    let mut others = survey.nodes.iter().filter(|(other, _)| **other != id);
+    let mut others = poll.nodes.iter().filter(|(other, _)| **other != id);
     if others.any(|(_, other)| other.report.as_ref().is_ok_and(may_lead)) {
-        return Ok(surveyed);
+        return Ok(polled);
     }
     Err(ServerError::Precondition {
         reason: format!(

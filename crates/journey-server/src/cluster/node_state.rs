@@ -8,7 +8,7 @@ use journey_proto::v1 as wire;
 use journey_types::NodeId;
 
 use crate::cluster::answers::state_to_wire;
-use crate::cluster::survey::Survey;
+use crate::cluster::status_poll::StatusPoll;
 use crate::error::ServerError;
 use crate::limits::WRITE_ATTEMPTS_MAX;
 use crate::node::Node;
@@ -47,7 +47,7 @@ enum Judgement {
 /// Writes it, unless it is so already or cannot be.
 pub(super) async fn change(
     node: &Node,
-    survey: &Arc<Survey>,
+    poll: &Arc<StatusPoll>,
     (id, change): (NodeId, NodeChange),
 ) -> Result<wire::ChangeNodeResponse, ServerError> {
     let metadata = node.metadata();
@@ -57,10 +57,7 @@ pub(super) async fn change(
             return Err(no_node(id));
         };
         let n_replicas = current.table().replicas_of(id).count();
-        let answers = survey
-            .nodes
-            .get(&id)
-            .is_some_and(|node| node.report.is_ok());
+        let answers = poll.nodes.get(&id).is_some_and(|node| node.report.is_ok());
         let state = match judge(record, change, (n_replicas, answers), &current)? {
             Judgement::Done => return Ok(answer(false, record.state, n_replicas)),
             Judgement::Write(state) => state,

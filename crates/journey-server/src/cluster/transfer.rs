@@ -15,11 +15,11 @@ use crate::error::ServerError;
 use crate::limits::{TRANSFER_SEEN_MAX, WRITE_ATTEMPTS_MAX};
 use crate::node::Node;
 use crate::router::{RequestScope, Target, peer_request};
-use crate::survey_source::SurveySource;
+use crate::status_source::StatusSource;
 
 /// Carries the request out where the partition is led.
 pub(super) async fn transfer(
-    (node, source): (&Node, &dyn SurveySource),
+    (node, source): (&Node, &dyn StatusSource),
     scope: &RequestScope,
     request: wire::TransferLeaderRequest,
 ) -> Result<wire::TransferLeaderResponse, Status> {

@@ -5,7 +5,7 @@ use journey_consensus::MetadataError;
 use journey_proto::v1 as wire;
 use journey_types::StoredFormat;
 
-use crate::cluster::survey::Survey;
+use crate::cluster::status_poll::StatusPoll;
 use crate::error::ServerError;
 use crate::node::Node;
 
@@ -21,8 +21,8 @@ enum Next {
 }
 
 /// Which format is in force, and what can be done.
-pub(super) fn status(survey: &Survey, in_force: StoredFormat) -> wire::Upgrade {
-    let nodes: Vec<wire::NodeRelease> = survey
+pub(super) fn status(poll: &StatusPoll, in_force: StoredFormat) -> wire::Upgrade {
+    let nodes: Vec<wire::NodeRelease> = poll
         .nodes
         .values()
         .map(|node| {
@@ -39,7 +39,7 @@ pub(super) fn status(survey: &Survey, in_force: StoredFormat) -> wire::Upgrade {
         })
         .collect();
     let next = next(&nodes, in_force);
-    let replicas = survey.nodes.values().filter_map(|node| {
+    let replicas = poll.nodes.values().filter_map(|node| {
         let report = node.report.as_ref().ok()?;
         Some(report.replicas.iter().filter(|replica| replica.is_leader))
     });
@@ -60,10 +60,10 @@ pub(super) fn status(survey: &Survey, in_force: StoredFormat) -> wire::Upgrade {
 }
 
 /// Puts the newest format that every node reads in force.
-pub(super) async fn finalize(node: &Node, survey: &Survey) -> Result<(), ServerError> {
+pub(super) async fn finalize(node: &Node, poll: &StatusPoll) -> Result<(), ServerError> {
     let metadata = node.metadata();
     let in_force = metadata.current().stored_format();
-    let status = status(survey, in_force);
+    let status = status(poll, in_force);
     let next = match next(&status.nodes, in_force) {
         Next::Nothing => return Ok(()),
         Next::Waits(..) => {

@@ -7,7 +7,7 @@ use journey_consensus::{MetadataError, MetadataState, NewDocument, Publication};
 use journey_model::Catalog;
 
 use crate::error::ServerError;
-use crate::limits::{CONTROL_ATTEMPTS_MAX, SURVEY_ANSWER_MAX};
+use crate::limits::{CONTROL_ATTEMPTS_MAX, STATUS_POLL_ANSWER_MAX};
 use crate::node::{Node, within};
 use crate::{catalogs, retirement};
 
@@ -58,8 +58,8 @@ async fn refuse_older_nodes(
         .filter(|record| record.is_member() && !record.place.peer_address.is_empty());
     let asked = others.map(|record| async move {
         let address = record.place.peer_address.clone();
-        let report = node.survey_source().ask(address);
-        let report = tokio::time::timeout(SURVEY_ANSWER_MAX, report).await;
+        let report = node.status_source().ask(address);
+        let report = tokio::time::timeout(STATUS_POLL_ANSWER_MAX, report).await;
         let report = report.ok()?.ok()?;
         let is_older = !report.document_kinds.iter().any(|known| known == kind);
         is_older.then(|| format!("node {} (release {})", record.id, report.release))

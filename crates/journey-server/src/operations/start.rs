@@ -18,7 +18,7 @@ use super::list::{list, theirs};
 use crate::access::Workspaces;
 use crate::error::ServerError;
 use crate::limits::{
-    OPERATION_ID_SIZE_BYTES_MAX, OPERATION_REASON_SIZE_BYTES_MAX, SURVEY_ANSWER_MAX,
+    OPERATION_ID_SIZE_BYTES_MAX, OPERATION_REASON_SIZE_BYTES_MAX, STATUS_POLL_ANSWER_MAX,
 };
 use crate::node::Node;
 use crate::router::RequestScope;
@@ -181,7 +181,7 @@ pub(crate) async fn make_room(node: &Node) -> Result<(), ServerError> {
 /// How far an operation has come; `None` where some partition does not say so in time.
 async fn progress(node: &Node, number: u32) -> Option<wire::Operation> {
     let listed = tokio::time::timeout(
-        SURVEY_ANSWER_MAX,
+        STATUS_POLL_ANSWER_MAX,
         list(node, &RequestScope::default(), number),
     )
     .await;

@@ -1,16 +1,16 @@
-//! Surveys as they are answered.
+//! Status polls as they are answered.
 
 use journey_types::{N_SLOTS, PartitionId};
 
-use super::{JudgedSurvey, slots_of};
-use crate::cluster::survey::tests::healthy;
+use super::{JudgedPoll, slots_of};
+use crate::cluster::status_poll::tests::healthy;
 
 #[test]
 fn a_partition_is_told_with_its_leader_and_what_each_replica_lacks() {
-    let mut survey = healthy(3, 4);
-    survey.silence(3);
-    survey.said_of(2, PartitionId::new(0)).applied_index = 20;
-    let partition = JudgedSurvey::of(&survey)
+    let mut poll = healthy(3, 4);
+    poll.silence(3);
+    poll.said_of(2, PartitionId::new(0)).applied_index = 20;
+    let partition = JudgedPoll::of(&poll)
         .partition(PartitionId::new(0))
         .unwrap();
     assert_eq!((partition.leader_node, partition.term), (1, 3));
@@ -33,7 +33,7 @@ fn a_partition_is_told_with_its_leader_and_what_each_replica_lacks() {
         "node 3 does not answer: connection refused"
     );
     assert!(
-        JudgedSurvey::of(&survey)
+        JudgedPoll::of(&poll)
             .partition(PartitionId::new(4))
             .is_none()
     );
@@ -41,9 +41,9 @@ fn a_partition_is_told_with_its_leader_and_what_each_replica_lacks() {
 
 #[test]
 fn nodes_are_told_with_what_they_lead() {
-    let mut survey = healthy(3, 4);
-    survey.silence(2);
-    let nodes = JudgedSurvey::of(&survey).nodes();
+    let mut poll = healthy(3, 4);
+    poll.silence(2);
+    let nodes = JudgedPoll::of(&poll).nodes();
     let told: Vec<_> = nodes
         .iter()
         .map(|node| (node.node, node.answers, node.leads, node.replicas))

@@ -8,12 +8,12 @@ use journey_proto::v1::ClusterHealth;
 use journey_types::{NodeId, PartitionId};
 
 use super::ranges;
-use crate::cluster::answers::JudgedSurvey;
-use crate::cluster::survey::Survey;
-use crate::cluster::survey::tests::healthy;
+use crate::cluster::answers::JudgedPoll;
+use crate::cluster::status_poll::StatusPoll;
+use crate::cluster::status_poll::tests::healthy;
 
-fn status(survey: &Survey) -> wire::GetStatusResponse {
-    JudgedSurvey::of(survey).status()
+fn status(poll: &StatusPoll) -> wire::GetStatusResponse {
+    JudgedPoll::of(poll).status()
 }
 
 fn texts(status: &wire::GetStatusResponse) -> Vec<String> {
@@ -34,16 +34,16 @@ fn nothing_is_found_where_all_is_well() {
 
 #[test]
 fn a_node_that_is_gone_degrades_and_is_named_once_for_all_partitions() {
-    let mut survey = healthy(3, 6);
-    survey.silence(3);
+    let mut poll = healthy(3, 6);
+    poll.silence(3);
     // Its partitions 2 and 5 were taken over.
     for partition in [2, 5] {
         for node in [1, 2] {
-            let replica = survey.said_of(node, PartitionId::new(partition));
+            let replica = poll.said_of(node, PartitionId::new(partition));
             (replica.leader, replica.term, replica.is_leader) = (1, 4, node == 1);
         }
     }
-    let status = status(&survey);
+    let status = status(&poll);
     assert_eq!(status.health(), ClusterHealth::Degraded);
     assert_eq!(
         texts(&status),
@@ -62,9 +62,9 @@ fn a_node_that_is_gone_degrades_and_is_named_once_for_all_partitions() {
 
 #[test]
 fn what_nobody_leads_is_unhealthy_and_comes_first() {
-    let mut survey = healthy(3, 6);
-    survey.silence(3);
-    let status = status(&survey);
+    let mut poll = healthy(3, 6);
+    poll.silence(3);
+    let status = status(&poll);
     assert_eq!(status.health(), ClusterHealth::Unhealthy);
     assert_eq!(
         texts(&status)[0],
@@ -75,10 +75,10 @@ fn what_nobody_leads_is_unhealthy_and_comes_first() {
 
 #[test]
 fn the_side_without_a_majority_says_so() {
-    let mut survey = healthy(3, 1);
-    survey.silence(2);
-    survey.silence(3);
-    let status = status(&survey);
+    let mut poll = healthy(3, 1);
+    poll.silence(2);
+    poll.silence(3);
+    let status = status(&poll);
     assert_eq!(status.health(), ClusterHealth::Unhealthy);
     let texts = texts(&status);
     assert!(
@@ -95,36 +95,36 @@ fn the_side_without_a_majority_says_so() {
 
 #[test]
 fn a_leader_whose_work_does_not_move_is_unhealthy() {
-    let mut survey = healthy(3, 2);
-    let said = survey.said(1);
+    let mut poll = healthy(3, 2);
+    let said = poll.said(1);
     said.serving = false;
     said.problems =
         vec!["progress: partition 0: applying: entry 4 is the last, for 9 s".to_owned()];
-    let status = status(&survey);
+    let status = status(&poll);
     assert_eq!(status.health(), ClusterHealth::Unhealthy);
     assert!(texts(&status)[0].starts_with("node 1: not serving: progress: partition 0"));
-    let partitions = JudgedSurvey::of(&survey).partitions();
+    let partitions = JudgedPoll::of(&poll).partitions();
     assert_eq!(partitions[0].health(), ClusterHealth::Unhealthy);
     assert_eq!(partitions[1].health(), ClusterHealth::Healthy);
 }
 
 #[test]
 fn a_follower_that_does_not_serve_degrades() {
-    let mut survey = healthy(3, 1);
-    let said = survey.said(2);
+    let mut poll = healthy(3, 1);
+    let said = poll.said(2);
     said.serving = false;
     said.problems = vec!["phase: the node is draining".to_owned()];
-    assert_eq!(status(&survey).health(), ClusterHealth::Degraded);
+    assert_eq!(status(&poll).health(), ClusterHealth::Degraded);
 }
 
 #[test]
 fn metadata_without_a_leader_degrades_while_events_go_on() {
-    let mut survey = healthy(3, 1);
+    let mut poll = healthy(3, 1);
     for node in 1..=3 {
-        let metadata = &mut survey.said(node).replicas[0];
+        let metadata = &mut poll.said(node).replicas[0];
         (metadata.leader, metadata.is_leader) = (0, false);
     }
-    let status = status(&survey);
+    let status = status(&poll);
     assert_eq!(status.health(), ClusterHealth::Degraded);
     assert_eq!(status.metadata.as_ref().unwrap().leader_node, 0);
     assert!(texts(&status)[0].contains("publishes, joins and moves are blocked"));
@@ -132,24 +132,24 @@ fn metadata_without_a_leader_degrades_while_events_go_on() {
 
 #[test]
 fn zones_are_safe_when_each_replica_has_its_own() {
-    let mut survey = healthy(3, 2);
-    assert!(!status(&survey).zone_safe, "none is named");
+    let mut poll = healthy(3, 2);
+    assert!(!status(&poll).zone_safe, "none is named");
     for (node, zone) in [(1, "a"), (2, "b"), (3, "c")] {
-        let node = survey.nodes.get_mut(&NodeId::new(node)).unwrap();
+        let node = poll.nodes.get_mut(&NodeId::new(node)).unwrap();
         node.record.place.zone = zone.to_owned();
     }
-    assert!(status(&survey).zone_safe);
-    let table = Arc::make_mut(&mut survey.table);
+    assert!(status(&poll).zone_safe);
+    let table = Arc::make_mut(&mut poll.table);
     table.partitions[1].replicas.truncate(2);
-    assert!(!status(&survey).zone_safe, "one partition lacks a replica");
+    assert!(!status(&poll).zone_safe, "one partition lacks a replica");
 }
 
 #[test]
 fn a_node_that_leaves_is_not_missed() {
-    let mut survey = healthy(4, 1);
-    let node = survey.nodes.get_mut(&NodeId::new(4)).unwrap();
+    let mut poll = healthy(4, 1);
+    let node = poll.nodes.get_mut(&NodeId::new(4)).unwrap();
     node.record.state = NodeState::Draining;
-    assert_eq!(status(&survey).health(), ClusterHealth::Healthy);
+    assert_eq!(status(&poll).health(), ClusterHealth::Healthy);
 }
 
 #[test]
@@ -162,23 +162,23 @@ fn numbers_that_follow_one_another_are_drawn_together() {
 
 #[test]
 fn a_replica_that_lacks_entries_and_takes_none_is_missed() {
-    let mut survey = healthy(3, 2);
+    let mut poll = healthy(3, 2);
     let partition = PartitionId::new(0);
     // Its node answers, and follows the leader in its term.
-    survey.said_of(3, partition).last_index = 40;
+    poll.said_of(3, partition).last_index = 40;
     assert_eq!(
-        status(&survey).health(),
+        status(&poll).health(),
         ClusterHealth::Healthy,
         "a moment's lag is none"
     );
-    survey.said_of(1, partition).standing_still = vec![3];
-    let status = status(&survey);
+    poll.said_of(1, partition).standing_still = vec![3];
+    let status = status(&poll);
     assert_eq!(status.health(), ClusterHealth::Degraded);
     assert_eq!(
         texts(&status),
         ["partitions 0: 2 of 3 replicas are healthy"]
     );
-    let judged = JudgedSurvey::of(&survey).partitions();
+    let judged = JudgedPoll::of(&poll).partitions();
     assert_eq!(
         judged[0].problems[1],
         "node 3: it is 10 entries behind and is not catching up"
@@ -188,9 +188,9 @@ fn a_replica_that_lacks_entries_and_takes_none_is_missed() {
 
 #[test]
 fn a_replica_that_is_far_behind_is_missed_until_it_has_caught_up() {
-    let mut survey = healthy(3, 1);
-    survey.said_of(1, PartitionId::new(0)).last_index = 5_000;
-    let judged = JudgedSurvey::of(&survey).partitions();
+    let mut poll = healthy(3, 1);
+    poll.said_of(1, PartitionId::new(0)).last_index = 5_000;
+    let judged = JudgedPoll::of(&poll).partitions();
     assert_eq!(judged[0].health(), ClusterHealth::Degraded);
     assert!(
         judged[0].problems[1].contains("it is 4950 entries behind and is catching up"),
@@ -200,9 +200,9 @@ fn a_replica_that_is_far_behind_is_missed_until_it_has_caught_up() {
 
 #[test]
 fn metadata_of_a_node_that_stands_still_degrades() {
-    let mut survey = healthy(3, 1);
-    survey.said(1).replicas[0].standing_still = vec![2];
-    let status = status(&survey);
+    let mut poll = healthy(3, 1);
+    poll.said(1).replicas[0].standing_still = vec![2];
+    let status = status(&poll);
     assert_eq!(status.health(), ClusterHealth::Degraded);
     assert_eq!(
         texts(&status),
@@ -212,10 +212,10 @@ fn metadata_of_a_node_that_stands_still_degrades() {
 
 #[test]
 fn a_clock_that_is_wrong_degrades() {
-    let mut survey = healthy(3, 1);
-    survey.said(2).clock_skew_ms = -3_600_000;
-    survey.said(3).clock_skew_ms = 499;
-    let status = status(&survey);
+    let mut poll = healthy(3, 1);
+    poll.said(2).clock_skew_ms = -3_600_000;
+    poll.said(3).clock_skew_ms = 499;
+    let status = status(&poll);
     assert_eq!(status.health(), ClusterHealth::Degraded);
     assert_eq!(
         texts(&status),

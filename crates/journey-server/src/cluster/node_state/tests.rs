@@ -5,7 +5,7 @@ use journey_types::NodeId;
 
 use super::Judgement::{self, Done, Write};
 use super::{NodeChange, may};
-use crate::cluster::survey::tests::healthy;
+use crate::cluster::status_poll::tests::healthy;
 
 fn record(state: NodeState, drains: bool) -> NodeRecord {
     let mut record = healthy(1, 1).nodes[&NodeId::new(1)].record.clone();

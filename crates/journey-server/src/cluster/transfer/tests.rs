@@ -5,7 +5,7 @@ use journey_consensus::{NodeRecord, PartitionTable, PlacementChange};
 use journey_types::{NodeId, PartitionId};
 
 use super::exchange;
-use crate::cluster::survey::tests::healthy;
+use crate::cluster::status_poll::tests::healthy;
 
 fn prefer(table: &mut PartitionTable, partition: PartitionId, change: PlacementChange) {
     let PlacementChange::Prefer(replica) = change else {
@@ -43,13 +43,13 @@ fn pairs(n_nodes: u64, n_partitions: u32) -> impl Iterator<Item = (NodeId, Parti
 fn whatever_partition_goes_to_whatever_node_stays_there() {
     for n_nodes in [2, 3] {
         for n_partitions in [1, 2, 3, 4, 7, 16] {
-            let survey = healthy(n_nodes, n_partitions);
-            let nodes: Vec<NodeRecord> = survey
+            let poll = healthy(n_nodes, n_partitions);
+            let nodes: Vec<NodeRecord> = poll
                 .nodes
                 .values()
                 .map(|node| node.record.clone())
                 .collect();
-            let mut table = survey.table.as_ref().clone();
+            let mut table = poll.table.as_ref().clone();
             settle(&nodes, &mut table);
             // One after another, so that many distributions of leaders are begun from.
             for (to, partition) in pairs(n_nodes, n_partitions) {

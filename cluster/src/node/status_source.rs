@@ -1,4 +1,4 @@
-//! What a survey of the cluster asks of this node and, through it, of the others.
+//! What a status poll of the cluster asks of this node and, through it, of the others.
 
 use std::sync::Weak;
 
@@ -6,7 +6,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use journey_consensus::{MetadataHandle, ReplicaId};
 use journey_proto::internal::{DrainLeadersAnswer, NodeReport};
-use journey_server::SurveySource;
+use journey_server::StatusSource;
 use journey_types::PartitionId;
 use tonic::{Code, Status};
 
@@ -15,7 +15,7 @@ use crate::node::leadership_transfer::{may_lead, transfer};
 use crate::node::member_calls;
 use crate::node::members::{LocalMember, report};
 
-impl SurveySource for LocalMember {
+impl StatusSource for LocalMember {
     fn drain_leaders(
         &self,
         peer_address: Option<String>,

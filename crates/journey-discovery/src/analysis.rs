@@ -39,7 +39,7 @@ pub trait Study {
 
 /// A study while its events are read.
 #[derive(Debug)]
-pub struct Survey<S> {
+pub struct Analysis<S> {
     study: S,
     names: Names,
     sorter: Sorter<Sighting>,
@@ -47,7 +47,7 @@ pub struct Survey<S> {
     end: Timestamp,
 }
 
-impl<S: Study> Survey<S> {
+impl<S: Study> Analysis<S> {
     /// Lays events aside in temporary files beyond so many bytes.
     pub fn new(study: S, sort_size_bytes_max: usize) -> Self {
         Self {

@@ -1,5 +1,5 @@
-//! What a survey of the cluster needs from whoever puts the node together: reports of replicas, and
-//! a hand on those here.
+//! What a status poll of the cluster needs from whoever puts the node together: reports of
+//! replicas, and a hand on those here.
 
 use std::fmt;
 
@@ -10,7 +10,7 @@ use journey_types::PartitionId;
 use tonic::Status;
 
 /// Where reports come from.
-pub trait SurveySource: fmt::Debug + Send + Sync {
+pub trait StatusSource: fmt::Debug + Send + Sync {
     /// What this node says of itself; from memory.
     fn own(&self) -> NodeReport;
 

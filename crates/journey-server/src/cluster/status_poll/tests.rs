@@ -10,11 +10,11 @@ use journey_consensus::{
 use journey_proto::internal::{NodeReport, ReplicaReport};
 use journey_types::{NodeId, PartitionId, Timestamp};
 
-use super::{Survey, SurveyedNode};
+use super::{PolledNode, StatusPoll};
 
 /// A healthy cluster of so many nodes: each has a replica of every partition with its own number as
 /// the replica's id, the first leads the metadata and partition p is led by node p mod n + 1.
-pub(in crate::cluster) fn healthy(n_nodes: u64, n_partitions: u32) -> Survey {
+pub(in crate::cluster) fn healthy(n_nodes: u64, n_partitions: u32) -> StatusPoll {
     let ids: Vec<u64> = (1..=n_nodes).collect();
     let placement = |partition: u32| PartitionPlacement {
         version: 1,
@@ -50,13 +50,13 @@ pub(in crate::cluster) fn healthy(n_nodes: u64, n_partitions: u32) -> Survey {
         };
         (
             record.id,
-            SurveyedNode {
+            PolledNode {
                 record,
                 report: Ok(report),
             },
         )
     });
-    Survey {
+    StatusPoll {
         asked: NodeId::new(1),
         cluster: 7,
         founded_at: Timestamp::from_unix_ms(0),
@@ -101,7 +101,7 @@ fn replica(group: u32, id: u64, leader: u64, voters: &[u64]) -> ReplicaReport {
     }
 }
 
-impl Survey {
+impl StatusPoll {
     /// A node that says nothing.
     pub(in crate::cluster) fn silence(&mut self, node: u64) {
         let node = self.nodes.get_mut(&NodeId::new(node)).unwrap();
@@ -136,60 +136,55 @@ impl Survey {
 
 #[test]
 fn a_leader_counts_when_a_majority_follows_it() {
-    let mut survey = healthy(3, 1);
-    assert_eq!(survey.first_leader(), Some(1));
-    survey.silence(2);
-    assert_eq!(survey.first_leader(), Some(1), "two of three are enough");
-    survey.silence(3);
-    assert_eq!(survey.first_leader(), None, "nobody is behind it");
+    let mut poll = healthy(3, 1);
+    assert_eq!(poll.first_leader(), Some(1));
+    poll.silence(2);
+    assert_eq!(poll.first_leader(), Some(1), "two of three are enough");
+    poll.silence(3);
+    assert_eq!(poll.first_leader(), None, "nobody is behind it");
 }
 
 #[test]
 fn of_two_that_say_that_they_lead_the_later_term_counts() {
-    let mut survey = healthy(3, 1);
+    let mut poll = healthy(3, 1);
     // Node 1 was cut off and does not know yet that 2 was elected by 3.
     for node in [2, 3] {
-        let replica = survey.said_of(node, PartitionId::new(0));
+        let replica = poll.said_of(node, PartitionId::new(0));
         (replica.leader, replica.term, replica.is_leader) = (2, 4, node == 2);
     }
-    assert_eq!(survey.first_leader(), Some(2));
-    let placement = survey.table.partitions[0].clone();
-    let group = survey.partition(PartitionId::new(0), &placement);
+    assert_eq!(poll.first_leader(), Some(2));
+    let placement = poll.table.partitions[0].clone();
+    let group = poll.partition(PartitionId::new(0), &placement);
     assert_eq!(group.n_in_order(), 2, "the one that was cut off is not");
 }
 
 #[test]
 fn followers_of_a_leader_that_does_not_answer_have_none() {
-    let mut survey = healthy(3, 1);
-    survey.silence(1);
-    assert_eq!(survey.first_leader(), None);
+    let mut poll = healthy(3, 1);
+    poll.silence(1);
+    assert_eq!(poll.first_leader(), None);
 }
 
 #[test]
 fn a_stopped_replica_is_not_in_order() {
-    let mut survey = healthy(3, 1);
-    survey.said_of(3, PartitionId::new(0)).problem = "its disk failed".to_owned();
-    let placement = survey.table.partitions[0].clone();
-    let group = survey.partition(PartitionId::new(0), &placement);
-    assert_eq!((survey.first_leader(), group.n_in_order()), (Some(1), 2));
+    let mut poll = healthy(3, 1);
+    poll.said_of(3, PartitionId::new(0)).problem = "its disk failed".to_owned();
+    let placement = poll.table.partitions[0].clone();
+    let group = poll.partition(PartitionId::new(0), &placement);
+    assert_eq!((poll.first_leader(), group.n_in_order()), (Some(1), 2));
 }
 
 #[test]
 fn nodes_that_are_gone_are_missed_and_those_that_leave_are_not() {
-    let mut survey = healthy(3, 1);
-    let set = |survey: &mut Survey, node: u64, state| {
-        survey
-            .nodes
-            .get_mut(&NodeId::new(node))
-            .unwrap()
-            .record
-            .state = state;
+    let mut poll = healthy(3, 1);
+    let set = |poll: &mut StatusPoll, node: u64, state| {
+        poll.nodes.get_mut(&NodeId::new(node)).unwrap().record.state = state;
     };
-    assert_eq!(survey.replicas_wanted(), 3);
-    set(&mut survey, 3, NodeState::Down);
-    assert_eq!(survey.replicas_wanted(), 3);
-    set(&mut survey, 3, NodeState::Draining);
-    assert_eq!(survey.replicas_wanted(), 2);
+    assert_eq!(poll.replicas_wanted(), 3);
+    set(&mut poll, 3, NodeState::Down);
+    assert_eq!(poll.replicas_wanted(), 3);
+    set(&mut poll, 3, NodeState::Draining);
+    assert_eq!(poll.replicas_wanted(), 2);
     assert_eq!(healthy(5, 1).replicas_wanted(), 3);
     assert_eq!(healthy(1, 1).replicas_wanted(), 1);
 }

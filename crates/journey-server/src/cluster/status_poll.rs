@@ -3,7 +3,7 @@
 //!
 //! ```text
 //!   metadata (nodes, table) ─┐
-//!   reports of all nodes ────┴─► Survey ─► GroupView of each group ─► findings, answers
+//!   reports of all nodes ────┴─► StatusPoll ─► GroupView of each group ─► findings, answers
 //! ```
 //!
 //! Who leads is not what one replica claims: a leader counts when a majority of its voters answers
@@ -24,12 +24,12 @@ use journey_types::{NodeId, PartitionId, Timestamp};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use crate::limits::SURVEY_ANSWER_MAX;
-use crate::survey_source::SurveySource;
+use crate::limits::STATUS_POLL_ANSWER_MAX;
+use crate::status_source::StatusSource;
 
 /// A node that is a member, and what it said.
 #[derive(Debug, Clone)]
-pub(super) struct SurveyedNode {
+pub(super) struct PolledNode {
     pub(super) record: NodeRecord,
     /// Or why it said nothing.
     pub(super) report: Result<NodeReport, String>,
@@ -37,13 +37,13 @@ pub(super) struct SurveyedNode {
 
 /// The cluster at one moment, as far as one node can see it.
 #[derive(Debug, Clone)]
-pub(super) struct Survey {
+pub(super) struct StatusPoll {
     /// The node that looked.
     pub(super) asked: NodeId,
     pub(super) cluster: u64,
     pub(super) founded_at: Timestamp,
     pub(super) version: u64,
-    pub(super) nodes: BTreeMap<NodeId, SurveyedNode>,
+    pub(super) nodes: BTreeMap<NodeId, PolledNode>,
     pub(super) table: Arc<PartitionTable>,
 }
 
@@ -67,9 +67,9 @@ pub(super) struct GroupView<'s> {
     has_majority: bool,
 }
 
-impl Survey {
+impl StatusPoll {
     /// Asks every node at once.
-    async fn take(source: &dyn SurveySource, metadata: &MetadataState, own: NodeId) -> Self {
+    async fn take(source: &dyn StatusSource, metadata: &MetadataState, own: NodeId) -> Self {
         let identity = metadata.identity();
         let cluster = identity.map_or(0, |identity| identity.origin.cluster_id);
         let members = metadata.nodes().filter(|node| node.is_member());
@@ -80,7 +80,7 @@ impl Survey {
                 ask(source, cluster, record).await
             };
             let record = record.clone();
-            (record.id, SurveyedNode { record, report })
+            (record.id, PolledNode { record, report })
         });
         Self {
             asked: own,
@@ -139,10 +139,10 @@ impl Survey {
         replica: ReplicaId,
         node: NodeId,
     ) -> Result<&ReplicaReport, String> {
-        let Some(surveyed) = self.nodes.get(&node) else {
+        let Some(polled) = self.nodes.get(&node) else {
             return Err(format!("node {node} is no longer a member"));
         };
-        let report = surveyed.report.as_ref();
+        let report = polled.report.as_ref();
         let report = report.map_err(|silence| format!("node {node} does not answer: {silence}"))?;
         let found = report
             .replicas
@@ -153,7 +153,7 @@ impl Survey {
 }
 
 async fn ask(
-    source: &dyn SurveySource,
+    source: &dyn StatusSource,
     cluster: u64,
     record: &NodeRecord,
 ) -> Result<NodeReport, String> {
@@ -161,9 +161,9 @@ async fn ask(
     if address.is_empty() {
         return Err("it has no address for other nodes; start it with --peer-listen".to_owned());
     }
-    let asked = tokio::time::timeout(SURVEY_ANSWER_MAX, source.ask(address.clone())).await;
+    let asked = tokio::time::timeout(STATUS_POLL_ANSWER_MAX, source.ask(address.clone())).await;
     let report = asked.map_err(|_| {
-        let seconds = SURVEY_ANSWER_MAX.as_secs();
+        let seconds = STATUS_POLL_ANSWER_MAX.as_secs();
         format!("{address} accepts a connection but does not respond for {seconds} s")
     })??;
     if (report.cluster, report.node) != (cluster, record.id.get()) {
@@ -270,32 +270,32 @@ fn lag_of(report: &ReplicaReport, leader: &ReplicaReport) -> Option<String> {
     (lag > TRANSFER_LAG_MAX).then(|| format!("it is {lag} entries behind and is catching up"))
 }
 
-/// The latest survey: one is under way at a time, and it serves all who asked before it began.
+/// The latest status poll: one is under way at a time, and it serves all who asked before it began.
 #[derive(Debug, Default)]
-pub(super) struct Surveys {
-    latest: Mutex<Option<(Instant, Arc<Survey>)>>,
+pub(super) struct StatusPolls {
+    latest: Mutex<Option<(Instant, Arc<StatusPoll>)>>,
 }
 
-impl Surveys {
-    /// A survey that began after it was asked for: what was changed before is seen. However many
-    /// ask, the nodes are asked by one of them at a time.
+impl StatusPolls {
+    /// A status poll that began after it was asked for: what was changed before is seen. However
+    /// many ask, the nodes are asked by one of them at a time.
     pub(super) async fn fresh(
         &self,
-        source: &dyn SurveySource,
+        source: &dyn StatusSource,
         metadata: &MetadataHandle,
         own: NodeId,
-    ) -> Arc<Survey> {
+    ) -> Arc<StatusPoll> {
         let asked_at = Instant::now();
         let mut latest = self.latest.lock().await;
-        if let Some((began_at, survey)) = &*latest
+        if let Some((began_at, poll)) = &*latest
             && *began_at >= asked_at
         {
-            return Arc::clone(survey);
+            return Arc::clone(poll);
         }
         let began_at = Instant::now();
-        let survey = Arc::new(Survey::take(source, &metadata.current(), own).await);
-        *latest = Some((began_at, Arc::clone(&survey)));
-        survey
+        let poll = Arc::new(StatusPoll::take(source, &metadata.current(), own).await);
+        *latest = Some((began_at, Arc::clone(&poll)));
+        poll
     }
 }
 
