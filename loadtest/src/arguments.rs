@@ -28,7 +28,7 @@ pub(crate) enum Command {
         scenario: String,
     },
     /// Measure only the floor: decode, append to one file with group fsync, acknowledge.
-    Floor(FloorArguments),
+    Floor(BaselineArguments),
     /// Run many scenarios one after the other and write a report of each and one table.
     Suite(SuiteArguments),
     /// Launch a journey to all customers of a node, move their waits beside traffic, move
@@ -166,7 +166,7 @@ pub(crate) struct Changes {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct FloorArguments {
+pub(crate) struct BaselineArguments {
     /// The scenarios whose traffic it gets: batches over streams, and single events in calls.
     #[arg(default_values = ["advance", "unary"])]
     pub(crate) scenarios: Vec<String>,

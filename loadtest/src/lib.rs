@@ -16,11 +16,11 @@
 //! file.
 
 mod arguments;
+mod baseline;
 mod changes;
 mod compare;
 mod drive;
 mod figures;
-mod floor;
 mod latency;
 mod launch;
 mod ledger;

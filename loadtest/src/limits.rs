@@ -67,10 +67,10 @@ pub(crate) const FIRST_ACK_MAX: Duration = Duration::from_secs(600);
 /// address, the start fails.
 pub(crate) const START_LINES_MAX: usize = 1_000;
 /// Capacity of the baseline server's append queue. When it is full, requests wait.
-pub(crate) const FLOOR_QUEUE_MAX: usize = 4_096;
+pub(crate) const BASELINE_QUEUE_MAX: usize = 4_096;
 /// Maximum number of one stream's batches in flight in the baseline server, equal to the node's
 /// limit. At the limit, the stream applies backpressure.
-pub(crate) const FLOOR_STREAM_MAX: usize = 16;
+pub(crate) const BASELINE_STREAM_MAX: usize = 16;
 /// Number of events that a hot customer receives before the next customer becomes the hot one. It
 /// stays below the deduplication limit of 65,536 event IDs per customer in 7 days.
 pub(crate) const HOT_EVENTS_MAX: u64 = 50_000;

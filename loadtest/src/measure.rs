@@ -1,4 +1,4 @@
-//! One run of a scenario: the floor, then the node with every phase, then the proof.
+//! One run of a scenario: the baseline, then the node with every phase, then the proof.
 
 use std::ffi::OsString;
 use std::sync::Arc;
@@ -31,8 +31,8 @@ const FIGURES_WAIT_MAX: Duration = Duration::from_secs(5);
 /// Pause between two looks at them.
 const FIGURES_LOOK: Duration = Duration::from_millis(100);
 
-/// Seconds of the floor's warm-up.
-const FLOOR_WARM_UP_SECONDS: u32 = 1;
+/// Seconds of the baseline's warm-up.
+const BASELINE_WARM_UP_SECONDS: u32 = 1;
 
 /// Runs a scenario as the arguments say.
 pub(crate) async fn measure(
@@ -94,7 +94,7 @@ async fn play_on(
     Ok(found)
 }
 
-/// What the floor reaches with the traffic of a scenario, in a closed loop.
+/// What the baseline reaches with the traffic of a scenario, in a closed loop.
 pub(crate) async fn floor(
     program_prefix: &[OsString],
     scenario: &Scenario,
@@ -109,7 +109,7 @@ pub(crate) async fn floor(
     };
     let mut scenario = scenario.clone();
     scenario.phases = vec![
-        phase("warm-up", FLOOR_WARM_UP_SECONDS, false),
+        phase("warm-up", BASELINE_WARM_UP_SECONDS, false),
         phase("floor", seconds, true),
     ];
     // It takes everything in; what it is given must be what the node accepts.

@@ -1,5 +1,5 @@
 //! The process under test: a node that runs already, or one of our own for the time of the run, or
-//! the floor.
+//! the baseline.
 
 mod figures;
 mod scrape;

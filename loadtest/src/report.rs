@@ -60,7 +60,7 @@ pub(crate) struct Report {
     /// Acknowledged events of that phase.
     pub(crate) events: u64,
     pub(crate) events_per_second: f64,
-    /// Of the floor measured in the same run.
+    /// Of the baseline measured in the same run.
     pub(crate) share_of_floor: Option<f64>,
     pub(crate) floor: Option<Floor>,
     /// From the time an event was to be sent until it was acknowledged.
@@ -94,7 +94,7 @@ pub(crate) struct Report {
     pub(crate) samples: Vec<Sample>,
 }
 
-/// The floor's figures.
+/// The baseline's figures.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Floor {
     pub(crate) form: String,

@@ -8,11 +8,11 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use clap::Parser as _;
 
-use crate::arguments::{Arguments, Command, FloorArguments, OutputFormat, Peer, RunArguments};
+use crate::arguments::{Arguments, BaselineArguments, Command, OutputFormat, Peer, RunArguments};
 use crate::{compare, floor, launch, measure, peer, report, scenario, suite};
 
-/// Seconds of measuring where only the floor is asked for.
-const FLOOR_SECONDS: u32 = 10;
+/// Seconds of measuring where only the baseline is asked for.
+const BASELINE_SECONDS: u32 = 10;
 
 /// Parses the arguments (the first is the program's name) and runs. `program_prefix` are arguments
 /// that make the running executable behave as `loadtest`, for a process that is several programs in
@@ -48,7 +48,7 @@ pub fn run(program_prefix: &[OsString], arguments: Vec<OsString>) -> ExitCode {
 fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()> {
     match command {
         Command::Node { .. } => anyhow::bail!("the node runs without the harness"),
-        Command::FloorServer { data_dir } => floor::serve(&data_dir),
+        Command::FloorServer { data_dir } => baseline::serve(&data_dir),
         Command::List => {
             for name in scenario::names() {
                 let scenario = scenario::load(name)?;
@@ -65,7 +65,7 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
             say(compare::compare(&first, &second).trim_end())
         }
         Command::Run(arguments) => runtime()?.block_on(run_scenario(program_prefix, &arguments)),
-        Command::Floor(arguments) => runtime()?.block_on(run_floor(program_prefix, &arguments)),
+        Command::Floor(arguments) => runtime()?.block_on(run_baseline(program_prefix, &arguments)),
         Command::Decide {
             customers,
             seconds,
@@ -116,8 +116,11 @@ async fn run_scenario(program_prefix: &[OsString], arguments: &RunArguments) -> 
     Ok(())
 }
 
-async fn run_floor(program_prefix: &[OsString], arguments: &FloorArguments) -> anyhow::Result<()> {
-    let seconds = arguments.changes.seconds.unwrap_or(FLOOR_SECONDS);
+async fn run_baseline(
+    program_prefix: &[OsString],
+    arguments: &BaselineArguments,
+) -> anyhow::Result<()> {
+    let seconds = arguments.changes.seconds.unwrap_or(BASELINE_SECONDS);
     let mut floors = BTreeMap::new();
     for name in &arguments.scenarios {
         let mut scenario = scenario::load(name)?;

@@ -213,7 +213,7 @@ pub(crate) fn checkpoint_all(replicas: &[SharedReplica]) -> Result<(), NodeError
     let write = || {
         // Which of them takes which replica does not matter.
         while let Some(replica) = replicas.get(next.fetch_add(1, Ordering::Relaxed)) {
-            Checkpointer.run_to_floor(replica)?;
+            Checkpointer.run_to_completion(replica)?;
         }
         Ok(())
     };

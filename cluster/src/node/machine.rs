@@ -27,8 +27,8 @@ impl PartitionMachine {
 
 impl StateMachine for PartitionMachine {
     fn applied(&self) -> (u64, Option<Bytes>) {
-        let (floor, consensus) = self.applier.floor();
-        (floor.get(), consensus)
+        let (checkpoint_index, consensus) = self.applier.checkpoint_index();
+        (checkpoint_index.get(), consensus)
     }
 
     fn apply(

@@ -1,7 +1,8 @@
 //! The archive of one replica: how it is opened, written and made durable.
 //!
 //! It knows up to which entry it reaches, so what is applied again after a crash is not taken twice;
-//! and it is synced before the replica's floor moves, so what a crash tears off is applied again.
+//! and it is synced before the replica's checkpoint index moves, so what a crash tears off is
+//! applied again.
 
 mod erasure;
 mod gaps;
@@ -56,27 +57,30 @@ struct Contents {
 }
 
 impl Archive {
-    /// Opens that of a replica which goes on behind `floor`.
+    /// Opens that of a replica which goes on behind `checkpoint`.
     pub(crate) fn open(
         folder: PathBuf,
         key: Arc<SealingKey>,
         retention: Retention,
-        floor: JournalPosition,
+        checkpoint: JournalPosition,
     ) -> Result<Self, ArchiveError> {
         let mut segments = BTreeMap::new();
         for mut segment in segments_in(&folder)? {
             if segment.phase != Phase::Closed {
                 segment.recover(&key)?;
             }
-            // What begins behind the floor is applied again, and may follow one that is torn.
-            if segment.from.lsn >= floor.lsn.min(segment.to.lsn) {
+            // What begins behind the checkpoint index is applied again, and may follow one that is
+            // torn.
+            if segment.from.lsn >= checkpoint.lsn.min(segment.to.lsn) {
                 shred(&segment.path)?;
             } else {
                 segments.insert(segment.from.lsn, segment);
             }
         }
         let end = segments.values().next_back().map(|last| last.to);
-        let end = end.filter(|end| end.lsn > floor.lsn).unwrap_or(floor);
+        let end = end
+            .filter(|end| end.lsn > checkpoint.lsn)
+            .unwrap_or(checkpoint);
         Ok(Self {
             folder,
             key,

@@ -46,15 +46,15 @@ impl Archives {
         self.retention.is_some()
     }
 
-    /// Opens the archive of a replica that goes on behind `floor`. Where nothing is to be kept, it
-    /// removes what was.
+    /// Opens the archive of a replica that goes on behind `checkpoint`. Where nothing is to be
+    /// kept, it removes what was.
     ///
     /// # Errors
     /// A failing disk.
     pub fn open(
         &self,
         partition: PartitionId,
-        floor: JournalPosition,
+        checkpoint: JournalPosition,
     ) -> Result<Option<Arc<Archive>>, ArchiveError> {
         let Some(retention) = self.retention else {
             return self.remove(partition).map(|()| None);
@@ -65,7 +65,7 @@ impl Archives {
             self.folder_of(partition),
             key,
             retention,
-            floor,
+            checkpoint,
         )?);
         self.open.lock().insert(partition, Arc::clone(&archive));
         Ok(Some(archive))

@@ -1,4 +1,5 @@
-//! What a partition knows beside its customers, stored with the floor and as of the floor.
+//! What a partition knows beside its customers, stored with the checkpoint index and as of the
+//! checkpoint index.
 
 use std::collections::BTreeMap;
 
@@ -144,15 +145,15 @@ message! {
     }
 }
 
-/// The floor row's value, whose mark is the floor.
+/// The checkpoint row's value, whose mark is the checkpoint index.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Floor {
+struct CheckpointRow {
     control: Control,
     consensus: Option<Bytes>,
 }
 
 message! {
-    Floor as "Floor" {
+    CheckpointRow as "Floor" {
         1 => control,
         2 => consensus,
     }
@@ -161,21 +162,21 @@ message! {
 /// The bytes of control state together with what consensus keeps beside it, which is not looked
 /// into.
 #[must_use]
-pub fn encode_floor(control: &Control, consensus: Option<&Bytes>) -> Bytes {
-    let floor = Floor {
+pub fn encode_checkpoint(control: &Control, consensus: Option<&Bytes>) -> Bytes {
+    let checkpoint = CheckpointRow {
         control: control.clone(),
         consensus: consensus.cloned(),
     };
-    stored::encode(None, |out| floor.write_fields(out))
+    stored::encode(None, |out| checkpoint.write_fields(out))
 }
 
-/// Reads what [`encode_floor`] wrote.
+/// Reads what [`encode_checkpoint`] wrote.
 ///
 /// # Errors
 /// [`CodecError`] when the bytes are damaged or of a newer release.
-pub fn decode_floor(bytes: &[u8]) -> Result<(Control, Option<Bytes>), CodecError> {
-    let Floor { control, consensus } =
-        Floor::read_fields(stored::fields(bytes, Floor::NAME, None)?)?;
+pub fn decode_checkpoint(bytes: &[u8]) -> Result<(Control, Option<Bytes>), CodecError> {
+    let CheckpointRow { control, consensus } =
+        CheckpointRow::read_fields(stored::fields(bytes, CheckpointRow::NAME, None)?)?;
     Ok((control, consensus))
 }
 

@@ -36,7 +36,7 @@ mod arbitrary;
 #[cfg(test)]
 mod golden;
 
-pub use control::{Control, Held, decode_floor, encode_floor};
+pub use control::{Control, Held, decode_checkpoint, encode_checkpoint};
 pub use counts::{decode_counts, encode_counts};
 pub use customer::{
     CustomerRows, Head, HeadList, Outline, PART_ID_SIZE_BYTES, PackedCustomer, PartId, PartRow,

@@ -27,13 +27,13 @@ use tonic::transport::server::TcpIncoming;
 #[derive(Default)]
 struct Nothing {
     last: u64,
-    floor: (u64, Option<Bytes>),
+    durable: (u64, Option<Bytes>),
     consensus: Option<Bytes>,
 }
 
 impl StateMachine for Nothing {
     fn applied(&self) -> (u64, Option<Bytes>) {
-        self.floor.clone()
+        self.durable.clone()
     }
 
     fn apply(
@@ -47,7 +47,7 @@ impl StateMachine for Nothing {
     }
 
     fn checkpoint(&mut self) -> Result<u64, String> {
-        self.floor = (self.last, self.consensus.clone());
+        self.durable = (self.last, self.consensus.clone());
         Ok(self.last)
     }
 

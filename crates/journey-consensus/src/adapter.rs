@@ -12,7 +12,7 @@ use openraft::{EntryPayload, OptionalSend, Raft, RaftSnapshotBuilder, Snapshot};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use crate::applier::{Applier, Batch, Floor, Received};
+use crate::applier::{Applier, Batch, CheckpointPosition, Received};
 use crate::log_storage::GroupLog;
 use crate::raft_types::{
     Entry, EntryResponder, LeaderId, LogId, SnapshotMeta, StoredMembership, Types,
@@ -87,7 +87,7 @@ impl Progress {
     }
 
     /// Index of the last durable checkpoint.
-    pub(crate) fn floor(&self) -> Option<u64> {
+    pub(crate) fn checkpoint_index(&self) -> Option<u64> {
         let snapshot = self.snapshot.lock();
         let meta = snapshot.as_ref()?;
         meta.last_log_id.as_ref().map(LogId::index)
@@ -200,8 +200,8 @@ impl RaftStateMachine<Types> for Adapter {
         // Until openraft has purged it, the log ends before the state; this mark tells that from a
         // log that was lost.
         self.log.mark_installing(at).await?;
-        let floor = self.applier.install(received).await;
-        let position = floor.and_then(position_of).map_err(io::Error::other)?;
+        let durable = self.applier.install(received).await;
+        let position = durable.and_then(position_of).map_err(io::Error::other)?;
         if position.applied != Some(at) {
             return Err(io::Error::other(format!(
                 "a snapshot of entry {at} was received, and the state installed is of {:?}",
@@ -250,7 +250,7 @@ impl RaftSnapshotBuilder<Types> for CheckpointBuilder {
 
     async fn build_snapshot(&mut self) -> io::Result<RaftSnapshot> {
         let checkpointed = self.applier.checkpoint().await.map_err(io::Error::other)?;
-        let position = position_of(checkpointed.floor).map_err(io::Error::other)?;
+        let position = position_of(checkpointed.durable).map_err(io::Error::other)?;
         let limit = checkpointed.purge_limit;
         self.progress.purge_limit.store(limit, Ordering::Release);
         let meta = meta_of(&position);
@@ -264,7 +264,7 @@ impl RaftSnapshotBuilder<Types> for CheckpointBuilder {
 }
 
 /// Reads consensus' own blob back and checks that it belongs to the state it lies beside.
-pub(crate) fn position_of((index, blob): Floor) -> Result<Position, String> {
+pub(crate) fn position_of((index, blob): CheckpointPosition) -> Result<Position, String> {
     let Some(blob) = blob else {
         return if index == 0 {
             Ok(Position::default())

@@ -15,11 +15,11 @@ use crate::state_machine::{CommittedEntry, OpenSnapshot, SnapshotSink, StateMach
 use crate::{ConsensusError, GroupId};
 
 /// What a state machine durably holds: an index and consensus' own blob as of it.
-pub(crate) type Floor = (u64, Option<Bytes>);
+pub(crate) type CheckpointPosition = (u64, Option<Bytes>);
 
 /// A finished checkpoint.
 pub(crate) struct Checkpointed {
-    pub(crate) floor: Floor,
+    pub(crate) durable: CheckpointPosition,
     /// How far the state machine lets the log be purged.
     pub(crate) purge_limit: u64,
 }
@@ -63,12 +63,15 @@ pub(crate) struct Batch {
 pub(crate) type Received = Box<dyn std::any::Any + Send>;
 
 enum Job {
-    Floor(oneshot::Sender<Floor>),
+    CheckpointPosition(oneshot::Sender<CheckpointPosition>),
     Apply(Batch, oneshot::Sender<Result<(), String>>),
     Checkpoint(oneshot::Sender<Result<Checkpointed, String>>),
     Open(oneshot::Sender<Result<OpenSnapshot, String>>),
     Receive(oneshot::Sender<Result<Box<dyn SnapshotSink>, String>>),
-    Install(Received, oneshot::Sender<Result<Floor, String>>),
+    Install(
+        Received,
+        oneshot::Sender<Result<CheckpointPosition, String>>,
+    ),
 }
 
 impl Batch {
@@ -120,8 +123,8 @@ impl Applier {
     }
 
     /// Asks what is durably reflected in the state.
-    pub(crate) async fn floor(&self) -> Result<Floor, String> {
-        self.ask(Job::Floor).await
+    pub(crate) async fn checkpoint_index(&self) -> Result<CheckpointPosition, String> {
+        self.ask(Job::CheckpointPosition).await
     }
 
     /// Applies the batch and answers its responders.
@@ -145,7 +148,7 @@ impl Applier {
     }
 
     /// Makes what was received the state, and tells as of where.
-    pub(crate) async fn install(&self, received: Received) -> Result<Floor, String> {
+    pub(crate) async fn install(&self, received: Received) -> Result<CheckpointPosition, String> {
         self.ask(|done| Job::Install(received, done)).await?
     }
 
@@ -167,10 +170,10 @@ fn run(
     let mut broken: Option<String> = None;
     while let Some(job) = jobs.blocking_recv() {
         match job {
-            Job::Floor(done) => {
-                let floor = state_machine.applied();
-                applied_index.store(floor.0, Ordering::Release);
-                answer(done, floor);
+            Job::CheckpointPosition(done) => {
+                let durable = state_machine.applied();
+                applied_index.store(durable.0, Ordering::Release);
+                answer(done, durable);
             }
             Job::Apply(batch, done) => {
                 let applied = refuse_if(broken.as_ref());
@@ -249,24 +252,24 @@ fn install(
     state_machine: &mut dyn StateMachine,
     received: Received,
     applied_index: &AtomicU64,
-) -> Result<Floor, String> {
+) -> Result<CheckpointPosition, String> {
     guarded("installing a snapshot", || state_machine.install(received))?;
-    let floor = state_machine.applied();
-    applied_index.store(floor.0, Ordering::Release);
-    Ok(floor)
+    let durable = state_machine.applied();
+    applied_index.store(durable.0, Ordering::Release);
+    Ok(durable)
 }
 
 fn checkpoint(state_machine: &mut dyn StateMachine) -> Result<Checkpointed, String> {
     let index = guarded("writing a checkpoint", || state_machine.checkpoint())?;
-    let floor = state_machine.applied();
-    if floor.0 != index {
+    let durable = state_machine.applied();
+    if durable.0 != index {
         return Err(format!(
             "it wrote a checkpoint as of index {index} and says that {} is durable",
-            floor.0
+            durable.0
         ));
     }
     Ok(Checkpointed {
-        floor,
+        durable,
         purge_limit: state_machine.purge_limit(),
     })
 }

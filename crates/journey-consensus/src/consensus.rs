@@ -111,8 +111,8 @@ impl Consensus {
     }
 
     /// Starts this node's replica of a group: a new group with this replica as its only voter when
-    /// its log is empty, else where it left off. Entries above the state machine's floor are
-    /// applied again once they are known to be committed. A replica with peers takes part one
+    /// its log is empty, else where it left off. Entries above the state machine's checkpoint index
+    /// are applied again once they are known to be committed. A replica with peers takes part one
     /// election timeout after its process began.
     ///
     /// # Errors

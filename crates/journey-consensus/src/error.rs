@@ -79,7 +79,7 @@ pub enum ConsensusError {
     },
     /// State and log do not meet.
     #[error(
-        "the state of {} reaches index {floor} but its log in {log} starts after index {purged}; the state folder was lost or is older than the log, restore both together from a backup, or this replica from another one",
+        "the state of {} reaches index {checkpoint_index} but its log in {log} starts after index {purged}; the state folder was lost or is older than the log, restore both together from a backup, or this replica from another one",
         group.described()
     )]
     StateBehindLog {
@@ -88,13 +88,13 @@ pub enum ConsensusError {
         /// The group.
         group: GroupId,
         /// What the state durably holds.
-        floor: u64,
+        checkpoint_index: u64,
         /// Up to where the log is purged.
         purged: u64,
     },
     /// The state is there and its log is not, or not all of it.
     #[error(
-        "the state of {} reaches index {floor} but its log in {log} {last}; the log folder was lost or is older than the state, restore both together from a backup",
+        "the state of {} reaches index {checkpoint_index} but its log in {log} {last}; the log folder was lost or is older than the state, restore both together from a backup",
         group.described()
     )]
     LogMissing {
@@ -103,7 +103,7 @@ pub enum ConsensusError {
         /// The group.
         group: GroupId,
         /// What the state durably holds.
-        floor: u64,
+        checkpoint_index: u64,
         /// Where the log ends.
         last: String,
     },

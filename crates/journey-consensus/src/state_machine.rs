@@ -102,9 +102,9 @@ pub trait SnapshotSink: Send + 'static {
 /// All calls come from one thread of that group's own and may block it: [`StateMachine::applied`]
 /// first, then the others in any order. After an error or a panic nothing is called any more.
 pub trait StateMachine: Send + 'static {
-    /// The highest index that is durably reflected in the state (the floor), and consensus' own
-    /// blob stored with it: what the last durable checkpoint holds, not what is in memory. `(0,
-    /// None)` when there is no checkpoint.
+    /// The highest index that is durably reflected in the state (the checkpoint index), and
+    /// consensus' own blob stored with it: what the last durable checkpoint holds, not what is in
+    /// memory. `(0, None)` when there is no checkpoint.
     ///
     /// The blob must be the one that came with the [`StateMachine::apply`] call whose last entry
     /// has exactly that index; a replica with another one does not start. So a checkpoint is taken
@@ -112,9 +112,10 @@ pub trait StateMachine: Send + 'static {
     fn applied(&self) -> (u64, Option<Bytes>);
 
     /// Applies entries in order, one outcome each. Called only for entries that are durable in this
-    /// replica's own log. After a restart entries above the floor come again, in the same order but
-    /// cut into other calls. `consensus` is an opaque blob (log position and membership) as of the
-    /// last entry, to be kept beside the state and returned by [`StateMachine::applied`].
+    /// replica's own log. After a restart entries above the checkpoint index come again, in the
+    /// same order but cut into other calls. `consensus` is an opaque blob (log position and
+    /// membership) as of the last entry, to be kept beside the state and returned by
+    /// [`StateMachine::applied`].
     ///
     /// # Errors
     /// A text that stops the group, visibly.
@@ -125,8 +126,8 @@ pub trait StateMachine: Send + 'static {
     ) -> Result<Vec<ApplyOutcome>, String>;
 
     /// Makes what is applied durable, all of it or up to an earlier call's end, and returns the new
-    /// floor: from then on the log may be purged up to it, and [`StateMachine::applied`] answers
-    /// the same index.
+    /// checkpoint index: from then on the log may be purged up to it, and [`StateMachine::applied`]
+    /// answers the same index.
     ///
     /// # Errors
     /// A text that stops the group, visibly.
@@ -153,9 +154,9 @@ pub trait StateMachine: Send + 'static {
     /// A text that stops the group, visibly.
     fn install(&mut self, received: Box<dyn Any + Send>) -> Result<(), String>;
 
-    /// How far the log may be purged as far as this state machine is concerned; the floor is
-    /// respected beside it. Asked after each checkpoint. Lower than the floor while somebody reads
-    /// a snapshot and will need what follows it.
+    /// How far the log may be purged as far as this state machine is concerned; the checkpoint
+    /// index is respected beside it. Asked after each checkpoint. Lower than the checkpoint index
+    /// while somebody reads a snapshot and will need what follows it.
     fn purge_limit(&self) -> u64 {
         u64::MAX
     }

@@ -127,7 +127,7 @@ impl Engine for GatedEngine {
 }
 
 /// What a state machine that only remembers has seen, shared with its test and kept over restarts:
-/// the part below `floor` as if it were on disk.
+/// the part below `checkpoint_index` as if it were on disk.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct TestMachine(pub(crate) Arc<Mutex<TestMachineState>>);
 
@@ -137,8 +137,8 @@ pub(crate) struct TestMachineState {
     pub(crate) applied: BTreeMap<u64, Bytes>,
     /// Whether each came with its decoded form.
     pub(crate) decoded: BTreeMap<u64, bool>,
-    pub(crate) floor: u64,
-    pub(crate) floor_blob: Option<Bytes>,
+    pub(crate) checkpoint_index: u64,
+    pub(crate) checkpoint_blob: Option<Bytes>,
     last: u64,
     blob: Option<Bytes>,
     /// Up to where it lets the log be purged.
@@ -212,19 +212,22 @@ impl SnapshotSink for TestSnapshotSink {
 }
 
 impl TestMachine {
-    /// What a restart finds: everything above the floor is gone from memory.
+    /// What a restart finds: everything above the checkpoint index is gone from memory.
     pub(crate) fn restarted(&self) -> Self {
         let state = self.0.lock();
-        let floor = state.floor;
-        let applied = state.applied.iter().filter(|(index, _)| **index <= floor);
+        let checkpoint_index = state.checkpoint_index;
+        let applied = state
+            .applied
+            .iter()
+            .filter(|(index, _)| **index <= checkpoint_index);
         let survived = TestMachineState {
             applied: applied
                 .map(|(index, bytes)| (*index, bytes.clone()))
                 .collect(),
-            floor,
-            last: floor,
-            floor_blob: state.floor_blob.clone(),
-            blob: state.floor_blob.clone(),
+            checkpoint_index,
+            last: checkpoint_index,
+            checkpoint_blob: state.checkpoint_blob.clone(),
+            blob: state.checkpoint_blob.clone(),
             ..TestMachineState::default()
         };
         Self(Arc::new(Mutex::new(survived)))
@@ -245,7 +248,7 @@ impl TestMachine {
 impl StateMachine for TestMachine {
     fn applied(&self) -> (u64, Option<Bytes>) {
         let state = self.0.lock();
-        (state.floor, state.floor_blob.clone())
+        (state.checkpoint_index, state.checkpoint_blob.clone())
     }
 
     fn apply(
@@ -280,9 +283,9 @@ impl StateMachine for TestMachine {
 
     fn checkpoint(&mut self) -> Result<u64, String> {
         let mut state = self.0.lock();
-        state.floor = state.last;
-        state.floor_blob = state.blob.clone();
-        Ok(state.floor)
+        state.checkpoint_index = state.last;
+        state.checkpoint_blob = state.blob.clone();
+        Ok(state.checkpoint_index)
     }
 
     fn open_snapshot(&mut self) -> Result<OpenSnapshot, String> {
@@ -329,9 +332,9 @@ impl StateMachine for TestMachine {
             let mut state = self.0.lock();
             let (index, blob) = sink.at;
             state.applied = sink.applied;
-            state.floor = index;
+            state.checkpoint_index = index;
             state.last = index;
-            state.floor_blob = Some(blob.clone());
+            state.checkpoint_blob = Some(blob.clone());
             state.blob = Some(blob);
             state.n_installed += 1;
         }

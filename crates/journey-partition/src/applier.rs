@@ -50,11 +50,11 @@ impl Applier {
         (Self { replica, applied }, watched)
     }
 
-    /// The durable floor and the blob of consensus as of it.
+    /// The durable checkpoint index and the blob of consensus as of it.
     #[must_use]
-    pub fn floor(&self) -> (Lsn, Option<Bytes>) {
+    pub fn checkpoint_index(&self) -> (Lsn, Option<Bytes>) {
         let replica = self.replica.lock();
-        (replica.floor(), replica.consensus_blob())
+        (replica.checkpoint_index(), replica.consensus_blob())
     }
 
     /// Applies entries in order, one verdict each. The replica is locked throughout, so that a
@@ -79,7 +79,7 @@ impl Applier {
         for committed in entries {
             let lsn = committed.lsn;
             // One at a time, so that its facts are still at the processor's hand. One that does not
-            // decode halts the replica: a floor must never stand inside a call.
+            // decode halts the replica: a checkpoint index must never stand inside a call.
             let ready = make_ready(committed).map_err(|error| replica.halt(error))?;
             tell(lsn, &ready);
             verdicts.push(match &ready {
@@ -146,12 +146,12 @@ impl Applier {
         self.replica.lock().purge_limit()
     }
 
-    /// Makes everything applied durable and returns the floor.
+    /// Makes everything applied durable and returns the checkpoint index.
     ///
     /// # Errors
     /// A failing disk.
     pub fn checkpoint(&mut self) -> Result<Lsn, PartitionError> {
-        Checkpointer.run_to_floor(&self.replica)
+        Checkpointer.run_to_completion(&self.replica)
     }
 }
 

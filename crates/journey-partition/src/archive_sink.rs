@@ -25,7 +25,7 @@ impl JournalPosition {
 /// Keeps what a replica applies for longer than its log does.
 pub trait ArchiveSink: fmt::Debug + Send + Sync {
     /// Takes the next entry, with its batch where one took effect. After a restart those behind the
-    /// floor come again.
+    /// checkpoint index come again.
     ///
     /// # Errors
     /// A text that stops the replica.
@@ -37,7 +37,8 @@ pub trait ArchiveSink: fmt::Debug + Send + Sync {
     /// A text that stops the replica.
     fn skip_to(&self, position: JournalPosition) -> Result<(), String>;
 
-    /// Makes what it has taken durable: the floor is about to move, and the log to be purged.
+    /// Makes what it has taken durable: the checkpoint index is about to move, and the log to be
+    /// purged.
     ///
     /// # Errors
     /// A text that stops the replica.

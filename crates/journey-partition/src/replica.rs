@@ -9,9 +9,9 @@
 //! ```
 //!
 //! *Applied* is applied in memory. Rows are written behind, each with the last entry that it
-//! reflects; the floor is the highest entry with nothing unwritten at or below it. After a restart
-//! the entries behind the floor are applied again, and each customer and each row of counts takes
-//! only those behind its own mark.
+//! reflects; the checkpoint index is the highest entry with nothing unwritten at or below it. After
+//! a restart the entries behind the checkpoint index are applied again, and each customer and each
+//! row of counts takes only those behind its own mark.
 //!
 //! No entry may be given that is not durable in this replica's own log: rows that reflect it would
 //! be state without its reason after a crash. [`Replica::rows_through`] is how far rows may
@@ -61,7 +61,7 @@ use self::counts::Counts;
 pub use self::erasures::{ErasedCustomer, Erasures};
 use self::place::Place;
 pub use self::remembered::Remembered;
-use self::rows::{Floor, Passed, Reach, Rows};
+use self::rows::{CheckpointPosition, Passed, Reach, Rows};
 pub use self::scan::ScannedState;
 pub use self::shredding::Shredding;
 pub(crate) use self::snapshot::MarkedSnapshot;
@@ -105,9 +105,9 @@ pub struct ReplicaOptions {
 /// One copy of a partition's state.
 ///
 /// # Invariants
-/// What memory holds of a customer is newer than its rows, or equal to them. `floor` never exceeds
-/// `applied`, and every customer and every row of counts that lacks an entry at or below `floor`
-/// does not exist. A stopped replica neither changes nor writes.
+/// What memory holds of a customer is newer than its rows, or equal to them. `checkpoint` never
+/// exceeds `applied`, and every customer and every row of counts that lacks an entry at or below
+/// `checkpoint` does not exist. A stopped replica neither changes nor writes.
 #[derive(Debug)]
 pub struct Replica {
     partition: PartitionId,
@@ -118,7 +118,7 @@ pub struct Replica {
     control: Control,
     applied: Lsn,
     consensus: Option<Bytes>,
-    floor: Floor,
+    checkpoint: CheckpointPosition,
     /// The last entry that any row may reflect.
     rows_through: Lsn,
     /// Who may have rows.
@@ -166,23 +166,23 @@ pub struct ReplicaStats {
 }
 
 impl Replica {
-    /// Opens a replica at its durable floor.
+    /// Opens a replica at its durable checkpoint index.
     ///
     /// # Errors
     /// When the rows cannot be read, or another release wrote them.
     pub fn open(options: ReplicaOptions) -> Result<Self, PartitionError> {
         let rows = Rows::new(&options);
-        let (floor, control) = rows.read_floor()?;
-        let rows_through = rows.read_rows_through()?.max(floor.lsn);
+        let (checkpoint, control) = rows.read_checkpoint()?;
+        let rows_through = rows.read_rows_through()?.max(checkpoint.lsn);
         Ok(Self {
             partition: options.partition,
             cluster_key: options.cluster_key,
             cache: ReplicaCache::new(options.customers_size_bytes_max),
             counts: rows.read_counts()?,
             control,
-            applied: floor.lsn,
-            consensus: floor.consensus.clone(),
-            floor,
+            applied: checkpoint.lsn,
+            consensus: checkpoint.consensus.clone(),
+            checkpoint,
             rows_through,
             reach: (rows.read_reach()?).unwrap_or_else(|| Reach::of_rows_through(rows_through)),
             torn_through: rows_through,
@@ -223,8 +223,8 @@ impl Replica {
 
     /// The last entry of which nothing can be lost: entries up to here need not be applied again.
     #[must_use]
-    pub const fn floor(&self) -> Lsn {
-        self.floor.lsn
+    pub const fn checkpoint_index(&self) -> Lsn {
+        self.checkpoint.lsn
     }
 
     /// The last entry that any row may reflect. A log that ends before it has lost entries that
@@ -247,10 +247,10 @@ impl Replica {
         &self.control
     }
 
-    /// Consensus' own blob as of the floor; `None` before the first floor.
+    /// Consensus' own blob as of the checkpoint index; `None` before the first checkpoint.
     #[must_use]
     pub fn consensus_blob(&self) -> Option<Bytes> {
-        self.floor.consensus.clone()
+        self.checkpoint.consensus.clone()
     }
 
     /// A customer as of the last entry applied; `None` when nobody has heard of it.

@@ -428,8 +428,8 @@ impl SoloPartition {
     /// When rows cannot be written.
     pub fn checkpoint(&self) -> Result<(), PartitionError> {
         self.checkpointer
-            .run_to_floor(&self.replica)
-            .map(|_floor| ())
+            .run_to_completion(&self.replica)
+            .map(|_index| ())
     }
 
     fn next_ticket(&mut self) -> TicketId {

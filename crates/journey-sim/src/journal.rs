@@ -102,8 +102,8 @@ impl JournalModel {
     }
 
     /// Forgets everything in flight and all but a prefix of what was not synced; applying starts
-    /// after `floor`.
-    pub(crate) fn cut_power(&mut self, n_unsynced_kept: usize, floor: Lsn) {
+    /// after `checkpoint_index`.
+    pub(crate) fn cut_power(&mut self, n_unsynced_kept: usize, checkpoint_index: Lsn) {
         self.pending.clear();
         self.stray.clear();
         self.log.truncate(self.n_durable + n_unsynced_kept);
@@ -111,10 +111,10 @@ impl JournalModel {
             entry.proposal = None;
         }
         self.n_durable = self.log.len();
-        self.n_applied = usize::try_from(floor.get()).expect("a log in memory");
+        self.n_applied = usize::try_from(checkpoint_index.get()).expect("a log in memory");
         assert!(
             self.n_applied <= self.n_durable,
-            "the state's floor {floor} lies behind the log's end"
+            "the state's floor {checkpoint_index} lies behind the log's end"
         );
     }
 

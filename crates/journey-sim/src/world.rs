@@ -398,8 +398,8 @@ impl World {
         let n_kept = rng.random_range(0..=self.journal.n_unsynced());
         self.engine = self.engine.crash(CrashPoint::Seeded(rng.random()));
         self.replica = open_replica(&self.engine);
-        let floor = self.replica.lock().floor();
-        self.journal.cut_power(n_kept, floor);
+        let checkpoint_index = self.replica.lock().checkpoint_index();
+        self.journal.cut_power(n_kept, checkpoint_index);
         for (customer, command) in std::mem::take(&mut self.waiting).into_values().flatten() {
             if let Some(id) = self.oracle.id_of(&command) {
                 self.oracle.possibly_done.insert((customer, id));

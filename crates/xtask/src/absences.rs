@@ -39,7 +39,7 @@ const ABSENCES: &[Absence] = &[
         ],
         within: PURE,
         except: &[],
-        rule: "A1: floors 0 to 2 do no IO, read no clock, draw nothing",
+        rule: "A1: layers 0 to 2 do no IO, read no clock, draw nothing",
     },
     Absence {
         words: &["sled::"],
@@ -63,7 +63,7 @@ const ABSENCES: &[Absence] = &[
         words: &["journey_proto"],
         within: PURE,
         except: &[],
-        rule: "A4: floors 0 to 2 name no generated type",
+        rule: "A4: layers 0 to 2 name no generated type",
     },
     Absence {
         words: &["unbounded_channel", "mpsc::channel()", "channel::unbounded"],

@@ -12,8 +12,8 @@
 
 mod absences;
 mod ci;
-mod floors;
 mod guided;
+mod layers;
 mod manual;
 mod package;
 mod screenshots;
@@ -110,7 +110,7 @@ fn root() -> PathBuf {
 
 /// Runs every tidy check and reports all findings, not the first.
 fn tidy(root: &Path) -> anyhow::Result<()> {
-    let mut findings = floors::check(root)?;
+    let mut findings = layers::check(root)?;
     findings.extend(absences::check(root)?);
     findings.extend(shapes::check(root)?);
     findings.extend(manual::check(root)?);

@@ -144,7 +144,7 @@ fn phase(scenario: &Scenario, found: &RunResults, idx: usize) -> PhaseReport {
     } else {
         0.0
     };
-    // Timers and restarts have no floor.
+    // Timers and restarts have no baseline.
     let floor = found.floor.as_ref().filter(|_| tally.n_in_time > 0);
     let share_of_floor = floor.map(|floor| events_per_second / floor.events_per_second.max(1.0));
     // The samples of a storm's phase are mostly of the wait for it.

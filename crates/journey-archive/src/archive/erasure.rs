@@ -26,7 +26,7 @@ impl Archive {
     }
 
     /// Removes the events of erased people. Reads all of the archive, and asks `goes_on` before each segment.
-    /// The replica's floor must lie behind their erasures.
+    /// The replica's checkpoint index must lie behind their erasures.
     ///
     /// # Errors
     /// When the disk fails, or a segment is damaged.

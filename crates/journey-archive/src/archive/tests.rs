@@ -25,13 +25,19 @@ fn position(index: u64) -> JournalPosition {
     }
 }
 
-fn open_with(folder: &TempDir, floor: u64, retention: Retention) -> Archive {
+fn open_with(folder: &TempDir, checkpoint: u64, retention: Retention) -> Archive {
     let key = Arc::new(SealingKey::new([7; 32]));
-    Archive::open(folder.path().to_owned(), key, retention, position(floor)).unwrap()
+    Archive::open(
+        folder.path().to_owned(),
+        key,
+        retention,
+        position(checkpoint),
+    )
+    .unwrap()
 }
 
-fn open(folder: &TempDir, floor: u64) -> Archive {
-    open_with(folder, floor, MONTH)
+fn open(folder: &TempDir, checkpoint: u64) -> Archive {
+    open_with(folder, checkpoint, MONTH)
 }
 
 /// Applies entries with one event each, whose sequence is the index.

@@ -1,4 +1,4 @@
-//! Floors there and back, also through the generated reader.
+//! Checkpoint rows there and back, also through the generated reader.
 
 use journey_proto::durable;
 use proptest::prelude::*;
@@ -9,23 +9,23 @@ use crate::arbitrary;
 
 proptest! {
     #[test]
-    fn floors_come_back_as_they_were(
+    fn checkpoint_rows_round_trip(
         control in arbitrary::state::control(),
         consensus in prop::option::of(prop::collection::vec(any::<u8>(), 0..20)),
     ) {
         let consensus = consensus.map(Bytes::from);
-        let bytes = encode_floor(&control, consensus.as_ref());
-        prop_assert_eq!(decode_floor(&bytes).unwrap(), (control.clone(), consensus.clone()));
+        let bytes = encode_checkpoint(&control, consensus.as_ref());
+        prop_assert_eq!(decode_checkpoint(&bytes).unwrap(), (control.clone(), consensus.clone()));
         let generated = durable::Floor::decode(&bytes[1..]).unwrap();
         let mut again = vec![bytes[0]];
         generated.encode(&mut again).unwrap();
-        prop_assert_eq!(decode_floor(&again).unwrap(), (control, consensus));
+        prop_assert_eq!(decode_checkpoint(&again).unwrap(), (control, consensus));
     }
 }
 
 #[test]
 fn a_partition_begins_with_nothing() {
     let control = Control::default();
-    let bytes = encode_floor(&control, None);
-    assert_eq!(decode_floor(&bytes).unwrap(), (control, None));
+    let bytes = encode_checkpoint(&control, None);
+    assert_eq!(decode_checkpoint(&bytes).unwrap(), (control, None));
 }

@@ -21,7 +21,7 @@ use super::{at, batch_of, care, id, identity, instance, learning, steering, turn
 use crate::journal::{BackupMarked, CatalogAdopted, JournalEntry, Record};
 use crate::wire::Writer;
 use crate::wire::message::Message;
-use crate::{Control, encode_entry, encode_floor};
+use crate::{Control, encode_checkpoint, encode_entry};
 
 fn usage() -> Usage {
     Usage {
@@ -202,7 +202,7 @@ fn control_with_conditions() -> Bytes {
         waves: waves(),
         ..Control::default()
     };
-    encode_floor(&control, None)
+    encode_checkpoint(&control, None)
 }
 
 /// What came with standing conditions, schedules and interests.

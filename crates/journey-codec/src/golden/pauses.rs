@@ -11,8 +11,8 @@ use journey_types::{CatalogRevision, InstanceNumber, Lsn, StoredFormat, TimeSpan
 
 use super::{at, batch_of, event, facts, id, instance, key, rows, turn_of};
 use crate::{
-    CatalogAdopted, Control, JournalEntry, PartId, Record, decode_counts, decode_customer,
-    decode_entry, decode_floor, encode_counts, encode_customer, encode_entry, encode_floor,
+    CatalogAdopted, Control, JournalEntry, PartId, Record, decode_checkpoint, decode_counts,
+    decode_customer, decode_entry, encode_checkpoint, encode_counts, encode_customer, encode_entry,
 };
 use journey_customer::JourneyCounts;
 
@@ -131,7 +131,7 @@ pub(super) fn all() -> Vec<(&'static str, Bytes)> {
     let written = encode_customer(&customer(), Lsn::new(21), None);
     all.push(("head", written.head));
     all.extend(written.parts.into_iter().map(|(_, bytes)| ("part", bytes)));
-    all.push(("floor", encode_floor(&control(), None)));
+    all.push(("floor", encode_checkpoint(&control(), None)));
     all.push(("counts", encode_counts(&counts())));
     all
 }
@@ -144,6 +144,9 @@ pub(super) fn check(stored: &BTreeMap<&str, Vec<u8>>) {
     let row = |_: PartId, _: Lsn| stored.get("part").cloned().map(Bytes::from);
     let (state, _) = decode_customer(&stored["head"], row).unwrap();
     assert_eq!(state, customer());
-    assert_eq!(decode_floor(&stored["floor"]).unwrap(), (control(), None));
+    assert_eq!(
+        decode_checkpoint(&stored["floor"]).unwrap(),
+        (control(), None)
+    );
     assert_eq!(decode_counts(&stored["counts"]).unwrap(), counts());
 }

@@ -5,7 +5,7 @@ use journey_types::{Advance, Position, SetAsideRecord, Taken, Watermark};
 
 use super::{at, batch_of, id};
 use crate::journal::Record;
-use crate::{Control, encode_entry, encode_floor};
+use crate::{Control, encode_checkpoint, encode_entry};
 
 pub(super) fn all() -> Vec<(&'static str, Bytes)> {
     let position = |serial| Position {
@@ -38,12 +38,12 @@ pub(super) fn all() -> Vec<(&'static str, Bytes)> {
     let mut control = Control::default();
     control.producers.advance(&advance);
     control.producers.take(&taken);
-    let floor = encode_floor(&control, None);
-    assert_eq!(crate::decode_floor(&floor).unwrap().0, control);
+    let checkpoint = encode_checkpoint(&control, None);
+    assert_eq!(crate::decode_checkpoint(&checkpoint).unwrap().0, control);
     let entry = |record| encode_entry(&batch_of(record));
     vec![
         ("producer_advanced", entry(Record::Advanced(advance))),
         ("position_taken", entry(Record::Taken(taken))),
-        ("control_with_producers", floor),
+        ("control_with_producers", checkpoint),
     ]
 }

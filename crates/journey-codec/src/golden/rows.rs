@@ -18,8 +18,8 @@ use journey_types::{
 use super::facts::{enrollment, fallback, rest};
 use super::{at, event, every_value, id, instance, key};
 use crate::{
-    Control, Held, PartId, decode_counts, decode_customer, decode_floor, decode_id_segment,
-    encode_counts, encode_customer, encode_floor, encode_id_segment, state_hash,
+    Control, Held, PartId, decode_checkpoint, decode_counts, decode_customer, decode_id_segment,
+    encode_checkpoint, encode_counts, encode_customer, encode_id_segment, state_hash,
 };
 use journey_customer::{JourneyCounts, StepCounts};
 
@@ -308,7 +308,7 @@ pub(super) fn rows() -> Vec<(String, Bytes)> {
     let consensus = Bytes::from_static(b"opaque");
     rows.push((
         "floor".to_owned(),
-        encode_floor(&control(), Some(&consensus)),
+        encode_checkpoint(&control(), Some(&consensus)),
     ));
     rows.push(("counts".to_owned(), encode_counts(&counts())));
     rows
@@ -325,7 +325,7 @@ pub(super) fn check(stored: &BTreeMap<&str, Vec<u8>>) {
     assert_eq!(state, customer());
     let segment = decode_id_segment(&stored["segment"]).unwrap();
     assert_eq!(segment, customer().dedupe.unwritten[0].ids);
-    let (read, consensus) = decode_floor(&stored["floor"]).unwrap();
+    let (read, consensus) = decode_checkpoint(&stored["floor"]).unwrap();
     assert_eq!(
         (read, consensus.as_deref()),
         (control(), Some(b"opaque".as_slice()))

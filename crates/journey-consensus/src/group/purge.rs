@@ -61,30 +61,36 @@ impl Purge {
             PurgeGoal::Size(_) => self.needed_by_stragglers(log_bytes_before, log_bytes_max),
             PurgeGoal::Through(index) => index,
         };
-        let floor = self.progress.floor();
-        let floor = floor.map(|floor| floor.min(limit).min(needed));
-        let Some(floor) = floor.filter(|floor| Some(*floor) > purged_before) else {
+        let checkpoint_index = self.progress.checkpoint_index();
+        let checkpoint_index =
+            checkpoint_index.map(|checkpoint_index| checkpoint_index.min(limit).min(needed));
+        let Some(checkpoint_index) =
+            checkpoint_index.filter(|checkpoint_index| Some(*checkpoint_index) > purged_before)
+        else {
             let log_bytes = log_bytes_before;
             return Ok(PurgeOutcome::NothingToPurge { log_bytes });
         };
         // openraft first has to hear of the checkpoint, then purges what it covers.
         let wait = self.raft.wait(Some(PURGE_WAIT_MAX));
         wait.metrics(
-            |metrics| metrics.snapshot.index() >= Some(floor),
+            |metrics| metrics.snapshot.index() >= Some(checkpoint_index),
             "checkpoint",
         )
         .await
         .map_err(|_| self.stopped_or("taking over a checkpoint"))?;
-        let triggered = self.raft.trigger().purge_log(floor).await;
+        let triggered = self.raft.trigger().purge_log(checkpoint_index).await;
         triggered.map_err(|_| self.stopped_or("starting a purge"))?;
         let wait = self.raft.wait(Some(PURGE_WAIT_MAX));
-        wait.metrics(|metrics| metrics.purged.index() >= Some(floor), "purge")
-            .await
-            .map_err(|_| self.stopped_or("purging its log"))?;
+        wait.metrics(
+            |metrics| metrics.purged.index() >= Some(checkpoint_index),
+            "purge",
+        )
+        .await
+        .map_err(|_| self.stopped_or("purging its log"))?;
         Ok(PurgeOutcome::Purged {
             log_bytes_before,
             log_bytes: self.log.size_bytes(),
-            purged_index: floor,
+            purged_index: checkpoint_index,
         })
     }
 

@@ -165,7 +165,7 @@ impl GroupCore for Running {
             last_index: self.log.last().index().unwrap_or(0),
             durable_index: self.log.durable_index(),
             applied_index: self.progress.applied(),
-            checkpoint_index: self.progress.floor().unwrap_or(0),
+            checkpoint_index: self.progress.checkpoint_index().unwrap_or(0),
             purged_index: self.log.purged().index().unwrap_or(0),
             log_bytes: self.log.size_bytes(),
             n_proposals_in_flight: self.in_flight.n_proposals(),

@@ -74,8 +74,8 @@ async fn start_on(
 ) -> Result<Running, ConsensusError> {
     let group = start.group;
     let (applier, applier_ended) = Applier::spawn(group, state_machine)?;
-    let floor = applier.floor().await;
-    let position = floor
+    let checkpoint_index = applier.checkpoint_index().await;
+    let position = checkpoint_index
         .and_then(position_of)
         .map_err(|reason| ConsensusError::StateMachine { group, reason })?;
     check_state_meets_log(&position, log)?;
@@ -231,30 +231,30 @@ async fn take_part(
     elected.map_err(|fatal| stopped(group, &fatal))
 }
 
-/// State may lag behind the log, since entries above its floor are applied again; everything else
-/// is a lost disk.
+/// State may lag behind the log, since entries above its checkpoint index are applied again;
+/// everything else is a lost disk.
 fn check_state_meets_log(position: &Position, log: &GroupLog) -> Result<(), ConsensusError> {
     let LogPlace { log: path, group } = log.place().clone();
-    let floor = position.applied.index();
+    let checkpoint_index = position.applied.index();
     let last = log.last().index();
     // A crash between installing a snapshot and purging the log behind it; openraft purges what is
     // left of it.
     let was_installed =
         position.applied.is_some() && position.applied == log.recovered_installing();
-    if floor > last && !was_installed {
+    if checkpoint_index > last && !was_installed {
         return Err(ConsensusError::LogMissing {
             log: path.to_string(),
             group,
-            floor: floor.unwrap_or(0),
+            checkpoint_index: checkpoint_index.unwrap_or(0),
             last: last.map_or_else(|| "is empty".to_owned(), |last| format!("ends at {last}")),
         });
     }
     let purged = log.purged().index();
-    if purged > floor {
+    if purged > checkpoint_index {
         return Err(ConsensusError::StateBehindLog {
             log: path.to_string(),
             group,
-            floor: floor.unwrap_or(0),
+            checkpoint_index: checkpoint_index.unwrap_or(0),
             purged: purged.unwrap_or(0),
         });
     }

@@ -31,7 +31,7 @@ fn wal(path: &std::path::Path) -> Arc<dyn Engine> {
 }
 
 #[tokio::test]
-async fn restart_on_disk_replays_from_the_floor_and_nothing_else() {
+async fn restart_on_disk_replays_from_the_checkpoint_and_nothing_else() {
     let folder = tempfile::tempdir().unwrap();
     let machine = TestMachine::default();
     let engine = wal(folder.path());
@@ -49,7 +49,7 @@ async fn restart_on_disk_replays_from_the_floor_and_nothing_else() {
         propose(&group, "void").await,
         ProposeOutcome::Superseded { index: first + 2 }
     );
-    // The floor covers "one" and the big one, and lies below what follows.
+    // The checkpoint index covers "one" and the big one, and lies below what follows.
     let purged = group.purge_if_above(0).await.unwrap();
     let PurgeOutcome::Purged { purged_index, .. } = purged else {
         panic!("{purged:?}");
@@ -412,7 +412,7 @@ async fn purge_goes_by_bytes_and_only_up_to_the_checkpoint() {
         panic!("{purged:?}");
     };
     assert_eq!(log_bytes, 0);
-    assert_eq!(purged_index, machine.0.lock().floor);
+    assert_eq!(purged_index, machine.0.lock().checkpoint_index);
     assert_eq!(group.metrics().purged_index, purged_index);
     assert_eq!(group.metrics().checkpoint_index, purged_index);
     let more = propose(&group, "more").await;

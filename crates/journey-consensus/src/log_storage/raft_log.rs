@@ -34,7 +34,8 @@ impl RaftLogReader<Types> for RaftLog {
         self.0.read(start..end, READ_BYTES_MAX)
     }
 
-    /// Reads as it goes: after a restart everything above the floor is applied in one stream.
+    /// Reads as it goes: after a restart everything above the checkpoint index is applied in one
+    /// stream.
     async fn entries_stream<RB>(
         &mut self,
         range: RB,

@@ -20,7 +20,7 @@ use crate::{ApplyOutcome, CommittedEntry, OpenSnapshot, SnapshotSink, StateMachi
 pub(super) struct MetadataMachine {
     rows: Rows,
     current: Checkpoint,
-    floor: (u64, Option<Bytes>),
+    durable: (u64, Option<Bytes>),
     watch: watch::Sender<Arc<MetadataState>>,
     applied: watch::Sender<u64>,
 }
@@ -37,12 +37,12 @@ impl MetadataMachine {
     pub(super) fn open(engine: Arc<dyn Engine>) -> Result<(Self, MetadataWatch), StorageError> {
         let (rows, current) = Rows::open(engine)?;
         let (watch, state) = watch::channel(Arc::new(current.state.clone()));
-        let (applied, applied_seen) = watch::channel(current.floor);
-        let floor = (current.floor, current.consensus.clone());
+        let (applied, applied_seen) = watch::channel(current.index);
+        let durable = (current.index, current.consensus.clone());
         let machine = Self {
             rows,
             current,
-            floor,
+            durable,
             watch,
             applied,
         };
@@ -98,7 +98,7 @@ impl MetadataMachine {
 
 impl StateMachine for MetadataMachine {
     fn applied(&self) -> (u64, Option<Bytes>) {
-        self.floor.clone()
+        self.durable.clone()
     }
 
     fn apply(
@@ -117,11 +117,11 @@ impl StateMachine for MetadataMachine {
                     self.apply_one(&command, entry.index)
                 }
             };
-            self.current.floor = entry.index;
+            self.current.index = entry.index;
             outcomes.push(outcome);
         }
         self.current.consensus = Some(consensus);
-        self.applied.send_replace(self.current.floor);
+        self.applied.send_replace(self.current.index);
         Ok(outcomes)
     }
 
@@ -129,13 +129,13 @@ impl StateMachine for MetadataMachine {
         self.rows
             .write(&self.current)
             .map_err(|error| format!("writing the metadata checkpoint: {error}"))?;
-        self.floor = (self.current.floor, self.current.consensus.clone());
-        Ok(self.current.floor)
+        self.durable = (self.current.index, self.current.consensus.clone());
+        Ok(self.current.index)
     }
 
     fn open_snapshot(&mut self) -> Result<OpenSnapshot, String> {
         Ok(OpenSnapshot {
-            index: self.current.floor,
+            index: self.current.index,
             consensus: self.current.consensus.clone(),
             source: Box::new(CheckpointSource::new(self.current.clone())),
         })
@@ -151,7 +151,7 @@ impl StateMachine for MetadataMachine {
         self.checkpoint()?;
         self.watch
             .send_replace(Arc::new(self.current.state.clone()));
-        self.applied.send_replace(self.current.floor);
+        self.applied.send_replace(self.current.index);
         Ok(())
     }
 }

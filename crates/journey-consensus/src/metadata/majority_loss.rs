@@ -103,7 +103,7 @@ pub async fn read_metadata(
         source,
     });
     let (_, mut checkpoint) = read?;
-    let (map, from) = (checkpoint.state.map_mut(), checkpoint.floor + 1);
+    let (map, from) = (checkpoint.state.map_mut(), checkpoint.index + 1);
     log.with_entries(GroupId::METADATA, replica, |read| {
         foresee_all(map, from, read)
     })

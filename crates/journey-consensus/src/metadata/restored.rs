@@ -70,7 +70,7 @@ impl RestoredCluster {
             member: Some(member),
         };
         let checkpoint = Checkpoint {
-            floor: index,
+            index,
             consensus: Some(consensus),
             state: self.into_state(founder),
         };

@@ -1,14 +1,13 @@
 //! The metadata group's checkpoint: documents under keys that are written once, and a head row that
 //! names them.
 //!
-//! `1` is the head: floor, consensus' blob, revision, identity, version of the map. `2 | revision
-//! u64 BE | ordinal u32 BE` is a document, `3 | version u64 BE` the map of nodes, table and
-//! settings, `4 | revision u64 BE` the list of the documents that the revision has, all in chunks;
-//! `5 | number u64 BE` an entry of the audit chain.
-//! They are written before the head that counts them; a crash between leaves rows that the same
-//! entries write again. Maps and lists before the head's are removed after it, and documents that
-//! its list does not name. Without a list, as earlier releases wrote it, the revision has every
-//! document up to it.
+//! `1` is the head: checkpoint index, consensus' blob, revision, identity, version of the map.
+//! `2 | revision u64 BE | ordinal u32 BE` is a document, `3 | version u64 BE` the map of nodes,
+//! table and settings, `4 | revision u64 BE` the list of the documents that the revision has, all
+//! in chunks; `5 | number u64 BE` an entry of the audit chain. They are written before the head
+//! that counts them; a crash between leaves rows that the same entries write again. Maps and lists
+//! before the head's are removed after it, and documents that its list does not name. Without a
+//! list, as earlier releases wrote it, the revision has every document up to it.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -36,13 +35,13 @@ const MAP: u8 = 3;
 const LIST: u8 = 4;
 const AUDIT: u8 = 5;
 
-/// Fields: 1 floor, 2 consensus' blob as of it, 3 revision, 4 identity, 5 version of the map, 0 for
-/// none, 6 whether there is a list of the revision's documents, 7 the last stamp of each former life
-/// (UTC ms), 8 the first entry of the audit chain, 9 the last, 0 for none.
+/// Fields: 1 checkpoint index, 2 consensus' blob as of it, 3 revision, 4 identity, 5 version of the
+/// map, 0 for none, 6 whether there is a list of the revision's documents, 7 the last stamp of each
+/// former life (UTC ms), 8 the first entry of the audit chain, 9 the last, 0 for none.
 #[derive(Clone, PartialEq, Eq, Message)]
 struct HeadRecord {
     #[prost(uint64, tag = "1")]
-    floor: u64,
+    index: u64,
     #[prost(bytes = "bytes", tag = "2")]
     consensus: Bytes,
     #[prost(uint64, tag = "3")]
@@ -95,7 +94,7 @@ pub(super) struct Rows {
 /// What the last checkpoint holds.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Checkpoint {
-    pub(super) floor: u64,
+    pub(super) index: u64,
     pub(super) consensus: Option<Bytes>,
     pub(super) state: MetadataState,
 }
@@ -148,7 +147,7 @@ impl Rows {
             rows.stored_map = head.map_version;
         }
         let checkpoint = Checkpoint {
-            floor: head.floor,
+            index: head.index,
             consensus: Some(head.consensus),
             state,
         };
@@ -171,7 +170,7 @@ impl Rows {
         }
         let audit = self.write_audit(state)?;
         let head = record::with_format(&HeadRecord {
-            floor: checkpoint.floor,
+            index: checkpoint.index,
             consensus: checkpoint.consensus.clone().unwrap_or_default(),
             revision: state.revision(),
             identity: state.identity().map(command::identity_record),

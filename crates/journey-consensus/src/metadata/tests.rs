@@ -337,7 +337,7 @@ async fn checkpoint_cut_at_any_write_leaves_the_former_one_whole() {
         .unwrap();
     let (mut rows, _) = super::rows::Rows::open(Arc::new(node.state.clone())).unwrap();
     let mut taken = super::rows::Checkpoint {
-        floor: 3,
+        index: 3,
         consensus: Some("blob".into()),
         state: (*metadata.current()).clone(),
     };
@@ -346,7 +346,7 @@ async fn checkpoint_cut_at_any_write_leaves_the_former_one_whole() {
         .publish(1, vec![document("journey", "a", &"2".repeat(10_000))], 6)
         .await
         .unwrap();
-    taken.floor = 4;
+    taken.index = 4;
     taken.state = (*metadata.current()).clone();
     node.state.inject(journey_storage::Fault::NextFlush);
     rows.write(&taken).unwrap_err();
@@ -354,14 +354,14 @@ async fn checkpoint_cut_at_any_write_leaves_the_former_one_whole() {
     for cut in 0..=node.state.n_unflushed() {
         let state = node.state.survivor(CrashPoint::Writes(cut));
         let (_, found) = super::rows::Rows::open(Arc::new(state)).unwrap();
-        let floor = if cut == node.state.n_unflushed() {
+        let index = if cut == node.state.n_unflushed() {
             4
         } else {
             3
         };
         assert_eq!(
-            (found.floor, found.state.revision()),
-            (floor, floor - 2),
+            (found.index, found.state.revision()),
+            (index, index - 2),
             "cut {cut}"
         );
     }

@@ -38,10 +38,10 @@ impl Replica {
     /// Applies the entry behind the last one. `entry` is `None` where only the index moves. The
     /// entry must be durable in this replica's own log.
     ///
-    /// `consensus` is kept with the floor and must be as of this entry, or as of a later one that
-    /// is applied before the replica is unlocked: a checkpoint in between would pair the floor with
-    /// a blob that is ahead of it, and entries would be lost. Whoever cannot go on to that entry
-    /// calls [`Self::halt`].
+    /// `consensus` is kept with the checkpoint index and must be as of this entry, or as of a later
+    /// one that is applied before the replica is unlocked: a checkpoint in between would pair the
+    /// checkpoint index with a blob that is ahead of it, and entries would be lost. Whoever cannot
+    /// go on to that entry calls [`Self::halt`].
     ///
     /// # Errors
     /// When the replica is stopped, the entry is not the next one, rows cannot be read, a valid
@@ -283,7 +283,7 @@ impl Replica {
     }
 
     /// What the partition itself learns from a fact. It has no part in the customer's row mark:
-    /// control is as of the floor, and counts have marks of their own.
+    /// control is as of the checkpoint index, and counts have marks of their own.
     fn note(&mut self, lsn: Lsn, customer: &CustomerKey, event: &Fact) {
         self.control.stamp = self.control.stamp.max(event.stamp);
         if matches!(event.body, FactBody::Born { .. }) && !customer.is_address_record() {

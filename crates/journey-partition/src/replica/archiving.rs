@@ -1,4 +1,4 @@
-//! Where a replica and its archive keep in step: at each entry, at a snapshot, before a floor.
+//! Where a replica and its archive keep in step: at each entry, at a snapshot, before a checkpoint.
 
 use std::sync::Arc;
 
@@ -55,8 +55,8 @@ impl Replica {
     }
 }
 
-/// Makes the archive durable, without the replica's lock. Entries up to a floor are never applied
-/// again, so this comes before the floor is written.
+/// Makes the archive durable, without the replica's lock. Entries up to a checkpoint index are
+/// never applied again, so this comes before the checkpoint index is written.
 pub(super) fn sync_archive(replica: &SharedReplica) -> Result<(), PartitionError> {
     let archive = replica.lock().archive.clone();
     let synced = archive.iter().try_for_each(|it| it.make_durable());

@@ -1,5 +1,5 @@
-//! The write-behind: dirty customers into rows, then the floor. Only a finished pass moves the
-//! floor.
+//! The write-behind: dirty customers into rows, then the checkpoint index. Only a finished pass
+//! moves the checkpoint index.
 //!
 //! ```text
 //!   pass begins at S = applied: control, counts and consensus as of S are kept
@@ -22,7 +22,7 @@ use super::archiving::sync_archive;
 use super::cache::{Sweep, Taken};
 use super::counts::CountsKey;
 use super::place::Place;
-use super::rows::{Floor, Passed, Rows, Tidying, Written};
+use super::rows::{CheckpointPosition, Passed, Rows, Tidying, Written};
 use super::{Replica, SharedReplica};
 use crate::error::PartitionError;
 use crate::limits::{CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX};
@@ -36,7 +36,7 @@ pub struct Checkpointer;
 /// What a step did.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CheckpointProgress {
-    /// Nothing is to be written: the floor is where the replica is.
+    /// Nothing is to be written: the checkpoint index is where the replica is.
     Idle,
     /// Rows of customers were written.
     Written {
@@ -46,16 +46,16 @@ pub enum CheckpointProgress {
         size_bytes: usize,
     },
     /// The pass is finished.
-    FloorMoved {
+    Completed {
         /// To where; entries up to here may be purged.
-        floor: Lsn,
+        checkpoint: Lsn,
     },
 }
 
 /// A pass that is under way.
 #[derive(Debug)]
 pub(super) struct Pass {
-    floor: Floor,
+    checkpoint: CheckpointPosition,
     control: Control,
     counts: BTreeMap<CountsKey, JourneyCounts>,
     retired: Vec<CountsKey>,
@@ -75,7 +75,7 @@ enum Work {
         /// To be put down behind them.
         passed: Option<Passed>,
     },
-    Floor(Box<Pass>),
+    WriteCheckpoint(Box<Pass>),
 }
 
 impl Checkpointer {
@@ -101,26 +101,27 @@ impl Checkpointer {
                 passed,
             } => write_customers(&rows, &taken, (ahead, passed), torn_through)
                 .and_then(|written| replica.lock().settle(&taken, &written, rows_through)),
-            Work::Floor(pass) => sync_archive(replica)
-                .and_then(|()| write_floor(&rows, &pass))
-                .map(|()| replica.lock().move_floor(*pass)),
+            Work::WriteCheckpoint(pass) => sync_archive(replica)
+                .and_then(|()| write_checkpoint(&rows, &pass))
+                .map(|()| replica.lock().complete_checkpoint(*pass)),
         };
         done.map_err(|error| replica.lock().halt(error))
     }
 
-    /// Makes everything applied up to now durable and returns the floor, which may lie behind it.
+    /// Makes everything applied up to now durable and returns the checkpoint index, which may lie
+    /// behind it.
     ///
     /// # Errors
     /// As [`Self::step`].
-    pub fn run_to_floor(&self, replica: &SharedReplica) -> Result<Lsn, PartitionError> {
+    pub fn run_to_completion(&self, replica: &SharedReplica) -> Result<Lsn, PartitionError> {
         let target = replica.lock().applied();
         loop {
             // Ends: a pass has finitely many steps, and the second one to begin begins at the
             // target or behind it.
             self.step(replica)?;
-            let floor = replica.lock().floor();
-            if floor >= target {
-                return Ok(floor);
+            let checkpoint = replica.lock().checkpoint_index();
+            if checkpoint >= target {
+                return Ok(checkpoint);
             }
         }
     }
@@ -132,11 +133,11 @@ impl Replica {
         let mut pass = if let Some(pass) = self.pass.take() {
             pass
         } else {
-            if self.applied == self.floor.lsn {
+            if self.applied == self.checkpoint.lsn {
                 return Ok(Work::Idle);
             }
             Pass {
-                floor: Floor {
+                checkpoint: CheckpointPosition {
                     lsn: self.applied,
                     consensus: self.consensus.clone(),
                 },
@@ -149,12 +150,12 @@ impl Replica {
         let far = self.timers_far_from();
         let taken = self.cache.take_dirty(
             &mut pass.sweep,
-            pass.floor.lsn,
+            pass.checkpoint.lsn,
             far,
             (CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX),
         );
         if let Some(last_slot) = taken.last().map(|last| last.place.slot) {
-            let through = pass.floor.lsn;
+            let through = pass.checkpoint.lsn;
             let passed = pass.sweep.slot().map(|before| Passed { through, before });
             self.pass = Some(pass);
             return Ok(Work::Customers {
@@ -167,7 +168,7 @@ impl Replica {
         }
         let removed = self.remove_stale_rows();
         removed.map_err(|error| self.halt(error))?;
-        Ok(Work::Floor(Box::new(pass)))
+        Ok(Work::WriteCheckpoint(Box::new(pass)))
     }
 
     /// What is not said yet of how far the rows of a pass that began there reach, up to that slot.
@@ -215,17 +216,17 @@ impl Replica {
         self.rows.put(&removals)
     }
 
-    fn move_floor(&mut self, pass: Pass) -> CheckpointProgress {
-        let floor = pass.floor.lsn;
+    fn complete_checkpoint(&mut self, pass: Pass) -> CheckpointProgress {
+        let checkpoint = pass.checkpoint.lsn;
         assert!(
-            self.floor.lsn < floor && floor <= self.applied,
-            "floor moves from {} to {floor} with {} applied",
-            self.floor.lsn,
+            self.checkpoint.lsn < checkpoint && checkpoint <= self.applied,
+            "floor moves from {} to {checkpoint} with {} applied",
+            self.checkpoint.lsn,
             self.applied
         );
-        self.counts.settle(floor, pass.counts.keys());
-        self.floor = pass.floor;
-        CheckpointProgress::FloorMoved { floor }
+        self.counts.settle(checkpoint, pass.counts.keys());
+        self.checkpoint = pass.checkpoint;
+        CheckpointProgress::Completed { checkpoint }
     }
 }
 
@@ -252,19 +253,19 @@ fn write_customers(
     Ok(written)
 }
 
-fn write_floor(rows: &Rows, pass: &Pass) -> Result<(), PartitionError> {
+fn write_checkpoint(rows: &Rows, pass: &Pass) -> Result<(), PartitionError> {
     let mut puts = Vec::new();
     for (key, counts) in &pass.counts {
-        puts.extend(rows.write_counts(key, pass.floor.lsn, counts)?);
+        puts.extend(rows.write_counts(key, pass.checkpoint.lsn, counts)?);
     }
     // Behind the sums that they went into.
     for key in &pass.retired {
         puts.extend(rows.remove_counts(key)?);
     }
     rows.put(&puts)?;
-    // One flush would do on an engine that recovers a prefix of its writes; the floor is the one
-    // row whose coming too early would lose data, so it does not even lean on that.
+    // One flush would do on an engine that recovers a prefix of its writes; the checkpoint index is
+    // the one row whose coming too early would lose data, so it does not even lean on that.
     rows.flush()?;
-    rows.put(&rows.write_floor(&pass.floor, &pass.control)?)?;
+    rows.put(&rows.write_checkpoint(&pass.checkpoint, &pass.control)?)?;
     rows.flush()
 }

@@ -1,4 +1,5 @@
-//! The partition's tree as the replica sees it: floor, counts, and customers with their index rows.
+//! The partition's tree as the replica sees it: checkpoint index, counts, and customers with their
+//! index rows.
 //!
 //! ```text
 //!   m floor               control and consensus' blob as of the floor           marked with the floor
@@ -45,7 +46,7 @@ use crate::error::PartitionError;
 
 /// What the rows durably hold, entry by entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Floor {
+pub(super) struct CheckpointPosition {
     /// The highest entry with nothing unwritten at or below it.
     pub(super) lsn: Lsn,
     /// Consensus' blob as of that entry.
@@ -126,33 +127,34 @@ impl Rows {
         flushed.map_err(self.failed("flushing rows"))
     }
 
-    /// The floor and control as of it; where there is none yet, those of an empty partition.
-    pub(super) fn read_floor(&self) -> Result<(Floor, Control), PartitionError> {
-        let row = marked::read(self.tree(), &floor_key());
+    /// The checkpoint index and control as of it; where there is none yet, those of an empty
+    /// partition.
+    pub(super) fn read_checkpoint(&self) -> Result<(CheckpointPosition, Control), PartitionError> {
+        let row = marked::read(self.tree(), &checkpoint_key());
         let Some(row) = row.map_err(self.failed("reading the floor"))? else {
-            let floor = Floor {
+            let checkpoint = CheckpointPosition {
                 lsn: Lsn::default(),
                 consensus: None,
             };
-            return Ok((floor, Control::default()));
+            return Ok((checkpoint, Control::default()));
         };
         let (control, consensus) =
-            journey_codec::decode_floor(&row.value).map_err(self.unreadable("floor"))?;
-        let floor = Floor {
+            journey_codec::decode_checkpoint(&row.value).map_err(self.unreadable("floor"))?;
+        let checkpoint = CheckpointPosition {
             lsn: row.mark,
             consensus,
         };
-        Ok((floor, control))
+        Ok((checkpoint, control))
     }
 
-    /// The changes that move the floor.
-    pub(super) fn write_floor(
+    /// The changes that move the checkpoint index.
+    pub(super) fn write_checkpoint(
         &self,
-        floor: &Floor,
+        checkpoint: &CheckpointPosition,
         control: &Control,
     ) -> Result<Vec<Put>, PartitionError> {
-        let value = journey_codec::encode_floor(control, floor.consensus.as_ref());
-        self.write_marked(&floor_key(), floor.lsn, &value)
+        let value = journey_codec::encode_checkpoint(control, checkpoint.consensus.as_ref());
+        self.write_marked(&checkpoint_key(), checkpoint.lsn, &value)
     }
 
     /// The last entry that any row may reflect.
@@ -298,7 +300,7 @@ fn counts_key((journey, version): &CountsKey) -> Vec<u8> {
     key.text(journey.as_str()).u32(version.get()).finish()
 }
 
-fn floor_key() -> Vec<u8> {
+fn checkpoint_key() -> Vec<u8> {
     Table::Control.key().text("floor").finish()
 }
 

@@ -44,7 +44,7 @@ impl Shredding {
         // A snapshot brings no ids of those whom the rows before it held.
         let lacks_ids = n_shredded == 0 && erasures.n_pseudonymous > erasures.pseudonymized.len();
         rows.put(&[Put::set(INTENT, Vec::new())])?;
-        Checkpointer.run_to_floor(replica)?;
+        Checkpointer.run_to_completion(replica)?;
         let with_rows = erasures.with_rows.iter().filter(|(_, at)| *at >= since);
         let mut heads = Vec::new();
         for customer in with_rows.map(|(it, _)| it).chain(&erasures.pseudonymized) {
@@ -82,7 +82,7 @@ impl Replica {
         };
         if !read.state.identity.is_pseudonymized {
             self.rows.clear_timeline(&place, &read.state)?;
-        } else if read.written.index.mark <= self.floor.lsn && !self.cache.is_dirty(&place) {
+        } else if read.written.index.mark <= self.checkpoint.lsn && !self.cache.is_dirty(&place) {
             // Where it has had another turn since, another pass follows.
             self.put_away(std::slice::from_ref(customer));
             self.rows.remove_pseudonymized(&place)?;

@@ -43,7 +43,7 @@ fn act() -> impl Strategy<Value = Act> {
         1 => Just(Act::Blank),
         5 => (1..4_u8).prop_map(|n_steps| Act::Checkpoint { n_steps }),
         5 => any::<u64>().prop_map(|seed| Act::CheckpointUnderLoad { seed }),
-        1 => Just(Act::CheckpointToFloor),
+        1 => Just(Act::CompleteCheckpoint),
         2 => any::<u64>().prop_map(|seed| Act::Read { seed }),
         2 => (any::<u16>(), any::<u8>(), any::<bool>()).prop_map(
             |(hours, n_max, is_during_checkpoint)| Act::PageTimers {
@@ -132,7 +132,7 @@ fn replica_over_sled_goes_on_where_it_was() {
             world.act_without_crash(Act::Turns { seed: draw.next() });
             match draw.below(6) {
                 0 => world.act_without_crash(Act::CheckpointUnderLoad { seed: draw.next() }),
-                1 => world.act_without_crash(Act::CheckpointToFloor),
+                1 => world.act_without_crash(Act::CompleteCheckpoint),
                 2 if round % 3 == 0 => world.reopen(),
                 _ => world.act_without_crash(Act::Checkpoint { n_steps: 1 }),
             }
@@ -193,9 +193,9 @@ fn batches_of_an_earlier_session_are_void() {
 }
 
 #[test]
-fn replaying_twice_from_the_same_floor_changes_nothing() {
+fn replaying_twice_from_the_same_checkpoint_changes_nothing() {
     let mut world = small_world();
-    world.act(Act::CheckpointToFloor);
+    world.act(Act::CompleteCheckpoint);
     for seed in 3..20 {
         world.act(Act::Turns { seed });
     }
@@ -216,7 +216,7 @@ fn what_an_unfinished_pass_has_written_is_not_replayed() {
     assert!(n_dirty(&world) > 5);
     world.act(Act::Checkpoint { n_steps: 1 });
     world.crash(CrashPoint::Written);
-    assert_eq!(world.replica.lock().floor(), Lsn::new(0));
+    assert_eq!(world.replica.lock().checkpoint_index(), Lsn::new(0));
     assert_eq!(n_dirty(&world), 1, "only the slot that it was at");
     world.check();
 
@@ -393,7 +393,7 @@ fn panic_in_apply_stops_the_partition_with_its_reason() {
 #[test]
 fn stale_index_rows_are_passed_over_and_removed() {
     let mut world = small_world();
-    world.act(Act::CheckpointToFloor);
+    world.act(Act::CompleteCheckpoint);
     let tree = world.replica.lock().options().tree;
     let place = |number| IndexPlace::of(&CLUSTER_KEY, &customer(number));
     let (known, unknown) = (place(1), place(77));
@@ -420,7 +420,7 @@ fn timers_far_ahead_leave_their_rows_where_they_are_until_somebody_reads_them() 
     for seed in 0..200 {
         world.act(Act::Turns { seed });
         if seed % 5 == 0 {
-            world.act(Act::CheckpointToFloor);
+            world.act(Act::CompleteCheckpoint);
             n_early_max = n_early_max.max(world.n_filed_early());
             // What is due is told right all the same.
             world.check();
@@ -432,13 +432,13 @@ fn timers_far_ahead_leave_their_rows_where_they_are_until_somebody_reads_them() 
         n_max: 2,
         is_during_checkpoint: false,
     });
-    world.act(Act::CheckpointToFloor);
+    world.act(Act::CompleteCheckpoint);
     assert_eq!(world.n_filed_early(), 0);
     world.audit_rows();
 }
 
 #[test]
-fn floor_moves_only_when_a_pass_is_finished() {
+fn checkpoint_index_moves_only_when_a_pass_is_finished() {
     let mut world = World::in_memory(STATE_VALUE_SIZE_BYTES_MAX);
     for seed in 0..30 {
         world.act(Act::Turns { seed });
@@ -446,13 +446,18 @@ fn floor_moves_only_when_a_pass_is_finished() {
     let applied = world.replica.lock().applied();
     let progress = Checkpointer.step(&world.replica).unwrap();
     assert!(matches!(progress, CheckpointProgress::Written { n_customers, .. } if n_customers > 5));
-    assert_eq!(world.replica.lock().floor(), Lsn::new(0));
+    assert_eq!(world.replica.lock().checkpoint_index(), Lsn::new(0));
     assert_eq!(world.replica.lock().rows_through(), applied);
     world.act(Act::Turns { seed: 99 });
     let progress = Checkpointer.step(&world.replica).unwrap();
-    assert_eq!(progress, CheckpointProgress::FloorMoved { floor: applied });
+    assert_eq!(
+        progress,
+        CheckpointProgress::Completed {
+            checkpoint: applied
+        }
+    );
     let replica = world.replica.lock();
-    assert_eq!(replica.floor(), applied);
+    assert_eq!(replica.checkpoint_index(), applied);
     assert_eq!(replica.consensus_blob(), Some(world::consensus(applied)));
     assert!(
         replica.stats().n_dirty > 0,
@@ -493,7 +498,7 @@ fn replica_is_not_exact_until_what_rows_reflect_is_replayed() {
     let engine = world.engine.crash(CrashPoint::Written);
     let replica = world::open(Arc::new(engine), STATE_VALUE_SIZE_BYTES_MAX);
     let mut replica = replica.lock();
-    assert_eq!(replica.floor(), Lsn::new(0));
+    assert_eq!(replica.checkpoint_index(), Lsn::new(0));
     for (number, entry) in (1..).zip(&world.journal) {
         assert!(!replica.is_exact(), "before entry {number}");
         let entry = entry.as_ref();
@@ -519,8 +524,8 @@ fn halted_replica_neither_changes_nor_writes_and_says_why() {
     assert!(replica.stopped().unwrap().ends_with(reason));
     assert!(replica.apply(next, None, &Bytes::new()).is_err());
     drop(replica);
-    assert!(Checkpointer.run_to_floor(&world.replica).is_err());
-    assert_eq!(world.replica.lock().floor(), Lsn::new(0));
+    assert!(Checkpointer.run_to_completion(&world.replica).is_err());
+    assert_eq!(world.replica.lock().checkpoint_index(), Lsn::new(0));
 }
 
 #[test]

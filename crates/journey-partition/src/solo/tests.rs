@@ -194,7 +194,7 @@ fn many_customers_pass_through_little_memory_and_all_timers_fire() {
     }
     assert_eq!(solo.timers_left().unwrap(), 2_000);
     assert!(
-        solo.replica().lock().floor().get() > 0,
+        solo.replica().lock().checkpoint_index().get() > 0,
         "rows were written on the way"
     );
     solo.run_out(Timestamp::MAX).unwrap();

@@ -14,7 +14,7 @@ use crate::metadata::state::{MetadataState, StoredDocument};
 use crate::metadata::{ClusterIdentity, NewNode, NodePlace};
 use crate::{SnapshotPiece, SnapshotSink as _, SnapshotSource as _, StateMachine as _};
 
-const FLOOR: u64 = 90;
+const CHECKPOINT_INDEX: u64 = 90;
 
 fn document((revision, ordinal): (u64, u32), id: &str, source: String) -> Arc<StoredDocument> {
     Arc::new(StoredDocument {
@@ -61,7 +61,7 @@ fn checkpoint() -> Checkpoint {
     ];
     state.add_revision(published, &[]);
     Checkpoint {
-        floor: FLOOR,
+        index: CHECKPOINT_INDEX,
         consensus: Some(Bytes::from_static(b"as of there")),
         state,
     }
@@ -88,9 +88,9 @@ fn receive(pieces: &[SnapshotPiece]) -> Result<Checkpoint, String> {
 fn print(checkpoint: &Checkpoint) -> String {
     let state = &checkpoint.state;
     let documents: Vec<_> = state.all_versions().collect();
-    let (floor, consensus) = (checkpoint.floor, &checkpoint.consensus);
+    let (index, consensus) = (checkpoint.index, &checkpoint.consensus);
     let (identity, map) = (state.identity(), state.map());
-    format!("{floor} {consensus:?} {identity:?} {map:?} {documents:?}")
+    format!("{index} {consensus:?} {identity:?} {map:?} {documents:?}")
 }
 
 #[test]
@@ -110,12 +110,12 @@ fn everything_arrives_and_survives_a_power_cut_once_it_is_installed() {
     sink.finish().unwrap();
     assert_eq!(*watched.applied.borrow(), 0, "nothing changes before that");
     machine.install(sink.into_any()).unwrap();
-    assert_eq!(*watched.applied.borrow(), FLOOR);
+    assert_eq!(*watched.applied.borrow(), CHECKPOINT_INDEX);
     assert_eq!(watched.state.borrow().revision(), 2);
     let survivor = memory.survivor(CrashPoint::Writes(0));
     let (machine, _) = MetadataMachine::open(Arc::new(survivor)).unwrap();
-    let (floor, consensus) = machine.applied();
-    assert_eq!(floor, FLOOR);
+    let (index, consensus) = machine.applied();
+    assert_eq!(index, CHECKPOINT_INDEX);
     assert_eq!(consensus, checkpoint().consensus);
     let again = machine_snapshot(machine);
     assert_eq!(print(&receive(&again).unwrap()), sent);
@@ -123,7 +123,7 @@ fn everything_arrives_and_survives_a_power_cut_once_it_is_installed() {
 
 fn machine_snapshot(mut machine: MetadataMachine) -> Vec<SnapshotPiece> {
     let mut opened = machine.open_snapshot().unwrap();
-    assert_eq!(opened.index, FLOOR);
+    assert_eq!(opened.index, CHECKPOINT_INDEX);
     let mut pieces = Vec::new();
     while let Some(piece) = opened.source.next_piece().unwrap() {
         pieces.push(piece);

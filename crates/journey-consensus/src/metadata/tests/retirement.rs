@@ -97,7 +97,7 @@ fn thousands_of_publishes_leave_as_much_as_ten() {
             // Somebody needs the fourth one for good.
             let unneeded = number.checked_sub(2).filter(|version| *version != 4);
             change(&mut taken.state, &format!("{number:06}"), unneeded);
-            taken.floor += 1;
+            taken.index += 1;
             if number.is_multiple_of(100) {
                 rows.write(&taken).unwrap();
             }
@@ -156,7 +156,7 @@ fn revisions_after_cuts(engine: &MemoryEngine, expected: [&Vec<String>; 2]) -> V
 #[derive(Clone, PartialEq, Eq, Message)]
 struct FormerHead {
     #[prost(uint64, tag = "1")]
-    floor: u64,
+    index: u64,
     #[prost(bytes = "vec", tag = "2")]
     consensus: Vec<u8>,
     #[prost(uint64, tag = "3")]

@@ -6,8 +6,8 @@
 //!
 //! A crash leaves a prefix. Whatever it is, the head names parts that are whole; an index row may
 //! be missing but none is left over; parts may be left over. All of that concerns only customers
-//! that an entry behind the floor changed, so replaying the journal makes them dirty: reads take
-//! them from memory, and the next write finds what is missing or left over, and mends it
+//! that an entry behind the checkpoint index changed, so replaying the journal makes them dirty:
+//! reads take them from memory, and the next write finds what is missing or left over, and mends it
 //! ([`Tidying::Needed`]).
 
 use std::sync::Arc;

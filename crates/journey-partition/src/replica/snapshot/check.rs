@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use journey_codec::{Control, HASH_VERSION, HashChain, decode_counts, decode_floor, state_hash};
+use journey_codec::{
+    Control, HASH_VERSION, HashChain, decode_checkpoint, decode_counts, state_hash,
+};
 use journey_customer::JourneyCounts;
 use journey_types::ClusterKey;
 
@@ -65,7 +67,8 @@ impl SnapshotCheck {
 
     fn begin(&mut self, bytes: Bytes) -> Result<(), String> {
         let header = header_of(bytes)?;
-        let (control, _) = decode_floor(&header.floor).map_err(|error| error.to_string())?;
+        let (control, _) =
+            decode_checkpoint(&header.checkpoint).map_err(|error| error.to_string())?;
         let rows = Rows::empty(header.partition, self.cluster_key);
         self.rows = Some(rows.map_err(|error| error.to_string())?);
         self.control = Some(control);

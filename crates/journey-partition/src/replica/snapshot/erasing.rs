@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_codec::{decode_counts, decode_floor, encode_counts, encode_floor};
+use journey_codec::{decode_checkpoint, decode_counts, encode_checkpoint, encode_counts};
 use journey_types::{ClusterKey, CustomerId, PartitionId, Sequence};
 
 use super::records::{SnapshotRecord, header_of};
@@ -51,9 +51,9 @@ impl SnapshotRecord {
     pub fn with_erasures(bytes: Bytes) -> Result<Bytes, String> {
         let mut header = header_of(bytes)?;
         let (mut control, consensus) =
-            decode_floor(&header.floor).map_err(|error| error.to_string())?;
+            decode_checkpoint(&header.checkpoint).map_err(|error| error.to_string())?;
         control.n_erasures += 1;
-        header.floor = encode_floor(&control, consensus.as_ref());
+        header.checkpoint = encode_checkpoint(&control, consensus.as_ref());
         Ok(header.body())
     }
 }

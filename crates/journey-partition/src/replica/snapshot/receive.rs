@@ -14,7 +14,7 @@ use crate::error::PartitionError;
 use crate::limits::SNAPSHOT_ROWS_MAX;
 use crate::replica::cache::Taken;
 use crate::replica::place::Place;
-use crate::replica::rows::{Floor, Rows, Tidying};
+use crate::replica::rows::{CheckpointPosition, Rows, Tidying};
 use crate::replica::{Replica, ReplicaOptions, SharedReplica};
 
 /// Takes a snapshot in. Dropped before [`Self::install`] it leaves rows that nobody reads and the
@@ -102,12 +102,12 @@ impl SnapshotReceiver {
         if !self.reader.is_empty() {
             return Err(self.refused("something follows its last record".to_owned()));
         }
-        let (control, consensus) = journey_codec::decode_floor(&header.floor)
+        let (control, consensus) = journey_codec::decode_checkpoint(&header.checkpoint)
             .map_err(|error| self.refused(error.to_string()))?;
         let at = header.at;
-        let floor = Floor { lsn: at, consensus };
+        let checkpoint = CheckpointPosition { lsn: at, consensus };
         let mut puts = vec![Rows::put_rows_through(at)];
-        puts.extend(self.rows.write_floor(&floor, &control)?);
+        puts.extend(self.rows.write_checkpoint(&checkpoint, &control)?);
         self.rows.put(&puts)?;
         self.rows.flush()?;
         // Read back from the rows: what is checked is what will be served.

@@ -2,7 +2,7 @@
 //! stream taken apart, and put together again.
 
 use bytes::Bytes;
-use journey_codec::{decode_floor, encode_floor};
+use journey_codec::{decode_checkpoint, encode_checkpoint};
 use journey_types::{
     BackupMark, CatalogRevision, ClusterKey, CustomerKey, Lsn, PartitionId, Slot, Timestamp,
 };
@@ -98,7 +98,8 @@ impl SnapshotRecord {
             return Err("it does not begin with its first record".to_owned());
         };
         let header = header_of(bytes.clone())?;
-        let (control, _) = decode_floor(&header.floor).map_err(|error| error.to_string())?;
+        let (control, _) =
+            decode_checkpoint(&header.checkpoint).map_err(|error| error.to_string())?;
         Ok(SnapshotStart {
             partition: header.partition,
             at: header.at,
@@ -118,8 +119,9 @@ impl SnapshotRecord {
             return Ok(self);
         };
         let mut header = header_of(bytes)?;
-        let (control, _) = decode_floor(&header.floor).map_err(|error| error.to_string())?;
-        header.floor = encode_floor(&control, Some(consensus));
+        let (control, _) =
+            decode_checkpoint(&header.checkpoint).map_err(|error| error.to_string())?;
+        header.checkpoint = encode_checkpoint(&control, Some(consensus));
         Ok(Self::Start(header.body()))
     }
 

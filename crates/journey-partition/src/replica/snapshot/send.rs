@@ -202,12 +202,14 @@ impl SnapshotSender {
     fn go_on(&mut self) -> Result<(), PartitionError> {
         match self.phase {
             Phase::Header => {
-                let floor =
-                    journey_codec::encode_floor(&self.start.control, self.start.consensus.as_ref());
+                let checkpoint = journey_codec::encode_checkpoint(
+                    &self.start.control,
+                    self.start.consensus.as_ref(),
+                );
                 self.write(&Record::Header(Header {
                     partition: self.start.partition,
                     at: self.start.at,
-                    floor,
+                    checkpoint,
                 }));
                 self.phase = Phase::Customers;
             }
@@ -302,12 +304,14 @@ impl Replica {
         }
     }
 
-    /// How far the log may be purged: the floor, but not behind what an open stream stands for,
-    /// since whoever receives it goes on from there.
+    /// How far the log may be purged: the checkpoint index, but not behind what an open stream
+    /// stands for, since whoever receives it goes on from there.
     #[must_use]
     pub fn purge_limit(&self) -> Lsn {
         let oldest = self.streams.oldest();
-        oldest.map_or(self.floor.lsn, |oldest| oldest.min(self.floor.lsn))
+        oldest.map_or(self.checkpoint.lsn, |oldest| {
+            oldest.min(self.checkpoint.lsn)
+        })
     }
 
     /// The next customers of a stream as they were at its entry, and whether they are the last.

@@ -35,8 +35,8 @@ pub struct SnapshotChunk {
 pub(super) struct Header {
     pub(super) partition: PartitionId,
     pub(super) at: Lsn,
-    /// Control and consensus' blob, as in the floor's row.
-    pub(super) floor: Bytes,
+    /// Control and consensus' blob, as in the checkpoint row.
+    pub(super) checkpoint: Bytes,
 }
 
 impl Header {
@@ -45,7 +45,7 @@ impl Header {
         let mut body = vec![FORMAT_VERSION];
         body.extend(self.partition.get().to_be_bytes());
         body.extend(self.at.get().to_be_bytes());
-        body.extend_from_slice(&self.floor);
+        body.extend_from_slice(&self.checkpoint);
         body.into()
     }
 }
@@ -142,7 +142,7 @@ impl Record {
                 Ok(Self::Header(Header {
                     partition: PartitionId::new(body.try_get_u32().map_err(cut)?),
                     at: Lsn::new(body.try_get_u64().map_err(cut)?),
-                    floor: body,
+                    checkpoint: body,
                 }))
             }
             Self::CUSTOMER => Ok(Self::Customer(body)),

@@ -112,7 +112,7 @@ fn read_while_it_goes_on(before: Vec<Act>, between: Vec<(u8, Act)>, row_size_byt
     assert!(chunks.last().unwrap().is_last);
     drop(sender);
     let replica = world.replica.lock();
-    assert_eq!(replica.purge_limit(), replica.floor());
+    assert_eq!(replica.purge_limit(), replica.checkpoint_index());
     drop(replica);
 
     let engine = memory(row_size_bytes_max);
@@ -120,7 +120,7 @@ fn read_while_it_goes_on(before: Vec<Act>, between: Vec<(u8, Act)>, row_size_byt
     assert_eq!(installed, at);
     let engine = engine.crash(CrashPoint::Flushed);
     let replica = open(&engine, row_size_bytes_max);
-    assert_eq!(replica.lock().floor(), at);
+    assert_eq!(replica.lock().checkpoint_index(), at);
     assert_eq!(replica.lock().consensus_blob(), Some(consensus(at)));
     assert_eq!(hash(&replica), hash_at);
     catch_up(&replica, &world);
@@ -313,7 +313,7 @@ fn busy_world(seed: u64, row_size_bytes_max: usize) -> World<MemoryEngine> {
     for round in 0..20 {
         world.act(Act::Turns { seed: draw.next() });
         if round == 12 {
-            world.act(Act::CheckpointToFloor);
+            world.act(Act::CompleteCheckpoint);
         }
     }
     world
@@ -369,7 +369,7 @@ fn log_is_kept_for_the_oldest_stream_and_streams_are_few() {
     let first = SnapshotSender::open(&world.replica).unwrap();
     world.act(Act::Turns { seed: 1 });
     let second = SnapshotSender::open(&world.replica).unwrap();
-    world.act(Act::CheckpointToFloor);
+    world.act(Act::CompleteCheckpoint);
     assert_eq!(world.replica.lock().purge_limit(), first.at());
     let third = SnapshotSender::open(&world.replica).unwrap_err();
     assert!(matches!(third, PartitionError::SnapshotRefused { .. }));
@@ -377,7 +377,7 @@ fn log_is_kept_for_the_oldest_stream_and_streams_are_few() {
     assert_eq!(world.replica.lock().purge_limit(), second.at());
     drop(second);
     let replica = world.replica.lock();
-    assert_eq!(replica.purge_limit(), replica.floor());
+    assert_eq!(replica.purge_limit(), replica.checkpoint_index());
 }
 
 #[test]
@@ -400,7 +400,7 @@ fn damaged_or_incomplete_snapshot_is_refused_and_the_old_state_stays() {
     let chunks = read_all(&mut sender);
     let old = busy_world(5, row_size_bytes_max);
     let mut old_engine = old.engine.clone();
-    super::Checkpointer.run_to_floor(&old.replica).unwrap();
+    super::Checkpointer.run_to_completion(&old.replica).unwrap();
     let old_hash = hash(&old.replica);
     let mut cases: Vec<Vec<SnapshotChunk>> = vec![
         chunks[..chunks.len() - 1].to_vec(),
@@ -458,7 +458,7 @@ fn power_cut_at_any_write_of_the_receiver_leaves_the_old_state_or_the_new() {
         let chunks = read_all(&mut sender);
         let new_hash = hash(&source.replica);
         let old = busy_world(7, row_size_bytes_max);
-        super::Checkpointer.run_to_floor(&old.replica).unwrap();
+        super::Checkpointer.run_to_completion(&old.replica).unwrap();
         let old_hash = hash(&old.replica);
         let engine = old.engine.clone();
         let interrupter = Interrupter::default();
@@ -510,7 +510,7 @@ fn snapshot_installed_under_a_running_replica_is_what_its_readers_go_on_with() {
     receiver.finish().unwrap();
     let at = applier.install(receiver).unwrap();
     assert_eq!(*applied.borrow(), at);
-    assert_eq!(behind.lock().floor(), at);
+    assert_eq!(behind.lock().checkpoint_index(), at);
     assert_equal(&behind, &leader.replica);
     let cancelled = old_stream
         .next_chunk()

@@ -101,7 +101,7 @@ pub(super) enum Act {
     Checkpoint {
         n_steps: u8,
     },
-    CheckpointToFloor,
+    CompleteCheckpoint,
     /// A step of the checkpointer, in the middle of which a valid batch is applied.
     CheckpointUnderLoad {
         seed: u64,
@@ -111,7 +111,8 @@ pub(super) enum Act {
         after: u8,
         seed: u64,
     },
-    /// A power cut that keeps a prefix of what was not flushed, then the journal from the floor on.
+    /// A power cut that keeps a prefix of what was not flushed, then the journal from the
+    /// checkpoint index on.
     Crash {
         seed: u64,
     },
@@ -205,7 +206,7 @@ impl World<MemoryEngine> {
             | Act::Mark { .. }
             | Act::Blank
             | Act::Checkpoint { .. }
-            | Act::CheckpointToFloor
+            | Act::CompleteCheckpoint
             | Act::CheckpointUnderLoad { .. }
             | Act::PageTimers { .. }
             | Act::Read { .. } => self.act_without_crash(act),
@@ -214,7 +215,7 @@ impl World<MemoryEngine> {
 
     fn fail_checkpoint(&self, fault: Fault) {
         self.engine.inject(fault);
-        if Checkpointer.run_to_floor(&self.replica).is_ok() {
+        if Checkpointer.run_to_completion(&self.replica).is_ok() {
             return;
         }
         let mut replica = self.replica.lock();
@@ -254,8 +255,8 @@ impl<E: Engine + Clone> World<E> {
         world
     }
 
-    /// Opens the replica anew over what the engine holds, and replays the journal from the floor
-    /// on.
+    /// Opens the replica anew over what the engine holds, and replays the journal from the
+    /// checkpoint index on.
     pub(super) fn reopen(&mut self) {
         let interrupted = InterruptedEngine {
             engine: self.engine.clone(),
@@ -264,11 +265,11 @@ impl<E: Engine + Clone> World<E> {
         self.replica = open(Arc::new(interrupted), self.row_size_bytes_max);
         *self.timers.lock() = HeldTimers::default();
         let mut replica = self.replica.lock();
-        let floor = replica.floor();
-        assert_eq!(replica.applied(), floor);
-        let n_durable = usize::try_from(floor.get()).unwrap();
+        let checkpoint = replica.checkpoint_index();
+        assert_eq!(replica.applied(), checkpoint);
+        let n_durable = usize::try_from(checkpoint.get()).unwrap();
         if n_durable > 0 {
-            assert_eq!(replica.consensus_blob(), Some(consensus(floor)));
+            assert_eq!(replica.consensus_blob(), Some(consensus(checkpoint)));
         }
         for (entry_idx, entry) in self.journal.iter().enumerate().skip(n_durable) {
             let lsn = Lsn::new(entry_idx as u64 + 1);
@@ -346,9 +347,9 @@ impl<E: Engine + Clone> World<E> {
                     Checkpointer.step(&self.replica).unwrap();
                 }
             }
-            Act::CheckpointToFloor => {
-                let floor = Checkpointer.run_to_floor(&self.replica).unwrap();
-                assert_eq!(floor, self.replica.lock().applied());
+            Act::CompleteCheckpoint => {
+                let checkpoint = Checkpointer.run_to_completion(&self.replica).unwrap();
+                assert_eq!(checkpoint, self.replica.lock().applied());
                 let progress = Checkpointer.step(&self.replica).unwrap();
                 assert_eq!(progress, CheckpointProgress::Idle);
             }
@@ -659,11 +660,11 @@ impl<E: Engine + Clone> World<E> {
     /// Brings everything into rows and holds them against what there should be: nothing is missing
     /// or left over.
     pub(super) fn audit_rows(&mut self) {
-        self.act_without_crash(Act::CheckpointToFloor);
+        self.act_without_crash(Act::CompleteCheckpoint);
         // Whoever reads all timers files them where they are due, and finds what a crash left over.
         self.page_timers(Timestamp::MAX, 3, false);
         self.act_without_crash(Act::Blank);
-        self.act_without_crash(Act::CheckpointToFloor);
+        self.act_without_crash(Act::CompleteCheckpoint);
         let replica = self.replica.lock();
         let mut expected = BTreeSet::new();
         for head in self.heads.values() {

@@ -74,7 +74,7 @@ impl Partition {
         let mut replica = Replica::open(options).unwrap();
         for (index, entry) in (1..)
             .zip(&log)
-            .skip(usize::try_from(replica.floor().get()).unwrap())
+            .skip(usize::try_from(replica.checkpoint_index().get()).unwrap())
         {
             replica
                 .apply(

@@ -8,25 +8,25 @@ use anyhow::Context as _;
 use tokio::sync::{mpsc, oneshot};
 use tonic::Status;
 
-use crate::limits::FLOOR_QUEUE_MAX;
+use crate::limits::BASELINE_QUEUE_MAX;
 
 /// What is to be appended, and who waits for it.
 type Append = (Vec<u8>, oneshot::Sender<()>);
 
 /// Appends durably. Clones share the file.
 #[derive(Debug, Clone)]
-pub(crate) struct FloorFile {
+pub(crate) struct BaselineFile {
     queue: mpsc::Sender<Append>,
 }
 
-impl FloorFile {
+impl BaselineFile {
     pub(crate) fn open(path: &Path) -> anyhow::Result<Self> {
         let file = OpenOptions::new()
             .create(true)
             .append(true)
             .open(path)
             .with_context(|| format!("opening {}", path.display()))?;
-        let (queue, waiting) = mpsc::channel(FLOOR_QUEUE_MAX);
+        let (queue, waiting) = mpsc::channel(BASELINE_QUEUE_MAX);
         std::thread::Builder::new()
             .name("floor-file".to_owned())
             .spawn(move || write_all(file, waiting))

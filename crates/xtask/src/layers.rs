@@ -5,8 +5,8 @@ use std::path::Path;
 use anyhow::Context as _;
 use cargo_metadata::MetadataCommand;
 
-/// Floor of each crate, lowest first.
-const FLOORS: &[(&str, u8)] = &[
+/// Layer of each crate, lowest first.
+const LAYERS: &[(&str, u8)] = &[
     ("journey-types", 0),
     ("journey-proto", 0),
     ("journey-model", 1),
@@ -41,34 +41,34 @@ const FLOORS: &[(&str, u8)] = &[
 /// is to find.
 const FOLDERS: &[(&str, &str)] = &[("journeyd", "cluster")];
 
-/// Finds dependencies that point sideways or up, and crates without a floor.
+/// Finds dependencies that point sideways or up, and crates without a layer.
 pub(crate) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
     let metadata = MetadataCommand::new()
         .current_dir(root)
         .no_deps()
         .exec()
         .context("reading `cargo metadata`")?;
-    let floor_of = |name: &str| {
-        FLOORS
+    let layer_of = |name: &str| {
+        LAYERS
             .iter()
             .find(|(known, _)| *known == name)
-            .map(|(_, floor)| *floor)
+            .map(|(_, layer)| *layer)
     };
     let mut findings = Vec::new();
     for package in &metadata.packages {
         let name = package.name.as_str();
-        let Some(floor) = floor_of(name) else {
+        let Some(layer) = layer_of(name) else {
             findings.push(format!(
-                "crate {name} has no floor; give it one in crates/xtask/src/floors.rs"
+                "crate {name} has no layer; give it one in crates/xtask/src/layers.rs"
             ));
             continue;
         };
         for dependency in &package.dependencies {
-            if let Some(below) = floor_of(&dependency.name)
-                && below >= floor
+            if let Some(below) = layer_of(&dependency.name)
+                && below >= layer
             {
                 findings.push(format!(
-                    "{name} (floor {floor}) depends on {} (floor {below}); a crate depends only on lower floors",
+                    "{name} (layer {layer}) depends on {} (layer {below}); a crate depends only on lower layers",
                     dependency.name
                 ));
             }

@@ -1,6 +1,6 @@
-//! The floor: a server over the same gRPC service that only decodes, appends the same bytes to one
-//! file with group fsync, and acknowledges. Nothing durable can be faster; a node's share of it is
-//! what lasts from machine to machine.
+//! The baseline: a server over the same gRPC service that only decodes, appends the same bytes to
+//! one file with group fsync, and acknowledges. Nothing durable can be faster; a node's share of it
+//! is what lasts from machine to machine.
 
 mod file;
 
@@ -19,8 +19,8 @@ use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
 use tonic::{Request, Response, Status, Streaming};
 
-use crate::floor::file::FloorFile;
-use crate::limits::FLOOR_STREAM_MAX;
+use crate::baseline::file::BaselineFile;
+use crate::limits::BASELINE_STREAM_MAX;
 
 /// Bytes of one request: as the node.
 const REQUEST_SIZE_BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -37,10 +37,10 @@ pub(crate) fn serve(data_dir: &Path) -> anyhow::Result<()> {
     runtime.block_on(async {
         std::fs::create_dir_all(data_dir)
             .with_context(|| format!("making {}", data_dir.display()))?;
-        let file = FloorFile::open(&data_dir.join("floor.log"))?;
+        let file = BaselineFile::open(&data_dir.join("floor.log"))?;
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         eprintln!("floor serving address={}", listener.local_addr()?);
-        let service = IngestServiceServer::new(FloorApi { file })
+        let service = IngestServiceServer::new(BaselineApi { file })
             .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX);
         // The same windows as the node's server.
         Server::builder()
@@ -55,8 +55,8 @@ pub(crate) fn serve(data_dir: &Path) -> anyhow::Result<()> {
 }
 
 #[derive(Debug, Clone)]
-struct FloorApi {
-    file: FloorFile,
+struct BaselineApi {
+    file: BaselineFile,
 }
 
 /// A batch on its way to the disk: its number, its events, and when it is there.
@@ -77,7 +77,7 @@ async fn on_disk(written: oneshot::Receiver<()>) -> Result<(), Status> {
 }
 
 #[tonic::async_trait]
-impl IngestService for FloorApi {
+impl IngestService for BaselineApi {
     async fn ingest(
         &self,
         request: Request<wire::IngestRequest>,
@@ -95,8 +95,8 @@ impl IngestService for FloorApi {
         &self,
         request: Request<Streaming<wire::IngestStreamRequest>>,
     ) -> Result<Response<Self::IngestStreamStream>, Status> {
-        let (answers, stream) = mpsc::channel(FLOOR_STREAM_MAX);
-        let (appended, queue) = mpsc::channel(FLOOR_STREAM_MAX);
+        let (answers, stream) = mpsc::channel(BASELINE_STREAM_MAX);
+        let (appended, queue) = mpsc::channel(BASELINE_STREAM_MAX);
         tokio::spawn(append_batches(
             self.file.clone(),
             request.into_inner(),
@@ -108,7 +108,7 @@ impl IngestService for FloorApi {
 }
 
 async fn append_batches(
-    file: FloorFile,
+    file: BaselineFile,
     mut requests: Streaming<wire::IngestStreamRequest>,
     appended: mpsc::Sender<Result<Written, Status>>,
 ) {
