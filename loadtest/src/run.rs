@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use clap::Parser as _;
 
 use crate::arguments::{Arguments, BaselineArguments, Command, OutputFormat, Peer, RunArguments};
-use crate::{compare, floor, launch, measure, peer, report, scenario, suite};
+use crate::{baseline, compare, launch, measure, peer, report, scenario, suite};
 
 /// Seconds of measuring where only the baseline is asked for.
 const BASELINE_SECONDS: u32 = 10;
