@@ -8,9 +8,7 @@ use tests::Programs;
 use crate::world::{programs, write_file};
 
 /// What every tiny run is told.
-const TINY: [&str; 12] = [
-    "--seconds",
-    "1",
+const TINY: [&str; 10] = [
     "--warm-up",
     "1",
     "--customers",
@@ -35,12 +33,13 @@ fn proven(scenario: &str, more: &[&str]) -> anyhow::Result<Value> {
     proven_by(&programs(), scenario, more)
 }
 
-/// The same with programs of a certain environment. On a busy machine a whole second may pass
-/// without an answer, from all nodes or from the one that is measured first, or a storm's timers may be
-/// due before all are armed: then it is run again.
+/// Runs a scenario with the given programs. On a busy machine, a debug build may not answer its first
+/// batch within the measured time, or a storm's timers may be due before all are armed. The scenario
+/// then runs again for one second longer.
 fn proven_by(programs: &Programs, scenario: &str, more: &[&str]) -> anyhow::Result<Value> {
-    let arguments = [&["run", scenario], more, &TINY[..]].concat();
-    for _ in 0..RUNS_MAX {
+    for n_runs in 1..=RUNS_MAX {
+        let seconds = n_runs.to_string();
+        let arguments = [&["run", scenario, "--seconds", &seconds], more, &TINY[..]].concat();
         let output = programs.command("loadtest").args(&arguments).output()?;
         if String::from_utf8_lossy(&output.stderr).contains("before the last one was armed") {
             continue;
@@ -240,7 +239,7 @@ fn a_run_that_cannot_prove_its_sums_fails_with_what_is_missing() -> anyhow::Resu
         "sums = [\"counts.counted.entered = accepted.identify\"]\nsettle = \"1s\"\n[node.config]\npartitions = 2\n[customers]\n",
     );
     let file = write_file(folder.path(), "wrong.toml", &text)?;
-    let output = run(&[&["run", &file], &NO_FLOOR[..], &TINY[..]].concat())?;
+    let output = run(&[&["run", &file, "--seconds", "1"], &NO_FLOOR[..], &TINY[..]].concat())?;
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(1), "{stderr}");
     let missing = "counts.counted.entered = accepted.identify: 0 on the left, ";
