@@ -4,6 +4,7 @@ mod audit;
 mod changeover;
 mod identity;
 mod roles;
+mod suppressions;
 mod tenants;
 mod workspaces;
 

@@ -1,0 +1,92 @@
+//! Suppressions and message tokens with workspaces and an erasure.
+
+use journey_client::wire::{self, Role};
+use journey_client::{ClientError, WorkerMessage};
+use journey_types::Value;
+use tests::{Ctl, wait_until};
+use tonic::Code;
+
+use super::{ADMIN, ClosedNode};
+use crate::world::{accept, event_with, programs, publish};
+
+const NEWS: &str = "
+policy: house
+channels: { email: { address: customer.traits.email, suppress_on: [complained] } }
+---
+journey: news
+entry: [ { event: identify } ]
+policy: { purpose: service }
+steps: { send: { message: { content: news, channels: [email] } } }
+---
+content: news
+variants: [ { channel: email, subject: News, body: This week } ]
+";
+const ADDRESS: &str = "ann@home.example";
+
+fn code<T: std::fmt::Debug>(answer: Result<T, ClientError>) -> Code {
+    match answer {
+        Err(ClientError::Refused { status }) => status.code(),
+        other => panic!("the call was not rejected: {other:?}"),
+    }
+}
+
+fn lookup(workspace: &str, address: &str) -> wire::ListSuppressionsRequest {
+    wire::ListSuppressionsRequest {
+        workspace: workspace.to_owned(),
+        address: address.to_owned(),
+        ..Default::default()
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_suppression_stays_in_its_workspace_and_survives_an_erasure_as_a_hash()
+-> anyhow::Result<()> {
+    let closed = ClosedNode::start().await?;
+    let admin = &closed.admin;
+    let (own, _) = closed.caller(&[Role::Care], &["default"]).await?;
+    let (other, _) = closed.caller(&[Role::Care], &["other"]).await?;
+    publish(admin, NEWS).await?;
+    let traits = [("email", Value::text(ADDRESS))];
+    accept(admin, event_with("ann", "1", "identify", &traits)).await?;
+    let mut session = admin.work(wire::Subscribe::default()).await?;
+    let WorkerMessage::Effect(effect) = session.next().await? else {
+        anyhow::bail!("no effect")
+    };
+    let token = || wire::ResolveMessageTokenRequest {
+        message_token: effect.message_token.clone(),
+    };
+    let resolved = own.resolve_message_token(token()).await?;
+    assert_eq!(resolved.effect_id, effect.effect_id);
+    let denied = other.resolve_message_token(token()).await;
+    assert_eq!(code(denied), Code::PermissionDenied);
+
+    let channel = [("channel", Value::text("email"))];
+    let complaint = event_with("ann", "2", "message_complained", &channel);
+    accept(admin, complaint).await?;
+    wait_until("the suppression", || async {
+        let listed = own.list_suppressions(lookup("default", "")).await.ok()?;
+        listed.entries.into_iter().find(|it| it.address == ADDRESS)
+    })
+    .await?;
+    let denied = other.list_suppressions(lookup("default", ADDRESS)).await;
+    assert_eq!(code(denied), Code::PermissionDenied);
+    for address in [ADDRESS, ""] {
+        let listed = other.list_suppressions(lookup("other", address)).await?;
+        assert!(listed.entries.iter().all(|it| it.suppressions.is_empty()));
+    }
+
+    let as_admin = programs().with_environment("JOURNEYCTL_TOKEN", ADMIN);
+    Ctl::new(&as_admin, closed.node.address()).json(&["customer", "erase", "ann", "--yes"])?;
+    let hashed = wait_until("the address to be erased", || async {
+        let listed = own.list_suppressions(lookup("default", "")).await.ok()?;
+        listed.entries.into_iter().find(|it| it.address.is_empty())
+    })
+    .await?;
+    assert_eq!(hashed.address_id, resolved.address_id);
+    assert_eq!(hashed.customer_ids, [""; 0]);
+    let found = own.list_suppressions(lookup("default", ADDRESS)).await?;
+    assert_eq!(found.entries[0].suppressions.len(), 1);
+    let erased = own.resolve_message_token(token()).await;
+    assert_eq!(code(erased), Code::NotFound);
+    Ok(())
+}
