@@ -240,6 +240,30 @@ async fn an_import_is_listed_in_pages_and_its_bounces_are_removed_in_bulk() -> a
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_import_continues_on_another_node_when_its_node_is_killed() -> anyhow::Result<()> {
+    let mut cluster = ClusterProcess::start(&programs(), 3, 2).await?;
+    let addresses: Vec<_> = cluster.nodes().iter().map(|it| it.address()).collect();
+    let ctl = Ctl::new(&programs(), &addresses.join(","));
+    let directory = tempfile::tempdir()?;
+    let pipe = directory.path().join("list").display().to_string();
+    let made = std::process::Command::new("mkfifo").arg(&pipe).status()?;
+    assert!(made.success());
+    let import = tokio::task::spawn_blocking({
+        let (ctl, pipe) = (ctl.clone(), pipe.clone());
+        move || ctl.run(&["suppression", "import", &pipe])
+    });
+    // The command opens the pipe after it has connected to the first node.
+    let mut list_file = std::fs::OpenOptions::new().write(true).open(&pipe)?;
+    cluster.node(0).kill()?;
+    std::io::Write::write_all(&mut list_file, b"ann@home.example\n")?;
+    drop(list_file);
+    let imported = import.await??;
+    assert_eq!(imported.code, 0, "{imported:?}");
+    assert_eq!(list(&ctl, &[])?[0]["address"], "ann@home.example");
+    Ok(())
+}
+
 #[tokio::test]
 async fn address_records_are_not_customers() -> anyhow::Result<()> {
     let world = World::with_journeys(NEWS).await?;

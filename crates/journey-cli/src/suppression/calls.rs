@@ -15,16 +15,18 @@ pub(super) const BATCHES_AT_ONCE: usize = 2;
 /// The pause before a retry. Each attempt at a change writes an audit entry, so it is not short.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// A connection and the workspace of the command.
+/// The nodes and the workspace of the command.
 pub(super) struct Calls {
-    client: Client,
+    nodes: Nodes,
     workspace: String,
 }
 
 impl Calls {
+    /// Fails at once, without retries, if no node answers.
     pub(super) async fn connect(nodes: &Nodes, workspace: &str) -> anyhow::Result<Self> {
+        nodes.connect().await?;
         Ok(Self {
-            client: nodes.connect().await?,
+            nodes: nodes.clone(),
             workspace: workspace.to_owned(),
         })
     }
@@ -44,7 +46,9 @@ impl Calls {
             page_token: String::new(),
         };
         loop {
-            let page = retry(|| self.client.list_suppressions(request.clone())).await?;
+            let page = self
+                .retry(async |client| client.list_suppressions(request.clone()).await)
+                .await?;
             take(page.entries);
             if page.next_page_token.is_empty() {
                 return Ok(());
@@ -61,7 +65,8 @@ impl Calls {
             workspace: self.workspace.clone(),
             suppressions,
         };
-        retry(|| self.client.add_suppressions(request.clone())).await
+        self.retry(async |client| client.add_suppressions(request.clone()).await)
+            .await
     }
 
     pub(super) async fn remove(
@@ -74,21 +79,24 @@ impl Calls {
             addresses: addresses.to_vec(),
             filter: Some(filter.clone()),
         };
-        retry(|| self.client.remove_suppressions(request.clone())).await
+        self.retry(async |client| client.remove_suppressions(request.clone()).await)
+            .await
     }
-}
 
-async fn retry<R, F>(call: impl Fn() -> F) -> Result<R, ClientError>
-where
-    F: Future<Output = Result<R, ClientError>>,
-{
-    let deadline = Instant::now() + RETRIES_SPAN_MAX;
-    loop {
-        match call().await {
-            Err(error) if error.is_retryable() && Instant::now() < deadline => {
-                sleep(RETRY_PAUSE).await;
+    /// Connects for each attempt, so that a command continues on another node when one fails.
+    async fn retry<R>(
+        &self,
+        call: impl AsyncFn(Client) -> Result<R, ClientError>,
+    ) -> Result<R, ClientError> {
+        let deadline = Instant::now() + RETRIES_SPAN_MAX;
+        loop {
+            let attempt = async { call(self.nodes.connect().await?).await };
+            match attempt.await {
+                Err(error) if error.is_retryable() && Instant::now() < deadline => {
+                    sleep(RETRY_PAUSE).await;
+                }
+                result => return result,
             }
-            result => return result,
         }
     }
 }
