@@ -170,7 +170,10 @@ impl StoppedNode {
         let others: Vec<_> = others
             .map(|node| format!("{} at {}", node.id, node.place.api_address))
             .collect();
-        let known = others.join(", ");
+        let known = match others.is_empty() {
+            true => "no other node".to_owned(),
+            false => others.join(", "),
+        };
         if lost.is_empty() {
             bail!(
                 "specify the permanently lost nodes with --lost; this is node {own}, and it knows {known}"
