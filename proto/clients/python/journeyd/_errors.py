@@ -125,7 +125,7 @@ def of_call(failure: AioRpcError, address: str, was_answered: bool) -> JourneydE
             refusal.RetryInfo.FromString(details.get("RetryInfo", b"")).retry_delay.ToMilliseconds() / 1_000,
         )
     if code == StatusCode.UNIMPLEMENTED:
-        return JourneydError(f"{address} does not know this call: it runs another release", code.name)
+        return JourneydError(f"{address} does not support this call: it runs a different release", code.name)
     if "speaks TLS" in message:
         return UnauthenticatedError(f"{address} speaks TLS: begin the address with https://", "TLS_REQUIRED")
     if code not in _BROKEN:

@@ -183,7 +183,7 @@ def _read_addresses(addresses: str | Sequence[str], has_authority: bool) -> tupl
     seeds, schemes = [], {"https"} if has_authority else set()
     for address in filter(None, map(str.strip, written)):
         if not (parts := _ADDRESS.fullmatch(address)):
-            raise invalid("address", f"`{address}` is no address of a node; write it as 127.0.0.1:7701, with its port")
+            raise invalid("address", f"`{address}` is not a node address; write it as 127.0.0.1:7701, with its port")
         seeds.append(parts[2])
         schemes |= {parts[1]} if parts[1] else set()
     if not seeds:

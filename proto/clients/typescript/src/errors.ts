@@ -103,7 +103,7 @@ export function ofCall(
     return new Kind(message, reason, fields, retryDelay && durationMs(retryDelay));
   }
   if (code === status.UNIMPLEMENTED)
-    return new Kind(`${address} does not know this call: it runs another release`, status[code]);
+    return new Kind(`${address} does not support this call: it runs a different release`, status[code]);
   if (message.includes('not secure enough')) {
     return new UnauthenticatedError(`${address} speaks TLS: begin the address with https://`, 'TLS_REQUIRED');
   }

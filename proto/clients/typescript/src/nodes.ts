@@ -225,7 +225,7 @@ function readAddresses(
   const [first, ...others] = written.filter(Boolean).map((address) => {
     const [, scheme, seed] = ADDRESS.exec(address) ?? [];
     if (!seed)
-      throw invalid('address', `\`${address}\` is no address of a node; write it as 127.0.0.1:7701, with its port`);
+      throw invalid('address', `\`${address}\` is not a node address; write it as 127.0.0.1:7701, with its port`);
     if (scheme) schemes.add(scheme);
     return seed;
   });
