@@ -26,7 +26,7 @@ def test_a_bad_event_stops_no_other(library):
 def test_a_request_that_does_not_fit_names_its_fields(library):
     error = library.refused("call", service="IngestService", method="Ingest", request={})
     assert (error.kind, error.reason, error.retry) == ("InvalidArgumentError", "INVALID_ARGUMENT", False)
-    assert error.fields == [["events", "holds 0 events, 1 to 1000 are allowed"]]
+    assert error.fields == [["events", "contains 0 events, 1 to 1000 are allowed"]]
     error = library.refused("work", channels=["push"], credit=10_001)
     assert error.fields == [["credit", "is 10001, at most 10000 is allowed"]]
     assert library.refused("work").fields[0][0] == "handlers"

@@ -61,7 +61,7 @@ async fn an_edit_does_what_its_plan_said_and_is_reverted_after_a_crash() -> anyh
         &format!("journey publish {file} --plan {id} --reason sooner"),
     )?;
     assert!(
-        published.ends_with("followed: 30 migrated\n"),
+        published.ends_with("applied to all customers: 30 migrated\n"),
         "{published}"
     );
     let done = world.ctl.json(&["op", "describe", "1"])?;
