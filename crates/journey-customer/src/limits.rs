@@ -196,6 +196,17 @@ pub const RESEND_PAUSE_FIRST: TimeSpan = TimeSpan::from_secs(1);
 /// long.
 pub const RESEND_PAUSE_LATER: TimeSpan = TimeSpan::from_secs(3);
 
+/// Delay before an address lookup is first resent. The relay keeps its queue in memory, so the timer
+/// is needed only after a failure. It bounds the delay of a first message in a failover.
+pub const LOOKUP_RESEND_PAUSE_FIRST: TimeSpan = TimeSpan::from_secs(10);
+
+/// Backoff factor of an address lookup. A lookup that waits for minutes is resent only three times.
+pub const LOOKUP_RESEND_GROWTH: i64 = 3;
+
+/// Longest interval between resends of an address lookup. A million waiting customers then fire
+/// about 3,000 timers per second, a small share of what a node can process.
+pub const LOOKUP_RESEND_PAUSE_MAX: TimeSpan = TimeSpan::from_secs(5 * 60);
+
 /// How long a customer pins the journey versions of instances that it transferred to another
 /// customer. It is longer than a publish takes to poll all partitions for unused versions, so a
 /// version in transit is not retired.

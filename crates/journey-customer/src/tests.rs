@@ -29,6 +29,7 @@ mod fleet;
 mod gate;
 mod laws;
 mod limits;
+mod lookup_resends;
 mod loops;
 mod needed_versions;
 mod operations;

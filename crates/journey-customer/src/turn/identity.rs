@@ -9,11 +9,13 @@ mod transfer;
 
 use std::sync::Arc;
 
-use journey_types::{CustomerId, Fingerprint, Sequence, StoredFormat};
+use journey_types::{CustomerId, Fingerprint, Sequence, StoredFormat, TimeSpan};
 
 use super::Turn;
+use crate::address::AddressChange;
 use crate::limits::{
-    RELAY_MESSAGES_MAX, RELAY_SIZE_BYTES_MAX, RESEND_PAUSE_FIRST, RESEND_PAUSE_LATER,
+    LOOKUP_RESEND_GROWTH, LOOKUP_RESEND_PAUSE_FIRST, LOOKUP_RESEND_PAUSE_MAX, RELAY_MESSAGES_MAX,
+    RELAY_SIZE_BYTES_MAX, RESEND_PAUSE_FIRST, RESEND_PAUSE_LATER,
 };
 use crate::measure::Measure;
 use crate::{IdentityChange, IdentityFact, Rejection, RelayBody, RelayMessage};
@@ -100,10 +102,38 @@ impl Turn<'_> {
             .resend_at
             .is_some_and(|at| at < self.stamp)
         {
-            self.record(IdentityFact::ResendArmed {
-                at: self.stamp.plus(RESEND_PAUSE_LATER),
-            });
+            let pause = if self.relays_only_lookups() {
+                let waited = self.stamp.since(self.state.stamp);
+                TimeSpan::from_ms(waited.ms().saturating_mul(LOOKUP_RESEND_GROWTH))
+                    .clamp(LOOKUP_RESEND_PAUSE_FIRST, LOOKUP_RESEND_PAUSE_MAX)
+            } else {
+                RESEND_PAUSE_LATER
+            };
+            let at = self.stamp.plus(pause);
+            self.record(IdentityFact::ResendArmed { at });
         }
+    }
+
+    /// Whether the unacknowledged relay messages only register or release addresses. An import
+    /// queues these for every customer at once, so their resends need exponential backoff: at a
+    /// fixed interval, the timers alone would starve the relay.
+    fn relays_only_lookups(&self) -> bool {
+        self.state.identity.outgoing.iter().all(|message| {
+            matches!(&message.body, RelayBody::ToAddress(request)
+                if matches!(request.change, AddressChange::Register | AddressChange::Release))
+        })
+    }
+
+    /// Arms the resend timer, or brings it forward if an urgent message has joined the lookups.
+    fn arm_resend(&mut self) {
+        let pause = match (self.state.identity.resend_at, self.relays_only_lookups()) {
+            (None, true) => LOOKUP_RESEND_PAUSE_FIRST,
+            (None, false) => RESEND_PAUSE_FIRST,
+            (Some(at), false) if at > self.stamp.plus(RESEND_PAUSE_LATER) => RESEND_PAUSE_FIRST,
+            (Some(_), _) => return,
+        };
+        let at = self.stamp.plus(pause);
+        self.record(IdentityFact::ResendArmed { at });
     }
 
     /// The last facts of a turn: the timer of relay messages, the end of an erasure.
@@ -114,10 +144,8 @@ impl Turn<'_> {
             .erasure
             .forgets_after
             .is_some_and(|last| oldest.is_none_or(|it| it > last));
-        if oldest.is_some() && identity.resend_at.is_none() {
-            self.record(IdentityFact::ResendArmed {
-                at: self.stamp.plus(RESEND_PAUSE_FIRST),
-            });
+        if oldest.is_some() {
+            self.arm_resend();
         }
         if is_forgotten {
             self.record(IdentityFact::Forgotten);
