@@ -112,6 +112,8 @@ struct Run {
     explained: Arc<Mutex<BTreeSet<JourneyId>>>,
     seed: usize,
     n_draws: usize,
+    /// Sent digests of more than one item.
+    n_digests: usize,
     log: String,
 }
 
@@ -155,6 +157,7 @@ impl Run {
             explained,
             seed,
             n_draws: 0,
+            n_digests: 0,
             log: String::new(),
         }
     }
@@ -417,6 +420,7 @@ impl Run {
         };
         self.command(id.customer.customer.as_str(), command);
         if is_sent {
+            self.n_digests += usize::from(dispatch.requests.len() > 1);
             self.sent.push((taken, dispatch));
         }
     }
@@ -459,6 +463,22 @@ impl Run {
             .check_end(|request| explained.contains(&journey_of(request)))
     }
 
+    /// Fills a digest that falls due a few steps later, before purchases and bounces have emptied it.
+    fn burst(&mut self) -> Result<(), Violation> {
+        for _ in 0..N_BURST_REQUESTS {
+            self.advance(TimeSpan::from_secs(5));
+            self.ask(IDS[0]);
+            self.model.note_obstacles();
+            while self.dispatch()? {
+                let (taken, dispatch) = self.in_flight.pop().unwrap();
+                self.settle(taken, dispatch, Outcome::Sent);
+            }
+        }
+        self.advance(TimeSpan::from_secs(59 * 60 + 15));
+        self.model.note_obstacles();
+        Ok(())
+    }
+
     fn play(&mut self) -> Result<(), Violation> {
         for (id, channel) in IDS.into_iter().flat_map(|id| [(id, 0), (id, 1)]) {
             self.advance(TimeSpan::from_secs(5));
@@ -466,11 +486,7 @@ impl Run {
             self.answer_implicitly(id);
         }
         if self.seed >= FIRST_BURST_SEED {
-            for _ in 0..N_BURST_REQUESTS {
-                self.advance(TimeSpan::from_secs(5));
-                self.ask(IDS[0]);
-                self.model.note_obstacles();
-            }
+            self.burst()?;
         }
         for _ in 0..N_STEPS {
             self.step()?;
@@ -501,11 +517,7 @@ fn customers_get_exactly_the_messages_that_the_model_allows() {
     for seed in (0..n_seeds).chain(bursts) {
         let mut run = Run::new(&catalog, seed);
         let played = run.play();
-        n_digests += run
-            .sent
-            .iter()
-            .filter(|(_, it)| it.requests.len() > 1)
-            .count();
+        n_digests += run.n_digests;
         if let Err(Violation { rule, detail }) = played {
             let seeds = violations.entry(rule).or_default();
             if seeds.is_empty() {
