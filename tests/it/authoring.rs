@@ -135,7 +135,7 @@ async fn embedded_tests_pass_or_say_what_differs() -> anyhow::Result<()> {
     let right = world.file("right.yaml", &tested("{ state: completed, sent: [hi] }"))?;
     let output = world.ctl.run(&["journey", "test", &right])?;
     assert_eq!(output.code, 0, "{output:?}");
-    assert!(output.stdout.contains("1 tests, 0 failed"), "{output:?}");
+    assert!(output.stdout.contains("1 test, 0 failed"), "{output:?}");
     let wrong = world.file("wrong.yaml", &tested("{ state: active, sent: [] }"))?;
     let output = world.ctl.run(&["journey", "test", &wrong])?;
     assert_eq!(output.code, 1, "{output:?}");

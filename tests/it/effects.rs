@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use journey_client::wire::outcome::Result as Outcome;
-use journey_client::wire::outcome_result::Status as OutcomeStatus;
+use journey_client::wire::outcome_result::{Cause, Status as OutcomeStatus};
 use journey_client::{WorkerMessage, WorkerSession, wire};
 use journey_types::Value;
 use tests::wait_until;
@@ -60,10 +60,14 @@ impl Worker {
             reason: "test".to_owned(),
             ..Default::default()
         };
+        Ok(self.report(outcome).await?.status())
+    }
+
+    async fn report(&mut self, outcome: wire::Outcome) -> anyhow::Result<wire::OutcomeResult> {
         self.session.settle(vec![outcome]).await?;
         loop {
             match self.session.next().await? {
-                WorkerMessage::Results(results) => return Ok(results[0].status()),
+                WorkerMessage::Results(results) => return Ok(results[0].clone()),
                 WorkerMessage::Effect(effect) => self.waiting.push_back(*effect),
             }
         }
@@ -308,6 +312,14 @@ async fn calls_and_tasks_are_answered_over_queues() -> anyhow::Result<()> {
         OutcomeStatus::Rejected,
         "a task is completed, not sent"
     );
+    let malformed = wire::Outcome {
+        effect_id: task.effect_id.clone(),
+        attempt: task.attempt,
+        result: Outcome::Completed.into(),
+        answer_json: "{".to_owned(),
+        ..Default::default()
+    };
+    assert_eq!(care.report(malformed).await?.cause(), Cause::InvalidAnswer);
     assert_eq!(
         care.settle(&task, Outcome::Completed).await?,
         OutcomeStatus::Recorded

@@ -127,7 +127,7 @@ async fn customers_enter_by_the_api_and_each_is_answered_for_itself() -> anyhow:
     let place = format!("{file}:4: no_customer: ");
     assert!(table.stderr.contains(&place), "{}", table.stderr);
     assert!(table.stderr.contains("dan: where: "), "{}", table.stderr);
-    let refused = "1 where: the condition of the entry was false";
+    let refused = "1 where: the trigger's condition was false";
     assert!(table.stdout.contains(refused), "{}", table.stdout);
     let again = ctl.run(&[&words[..], &["-o", "json"]].concat())?;
     let told = [

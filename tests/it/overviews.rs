@@ -76,12 +76,12 @@ async fn who_is_inside_and_what_held_messages_back_is_listed() -> anyhow::Result
     assert_eq!(inside.as_array().map(Vec::len), Some(1));
 
     let shown = ctl.run(&["customer", "show", "ann"])?.stdout;
-    let cap = "cap         offers: 1 of 1 messages in 1d";
+    let cap = "cap         offers: 1 of 1 message in 1d";
     assert!(shown.contains(cap), "{shown}");
 
     let told = ctl.run(&all)?.stdout;
     let told = told.lines().nth(1).unwrap_or_default();
-    for part in ["offer", "step say", "as this cap allows", "ann"] {
+    for part in ["offer", "step say", "the frequency cap: offers", "ann"] {
         assert!(told.contains(part), "{part:?} is missing in {told:?}");
     }
     world.expect_no_warnings();

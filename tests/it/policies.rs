@@ -75,7 +75,7 @@ async fn who_agrees_hears_as_much_as_the_house_allows() -> anyhow::Result<()> {
     accept(&world.client, event("ann", "4", "cart_left")).await?;
     let shown = world.ctl.run(&["customer", "show", "ann"])?;
     assert!(
-        shown.stdout.contains("when its message may go out"),
+        shown.stdout.contains("the send time of its message at"),
         "{shown:?}"
     );
     let told = world

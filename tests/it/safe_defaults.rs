@@ -66,7 +66,7 @@ async fn a_missing_purpose_is_reported_until_a_policy_sets_a_default() -> anyhow
     assert!(!page()?.contains("names no purpose"));
     accept(&world.client, event("ann", "1", "published")).await?;
     let explained = world.ctl.run(&["customer", "explain", "ann"])?.stdout;
-    let reason = "the customer has not agreed to messages of this purpose";
+    let reason = "the customer has no consent for this purpose";
     assert!(explained.contains(reason), "{explained}");
     Ok(())
 }

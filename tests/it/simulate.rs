@@ -474,7 +474,9 @@ fn what_occurred_after_the_end_is_left_out_without_failure() -> anyhow::Result<(
     let output = ctl.run(&arguments)?;
     assert_eq!(output.code, 0, "{output:?}");
     assert!(
-        output.stderr.contains("1 events occurred after --until"),
+        output
+            .stderr
+            .contains("skipped 1 event that occurred after --until"),
         "{output:?}"
     );
     let report: Value = serde_json::from_str(&output.stdout)?;

@@ -69,6 +69,8 @@ pub enum NodeError {
     GroupStopped {
         /// `partition 3`, `the metadata group`.
         group: String,
+        /// The partition, or `None` for the metadata group.
+        partition: Option<PartitionId>,
         /// Why.
         reason: String,
     },
@@ -199,6 +201,19 @@ pub enum NodeError {
     /// A task of the node panicked.
     #[error("a task of the node failed: {0}")]
     Task(String),
+}
+
+impl NodeError {
+    /// The partition that has stopped, if that is the error.
+    pub(crate) fn stopped_partition(&self) -> Option<PartitionId> {
+        if let Self::GroupStopped { partition, .. } = self {
+            *partition
+        } else if let Self::Partition(PartitionError::Stopped { partition, .. }) = self {
+            Some(*partition)
+        } else {
+            None
+        }
+    }
 }
 
 /// Completes when something has failed.

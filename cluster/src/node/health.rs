@@ -9,7 +9,7 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use journey_partition::ClockHeld;
 use journey_server::limits::CLOCK_SKEW_MAX;
-use journey_types::NodeId;
+use journey_types::{NodeId, PartitionId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -49,6 +49,8 @@ struct Unheard {
 pub(crate) struct Problem {
     /// The check that it fails.
     pub(crate) check: &'static str,
+    /// The partition that has the problem, if any.
+    pub(crate) partition: Option<PartitionId>,
     /// Why.
     pub(crate) reason: String,
 }
@@ -64,7 +66,7 @@ pub(crate) struct Health {
     awaited: ArcSwap<String>,
     disk: Mutex<DiskReport>,
     stalls: ArcSwap<Vec<Stall>>,
-    stopped: ArcSwap<Vec<String>>,
+    stopped: ArcSwap<Vec<(PartitionId, String)>>,
     /// Replicas that groups led here wait for in vain.
     standing_still: ArcSwap<BTreeSet<Follower>>,
     /// Nodes that did not answer this one.
@@ -138,7 +140,7 @@ impl Health {
     }
 
     /// Takes what was found in one round of looks; logs what is new and what is over.
-    pub(crate) fn set_progress(&self, stalls: Vec<Stall>, stopped: Vec<String>) {
+    pub(crate) fn set_progress(&self, stalls: Vec<Stall>, stopped: Vec<(PartitionId, String)>) {
         let before = self.stalls.swap(Arc::new(stalls));
         let now = self.stalls.load();
         let is_in =
@@ -221,26 +223,42 @@ impl Health {
     /// Why the node cannot serve; empty when it can. Not every replica must be perfect for that.
     pub(crate) fn problems(&self) -> Vec<Problem> {
         let mut problems = Vec::new();
-        let mut add = |check, reason| problems.push(Problem { check, reason });
+        let mut add = |check, partition, reason| {
+            problems.push(Problem {
+                check,
+                partition,
+                reason,
+            })
+        };
         match self.phase() {
             Phase::Starting => add(
                 "phase",
+                None,
                 format!("the node is starting: {}", self.awaited.load()),
             ),
             Phase::Draining => add(
                 "phase",
+                None,
                 "the node is draining: a shutdown was requested".to_owned(),
             ),
             Phase::Serving => {}
         }
         if let Some(failure) = &*self.failure.borrow() {
-            add("partitions", failure.to_string());
+            add(
+                "partitions",
+                failure.stopped_partition(),
+                failure.to_string(),
+            );
         }
-        for reason in self.stopped.load().iter() {
-            add("partitions", reason.clone());
+        for (partition, reason) in self.stopped.load().iter() {
+            add("partitions", Some(*partition), reason.clone());
         }
         for stall in self.stalls.load().iter() {
-            add("progress", format!("{}: {}", stall.subject, stall.reason));
+            add(
+                "progress",
+                stall.partition,
+                format!("{}: {}", stall.subject, stall.reason),
+            );
         }
         let disk = self.disk();
         if disk.level == DiskLevel::Critical {
@@ -248,7 +266,7 @@ impl Health {
             let reason = format!(
                 "DISK_LOW: {free_mib} MiB are left, below the critical threshold; writes are blocked until space is freed"
             );
-            add("disk", reason);
+            add("disk", None, reason);
         }
         problems
     }

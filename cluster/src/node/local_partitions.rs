@@ -409,7 +409,11 @@ async fn follow_leadership(
                 tracing::error!(group, reason, "partition's replica stopped on this node");
                 return;
             }
-            failed.send_replace(Some(Arc::new(NodeError::GroupStopped { group, reason })));
+            failed.send_replace(Some(Arc::new(NodeError::GroupStopped {
+                group,
+                partition: Some(local.id()),
+                reason,
+            })));
             return;
         }
         let is_new = seen.is_leader != leads || seen.leader != leader;

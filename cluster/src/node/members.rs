@@ -343,9 +343,12 @@ pub(crate) fn known_of(node: &wire::KnownNode) -> Option<KnownNode> {
 /// Who this is and what its replicas do.
 pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport {
     let problems = own.health.problems();
-    let problems: Vec<String> = problems
+    let problems: Vec<wire::NodeProblem> = problems
         .iter()
-        .map(|problem| format!("{}: {}", problem.check, problem.reason))
+        .map(|problem| wire::NodeProblem {
+            text: format!("{}: {}", problem.check, problem.reason),
+            partition: problem.partition.map(|partition| partition.get()),
+        })
         .collect();
     let mut groups = own.consensus.groups();
     let log_holds_unsealed = groups.iter().any(|group| group.metrics().holds_unsealed);
@@ -365,7 +368,8 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         cluster: own.directory.cluster().unwrap_or(0),
         node: own.node.get().map_or(0, |node| node.get()),
         serving: problems.is_empty(),
-        problems,
+        problems: problems.iter().map(|it| it.text.clone()).collect(),
+        typed_problems: problems,
         replicas: groups
             .iter()
             .map(|group| replica_report(own, group))

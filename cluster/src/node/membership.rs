@@ -240,6 +240,7 @@ impl ClusterJoin<'_> {
             if let Some(reason) = &metadata.group().leadership().borrow().stopped {
                 return Err(NodeError::GroupStopped {
                     group: "the metadata group".to_owned(),
+                    partition: None,
                     reason: reason.to_string(),
                 });
             }

@@ -204,10 +204,14 @@ impl Rounds {
             if is_thorough {
                 measure_backlog(local, watched);
             }
+            let n_earlier = samples.len();
             samples.extend(group_samples(&name, &local.group));
             samples.extend(actor_samples(&name, &local.handle, &local.probe));
+            for sample in &mut samples[n_earlier..] {
+                sample.partition = Some(local.id());
+            }
             if let Some(reason) = local.handle.stopped_if_free() {
-                stopped.push(format!("{name} stopped: {reason}"));
+                stopped.push((local.id(), format!("{name} stopped: {reason}")));
             }
         }
         let metadata = watched.metadata.group();
@@ -323,6 +327,7 @@ async fn look_at_dead_letters(local: Arc<LocalPartition>) {
 fn sample(subject: String, position: u64, has_work: bool, reason: String) -> Sample {
     Sample {
         subject,
+        partition: None,
         position,
         has_work,
         reason,

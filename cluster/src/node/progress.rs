@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use journey_types::PartitionId;
+
 /// How long something with work may stand still: with the pause between two looks it is flagged
 /// within 5 s.
 pub(crate) const STANDSTILL_MAX: Duration = Duration::from_secs(3);
@@ -15,6 +17,8 @@ pub(crate) const CHECKPOINT_STANDSTILL_MAX: Duration = Duration::from_secs(60);
 pub(crate) struct Sample {
     /// What was looked at; the same text at every look.
     pub(crate) subject: String,
+    /// The partition that the subject belongs to, if any.
+    pub(crate) partition: Option<PartitionId>,
     /// Where it stands; any change is progress.
     pub(crate) position: u64,
     /// Whether it has anything to do.
@@ -30,6 +34,8 @@ pub(crate) struct Sample {
 pub(crate) struct Stall {
     /// What.
     pub(crate) subject: String,
+    /// The partition that the subject belongs to, if any.
+    pub(crate) partition: Option<PartitionId>,
     /// Why, and for how long.
     pub(crate) reason: String,
 }
@@ -59,6 +65,7 @@ impl ProgressWatch {
             if stands >= sample.standstill_max {
                 stalls.push(Stall {
                     subject: sample.subject.clone(),
+                    partition: sample.partition,
                     reason: format!("{}, for {} s", sample.reason, stands.as_secs()),
                 });
             }

@@ -53,7 +53,8 @@ where
     }
     let reasons: Vec<String> = failures.iter().map(|error| format!("{error:#}")).collect();
     anyhow::bail!(
-        "none of {n_nodes} nodes answered:\n  {}",
+        "none of {} answered:\n  {}",
+        crate::output::counted(n_nodes, "node"),
         reasons.join("\n  ")
     )
 }

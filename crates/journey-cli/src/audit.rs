@@ -7,7 +7,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::arguments::{AuditCommand, KnownEntry};
 use crate::nodes::Nodes;
-use crate::output::{Output, instant};
+use crate::output::{Output, counted, instant};
 
 pub(crate) async fn run(
     command: AuditCommand,
@@ -105,8 +105,8 @@ fn check(entries: &[wire::AuditEntry], noted: Option<&KnownEntry>) -> Result<Str
         }
     }
     Ok(format!(
-        "{} entries verified, {} to {}; the last is\n{}:{}",
-        entries.len(),
+        "{} verified, {} to {}; the last is\n{}:{}",
+        counted(entries.len(), "entry"),
         first.number,
         last.number,
         last.number,

@@ -10,7 +10,7 @@ use journey_client::{ClientError, wire};
 use crate::arguments::BackupCommand;
 use crate::asking::{LOOK_MAX, ask};
 use crate::nodes::Nodes;
-use crate::output::{Output, remark};
+use crate::output::{Output, counted, remark};
 
 /// What is said when the node has gone while it took a backup.
 const CUT_OFF: &str =
@@ -50,8 +50,9 @@ async fn create(
     while let Some(told) = progress.next().await.map_err(reason_of)? {
         let Some(backup) = told.backup else {
             remark(format_args!(
-                "{} of {} partitions written",
-                told.partitions_written, told.partitions
+                "{} of {} written",
+                told.partitions_written,
+                counted(told.partitions, "partition")
             ));
             continue;
         };

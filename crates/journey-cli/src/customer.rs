@@ -14,14 +14,14 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use journey_client::{Client, read_map, wire};
-use journey_customer::printer;
+use journey_customer::is_effect_withdrawal;
 use journey_event_files::{InputFile, Listed, read_customers};
 use serde_json::json;
 
 use crate::arguments::CustomerCommand;
 use crate::event_files::tell_remarks;
 use crate::nodes::Nodes;
-use crate::output::{Output, instant};
+use crate::output::{Output, counted, instant};
 
 use inside::Inside;
 
@@ -179,7 +179,7 @@ async fn show(client: &Client, workspace: &str, id: String, output: Output) -> a
         return output.json(&json!({ "customer": customer, "instances": instances }));
     }
     let mut text = format!(
-        "customer    {}\nworkspace   {}\npartition   {}\nupdated     {}\nfacts       {}\n",
+        "customer    {}\nworkspace   {}\npartition   {}\nupdated     {}\nsequence    {}\n",
         customer.customer_id,
         customer.workspace,
         customer.partition,
@@ -207,9 +207,9 @@ async fn show(client: &Client, workspace: &str, id: String, output: Output) -> a
             format!(", sum {}", aggregate.sum)
         };
         text.push_str(&format!(
-            "history     {}: {} events, first {}, last {}{sum}\n",
+            "history     {}: {}, first {}, last {}{sum}\n",
             aggregate.label,
-            aggregate.count,
+            counted(aggregate.count, "event"),
             instant(aggregate.first.as_ref()),
             instant(aggregate.last.as_ref())
         ));
@@ -251,7 +251,7 @@ async fn withdrawals(
         ..Default::default()
     };
     let mut entries = client.get_timeline(request).await?.entries;
-    entries.retain(|entry| printer::tells_withdrawal(&entry.text));
+    entries.retain(|entry| is_effect_withdrawal(&entry.kind, &entry.fields, &entry.text));
     Ok(entries)
 }
 

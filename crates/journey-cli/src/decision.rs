@@ -161,8 +161,9 @@ fn print_evaluation(found: &Evaluation, output: Output) -> anyhow::Result<()> {
     if output.is_json() {
         return output.json(found);
     }
+    let plural = if found.decisions == 1.0 { "" } else { "s" };
     output.text(&format!(
-        "{} decisions, effective sample size {:.0} for this policy",
+        "{} decision{plural}, effective sample size {:.0} for this policy",
         found.decisions, found.effective_decisions
     ))?;
     let rows = [

@@ -133,11 +133,19 @@ pub(crate) fn span(span: TimeSpan) -> String {
     }
 }
 
-/// A number of things in words.
+/// The label of the entries and messages that were skipped with a reason code.
+pub(crate) fn skipped(code: &str) -> String {
+    format!("skipped ({code})")
+}
+
+/// A number with its noun: `1 test`, `2 tests`, `2 entries`.
 pub(crate) fn counted(number: impl TryInto<u64>, thing: &str) -> String {
     let number = number.try_into().unwrap_or(u64::MAX);
-    let plural = if number == 1 { "" } else { "s" };
-    format!("{number} {thing}{plural}")
+    match thing.strip_suffix("ry") {
+        _ if number == 1 => format!("1 {thing}"),
+        Some(stem) => format!("{number} {stem}ries"),
+        None => format!("{number} {thing}s"),
+    }
 }
 
 #[cfg(test)]

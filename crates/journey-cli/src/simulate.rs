@@ -19,7 +19,7 @@ use crate::arguments::SimulateArguments;
 use crate::document_files;
 use crate::event_files::{bad_line_text, files_at, line_format, tell_remarks};
 use crate::nodes::Nodes;
-use crate::output::{Output, remark};
+use crate::output::{Output, counted, remark};
 
 /// Faults printed; the rest is counted.
 const FAULTS_PRINTED_MAX: u64 = 20;
@@ -65,9 +65,9 @@ pub(crate) async fn run(
         report => Ok(report?),
     }?;
     if report.lines.after_until > 0 {
-        let n = report.lines.after_until;
+        let events = counted(report.lines.after_until, "event");
         remark(format_args!(
-            "journeyctl: {n} events occurred after --until and were skipped (counted as rejected)"
+            "journeyctl: skipped {events} that occurred after --until (counted as rejected)"
         ));
     }
     printed::print(&report, arguments, *output)?;

@@ -8,7 +8,7 @@ use journey_client::wire;
 use crate::arguments::UpgradeCommand;
 use crate::asking::{CHANGE_MAX, LOOK_MAX, ask};
 use crate::nodes::Nodes;
-use crate::output::{Output, remark, table_text};
+use crate::output::{Output, counted, remark, table_text};
 
 /// Pause between two looks at partitions that adopt a format.
 const LOOK_INTERVAL: Duration = Duration::from_millis(250);
@@ -60,8 +60,8 @@ async fn finalize(nodes: &Nodes) -> anyhow::Result<wire::Upgrade> {
 
 fn what_is_left(upgrade: &wire::Upgrade) -> Option<String> {
     if upgrade.partitions_behind > 0 {
-        let n_partitions = upgrade.partitions_behind;
-        return Some(format!("{n_partitions} partitions have not adopted it yet"));
+        let partitions = counted(upgrade.partitions_behind, "partition");
+        return Some(format!("not yet adopted by {partitions}"));
     }
     let sealing = upgrade.nodes.iter().find(|node| node.holds_unsealed)?;
     Some(format!(

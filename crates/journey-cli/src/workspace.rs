@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::arguments::WorkspaceCommand;
 use crate::nodes::Nodes;
-use crate::output::{Output, remark};
+use crate::output::{Output, counted, remark};
 
 /// Workspaces of one page.
 const PAGE_SIZE: u32 = 1_000;
@@ -73,7 +73,8 @@ async fn list(client: &Client, output: &Output) -> anyhow::Result<()> {
     output.table(&["workspace", "customers", "size", "quota"], rows)?;
     if n_counting > 0 {
         remark(format!(
-            "{n_counting} partitions are still counting: their usage is not included"
+            "the usage excludes {} that did not finish counting",
+            counted(n_counting, "partition")
         ));
     }
     Ok(())
@@ -81,7 +82,7 @@ async fn list(client: &Client, output: &Output) -> anyhow::Result<()> {
 
 /// A quota for people.
 fn words(quota: &wire::Quota) -> String {
-    let customers = quota.customers.map(|max| format!("{max} customers"));
+    let customers = quota.customers.map(|max| counted(max, "customer"));
     let size = quota.size_bytes.map(size_text);
     let rate = quota.events_per_second;
     let rate = rate.map(|max| format!("{max} events/s per node"));

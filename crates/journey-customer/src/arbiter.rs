@@ -176,7 +176,15 @@ pub(crate) enum Reason {
     DeferredTooLong(Box<Self>),
 }
 
+/// The start of the stored form of [`Reason::Struggle`].
+const STRUGGLE: &str = "struggle: ";
+
 impl Reason {
+    /// Whether a stored [`Self::code`] is that of [`Self::Struggle`].
+    pub(crate) fn is_struggle(code: &str) -> bool {
+        code.starts_with(STRUGGLE)
+    }
+
     /// As it stands in facts, counts and branches: the code, and behind a colon what is known
     /// beyond it.
     pub(crate) fn code(&self) -> String {
@@ -191,7 +199,7 @@ impl Reason {
             Self::DigestChanged => "digest_changed".to_owned(),
             Self::Paused => "paused".to_owned(),
             Self::BetterHour => "better_hour".to_owned(),
-            Self::Struggle(words) => format!("struggle: {words}"),
+            Self::Struggle(words) => format!("{STRUGGLE}{words}"),
             Self::Exclusive(group) => format!("exclusive: {group}"),
             Self::DeferredTooLong(held_by) => {
                 format!("deferred_too_long: {}", held_by.code().replace(": ", " "))
@@ -262,15 +270,24 @@ pub(crate) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
         false => permitted_channels(turn, intent).map_or(n_left, |it| it.len()),
     };
     Ruling::Grant {
-        why: format!(
-            "purpose {}; {}",
-            intent.plan.policy.purpose,
-            channel::why(turn, intent, &channel)
+        why: grant_text(
+            &intent.plan.policy.purpose,
+            &channel::why(turn, intent, &channel),
         ),
         channel,
         n_fallbacks: n_channels - 1,
         held,
     }
+}
+
+/// The stored explanation of a grant. It is the timeline's only record of the purpose.
+fn grant_text(purpose: &str, channel_choice: &str) -> String {
+    format!("purpose {purpose}; {channel_choice}")
+}
+
+/// The purpose in a [`grant_text`].
+pub(crate) fn purpose_of_grant(text: &str) -> Option<&str> {
+    text.strip_prefix("purpose ")?.split(';').next()
 }
 
 /// A fallback has no instance that could wait for a cap, so it is granted and waits at the gate.

@@ -335,7 +335,7 @@ pub enum Reply {
 pub enum Rejection {
     /// Too many remembered event ids in the window.
     #[error(
-        "HOT_CUSTOMER: this customer has {n_ids} event ids in the last 7 days, the most that are remembered; slow its producer down"
+        "HOT_CUSTOMER: this customer has {n_ids} event ids in the last 7 days, which is the limit for deduplication; slow its producer down"
     )]
     TooManyEventIds {
         /// How many.
@@ -356,9 +356,11 @@ pub enum Rejection {
         reason: String,
     },
     /// The enroll call is not acceptable.
-    #[error("{reason}")]
+    #[error("{code}: {reason}")]
     EnrollRefused {
-        /// Starts with the reason's code, such as `no_api_entry`.
+        /// The reason code, such as `no_api_entry`.
+        code: &'static str,
+        /// The description.
         reason: String,
     },
     /// The outcome does not fit the effect.
@@ -368,7 +370,9 @@ pub enum Rejection {
         reason: String,
     },
     /// It is not there (any more).
-    #[error("it is not set aside: it was replayed, discarded or expired, or never was there")]
+    #[error(
+        "no such dead letter or quarantined command: it was replayed, was discarded, has expired or never existed"
+    )]
     NotSetAside,
     /// It is there, but to try it again makes no sense.
     #[error("it cannot be replayed: {reason}")]
@@ -377,14 +381,22 @@ pub enum Rejection {
         reason: String,
     },
     /// A command panicked, and there is no room to keep it.
-    #[error("the quarantine is full: replay or discard what lies in it")]
+    #[error("the quarantine is full: replay or discard its commands")]
     QuarantineFull,
     /// The customer was erased.
     #[error(
-        "ERASED: this customer was erased at {at} and nothing is taken in; for somebody who has come back, `journeyctl customer readmit` lets later events in"
+        "ERASED: this customer was erased at {at} and accepts no events; if the customer has returned, run `journeyctl customer readmit` to accept later events"
     )]
     Erased {
         /// When.
+        at: Timestamp,
+    },
+    /// The customer was readmitted, but the event occurred before the erasure.
+    #[error(
+        "ERASED: the event occurred before this customer was erased at {at}; only later events are accepted, so do not send it again"
+    )]
+    BeforeErasure {
+        /// The time of the erasure.
         at: Timestamp,
     },
     /// It has to wait for something that happens between identifiers.

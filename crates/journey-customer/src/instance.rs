@@ -287,6 +287,16 @@ impl Ending {
             Self::Exited(reason) => format!("exited:{reason}"),
         }
     }
+
+    /// The inverse of [`Self::outcome`], which is the form that the state stores.
+    #[must_use]
+    pub fn from_outcome(outcome: &str) -> Self {
+        match outcome.strip_prefix("exited:") {
+            Some(reason) => Self::Exited(reason.to_owned()),
+            None if outcome == "completed" => Self::Completed,
+            None => Self::Goal(outcome.to_owned()),
+        }
+    }
 }
 
 impl InstanceFact {

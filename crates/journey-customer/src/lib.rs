@@ -127,7 +127,9 @@ pub use learning::{
     ArmStanding, Choice, FATES, Habit, Learned, Learning, LearningFact, Model, ModelKey, Question,
     RankedArm, Sums, Trial, half_width,
 };
-pub use obstacle::{JourneyPlace, Obstacle, UnmetCondition, words_of_refusal};
+pub use obstacle::{
+    JourneyPlace, Obstacle, UnmetCondition, absent_path, words_of_cause, words_of_refusal,
+};
 pub use packed_map::PackedMap;
 pub use part::{Empty, Part};
 pub use paused_turn::{PausedTurn, RaisedEvent, TurnFact, Usage};
@@ -140,7 +142,7 @@ pub use steering::{
 };
 pub use timeline::{
     Timeline, TimelineEntry, TimelineForm, TimelineItem, TimelineMarks, TimelineSegment,
-    timeline_kinds,
+    is_effect_withdrawal, timeline_kinds,
 };
 pub use traces::Traces;
 pub use turn::{EMITTED_SOURCE, is_behind, needs_backfill, preview_operation};

@@ -11,7 +11,7 @@ use journey_types::{DefinitionVersion, EventName, JourneyId, StepId};
 use crate::entry::EntrySource;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
-pub use self::words::words_of_refusal;
+pub use self::words::{words_of_cause, words_of_refusal};
 
 /// Where in a journey something stands in the way.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,6 +82,19 @@ pub struct UnmetCondition {
     pub obstacle: Obstacle,
     /// How many times more than once.
     pub n_more: u32,
+}
+
+/// Returns the path of the missing field, if a recorded cause ([`Obstacle::detail`]) reports one.
+///
+/// Facts and counts store the errors of expressions and templates as text. This is the only place
+/// that parses them.
+#[must_use]
+pub fn absent_path(cause: &str) -> Option<String> {
+    if let Some((before, _)) = cause.split_once("` is undefined") {
+        return before.rsplit('`').next().map(str::to_owned);
+    }
+    let (field, rest) = cause.split_once("no field `")?.1.split_once("` in `")?;
+    Some(format!("{}.{field}", rest.split('`').next()?))
 }
 
 impl JourneyPlace {

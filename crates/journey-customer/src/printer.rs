@@ -1,4 +1,4 @@
-//! What is said of each fact: one line, for tests, timelines and `journeyctl journal`.
+//! Describes each fact in one line, for timelines and the output of tests.
 
 mod care;
 mod contact;
@@ -41,12 +41,6 @@ pub fn describe(body: &FactBody) -> String {
     let mut out = Phrases::up_to(usize::MAX);
     tell(body, &mut out);
     phrases::read(out.as_bytes())
-}
-
-/// Whether a line tells why an effect was withdrawn.
-#[must_use]
-pub fn tells_withdrawal(line: &str) -> bool {
-    line.starts_with("effect ") && line.contains(" withdrawn")
 }
 
 /// Says what happened.
@@ -559,7 +553,7 @@ fn unmet(condition: &UnmetCondition, out: &mut Phrases) {
     }
 }
 
-/// How an instance ended.
+/// How an instance ended. The text is stored as a part of the reason for a withdrawal.
 pub(crate) fn ending_text(ending: &Ending) -> String {
     match ending {
         Ending::Completed => "completed".to_owned(),

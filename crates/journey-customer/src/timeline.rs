@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 use journey_types::{InstanceNumber, Sequence, Timestamp};
 
-pub use self::items::{TimelineItem, timeline_kinds};
+pub use self::items::{TimelineItem, is_effect_withdrawal, timeline_kinds};
 pub use self::segment::{TimelineMarks, TimelineSegment};
 use crate::identity::Stretch;
 use crate::limits::TIMELINE_ENTRIES_MAX;

@@ -31,7 +31,7 @@ use crate::node::Node;
 use crate::paging::{Page, page_size, token_parts, token_text};
 use crate::router::{RequestScope, Target, peer_request};
 use crate::segments;
-use crate::waits_for::waits_for;
+use crate::waits_for::{waits, waits_text};
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -434,6 +434,7 @@ fn instance_to_wire(
     state: &CustomerState,
     catalog: &Catalog,
 ) -> wire::Instance {
+    let waits = waits(instance, state, catalog);
     wire::Instance {
         number: instance.number.get(),
         journey: instance.journey.to_string(),
@@ -444,7 +445,8 @@ fn instance_to_wire(
         entered_at: Some(timestamp_to_wire(instance.entered_at)),
         step_entered_at: Some(timestamp_to_wire(instance.step_entered_at)),
         parked_reason: instance.parked.clone().unwrap_or_default(),
-        waits_for: waits_for(instance, state, catalog),
+        waits_for: waits_text(&waits),
+        waits,
         next_timer_at: instance
             .wait
             .timers

@@ -216,12 +216,10 @@ fn result_of(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wi
             if may_be_retried {
                 return refused(code, text, RETRY_AFTER_DEFAULT);
             }
-            // `input_too_large: the input takes …`
-            let code = match text.split_once(": ") {
-                Some((lead, _)) if !lead.contains(' ') => lead.to_owned(),
-                _ => code.to_owned(),
-            };
-            rejected(&code, text)
+            if let journey_customer::Rejection::EnrollRefused { code, .. } = rejection {
+                return rejected(code, text);
+            }
+            rejected(code, text)
         }
         Answer::Refused(refusal) if refusal.is_retryable() => {
             let after = retry_after(&refusal);

@@ -24,7 +24,7 @@ pub(crate) const fn rejection_code(rejection: &Rejection) -> (&'static str, bool
         Rejection::OutcomeUnfit { .. } => ("OUTCOME_UNFIT", false),
         Rejection::NotSetAside => ("NOT_SET_ASIDE", false),
         Rejection::NotReplayable { .. } => ("NOT_REPLAYABLE", false),
-        Rejection::Erased { .. } => ("ERASED", false),
+        Rejection::Erased { .. } | Rejection::BeforeErasure { .. } => ("ERASED", false),
         Rejection::NotNow { .. } => ("IDENTITY_BUSY", true),
         Rejection::IdentityRefused { .. } => ("IDENTITY_REFUSED", false),
         Rejection::QuarantineFull => ("QUARANTINE_FULL", true),

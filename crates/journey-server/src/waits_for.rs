@@ -1,34 +1,60 @@
-//! What a resting instance waits for, in words: every one has a named reason (G9).
+//! The waits of an instance. Every waiting instance has at least one (G9).
 
 use journey_customer::{
     CustomerState, EffectStatus, Instance, OutboxRow, TimerKind, words_of_refusal,
 };
 use journey_model::{Catalog, Instruction, StepKind, WaitTrigger};
+use journey_proto::v1::InstanceWait;
 use journey_proto::v1::customer_message::Wait;
+use journey_proto::v1::instance_wait::Kind;
 
-/// The reasons, joined by ` or `.
-pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Catalog) -> String {
+/// The description of all waits of an instance.
+pub(crate) fn waits_text(waits: &[InstanceWait]) -> String {
+    let texts: Vec<&str> = waits.iter().map(|wait| wait.text.as_str()).collect();
+    texts.join(" or ")
+}
+
+fn wait(kind: Kind, text: String) -> InstanceWait {
+    let kind = kind.into();
+    InstanceWait { kind, text }
+}
+
+/// The things that an instance waits for. The first one that occurs ends the wait.
+pub(crate) fn waits(
+    instance: &Instance,
+    state: &CustomerState,
+    catalog: &Catalog,
+) -> Vec<InstanceWait> {
     if instance.held_out {
         let timers = instance.wait.timers.iter();
         let end = timers.map(|timer| timer.due_at).max();
-        return end.map_or_else(String::new, |end| {
-            format!("the end of its holdout at {end}")
-        });
+        let end = end.map(|end| wait(Kind::Holdout, format!("the end of its holdout at {end}")));
+        return end.into_iter().collect();
     }
     let control = catalog.controls.get(&instance.journey);
     if let Some(pause) = control.and_then(|control| control.paused.as_ref()) {
-        return pause_text(instance, pause);
+        return vec![wait(Kind::Pause, pause_text(instance, pause))];
     }
     if let Some(reason) = held_by_operation(instance, state, catalog) {
-        return reason;
+        return vec![wait(Kind::Pause, reason)];
     }
-    let mut reasons: Vec<String> = Vec::new();
+    step_waits(instance, state, catalog)
+}
+
+/// The waits of an instance that is neither paused nor held out.
+fn step_waits(instance: &Instance, state: &CustomerState, catalog: &Catalog) -> Vec<InstanceWait> {
+    let mut reasons = Vec::new();
     let plan = catalog.plan(&instance.journey, instance.version);
     let step = plan.and_then(|plan| Some(plan.step(plan.step_idx(&instance.step)?)));
     if let Some(StepKind::WaitUntil(branches)) = step.map(|step| &step.kind) {
         reasons.extend(branches.iter().filter_map(|branch| match &branch.trigger {
-            WaitTrigger::Event { matching, .. } => Some(format!("event {}", matching.event)),
-            WaitTrigger::When { condition, .. } => Some(format!("when {}", condition.source())),
+            WaitTrigger::Event { matching, .. } => {
+                Some(wait(Kind::Event, format!("event {}", matching.event)))
+            }
+            WaitTrigger::When { condition, .. } => Some(wait(
+                Kind::Condition,
+                format!("when {}", condition.source()),
+            )),
             WaitTrigger::After { .. } | WaitTrigger::At { .. } => None,
         }));
     }
@@ -41,11 +67,15 @@ pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Ca
         .map(|step| &step.kind)
         .filter(|_| instance.parked.is_none())
     {
-        reasons.push(branches.collect::<Vec<_>>().join(if parallel.joins_first {
+        let separator = if parallel.joins_first {
             " or "
         } else {
             " and "
-        }));
+        };
+        reasons.push(wait(
+            Kind::Branches,
+            branches.collect::<Vec<_>>().join(separator),
+        ));
     }
     if let Some(effect) = instance.wait.awaited_effect {
         let mut reason = match step.map(|step| &step.kind) {
@@ -58,21 +88,24 @@ pub(crate) fn waits_for(instance: &Instance, state: &CustomerState, catalog: &Ca
             let blocker = blocker.map(|(_, words)| format!(", which waits for {words}"));
             reason.extend(blocker.or_else(|| pause_of(row)));
         }
-        reasons.push(reason);
+        reasons.push(wait(Kind::Effect, reason));
     }
     let timers = instance.wait.timers.iter();
     reasons.extend(timers.map(|timer| match timer.kind {
-        TimerKind::Deferral => format!("{}, when its message may go out", timer.due_at),
+        TimerKind::Deferral => wait(
+            Kind::DeferredMessage,
+            format!("the send time of its message at {}", timer.due_at),
+        ),
         TimerKind::Delay
         | TimerKind::Branch(_)
         | TimerKind::StepTimeout
         | TimerKind::Recheck
-        | TimerKind::Sla => format!("timer at {}", timer.due_at),
+        | TimerKind::Sla => wait(Kind::Timer, format!("timer at {}", timer.due_at)),
     }));
     if instance.parked.is_some() && reasons.is_empty() {
-        reasons.push("an operator".to_owned());
+        reasons.push(wait(Kind::Operator, "an operator".to_owned()));
     }
-    reasons.join(" or ")
+    reasons
 }
 
 /// What it waits for where an operation holds this one instance.

@@ -13,6 +13,7 @@
 mod directive;
 mod event;
 mod exact;
+mod finding;
 mod instant;
 mod message_status;
 mod value;
@@ -20,6 +21,7 @@ mod value;
 pub use directive::{add_effect, directive_from_wire, directive_to_wire};
 pub use event::{EventUnreadable, customer_of, event_from_archive, event_to_wire};
 pub use exact::{ExactFault, exact_map, exact_value, read_map, read_value};
+pub use finding::FindingSubject;
 pub use instant::{timestamp_from_wire, timestamp_to_wire};
 pub use message_status::{message_status_name, message_status_to_wire};
 pub use value::{map_from_struct, struct_from_map, value_from_wire, value_to_wire};

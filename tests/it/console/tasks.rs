@@ -42,7 +42,7 @@ pause-first = '10ms'
 pause-max = '20ms'
 ";
 
-const NO_CONSENT: &str = "the customer has not agreed to messages of this purpose";
+const NO_CONSENT: &str = "the customer has no consent for this purpose";
 
 #[tokio::test]
 async fn find_out_why_ann_got_no_message() -> anyhow::Result<()> {

@@ -72,7 +72,7 @@ async fn failure(world: &World, customer: &str) -> anyhow::Result<String> {
         let failed = timeline
             .entries
             .iter()
-            .find_map(|entry| Some(entry.text.split_once("failed for good: ")?.1.to_owned()))?;
+            .find_map(|entry| Some(entry.text.split_once("failed permanently: ")?.1.to_owned()))?;
         Some(format!("{failed}\n[the call failed for good]"))
     };
     wait_until(&format!("the call of {customer} to fail"), look).await

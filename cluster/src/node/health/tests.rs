@@ -1,5 +1,6 @@
 //! When a node says that it serves.
 
+use journey_types::PartitionId;
 use tokio::sync::watch;
 
 use super::{DiskReport, Health, Phase};
@@ -21,10 +22,12 @@ fn a_node_serves_between_start_and_drain_unless_something_is_wrong_and_again_whe
     assert!(*serving.borrow());
     let stall = Stall {
         subject: "partition 3: applying".to_owned(),
+        partition: Some(PartitionId::new(3)),
         reason: "stands".to_owned(),
     };
     health.set_progress(vec![stall], Vec::new());
     assert!(!*serving.borrow());
+    assert_eq!(health.problems()[0].partition, Some(PartitionId::new(3)));
     let text = health.verbose(&health.problems());
     assert!(
         text.contains("[-] progress: partition 3: applying: stands"),
@@ -38,7 +41,11 @@ fn a_node_serves_between_start_and_drain_unless_something_is_wrong_and_again_whe
     health.set_disk(disk(DiskLevel::Critical));
     assert!(!*serving.borrow());
     health.set_disk(disk(DiskLevel::Ok));
-    health.set_progress(Vec::new(), vec!["partition 1 stopped: why".to_owned()]);
+    health.set_progress(
+        Vec::new(),
+        vec![(PartitionId::new(1), "partition 1 stopped: why".to_owned())],
+    );
+    assert_eq!(health.problems()[0].partition, Some(PartitionId::new(1)));
     assert!(!*serving.borrow());
     health.set_progress(Vec::new(), Vec::new());
     health.set_phase(Phase::Draining);

@@ -8,6 +8,7 @@ use crate::clock::monotonic_now;
 fn sample(position: u64, has_work: bool) -> Vec<Sample> {
     vec![Sample {
         subject: "partition 1: applying".to_owned(),
+        partition: Some(journey_types::PartitionId::new(1)),
         position,
         has_work,
         reason: "applied stands at 7 while its log has 9".to_owned(),

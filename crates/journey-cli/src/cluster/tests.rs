@@ -18,6 +18,8 @@ fn status() -> wire::GetStatusResponse {
             subject: "node 5".to_owned(),
             text: "does not answer".to_owned(),
             advice: "start it again".to_owned(),
+            component: wire::finding::Component::Node.into(),
+            node: 5,
         }],
         metadata: Some(wire::MetadataGroup {
             leader_node: 1,

@@ -3,7 +3,7 @@
 use journey_client::wire;
 use journey_types::TimeSpan;
 
-use crate::output::{instant, span};
+use crate::output::{counted, instant, span};
 
 /// Every cap with how much of it is used, and when the next message may go where none may now.
 pub(super) fn lines(customer: &wire::Customer) -> String {
@@ -33,7 +33,8 @@ fn line(cap: &wire::CapUse) -> String {
         }
         None => String::new(),
     };
-    format!("cap         {name}{scope}: {used} of {max} messages in {per}{next}\n")
+    let max = counted(*max, "message");
+    format!("cap         {name}{scope}: {used} of {max} in {per}{next}\n")
 }
 
 #[cfg(test)]

@@ -59,7 +59,7 @@ pub(super) async fn run(
         ]
     };
     output.table(
-        &["at", "fact", "instance", "description"],
+        &["at", "sequence", "instance", "description"],
         entries.iter().map(row).collect(),
     )
 }

@@ -109,7 +109,6 @@ fn totals(counts: &wire::JourneyCounts) -> Vec<Vec<String>> {
         ("goal", &counts.goals, true),
         ("message", &counts.messages, false),
         ("withdrawn message", &counts.withdrawn, false),
-        ("refused", &counts.refused, false),
         ("emitted", &counts.emitted, false),
     ];
     for (family, counts, has_share) in families {
@@ -122,6 +121,8 @@ fn totals(counts: &wire::JourneyCounts) -> Vec<Vec<String>> {
             });
         }
     }
+    let skipped = counts.refused.iter();
+    rows.extend(skipped.map(|(code, n)| alone(&crate::output::skipped(code), *n)));
     let values = counts.goal_values.iter();
     rows.extend(
         values.map(|(goal, value)| {

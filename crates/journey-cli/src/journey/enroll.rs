@@ -19,7 +19,7 @@ use tokio::task::JoinHandle;
 
 use crate::arguments::EnrollArguments;
 use crate::nodes::Nodes;
-use crate::output::{Output, remark};
+use crate::output::{Output, counted, remark};
 
 pub(super) use customers::Read;
 use customers::{Given, read_customers};
@@ -163,8 +163,8 @@ impl Enrolling {
             }
             anyhow::ensure!(
                 n_tries < RETRIES_MAX,
-                "{} customers were rejected {RETRIES_MAX} times; last error: {last}",
-                customers.len()
+                "the call for {} was rejected {RETRIES_MAX} times; last error: {last}",
+                counted(customers.len(), "customer")
             );
             tokio::time::sleep(pause).await;
         }
@@ -222,9 +222,9 @@ impl Enrolling {
                 self.output.table(&headings, self.rows)?;
             }
             self.output.text(&format!(
-                "{} of {} customers entered {}, {} queued, {} duplicate, {} rejected; id {id}",
+                "{} of {} entered {}, {} queued, {} duplicate, {} rejected; id {id}",
                 sums.n_entered,
-                sums.n_all(),
+                counted(sums.n_all(), "customer"),
                 self.journey,
                 sums.n_queued,
                 sums.n_duplicate,

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use crate::document_files;
 use crate::message_text::sent_text;
-use crate::output::Output;
+use crate::output::{Output, counted};
 
 /// Runs every test of the files; the exit code is 1 when one of them fails, or when there is none.
 pub(super) fn run(
@@ -35,7 +35,10 @@ pub(super) fn run(
         for one in &verdicts {
             output.text(&text(one, shows_messages))?;
         }
-        output.text(&format!("{} tests, {n_failed} failed\n", verdicts.len()))?;
+        output.text(&format!(
+            "{}, {n_failed} failed\n",
+            counted(verdicts.len(), "test")
+        ))?;
     }
     Ok(if n_failed == 0 {
         ExitCode::SUCCESS

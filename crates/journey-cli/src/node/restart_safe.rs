@@ -11,8 +11,9 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use journey_client::wire;
+use journey_client::wire::ClusterHealth::Degraded;
 use journey_client::wire::partition_replica::Role;
+use journey_client::{FindingSubject, wire};
 use serde::Serialize;
 use tokio::time::Instant;
 
@@ -118,12 +119,16 @@ fn reasons(
     partitions: &[wire::Partition],
     node: u64,
 ) -> Vec<wire::Finding> {
-    let own = format!("node {node}");
-    // What is wrong with the node itself may be why it is to be started again.
-    let others = status.findings.iter().filter(|finding| {
-        finding.subject.starts_with("node ") && finding.subject != own
-            || finding.subject == "metadata" && !finding.text.starts_with(&format!("{own}:"))
-    });
+    // A problem of the node itself may be the reason for the restart.
+    let others = status
+        .findings
+        .iter()
+        .filter(|finding| match FindingSubject::of(finding) {
+            FindingSubject::Node(other) | FindingSubject::MetadataReplica(other) => other != node,
+            FindingSubject::Metadata | FindingSubject::Unknown => true,
+            // Each partition is checked below, without the node.
+            FindingSubject::Partitions => false,
+        });
     let mut reasons: Vec<wire::Finding> = others.cloned().collect();
     reasons.extend(metadata_reason(status, node));
     let wanted = status.partitions.unwrap_or_default().replicas_wanted;
@@ -135,19 +140,10 @@ fn reasons(
     }
     let lacks = by_reason.into_iter().map(|(lack, ids)| {
         let (text, advice) = lack.words(node);
-        finding(subject(&ids), text, advice)
+        FindingSubject::Partitions.finding(Degraded, subject(&ids), text, advice)
     });
     reasons.extend(lacks);
     reasons
-}
-
-fn finding(subject: String, text: String, advice: &str) -> wire::Finding {
-    wire::Finding {
-        severity: wire::ClusterHealth::Degraded.into(),
-        subject,
-        text,
-        advice: advice.to_owned(),
-    }
 }
 
 fn subject(ids: &[u32]) -> String {
@@ -237,7 +233,8 @@ fn metadata_reason(status: &wire::GetStatusResponse, node: u64) -> Option<wire::
     let is_needed = voters.contains(&node) && others * 2 <= voters.len();
     is_needed.then(|| {
         let voters = voters.len();
-        finding(
+        FindingSubject::Metadata.finding(
+            Degraded,
             "metadata".to_owned(),
             format!("{others} of {voters} votes without node {node}: publishes, joins and moves would wait for it"),
             "add another node first, or stop this node when downtime is acceptable",

@@ -67,15 +67,19 @@ fn asked(operation: &wire::Operation) -> Vec<String> {
         .iter()
         .cloned()
         .map(directive_from_wire);
+    let mut directives: Vec<_> = directives.collect();
+    // A revert is stored once for each of its journeys.
+    directives.dedup_by(|one, other| match (one, other) {
+        (Ok(one), Ok(other)) => matches!(one.verb, Verb::Revert(_)) && one.verb == other.verb,
+        _ => false,
+    });
     let unknown = |_| "a directive that this journeyctl version does not support".to_owned();
     let told = |it: DirectiveText| match matches!(it.verb, Verb::Revert(_)) {
-        // It is stored once for each of its journeys.
         true => it.verb.to_string(),
         false => it.to_string(),
     };
-    let mut asked: Vec<String> = directives.map(|it| it.map_or_else(unknown, told)).collect();
-    asked.dedup_by(|one, other| one == other && one.starts_with("revert operation "));
-    asked
+    let directives = directives.into_iter();
+    directives.map(|it| it.map_or_else(unknown, told)).collect()
 }
 
 pub(super) fn list(operations: &[wire::Operation], output: Output) -> anyhow::Result<()> {

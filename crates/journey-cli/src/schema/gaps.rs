@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use journey_client::wire;
+use journey_customer::absent_path;
 use journey_model::{Catalog, EntryTrigger, Plan, StepKind, ZONE_TRAITS};
 use journey_types::IDENTIFY;
 use serde::Serialize;
@@ -51,8 +52,13 @@ pub(super) async fn run(
     let mut gaps: Vec<Gap> = Vec::new();
     for wire::JourneyObstacle { journey, obstacle } in obstacles {
         let obstacle = obstacle.unwrap_or_default();
+        // Nodes up to version 0.2.0 send the cause only as a part of the text.
+        let cause = match obstacle.detail.as_str() {
+            "" => &obstacle.text,
+            detail => detail,
+        };
         let Some(path) =
-            absent_path(&obstacle.text).filter(|_| catalog.journeys.contains_key(journey.as_str()))
+            absent_path(cause).filter(|_| catalog.journeys.contains_key(journey.as_str()))
         else {
             continue;
         };
@@ -113,15 +119,6 @@ fn plans(catalog: &Catalog) -> impl Iterator<Item = &Plan> {
         .keys()
         .filter_map(|journey| catalog.newest_plan(journey))
         .map(AsRef::as_ref)
-}
-
-/// The field of which a reason says that it is not there.
-fn absent_path(reason: &str) -> Option<String> {
-    if let Some((before, _)) = reason.split_once("` is undefined") {
-        return before.rsplit('`').next().map(str::to_owned);
-    }
-    let (field, rest) = reason.split_once("no field `")?.1.split_once("` in `")?;
-    Some(format!("{}.{field}", rest.split('`').next()?))
 }
 
 /// Each source with how often it fills the field. Where the event is known, also those that never do.

@@ -10,7 +10,7 @@ use serde::Serialize;
 use crate::arguments::SimulateArguments;
 use crate::message_text::{fields_text, sent_text};
 use crate::obstacles::findings_text;
-use crate::output::{self, Output};
+use crate::output::{self, Output, counted};
 
 /// The report, and what was sent where it is asked for.
 #[derive(Debug, Serialize)]
@@ -62,13 +62,13 @@ fn print_lines(report: &SimulationReport, output: Output) -> anyhow::Result<()> 
         ))?;
     }
     output.text(&format!(
-        "{} lines: {} accepted, {} duplicate, {} rejected; virtual time ended {}, {} timers left",
-        lines.read,
+        "{}: {} accepted, {} duplicate, {} rejected; virtual time ended {}, {} left",
+        counted(lines.read, "line"),
         lines.accepted,
         lines.duplicate,
         lines.rejected,
         report.virtual_end,
-        report.timers_left
+        counted(report.timers_left, "timer")
     ))
 }
 
@@ -141,6 +141,8 @@ fn counts_by_name(report: &JourneyReport) -> Vec<(String, String)> {
         let count = |(name, n)| (format!("{family} {name}"), serde_json::json!(n).to_string());
         counts.iter().map(count).collect()
     }
+    let skipped = report.refused.iter();
+    let skipped = skipped.map(|(code, n)| (output::skipped(code), n.to_string()));
     [
         counts("exited", &report.exited),
         counts("arms", &report.arms),
@@ -148,7 +150,7 @@ fn counts_by_name(report: &JourneyReport) -> Vec<(String, String)> {
         counts("goal_values", &report.goal_values),
         counts("messages", &report.messages),
         counts("messages_not_sent", &report.messages_not_sent),
-        counts("refused", &report.refused),
+        skipped.collect(),
         counts("emitted", &report.emitted),
     ]
     .concat()
@@ -161,7 +163,10 @@ fn print_messages(report: &SimulationReport, output: Output) -> anyhow::Result<(
     }
     match report.sent_not_shown {
         0 => Ok(()),
-        n_more => output.text(&format!("\n{n_more} more messages are counted, not shown")),
+        n_more => output.text(&format!(
+            "\n{} counted, not shown",
+            counted(n_more, "more message")
+        )),
     }
 }
 
@@ -169,7 +174,7 @@ fn print_comparison(comparison: &Comparison, baseline: &str, output: Output) -> 
     if comparison.equal {
         return output.text(&format!("\ncompared with {baseline}: no difference"));
     }
-    let customers = output::counted(comparison.customers, "customer");
+    let customers = counted(comparison.customers, "customer");
     output.text(&format!(
         "\ncompared with {baseline}: entries, messages or endings differ for {customers}\n\n"
     ))?;

@@ -1,6 +1,7 @@
 //! One node: how it is, what lies on it, and what can be said to it.
 
 use futures::try_join;
+use journey_client::FindingSubject;
 use journey_client::wire::{
     ClusterNode, GetStatusRequest, GetStatusResponse, ListPartitionsRequest, Partition,
 };
@@ -43,8 +44,11 @@ pub(super) fn render(
             format!("Node {node} is not a member of this cluster. It may have been removed.");
         return Err(Fault::not_found(text));
     };
-    let subject = format!("node {}", node.node);
-    let findings = status.findings.iter().filter(|it| it.subject == subject);
+    let subject = FindingSubject::Node(node.node);
+    let findings = status
+        .findings
+        .iter()
+        .filter(|it| FindingSubject::of(it) == subject);
     let leads = partitions.iter().filter(|it| it.leader_node == node.node);
     let leads: Vec<_> = leads.map(|it| it.partition).collect();
     Ok(html! {

@@ -1,6 +1,7 @@
 //! The cluster as a whole: health, what to do, nodes, and where partitions lie.
 
 use futures::try_join;
+use journey_client::FindingSubject;
 use journey_client::wire::{
     ClusterHealth, Finding, GetStatusRequest, GetStatusResponse, GetUpgradeRequest,
     ListPartitionsRequest, Partition, Upgrade,
@@ -85,20 +86,19 @@ fn findings(findings: &[Finding]) -> Markup {
             h2 { "Problems" }
             ul.plain { @for finding in findings { li {
                 (health_tag(finding.severity())) " "
-                b { (subject(&finding.subject)) } ": " (reasons(&finding.text, REASONS_SHOWN))
+                b { (subject(finding)) } ": " (reasons(&finding.text, REASONS_SHOWN))
                 br; span.quiet { "→ " (prose(&finding.advice)) }
             } } }
         }
     }
 }
 
-/// A finding about one node leads to it.
-fn subject(subject: &str) -> Markup {
-    let node = subject.strip_prefix("node ");
-    match node.and_then(|node| node.parse().ok()) {
-        Some(node) => node_link(node),
-        None => html! { (subject) },
+/// The subject of a finding, as a link if it is a node.
+fn subject(finding: &Finding) -> Markup {
+    if let FindingSubject::Node(node) = FindingSubject::of(finding) {
+        return node_link(node);
     }
+    html! { (finding.subject) }
 }
 
 fn zones(status: &GetStatusResponse) -> String {

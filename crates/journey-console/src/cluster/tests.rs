@@ -69,6 +69,8 @@ fn a_finding_says_what_to_do_and_leads_to_its_node() {
         subject: "node 3".to_owned(),
         text: "does not answer".to_owned(),
         advice: "start it again, or `journeyctl node remove` it".to_owned(),
+        component: journey_client::wire::finding::Component::Node.into(),
+        node: 3,
     }];
     let page = overview::render(&status, &[], &Upgrade::default()).into_string();
     assert!(page.contains("with reduced fault tolerance: 16 partitions on 2 nodes"));

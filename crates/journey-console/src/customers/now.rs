@@ -1,5 +1,6 @@
 //! What runs for a customer now, and what each journey waits for.
 
+use journey_client::wire::instance_wait::Kind;
 use journey_client::wire::{
     ExplainCustomerResponse, Instance, ListInstancesResponse, ParkedCustomer,
 };
@@ -50,7 +51,7 @@ fn row(instance: &Instance, title: &str) -> Markup {
                 span.bad { "Parked: " } (prose(&instance.parked_reason))
                 br; span.quiet { "Retry it from the step's page." }
             } @else {
-                (prose(&reason(&instance.waits_for)))
+                (prose(&reason(instance)))
             }
         }
         @if instance.next_timer_at.is_some() {
@@ -59,21 +60,23 @@ fn row(instance: &Instance, title: &str) -> Markup {
     } }
 }
 
-/// What the node says behind the time up to which a rule holds a message back.
-const HELD: &str = ", when its message may go out";
-
-/// What it waits for beside a time, which has its own column.
-fn reason(waits_for: &str) -> String {
-    let reasons = waits_for.split(" or ");
-    let reasons = reasons.filter(|reason| !reason.starts_with("timer at "));
-    let reasons = reasons.map(|reason| match reason.strip_suffix(HELD) {
-        Some(_) => "the send time of its message",
-        None => reason,
+/// The waits of an instance without their times, which have their own column.
+fn reason(instance: &Instance) -> String {
+    if instance.waits.is_empty() {
+        // A node of version 0.2.0 has answered.
+        return instance.waits_for.clone();
+    }
+    let waits = instance
+        .waits
+        .iter()
+        .filter(|wait| wait.kind() != Kind::Timer);
+    let texts = waits.map(|wait| match wait.kind() == Kind::DeferredMessage {
+        true => "the send time of its message",
+        false => wait.text.as_str(),
     });
-    let reasons: Vec<&str> = reasons.collect();
-    match reasons.as_slice() {
+    match texts.collect::<Vec<_>>().as_slice() {
         [] => "a timer".to_owned(),
-        reasons => reasons.join(" or "),
+        texts => texts.join(" or "),
     }
 }
 

@@ -83,6 +83,12 @@ fn customer() -> Customer {
 }
 
 fn known() -> Known {
+    use journey_client::wire::InstanceWait;
+    use journey_client::wire::instance_wait::Kind;
+    let wait = |kind: Kind, text: &str| InstanceWait {
+        kind: kind.into(),
+        text: text.to_owned(),
+    };
     let instance = Instance {
         number: 2,
         journey: "promo/spring".to_owned(),
@@ -90,6 +96,10 @@ fn known() -> Known {
         state: "active".to_owned(),
         step: "rest".to_owned(),
         waits_for: format!("event {TYPED} or timer at 2026-12-21T12:00:00Z"),
+        waits: vec![
+            wait(Kind::Event, &format!("event {TYPED}")),
+            wait(Kind::Timer, "timer at 2026-12-21T12:00:00Z"),
+        ],
         next_timer_at: at("2026-12-21T12:00:00Z"),
         ..Default::default()
     };
@@ -196,13 +206,13 @@ fn what_happened_names_messages_and_says_reasons_in_words() {
     let mut sent = entry(7, "sent", &[("content", "welcome")]);
     sent.text = "#2 message welcome granted on email: first".to_owned();
     let mut delivery = entry(9, "delivery", &[("effect", "7"), ("reason", "no_consent")]);
-    delivery.text = "effect 7 waits until 2026-12-21T08:00:00Z: no_consent".to_owned();
+    delivery.text = "effect 7 deferred until 2026-12-21T08:00:00Z: no_consent".to_owned();
     let html = timeline_table::table(&[sent, delivery]).into_string();
     let delivery =
-        html.find("message welcome waits until <time datetime=\"2026-12-21T08:00:00Z\">");
+        html.find("message welcome deferred until <time datetime=\"2026-12-21T08:00:00Z\">");
     let sent = html.find("<td>message welcome granted on email: first</td>");
     assert!(delivery.is_some() && delivery < sent, "{html}");
-    assert!(html.contains("the customer has not agreed"), "{html}");
+    assert!(html.contains("the customer has no consent"), "{html}");
 }
 
 fn messages_html(journey: JourneyExplanation) -> String {
@@ -262,7 +272,7 @@ fn a_deferred_message_waits_until_it_is_granted_or_refused() {
     let deferred = entry(5, "deferred", &until("2026-12-23T12:00:00Z"));
     let words = waits(vec![deferred.clone()]);
     assert!(
-        words.len() == 1 && words[0].contains("as this cap allows: news"),
+        words.len() == 1 && words[0].contains("the frequency cap: news"),
         "{words:?}"
     );
     assert!(waits(vec![deferred.clone(), sent()]).is_empty());

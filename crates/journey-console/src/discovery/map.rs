@@ -15,7 +15,7 @@ use super::reading::Kept;
 use super::{MAP, heading, refused};
 use crate::app::App;
 use crate::fault::Fault;
-use crate::format::{count, share};
+use crate::format::{count, counted, share};
 use crate::graph::Detail;
 use crate::limits::{CASES_NAMED_MAX, DISCOVERED_ROWS_MAX, MAP_DRAWN_MAX};
 use crate::links;
@@ -129,7 +129,7 @@ fn summary(map: &Map) -> Markup {
             div.card { b { (count(map.open)) } "still open" }
         }
         @if map.events_without_case > 0 {
-            p.warn { (count(map.events_without_case)) " events lack the case property. They form one case per customer." }
+            p.warn { "The case property is missing in " (counted(map.events_without_case, "event")) ". Such events form one case per customer." }
         }
         @if let Some(moment) = &map.moment_of_truth {
             p { b { "Moment of truth" } " at " (prose(&moment.to_string())) "." }

@@ -11,7 +11,7 @@ use super::layout::{Layout, Line, Shape, Size};
 use super::layouts::Layouts;
 use super::no_picture;
 use super::picture::framed;
-use crate::format::count;
+use crate::format::{count, counted};
 use crate::limits::MAP_LAYOUT_WAIT_MAX;
 
 // In pixels.
@@ -153,9 +153,9 @@ fn place(map: &Map, step: &Step) -> Markup {
     let mut transitions = map.transitions.iter();
     let again = transitions.find(|it| it.from == step.name && it.to == step.name);
     html! { div.place.step.goal[map.goal.as_ref() == Some(&step.name)] title=(step.name) {
-        span.title { b { (step.name) } @if let Some(again) = again { span { (count(again.count)) " repeats" } } }
+        span.title { b { (step.name) } @if let Some(again) = again { span { (counted(again.count, "repeat")) } } }
         span.counts {
-            b { (count(step.tally.cases)) " cases" }
+            b { (counted(step.tally.cases, "case")) }
             @if step.gave_up.cases > 0 {
                 span.bad[map.goal.is_some()] {
                     (count(step.gave_up.cases)) @if map.goal.is_some() { " dropped off" } @else { " ended" }

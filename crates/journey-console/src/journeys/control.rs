@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use super::{address_of, people, standing};
 use crate::app::App;
 use crate::fault::Fault;
-use crate::format::count;
+use crate::format::counted;
 use crate::live::Done;
 use crate::page::{Page, Section};
 use crate::visit::{Sent, Visit};
@@ -166,8 +166,8 @@ pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
     let held = answer.control.map_or(0, |control| control.unanswered);
     if held > 0 {
         text.push_str(&format!(
-            " Workers still hold {} effects that were dispatched earlier.",
-            count(held)
+            " Workers still hold {} dispatched earlier.",
+            counted(held, "effect")
         ));
     }
     Ok(Done::well(next, text))

@@ -2,7 +2,7 @@
 
 use journey_client::wire::ObstacleCount;
 
-use crate::format::count;
+use crate::format::{count, counted};
 
 /// From what needs a look most to what needs none.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,7 +57,7 @@ impl Health {
             meant.max_by_key(|it| (it.today, it.count))
         };
         let at = |met: &ObstacleCount| {
-            let text = met.text.trim_start_matches("parked: ");
+            let text = journey_customer::words_of_cause(&met.code, &met.detail, &met.text);
             format!("at {}: {text}", met.name)
         };
         let (condition, reason) = if parked > 0 {
@@ -70,7 +70,7 @@ impl Health {
         } else if entered > 0 {
             (Condition::Well, String::new())
         } else if let Some(met) = worst(is_entry) {
-            let reason = format!("{} times: {}", count(met.count), met.text);
+            let reason = format!("{}: {}", counted(met.count, "time"), met.text);
             (Condition::Closed, reason)
         } else {
             (Condition::Unused, String::new())

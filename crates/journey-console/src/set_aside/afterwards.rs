@@ -95,11 +95,13 @@ fn in_short(entry: &TimelineEntry) -> Markup {
     with_instants(text.unwrap_or(&entry.text))
 }
 
-/// What the latest of all means where it does not say so itself.
+/// The current status, if the last entry does not show it.
 fn standing(last: &TimelineEntry) -> &'static str {
-    match last.text.strip_suffix("replayed") {
-        Some(_) => ", waiting for a worker",
-        None => "",
+    match last.fields.get("how") {
+        Some(how) if how == journey_customer::Closing::Replayed.as_str() => {
+            ", waiting for a worker"
+        }
+        _ => "",
     }
 }
 

@@ -138,7 +138,7 @@ fn sent(report: &SimulationReport) -> Markup {
             } }
         }
         @if report.sent_not_shown > 0 {
-            p.quiet { (count(report.sent_not_shown)) " more messages are counted but not shown." }
+            p.quiet { (counted(report.sent_not_shown, "more message")) " counted but not shown." }
         }
     }
 }

@@ -18,6 +18,8 @@ pub struct ObstacleLine<'c> {
     pub code: &'static str,
     /// The same for people.
     pub text: String,
+    /// The recorded cause; see [`crate::Obstacle::detail`].
+    pub detail: &'c str,
     /// How often.
     pub n: u64,
     /// When last and whom; not known of [`OTHER_OBSTACLES`].
@@ -45,6 +47,7 @@ impl JourneyCounts {
                 place,
                 code: obstacle.code(),
                 text: obstacle.to_string(),
+                detail: obstacle.detail().unwrap_or_default(),
                 n: met.n,
                 met: Some(met),
             }));
@@ -53,6 +56,7 @@ impl JourneyCounts {
                     place,
                     code: OTHER_OBSTACLES,
                     text: "other reasons".to_owned(),
+                    detail: "",
                     n: obstacles.n_others,
                     met: None,
                 });

@@ -52,7 +52,7 @@ pub(super) fn decide(
         return Err(not_claimable(match &row.status {
             EffectStatus::Claimed { .. } => "it is claimed by another worker",
             EffectStatus::Retrying { .. } => "it waits for its retry",
-            EffectStatus::Held { .. } => "it waits for a later hour",
+            EffectStatus::Held { .. } => "it is deferred",
             EffectStatus::Open => "it was not emitted yet",
         }));
     }

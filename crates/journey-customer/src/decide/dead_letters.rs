@@ -96,7 +96,7 @@ pub(super) fn replay_dead_letter(
     let letter = letter.filter(|letter| letter.row.birth == birth);
     let letter = letter.ok_or(Rejection::NotSetAside)?;
     if let Some(send_by) = letter.row.send_by.filter(|send_by| *send_by < turn.stamp) {
-        let reason = format!("it is not worth sending after {send_by}; discard it");
+        let reason = format!("its send deadline passed at {send_by}; discard it");
         return Err(Rejection::NotReplayable { reason });
     }
     let note = match &letter.row.withdrawn {
@@ -104,7 +104,7 @@ pub(super) fn replay_dead_letter(
         Some(why) if even_withdrawn => format!("it had been withdrawn: {why}"),
         Some(why) => {
             let reason = format!(
-                "it was withdrawn: {why}; say that withdrawn ones are meant too (--withdrawn), or discard it"
+                "it was withdrawn: {why}; pass --withdrawn to send it anyway, or discard it"
             );
             return Err(Rejection::NotReplayable { reason });
         }
@@ -122,7 +122,7 @@ pub(super) fn replay_dead_letter(
 fn whereabouts(turn: &Turn<'_>, row: &OutboxRow) -> String {
     match turn.state().instances.get(&row.position.instance) {
         Some(instance) if instance.step == row.step => String::new(),
-        Some(instance) => format!("its instance went on to step {}", instance.step),
+        Some(instance) => format!("its instance has moved on to step {}", instance.step),
         None => "its instance has ended".to_owned(),
     }
 }

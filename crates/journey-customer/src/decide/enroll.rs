@@ -23,18 +23,18 @@ pub(super) fn decide(
     if turn.state().dedupe.contains(&fingerprint, turn.stamp, rows) {
         return Ok(Reply::Duplicate);
     }
-    let refuse = |reason: String| Rejection::EnrollRefused { reason };
+    let refuse = |code, reason| Rejection::EnrollRefused { code, reason };
     let Some(plan) = turn.plan_to_enter(journey) else {
-        let reason = format!("unknown_journey: no journey `{journey}` is published");
-        return Err(refuse(reason));
+        let reason = format!("no journey `{journey}` is published");
+        return Err(refuse("unknown_journey", reason));
     };
     if plan.api_entries().next().is_none() {
         let reason = format!(
-            "no_api_entry: journey `{journey}` has no entry by `api`; add `entry: [ {{ api: enroll }} ]` and publish it"
+            "journey `{journey}` has no entry by `api`; add `entry: [ {{ api: enroll }} ]` and publish it"
         );
-        return Err(refuse(reason));
+        return Err(refuse("no_api_entry", reason));
     }
-    enrollment.validate().map_err(refuse)?;
+    enrollment.validate()?;
     if let Some(person) = turn.state().merged_into().cloned() {
         let (member, enrollment) = (turn.state().key.customer.clone(), Arc::clone(enrollment));
         turn.forward(&person, RelayBody::Enroll { member, enrollment })?;

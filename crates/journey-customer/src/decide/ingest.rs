@@ -101,7 +101,7 @@ fn refuse_unfit(turn: &Turn<'_>, event: &CustomerEvent) -> Result<(), Rejection>
     let reason = match event.validate(turn.stamp) {
         Err(refused) => refused.to_string(),
         Ok(()) if turn.has_too_many_identifiers(event) => format!(
-            "too_many_identifiers: this customer has {IDENTIFIERS_MAX} other identifiers, the most that are remembered; is one id shared by many people?"
+            "too_many_identifiers: this customer has {IDENTIFIERS_MAX} other identifiers, which is the limit; is one id shared by many people?"
         ),
         Ok(()) => return Ok(()),
     };

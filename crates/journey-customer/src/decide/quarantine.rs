@@ -19,7 +19,7 @@ pub(super) fn replay_command(
     let command = of_life(turn, birth, entry)?;
     if command.event.is_none() && command.enrollment.is_none() {
         let reason = format!(
-            "a `{}` comes again by itself where it is still due; discard it",
+            "a `{}` is retried automatically if it is still due; discard it",
             command.kind
         );
         return Err(Rejection::NotReplayable { reason });
@@ -35,9 +35,9 @@ pub(super) fn replay_command(
         (None, None) => Reply::Accepted,
     };
     let note = if let Reply::NotEnrolled { reason } = reply {
-        format!("the entry was refused: {reason}")
+        format!("the entry was rejected: {reason}")
     } else if reply == Reply::Duplicate {
-        "it had been taken in before".to_owned()
+        "it was a duplicate".to_owned()
     } else {
         String::new()
     };

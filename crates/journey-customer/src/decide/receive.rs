@@ -30,7 +30,7 @@ pub(super) fn decide(turn: &mut Turn<'_>, message: &RelayMessage) -> Result<Repl
     let is_known = turn.knows_identities() && (to_address.is_none() || turn.stores_messaging());
     if !is_known || turn.context.catalog.revision < message.revision {
         return Err(Rejection::not_now(
-            "its partition has yet to adopt what was published",
+            "its partition has not yet adopted the published documents",
         ));
     }
     if message.number > Sequence::default() {
@@ -40,7 +40,9 @@ pub(super) fn decide(turn: &mut Turn<'_>, message: &RelayMessage) -> Result<Repl
             return Ok(answer.unwrap_or(Reply::Duplicate));
         }
         if last < message.after {
-            return Err(Rejection::not_now("an earlier parcel comes first"));
+            return Err(Rejection::not_now(
+                "an earlier cross-partition message is still pending",
+            ));
         }
         turn.record(IdentityFact::Received {
             sender,

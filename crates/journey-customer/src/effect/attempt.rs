@@ -6,7 +6,8 @@ use super::{EffectStatus, OutboxRow};
 use crate::frozen::{ATTEMPTS_KEPT_FIRST, ATTEMPTS_KEPT_LAST};
 use crate::measure::Measure;
 
-/// What is said of a handing over that nobody answered.
+/// The stored failure of an attempt whose claim expired. It must not change: `apply` writes it, and
+/// connectors recognize it by `journey_delivery::NO_ANSWER`.
 pub(crate) const NO_ANSWER: &str = "no answer by its until";
 
 /// What is said of a handing over that came back unbegun.

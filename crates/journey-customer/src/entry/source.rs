@@ -7,6 +7,7 @@ use std::sync::Arc;
 use journey_types::limits::{PROPERTIES_SIZE_BYTES_MAX, VALUE_DEPTH_MAX};
 use journey_types::{CustomerEvent, EnrollmentId, JourneyId, Timestamp, Value};
 
+use crate::command::Rejection;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
 /// By what an instance entered; `entry` and `input` of its expressions.
@@ -81,18 +82,23 @@ impl Enrollment {
     /// Checks what ids alone cannot: size and depth of the input.
     ///
     /// # Errors
-    /// What is wrong, led by a code.
-    pub fn validate(&self) -> Result<(), String> {
+    /// [`Rejection::EnrollRefused`] if the input is too large or nested too deeply.
+    pub fn validate(&self) -> Result<(), Rejection> {
+        // A `start_journey` step stores these texts as the reason for its failure.
         let size_bytes = self.input.size_bytes();
         if size_bytes > PROPERTIES_SIZE_BYTES_MAX {
-            return Err(format!(
-                "input_too_large: the input takes {size_bytes} bytes, at most {PROPERTIES_SIZE_BYTES_MAX} are allowed; send a reference instead of the thing"
-            ));
+            return Err(Rejection::EnrollRefused {
+                code: "input_too_large",
+                reason: format!(
+                    "the input takes {size_bytes} bytes, at most {PROPERTIES_SIZE_BYTES_MAX} are allowed; send a reference instead of the thing"
+                ),
+            });
         }
         if !self.input.values().all(Value::depth_is_fine) {
-            return Err(format!(
-                "input_too_deep: the input nests deeper than {VALUE_DEPTH_MAX} levels"
-            ));
+            return Err(Rejection::EnrollRefused {
+                code: "input_too_deep",
+                reason: format!("the input nests deeper than {VALUE_DEPTH_MAX} levels"),
+            });
         }
         Ok(())
     }

@@ -16,7 +16,7 @@ fn unmet(event: &str, obstacle: Obstacle) -> UnmetCondition {
 fn refusals_have_words_and_keep_what_is_known_beyond_their_code() {
     assert_eq!(words_of_refusal("paused"), "the journey was paused");
     let refused = Obstacle::EntryRefused("key_invalid: no field `id`".to_owned());
-    let words = "`key` gave no int, boolean or text of 1 to 256 bytes: no field `id`";
+    let words = "`key` is not an int, a boolean or a text of 1 to 256 bytes: no field `id`";
     assert_eq!(refused.to_string(), words);
     assert_eq!(refused.code(), "entry_refused");
     assert_eq!(words_of_refusal("the gateway: busy"), "the gateway: busy");
@@ -44,4 +44,18 @@ fn what_repeats_is_summed_and_nothing_else_is() {
             ("paid", "not_evaluated", 2),
         ]
     );
+}
+
+#[test]
+fn the_cause_of_parking_is_described_without_the_word_parked() {
+    let cause = |it: Obstacle| words_of_cause(it.code(), it.detail().unwrap(), &it.to_string());
+    assert_eq!(
+        cause(Obstacle::Parked("parked: a car".to_owned())),
+        "parked: a car"
+    );
+    assert_eq!(
+        cause(Obstacle::StepFailed("x".to_owned())),
+        "the step failed: x"
+    );
+    assert_eq!(words_of_cause("parked", "", "parked: x"), "parked: x");
 }

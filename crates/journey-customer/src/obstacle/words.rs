@@ -1,81 +1,87 @@
-//! What stands in the way, in words for people beside codes for programs.
+//! The descriptions and codes of skip reasons, shared by the server, the CLI and the console.
 
 use std::fmt;
 
 use super::{JourneyPlace, Obstacle};
 use crate::frozen::WINDOW_EVENTS_MAX;
 
-/// What the codes of refusals say to people.
-const REFUSALS: [(&str, &str); 26] = [
+/// The description of each reason code.
+const REFUSALS: [(&str, &str); 27] = [
     (
         "another_workspace",
         "the journey is for customers of another workspace",
     ),
-    (
-        "cap_reached",
-        "the customer has got as many messages as this cap allows",
-    ),
+    ("cap_reached", "the customer has reached the frequency cap"),
     (
         "conflict",
-        "the customer was inside already, and every place was taken",
+        "the customer was already in the journey, with the maximum number of instances",
     ),
     (
         "customer_too_large",
-        "the customer's data had outgrown its bound",
+        "the customer's data exceeded the size limit",
     ),
     (
         "deferred_too_long",
-        "the message had waited as long as it may",
+        "the message reached its maximum deferral time",
     ),
-    ("exclusive", "another journey of this group was speaking"),
-    ("struggle", "help with something else came first"),
+    (
+        "digest_changed",
+        "an item of the digest may no longer be sent",
+    ),
+    (
+        "exclusive",
+        "another journey of the exclusive group took priority",
+    ),
+    ("struggle", "help with another problem took priority"),
     (
         "nothing_to_ask",
-        "everything was known, or asked for before",
+        "every trait was already known or asked for",
     ),
-    ("asked_enough", "the customer was asked enough lately"),
-    ("better_hour", "the customer responds more at another hour"),
-    ("nothing_to_choose", "no arm could be offered"),
-    ("exit_rule", "what ends the journey held already"),
+    (
+        "asked_enough",
+        "the customer has reached the limit on questions",
+    ),
+    (
+        "better_hour",
+        "the customer is more likely to respond at another hour",
+    ),
+    ("nothing_to_choose", "no arm was eligible"),
+    ("exit_rule", "an exit rule already matched"),
     (
         "key_invalid",
-        "`key` gave no int, boolean or text of 1 to 256 bytes",
+        "`key` is not an int, a boolean or a text of 1 to 256 bytes",
     ),
     ("launch_cancelled", "the launch was cancelled or reverted"),
     ("min_gap", "the last entry was less than `min_gap` ago"),
-    (
-        "no_consent",
-        "the customer has not agreed to messages of this purpose",
-    ),
+    ("no_consent", "the customer has no consent for this purpose"),
     ("paused", "the journey was paused"),
-    ("quiet_hours", "the customer was left alone at that hour"),
+    ("quiet_hours", "quiet hours were in effect"),
     (
         "reentry_never",
         "the customer had entered before, and `again` is `never`",
     ),
-    ("render_failed", "the message could not be written"),
+    ("render_failed", "the message could not be rendered"),
     ("stopped", "the journey was stopped"),
     (
         "too_deep",
-        "journeys had followed one another without a wait, as many as may",
+        "too many journeys followed one another without a wait",
     ),
     (
         "too_many_instances",
-        "the customer had as many running journeys as there may be",
+        "the customer had the maximum number of running instances",
     ),
     (
         "too_many_counted",
-        "as many messages as may be were remembered for caps",
+        "the customer had the maximum number of messages tracked for frequency caps",
     ),
     (
         "unreachable",
-        "there was no channel left to reach the customer on",
+        "the customer could not be reached on any channel",
     ),
-    ("where", "the condition of the entry was false"),
+    ("where", "the trigger's condition was false"),
 ];
 
-/// What a refusal says to people, by its code, with what is known beyond it. A reason without a
-/// known code is itself.
+/// Describes a reason code and its details. A reason without a known code is returned unchanged.
 #[must_use]
 pub fn words_of_refusal(reason: &str) -> String {
     let (code, detail) = reason.split_once(": ").unwrap_or((reason, ""));
@@ -84,6 +90,17 @@ pub fn words_of_refusal(reason: &str) -> String {
         None => reason.to_owned(),
         Some((_, words)) if detail.is_empty() => (*words).to_owned(),
         Some((_, words)) => format!("{words}: {detail}"),
+    }
+}
+
+/// Describes a counted skip reason for a reader who already knows whether instances are parked.
+/// `text` is the full description, and `detail` is empty if the node runs version 0.2.0.
+#[must_use]
+pub fn words_of_cause(code: &str, detail: &str, text: &str) -> String {
+    if code == Obstacle::Parked(String::new()).code() && !detail.is_empty() {
+        words_of_refusal(detail)
+    } else {
+        text.to_owned()
     }
 }
 
@@ -156,7 +173,11 @@ impl fmt::Display for Obstacle {
             ),
             Self::EntryRefused(reason) => formatter.write_str(&words_of_refusal(reason)),
             Self::MessageRefused(reason) => {
-                write!(formatter, "no message: {}", words_of_refusal(reason))
+                write!(
+                    formatter,
+                    "the message was skipped: {}",
+                    words_of_refusal(reason)
+                )
             }
             Self::NotEvaluated(reason) => {
                 write!(formatter, "the condition could not be evaluated: {reason}")
@@ -172,13 +193,13 @@ impl fmt::Display for Obstacle {
             Self::MessageDeferred(reason) => {
                 write!(
                     formatter,
-                    "the message waited: {}",
+                    "the message was deferred: {}",
                     words_of_refusal(reason)
                 )
             }
             Self::ZoneUnknown(text) => write!(
                 formatter,
-                "the customer's zone is no time zone and counts as absent: {text}"
+                "the customer's time zone is invalid and is ignored: {text}"
             ),
         }
     }

@@ -29,7 +29,7 @@ fn phrases_become_words() {
                 PhraseValue::Span(TimeSpan::from_secs(90))
             ]
         ),
-        "#3 goes on after a pause, 90s later"
+        "#3 resumed after a pause, 90s later"
     );
     let before = Timestamp::from_unix_ms(-1);
     assert_eq!(
@@ -53,6 +53,17 @@ fn the_numbers_of_stored_phrases_stay() {
     ];
     for (phrase, place) in places {
         assert_eq!(phrase as u8, place, "{phrase:?}");
+    }
+}
+
+/// The console shortens an entry by removing or replacing its subject.
+#[test]
+fn timeline_entries_begin_with_their_instance_or_effect() {
+    let subjects = ["#{instance} ", "effect {effect} ", "dead letter {effect} "];
+    for (_, words) in PHRASES.iter().filter(|(kind, _)| !kind.is_empty()) {
+        let has_subject = words.contains("{instance}") || words.contains("{effect}");
+        let begins_with_it = subjects.iter().any(|subject| words.starts_with(subject));
+        assert_eq!(begins_with_it, has_subject, "{words}");
     }
 }
 

@@ -42,7 +42,7 @@ pub(super) fn care(fact: &CareFact, out: &mut Phrases) {
             "intent {name} = {}",
             intent.as_ref().map(|it| it.score).unwrap_or_default()
         ),
-        CareFact::Counted { journey, .. } => format!("that counts for {journey}"),
+        CareFact::Counted { journey, .. } => format!("emotion counts updated for {journey}"),
     };
     out.say(Phrase::Text, &[words.as_str().into()]);
 }

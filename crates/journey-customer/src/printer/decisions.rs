@@ -43,15 +43,15 @@ pub(super) fn learning(fact: &LearningFact, out: &mut Phrases) {
         LearningFact::Opened { trial, .. } => format!("a forecast at {}", trial.arm),
         LearningFact::Marked { .. } => "a trial has an outcome".to_owned(),
         LearningFact::Closed(trial) => format!(
-            "{} learns: {} brought {}",
+            "{} learned: {} had the reward {}",
             trial.subject,
             trial.arm,
             trial.reward.unwrap_or_default()
         ),
         LearningFact::Unlearned(trial) => {
-            format!("{} unlearns a case of {}", trial.subject, trial.arm)
+            format!("{} unlearned a trial of {}", trial.subject, trial.arm)
         }
-        LearningFact::HabitSet { name, .. } => format!("that counts for the habit {name}"),
+        LearningFact::HabitSet { name, .. } => format!("habit updated: {name}"),
         LearningFact::Asked(name) => format!("asked for {name}"),
     };
     out.say(Phrase::Text, &[words.as_str().into()]);

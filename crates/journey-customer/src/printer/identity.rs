@@ -34,23 +34,23 @@ pub(super) fn identity(fact: &IdentityFact, out: &mut Phrases) {
             );
         }
         // No timeline keeps the others.
-        IdentityFact::ResendArmed { .. } => "parcels are sent again later",
-        IdentityFact::Delivered { .. } => "parcels delivered",
-        IdentityFact::Received { .. } => "parcel received",
+        IdentityFact::ResendArmed { .. } => "cross-partition messages scheduled for a retry",
+        IdentityFact::Delivered { .. } => "cross-partition messages delivered",
+        IdentityFact::Received { .. } => "cross-partition message received",
         IdentityFact::LinkSet { .. } => "link set",
-        IdentityFact::HoldingsSet { .. } => "holdings set",
-        IdentityFact::IdsRemembered { .. } => "event ids remembered",
-        IdentityFact::Attributed { .. } => "another identifier speaks",
+        IdentityFact::HoldingsSet { .. } => "customer data replaced",
+        IdentityFact::IdsRemembered { .. } => "event ids recorded for deduplication",
+        IdentityFact::Attributed { .. } => "following facts attributed to an identifier",
         IdentityFact::Awaited { .. } => "merge awaited",
-        IdentityFact::EventMissed { .. } => "event kept for journeys on their way",
+        IdentityFact::EventMissed { .. } => "event buffered for instances in transfer",
         IdentityFact::RecentEventsChanged { .. } => "recent events changed",
         IdentityFact::AssignmentRecorded { .. } => "assignment recorded",
         IdentityFact::ErasureSet(_) => "erasure set",
-        IdentityFact::Forgotten => "forgotten",
-        IdentityFact::Pseudonymized(_) => "kept under a pseudonym",
-        IdentityFact::Exhumed(_) => "named again",
-        IdentityFact::HandedOn { .. } => "earlier events sent on",
-        IdentityFact::Disowned { .. } => "forgotten what came under erased identifiers",
+        IdentityFact::Forgotten => "customer data erased",
+        IdentityFact::Pseudonymized(_) => "pseudonymized",
+        IdentityFact::Exhumed(_) => "pseudonymized state restored",
+        IdentityFact::HandedOn { .. } => "earlier events forwarded",
+        IdentityFact::Disowned { .. } => "data of erased identifiers removed",
     };
     out.say(Phrase::Text, &[words.into()]);
 }

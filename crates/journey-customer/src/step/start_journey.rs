@@ -36,7 +36,7 @@ pub(super) fn run<'a>(
         id,
         input: work::read_input(turn, position, &start.input)?,
     };
-    enrollment.validate()?;
+    enrollment.validate().map_err(|it| it.to_string())?;
     // First, since the entry may restart this very journey.
     turn.go(position, Departure::Done, position.step.next);
     turn.start(enrollment, key);

@@ -74,7 +74,7 @@ fn a_deferred_message_waits_for_midnight_in_the_zone_of_the_customer() {
     assert!(sends_at(&mut world, "2026-01-05T10:00:00Z"));
     assert!(!sends_at(&mut world, "2026-01-05T11:00:00Z"));
     let journal = world.journal();
-    let waits = "message note waits until 2026-01-05T15:00:00Z: cap_reached: limit";
+    let waits = "message note deferred until 2026-01-05T15:00:00Z: cap_reached: limit";
     assert!(journal.contains(waits), "{journal}");
     world.script("advance 5h");
     assert_eq!(world.journal().matches("note granted").count(), 2);

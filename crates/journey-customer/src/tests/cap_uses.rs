@@ -44,7 +44,7 @@ news  0/2";
     assert_eq!(world.cap_uses(), full);
     world.script("event a");
     let journal = world.journal();
-    let waits = "message note waits until 2026-01-06T09:00:00Z: cap_reached: daily";
+    let waits = "message note deferred until 2026-01-06T09:00:00Z: cap_reached: daily";
     assert!(journal.contains(waits), "{journal}");
 }
 

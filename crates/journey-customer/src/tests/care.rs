@@ -488,7 +488,7 @@ fn an_imported_survey_moves_the_emotion_and_counts_for_no_step() {
     );
     // Once as a signal, once as an answer.
     assert_eq!(
-        times(&journal, "that counts for reset"),
+        times(&journal, "emotion counts updated for reset"),
         "01-05 11:00, 01-05 11:00"
     );
 }

@@ -30,9 +30,9 @@ fn a_purpose_that_nobody_granted_is_refused_and_one_that_is_goes_out() {
     assert_snapshot!(run(HOUSE, "event start"), @"
     01-05 09:00 event start
     01-05 09:00 #1 entered news v1 at say
-    01-05 09:00 #1 message note refused: no_consent
+    01-05 09:00 #1 message note skipped: no_consent
     01-05 09:00 #1 say -> no (refused: no_consent)
-    01-05 09:00 #1 rests: delay due 2026-02-04T09:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-02-04T09:00:00Z
     ");
     let granted = "event identify email=ann@shop.example
         event consent purpose=marketing granted=true
@@ -43,11 +43,11 @@ fn a_purpose_that_nobody_granted_is_refused_and_one_that_is_goes_out() {
     01-05 09:00 event identify email="ann@shop.example"
     01-05 09:00 trait email = "ann@shop.example"
     01-05 09:00 event consent granted=true purpose="marketing"
-    01-05 09:00 agreed to marketing
+    01-05 09:00 opted in to marketing
     01-05 09:00 event start
     01-05 09:00 #1 entered news v1 at say
     01-05 09:00 #1 message note granted on email: purpose marketing; channel email is first available
-    01-05 09:00 #1 rests: awaits effect 8
+    01-05 09:00 #1 waits: awaits effect 8
     01-05 09:00 effect 8 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 8 attempt 1 sent
     01-05 09:00 #1 say -> end
@@ -66,16 +66,16 @@ fn who_takes_consent_back_gets_nothing_that_waits() {
     01-05 09:00 event identify email="ann@shop.example"
     01-05 09:00 trait email = "ann@shop.example"
     01-05 09:00 event consent granted=true purpose="marketing"
-    01-05 09:00 agreed to marketing
+    01-05 09:00 opted in to marketing
     01-05 09:00 event start
     01-05 09:00 #1 entered news v1 at say
     01-05 09:00 #1 message note granted on email: purpose marketing; channel email is first available
-    01-05 09:00 #1 rests: awaits effect 8
+    01-05 09:00 #1 waits: awaits effect 8
     01-05 09:00 event unsubscribed
-    01-05 09:00 refused everything but service
+    01-05 09:00 opted out of everything but service
     01-05 09:00 effect 8 withdrawn: no_consent
     01-05 09:00 #1 say -> no (refused: no_consent)
-    01-05 09:00 #1 rests: delay due 2026-02-04T09:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-02-04T09:00:00Z
     01-05 09:00 -- rejected: the effect cannot be claimed: it is gone
     "#);
 }
@@ -126,13 +126,13 @@ fn a_channel_can_be_refused_alone() {
     01-05 09:00 event identify email="ann@shop.example"
     01-05 09:00 trait email = "ann@shop.example"
     01-05 09:00 event consent granted=true purpose="marketing"
-    01-05 09:00 agreed to marketing
+    01-05 09:00 opted in to marketing
     01-05 09:00 event unsubscribed channel="email"
-    01-05 09:00 refused everything but service on email
+    01-05 09:00 opted out of everything but service on email
     01-05 09:00 event start
     01-05 09:00 #1 entered news v1 at say
     01-05 09:00 #1 message note granted on push: purpose marketing; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 10
+    01-05 09:00 #1 waits: awaits effect 10
     "#);
 }
 
@@ -142,11 +142,11 @@ fn who_has_no_address_is_reached_elsewhere() {
         event start";
     assert_snapshot!(run(HOUSE, by_push), @r#"
     01-05 09:00 event consent granted=true purpose="marketing"
-    01-05 09:00 agreed to marketing
+    01-05 09:00 opted in to marketing
     01-05 09:00 event start
     01-05 09:00 #1 entered news v1 at say
     01-05 09:00 #1 message note granted on push: purpose marketing; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 6
+    01-05 09:00 #1 waits: awaits effect 6
     "#);
 }
 
@@ -165,17 +165,17 @@ fn an_address_that_bounced_is_used_no_more_until_there_is_another() {
     01-05 09:00 event identify email="ann@shop.example"
     01-05 09:00 trait email = "ann@shop.example"
     01-05 09:00 event consent granted=true purpose="marketing"
-    01-05 09:00 agreed to marketing
+    01-05 09:00 opted in to marketing
     01-05 09:00 event start
     01-05 09:00 #1 entered news v1 at say
     01-05 09:00 #1 message note granted on email: purpose marketing; channel email is first available
-    01-05 09:00 #1 rests: awaits effect 8
+    01-05 09:00 #1 waits: awaits effect 8
     01-05 09:00 event message_bounced channel="email" permanent=false
     01-05 09:00 event message_bounced channel="email"
-    01-05 09:00 nothing more goes out on email: bounced (ann@shop.example)
+    01-05 09:00 suppressed on email: bounced (ann@shop.example)
     01-05 09:00 effect 8 withdrawn: unreachable
     01-05 09:00 #1 message note granted on push: purpose marketing; channel push is first available; after email failed
-    01-05 09:00 #1 rests: awaits effect 14
+    01-05 09:00 #1 waits: awaits effect 14
     01-05 09:00 effect 14 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 14 attempt 1 sent
     01-05 09:00 #1 say -> end
@@ -185,7 +185,7 @@ fn an_address_that_bounced_is_used_no_more_until_there_is_another() {
     01-05 09:00 event start
     01-05 09:00 #2 entered news v1 at say
     01-05 09:00 #2 message note granted on email: purpose marketing; channel email is first available
-    01-05 09:00 #2 rests: awaits effect 24
+    01-05 09:00 #2 waits: awaits effect 24
     "#);
 }
 
@@ -196,13 +196,13 @@ fn an_older_answer_does_not_take_back_a_newer_one() {
         event start";
     assert_snapshot!(run(HOUSE, late), @r#"
     01-05 09:00 event consent granted=false purpose="marketing"
-    01-05 09:00 refused marketing
+    01-05 09:00 opted out of marketing
     01-05 09:00 event consent granted=true purpose="marketing"
     01-05 09:00 event start
     01-05 09:00 #1 entered news v1 at say
-    01-05 09:00 #1 message note refused: no_consent
+    01-05 09:00 #1 message note skipped: no_consent
     01-05 09:00 #1 say -> no (refused: no_consent)
-    01-05 09:00 #1 rests: delay due 2026-02-04T09:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-02-04T09:00:00Z
     "#);
 }
 
@@ -235,7 +235,7 @@ fn preferences_that_come_with_every_event_are_heard_once() {
     let journal = world.journal();
     let answers = journal.lines().filter(|line| !line.contains(" event "));
     let answers: Vec<&str> = answers.map(|line| &line[12..]).collect();
-    assert_eq!(answers, ["agreed to marketing", "refused marketing"]);
+    assert_eq!(answers, ["opted in to marketing", "opted out of marketing"]);
 }
 
 #[test]
@@ -255,11 +255,11 @@ steps:
     assert_snapshot!(run(journey, script), @r#"
     01-05 09:00 event start
     01-05 09:00 #1 entered thanks v1 at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event consent granted=true purpose="research"
-    01-05 09:00 agreed to research
+    01-05 09:00 opted in to research
     01-05 09:00 event consent granted=true purpose="marketing"
-    01-05 09:00 agreed to marketing
+    01-05 09:00 opted in to marketing
     01-05 09:00 #1 wait -> end (branch 0)
     01-05 09:00 #1 ended: completed
     "#);

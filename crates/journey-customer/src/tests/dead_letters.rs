@@ -37,18 +37,18 @@ fn a_spent_budget_makes_a_dead_letter_and_the_next_channel_is_tried() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 failed for now, again at 2026-01-05T09:05:00Z: busy
     01-05 09:05 effect 4 claimed: attempt 2 until 2026-01-05T09:06:00Z
     01-05 09:05 effect 4 attempt 2 failed for now, again at 2026-01-05T09:10:00Z: busy
     01-05 09:05 effect 4 became a dead letter: busy
     01-05 09:05 #1 message note granted on email: purpose service; channel email is first available; after push failed
-    01-05 09:05 #1 rests: awaits effect 11
+    01-05 09:05 #1 waits: awaits effect 11
     01-05 09:05 effect 11 claimed: attempt 1 until 2026-01-05T09:06:00Z
     01-05 09:05 effect 11 attempt 1 sent
     01-05 09:05 #1 say -> after
-    01-05 09:05 #1 rests: delay due 2026-02-04T09:05:00Z
+    01-05 09:05 #1 waits: delay due 2026-02-04T09:05:00Z
     "#);
 }
 
@@ -70,7 +70,7 @@ fn what_comes_back_unbegun_takes_nothing_of_the_budget() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 returned
     01-05 09:00 effect 4 claimed: attempt 2 until 2026-01-05T09:01:00Z
@@ -81,7 +81,7 @@ fn what_comes_back_unbegun_takes_nothing_of_the_budget() {
     01-05 09:05 effect 4 attempt 4 failed for now, again at 2026-01-05T09:10:00Z: busy
     01-05 09:05 effect 4 became a dead letter: busy
     01-05 09:05 #1 message note granted on email: purpose service; channel email is first available; after push failed
-    01-05 09:05 #1 rests: awaits effect 15
+    01-05 09:05 #1 waits: awaits effect 15
     "#);
 }
 
@@ -100,7 +100,7 @@ fn what_came_back_waits_for_its_pause_and_did_not_fail() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 returned, again at 2026-01-05T09:05:00Z
     01-05 09:00 -- rejected: the effect cannot be claimed: it waits for its retry
@@ -108,7 +108,7 @@ fn what_came_back_waits_for_its_pause_and_did_not_fail() {
     01-05 09:05 effect 4 claimed: attempt 2 until 2026-01-05T09:06:00Z
     01-05 09:05 effect 4 attempt 2 sent
     01-05 09:05 #1 say -> after
-    01-05 09:05 #1 rests: delay due 2026-02-04T09:05:00Z
+    01-05 09:05 #1 waits: delay due 2026-02-04T09:05:00Z
     ");
 }
 
@@ -161,12 +161,12 @@ fn after_the_last_channel_the_step_fails_and_a_replay_does_not_fail_it_again() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 failed for now, again at 2026-01-05T09:05:00Z: busy
     01-05 09:00 effect 4 became a dead letter: busy
     01-05 09:00 #1 message note granted on email: purpose service; channel email is first available; after push failed
-    01-05 09:00 #1 rests: awaits effect 9
+    01-05 09:00 #1 waits: awaits effect 9
     01-05 09:00 effect 9 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 9 attempt 1 failed for now, again at 2026-01-05T09:05:00Z: busy
     01-05 09:00 effect 9 became a dead letter: busy
@@ -183,9 +183,9 @@ fn after_the_last_channel_the_step_fails_and_a_replay_does_not_fail_it_again() {
     01-05 09:00 dead letter 4 replayed
     01-05 09:00 -- its instance has ended
     01-05 09:00 effect 4 claimed: attempt 3 until 2026-01-05T09:01:00Z
-    01-05 09:00 effect 4 attempt 3 failed for good: no such address
+    01-05 09:00 effect 4 attempt 3 failed permanently: no such address
     01-05 09:00 dead letter 9 discarded
-    01-05 09:00 -- rejected: it is not set aside: it was replayed, discarded or expired, or never was there
+    01-05 09:00 -- rejected: no such dead letter or quarantined command: it was replayed, was discarded, has expired or never existed
     "#);
 }
 
@@ -204,12 +204,12 @@ fn a_claim_without_an_answer_is_an_attempt() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:02 effect 4 claimed: attempt 2 until 2026-01-05T09:03:00Z
     01-05 09:04 effect 4 became a dead letter: no answer by its until
     01-05 09:04 #1 message note granted on email: purpose service; channel email is first available; after push failed
-    01-05 09:04 #1 rests: awaits effect 9
+    01-05 09:04 #1 waits: awaits effect 9
     01-05 09:04 dead letter 4 settled
     "#);
 }
@@ -227,14 +227,14 @@ fn a_dead_letter_that_went_out_after_all_is_settled() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 failed for now, again at 2026-01-05T09:05:00Z: busy
     01-05 09:00 effect 4 became a dead letter: busy
     01-05 09:00 #1 message note granted on email: purpose service; channel email is first available; after push failed
-    01-05 09:00 #1 rests: awaits effect 9
+    01-05 09:00 #1 waits: awaits effect 9
     01-05 09:00 dead letter 4 settled
-    01-05 09:00 -- rejected: it is not set aside: it was replayed, discarded or expired, or never was there
+    01-05 09:00 -- rejected: no such dead letter or quarantined command: it was replayed, was discarded, has expired or never existed
     "#);
 }
 
@@ -253,13 +253,13 @@ fn where_there_is_no_room_the_effect_stays_in_its_queue() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 failed for now, again at 2026-01-05T09:05:00Z: busy
     01-05 09:05 effect 4 claimed: attempt 2 until 2026-01-05T09:06:00Z
     01-05 09:05 effect 4 attempt 2 sent
     01-05 09:05 #1 say -> after
-    01-05 09:05 #1 rests: delay due 2026-02-04T09:05:00Z
+    01-05 09:05 #1 waits: delay due 2026-02-04T09:05:00Z
     "#);
 }
 
@@ -276,12 +276,12 @@ fn what_is_set_aside_expires_after_fourteen_days() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 failed for now, again at 2026-01-05T09:05:00Z: busy
     01-05 09:00 effect 4 became a dead letter: busy
     01-05 09:00 #1 message note granted on email: purpose service; channel email is first available; after push failed
-    01-05 09:00 #1 rests: awaits effect 9
+    01-05 09:00 #1 waits: awaits effect 9
     01-05 09:00 ingest quarantined: no such thing
     01-19 09:00:00.001 dead letter 4 expired
     01-19 09:00:00.001 quarantined command 11 expired
@@ -302,10 +302,10 @@ fn a_quarantined_event_is_taken_in_again_by_a_replay() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 6
+    01-05 09:00 #1 waits: awaits effect 6
     01-05 09:00 ingest quarantined: no such thing
     01-05 09:00 quarantined command 8 discarded
-    01-05 09:00 -- rejected: it is not set aside: it was replayed, discarded or expired, or never was there
+    01-05 09:00 -- rejected: no such dead letter or quarantined command: it was replayed, was discarded, has expired or never existed
     "#);
 }
 
@@ -321,7 +321,7 @@ fn a_parked_customer_does_nothing_by_itself_until_it_is_released() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 ingest quarantined: no such thing
     01-05 09:00 customer parked: no such thing
     01-20 09:00 customer released

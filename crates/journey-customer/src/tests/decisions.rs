@@ -82,7 +82,7 @@ fn a_step_goes_by_score_within_its_guard_and_learns_from_the_goal() {
             "{journal}"
         );
         assert_eq!(
-            times(&journal, &format!("offer learns: {way} brought 3")),
+            times(&journal, &format!("offer learned: {way} had the reward 3")),
             if way == "call" { "" } else { "01-06 09:00" }
         );
     }
@@ -99,7 +99,7 @@ fn a_page_shares_consent_and_caps_with_messages_and_a_plain_question_leaves_no_t
 
     let yaml = "policy: p\npurposes: { ads: { default: denied } }\ncaps: { few: { max: 1, per: 1d, then: skip } }\nplacements: { home: { arms: [a], purpose: ads } }\n---\njourney: j\nentry: [ { event: go } ]\nsteps: { s: { message: { content: hi, channels: [push] } } }\n";
     let mut world = World::new(&format!("{yaml}{}", super::together::HI));
-    assert!(ask(&mut world).remarks[0].contains("has not agreed"));
+    assert!(ask(&mut world).remarks[0].contains("has no consent"));
     world.script("event consent purpose=ads granted=true");
     let (id, n_facts) = (ask(&mut world).id, world.facts.len());
     assert_eq!(

@@ -16,7 +16,7 @@ steps:
     assert_snapshot!(run(yaml, "event start \n advance 2d"), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered window v1 at rest
-    01-05 09:00 #1 rests: delay due 2026-01-06T09:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-06T09:00:00Z
     01-06 09:00:00.001 #1 timer fired: delay, due 2026-01-06T09:00:00Z
     01-06 09:00:00.001 #1 rest -> end
     01-06 09:00:00.001 #1 ended: completed
@@ -47,8 +47,8 @@ steps:
     01-05 09:00 event start
     01-05 09:00 #1 entered a_waits v1 at wait
     01-05 09:00 #2 entered b_lapses v1 at rest
-    01-05 09:00 #1 rests: branch 1 due 2026-01-05T11:00:00Z
-    01-05 09:00 #2 rests: delay due 2026-01-05T10:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-05T11:00:00Z
+    01-05 09:00 #2 waits: delay due 2026-01-05T10:00:00Z
     01-05 14:00 #2 timer fired: delay, due 2026-01-05T10:00:00Z
     01-05 14:00 #2 rest -> tell
     01-05 14:00 #2 tell -> end
@@ -78,13 +78,13 @@ entry: [{ event: start }]
 steps: { rest: { delay: 1h } }
 "#;
     let told = run(yaml, "event identify zone=Mars/Base \n event start");
-    let expected = "event start of local v1 (no time zone: Mars/Base); step rest of local v1 (no time zone: Mars/Base)";
+    let expected = "event start of local v1 (invalid time zone: Mars/Base); step rest of local v1 (invalid time zone: Mars/Base)";
     assert!(told.contains(expected), "{told}");
-    assert_eq!(told.matches("no time zone").count(), 2, "{told}");
+    assert_eq!(told.matches("invalid time zone").count(), 2, "{told}");
     // One of the two traits is enough.
     let told = run(
         yaml,
         "event identify zone=Mars/Base timezone=+01:00 \n event start",
     );
-    assert!(!told.contains("no time zone"), "{told}");
+    assert!(!told.contains("invalid time zone"), "{told}");
 }

@@ -94,10 +94,10 @@ fn after_a_permanent_failure_the_next_channel_is_a_new_effect_even_when_the_inst
     01-05 09:00 #1 after -> end
     01-05 09:00 #1 ended: completed
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
-    01-05 09:00 effect 4 attempt 1 failed for good: no such address
+    01-05 09:00 effect 4 attempt 1 failed permanently: no such address
     01-05 09:00 #1 message note granted on email: purpose service; channel email is first available; after push failed
     01-05 09:00 effect 11 claimed: attempt 1 until 2026-01-05T09:01:00Z
-    01-05 09:00 effect 11 attempt 1 failed for good: no such address
+    01-05 09:00 effect 11 attempt 1 failed permanently: no such address
     01-05 09:00 event message_failed channels=["push","email"] content="note" journey="one" reason="no such address" step="say" version=1 (raised by #1)
     01-05 09:00 -- settled before
     "#);
@@ -111,13 +111,13 @@ fn a_step_that_awaits_fails_after_the_last_channel() {
     01-05 09:00 event start who="Anna"
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
-    01-05 09:00 effect 4 attempt 1 failed for good: no such address
+    01-05 09:00 effect 4 attempt 1 failed permanently: no such address
     01-05 09:00 #1 message note granted on email: purpose service; channel email is first available; after push failed
-    01-05 09:00 #1 rests: awaits effect 8
+    01-05 09:00 #1 waits: awaits effect 8
     01-05 09:00 effect 8 claimed: attempt 1 until 2026-01-05T09:01:00Z
-    01-05 09:00 effect 8 attempt 1 failed for good: no such address
+    01-05 09:00 effect 8 attempt 1 failed permanently: no such address
     01-05 09:00 #1 say -> failed (failed: no such address)
     01-05 09:00 event message_failed channels=["push","email"] content="note" journey="one" reason="no such address" step="say" version=1 (raised by #1)
     01-05 09:00 trait failed = true
@@ -134,7 +134,7 @@ fn a_step_that_awaits_sent_goes_on_with_the_word_of_the_channel() {
     01-05 09:00 event start who="Anna"
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 failed for now, again at 2026-01-05T09:05:00Z: busy
     01-05 09:00 -- rejected: the effect cannot be claimed: it waits for its retry
@@ -155,7 +155,7 @@ fn a_step_that_awaits_delivery_hears_of_it_after_the_row_is_gone() {
     01-05 09:00 event start who="Anna"
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 sent
     01-05 10:00 effect 4 attempt 1 delivered
@@ -180,7 +180,7 @@ fn a_step_that_awaits_delivery_hears_of_it_by_a_customer_event() {
     01-05 09:00 event start who="Anna"
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 sent
     01-05 09:00 event message_delivered effect_id="e1~00~1~default~anna~7~999~0"
@@ -198,7 +198,7 @@ fn a_message_that_cannot_be_rendered_fails_its_step() {
     assert_snapshot!(one_message(message, "event start"), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
-    01-05 09:00 #1 message note refused: render_failed: content `note`, push `body`, line 1: `entry.properties.who` is undefined
+    01-05 09:00 #1 message note skipped: render_failed: content `note`, push `body`, line 1: `entry.properties.who` is undefined
     01-05 09:00 #1 say -> failed (failed: render_failed: content `note`, push `body`, line 1: `entry.properties.who` is undefined)
     01-05 09:00 trait failed = true
     01-05 09:00 #1 failed -> end

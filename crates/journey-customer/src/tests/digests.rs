@@ -33,7 +33,7 @@ steps:
 
 /// What the journal says of messages.
 fn told(journal: &str) -> String {
-    let is_told = |line: &&str| line.contains("message") || line.contains("gathered");
+    let is_told = |line: &&str| line.contains("message") || line.contains("digest");
     let lines = journal.lines().filter(is_told);
     lines.fold(String::new(), |text, line| text + line + "\n")
 }
@@ -51,9 +51,9 @@ fn what_is_one_too_many_goes_out_together_when_the_cap_frees() {
         ack";
     assert_snapshot!(told(&run(NEWS, script)), @"
     01-05 09:00 #1 message offer granted on email: purpose marketing; channel email is first available
-    01-05 10:00 #2 message of tell waits for others: cap news is used up until 2026-01-06T09:00:00Z
-    01-05 10:00 #3 message of tell waits for others: cap news is used up until 2026-01-06T09:00:00Z
-    01-06 09:00:00.001 what cap news has gathered is due
+    01-05 10:00 #2 message of tell waits for a digest: cap news is reached until 2026-01-06T09:00:00Z
+    01-05 10:00 #3 message of tell waits for a digest: cap news is reached until 2026-01-06T09:00:00Z
+    01-06 09:00:00.001 digest of cap news is due
     01-06 09:00:00.001 #2 message weekly granted on email: purpose marketing; channel email is first available
     ");
 }
@@ -78,8 +78,8 @@ fn a_single_one_is_sent_as_itself() {
         advance 23h";
     assert_snapshot!(told(&run(NEWS, script)), @"
     01-05 09:00 #1 message offer granted on email: purpose marketing; channel email is first available
-    01-05 10:00 #2 message of tell waits for others: cap news is used up until 2026-01-06T09:00:00Z
-    01-06 09:00:00.001 what cap news has gathered is due
+    01-05 10:00 #2 message of tell waits for a digest: cap news is reached until 2026-01-06T09:00:00Z
+    01-06 09:00:00.001 digest of cap news is due
     01-06 09:00:00.001 #2 message offer granted on email: purpose marketing; channel email is first available
     ");
 }
@@ -115,7 +115,11 @@ fn quiet_hours_hold_a_digest_back_and_there_is_an_end_to_what_is_gathered() {
         world.script("event offered what=socks");
     }
     let journal = world.journal();
-    assert_eq!(journal.matches("waits for others").count(), 50, "{journal}");
+    assert_eq!(
+        journal.matches("waits for a digest").count(),
+        50,
+        "{journal}"
+    );
     world.script("advance 3h");
     assert!(world.state.outbox.is_empty());
     world.script("advance 1h");

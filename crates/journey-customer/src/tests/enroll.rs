@@ -34,14 +34,14 @@ fn an_enroll_call_enters_with_its_input_and_an_event_with_none() {
     01-05 09:00 #1 var tier = "gold"
     01-05 09:00 #1 var by = "call"
     01-05 09:00 #1 note -> wait
-    01-05 09:00 #1 rests: branch 1 due 2026-01-07T09:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-07T09:00:00Z
     01-05 09:00 exit banned of help v1 (condition not evaluated: no field `banned` in `customer.traits`)
     01-05 09:00 event asked case=8 urgent=true
     01-05 09:00 #2 entered help v1 [8] at note
     01-05 09:00 #2 var tier = "none"
     01-05 09:00 #2 var by = "asked"
     01-05 09:00 #2 note -> wait
-    01-05 09:00 #2 rests: branch 1 due 2026-01-07T09:00:00Z
+    01-05 09:00 #2 waits: branch 1 due 2026-01-07T09:00:00Z
     01-05 09:00 exit banned of help v1 (condition not evaluated: no field `banned` in `customer.traits`)
     01-05 09:00 event solved case=7
     01-05 09:00 #1 wait -> end (branch 0)
@@ -63,16 +63,16 @@ fn what_the_rules_refuse_is_answered_with_its_reason_and_may_be_tried_again_unde
     assert_snapshot!(help("{}", script), @r#"
     01-05 09:00 no entry into help v1 by enroll (condition false)
     01-05 09:00 -- not enrolled: where
-    01-05 09:00 entry into help v1 refused: key_invalid: no `event.properties`
+    01-05 09:00 entry into help v1 rejected: key_invalid: no `event.properties`
     01-05 09:00 -- not enrolled: key_invalid
     01-05 09:00 enrolled in help
     01-05 09:00 #1 entered help v1 [7] at note by enroll a case=7 tier="gold"
     01-05 09:00 #1 var tier = "gold"
     01-05 09:00 #1 var by = "call"
     01-05 09:00 #1 note -> wait
-    01-05 09:00 #1 rests: branch 1 due 2026-01-07T09:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-07T09:00:00Z
     01-05 09:00 exit banned of help v1 (condition not evaluated: no field `banned` in `customer.traits`)
-    01-05 09:00 entry into help v1 refused: conflict
+    01-05 09:00 entry into help v1 rejected: conflict
     01-05 09:00 exit banned of help v1 (condition not evaluated: no field `banned` in `customer.traits`)
     01-05 09:00 -- not enrolled: conflict
     01-05 09:00 event solved case=7
@@ -83,12 +83,12 @@ fn what_the_rules_refuse_is_answered_with_its_reason_and_may_be_tried_again_unde
     01-05 09:00 #2 var tier = "gold"
     01-05 09:00 #2 var by = "call"
     01-05 09:00 #2 note -> wait
-    01-05 09:00 #2 rests: branch 1 due 2026-01-07T09:00:00Z
+    01-05 09:00 #2 waits: branch 1 due 2026-01-07T09:00:00Z
     01-05 09:00 exit banned of help v1 (condition not evaluated: no field `banned` in `customer.traits`)
     01-05 09:00 event identify banned=true
     01-05 09:00 trait banned = true
     01-05 09:00 #2 ended: exited:banned
-    01-05 09:00 entry into help v1 refused: exit_rule
+    01-05 09:00 entry into help v1 rejected: exit_rule
     01-05 09:00 -- not enrolled: exit_rule
     "#);
 }
@@ -109,7 +109,7 @@ fn a_repeat_of_what_took_effect_changes_nothing_for_seven_days() {
     01-05 09:00 #1 var tier = "gold"
     01-05 09:00 #1 var by = "call"
     01-05 09:00 #1 note -> wait
-    01-05 09:00 #1 rests: branch 1 due 2026-01-07T09:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-07T09:00:00Z
     01-05 09:00 exit banned of help v1 (condition not evaluated: no field `banned` in `customer.traits`)
     01-05 09:00 -- duplicate
     01-05 09:00 event solved case=7
@@ -121,7 +121,7 @@ fn a_repeat_of_what_took_effect_changes_nothing_for_seven_days() {
     01-13 09:00 #2 var tier = "gold"
     01-13 09:00 #2 var by = "call"
     01-13 09:00 #2 note -> wait
-    01-13 09:00 #2 rests: branch 1 due 2026-01-15T09:00:00Z
+    01-13 09:00 #2 waits: branch 1 due 2026-01-15T09:00:00Z
     01-13 09:00 exit banned of help v1 (condition not evaluated: no field `banned` in `customer.traits`)
     "#);
 }
@@ -146,7 +146,7 @@ fn enroll_calls_wait_for_a_place_and_keep_their_input() {
     01-05 09:00 #1 var tier = "gold"
     01-05 09:00 #1 var by = "call"
     01-05 09:00 #1 note -> wait
-    01-05 09:00 #1 rests: branch 1 due 2026-01-07T09:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-07T09:00:00Z
     01-05 09:00 exit banned of help v1 (condition not evaluated: no field `banned` in `customer.traits`)
     01-05 09:00 enrolled in help
     01-05 09:00 entry into help [7] by enroll c2 case=7 n=2 tier="gold" queued
@@ -160,7 +160,7 @@ fn enroll_calls_wait_for_a_place_and_keep_their_input() {
     01-05 09:00 #2 var tier = "gold"
     01-05 09:00 #2 var by = "call"
     01-05 09:00 #2 note -> wait
-    01-05 09:00 #2 rests: branch 1 due 2026-01-07T09:00:00Z
+    01-05 09:00 #2 waits: branch 1 due 2026-01-07T09:00:00Z
     01-05 09:00 exit banned of help v1 (condition not evaluated: no field `banned` in `customer.traits`)
     "#);
 }
@@ -174,7 +174,7 @@ fn never_counts_every_way_in() {
         enroll help tier=gold case=7";
     let journal = help("{ again: never }", script);
     assert_eq!(
-        journal.matches("refused: reentry_never").count(),
+        journal.matches("rejected: reentry_never").count(),
         2,
         "{journal}"
     );
@@ -219,7 +219,7 @@ fn a_quarantined_enroll_call_is_taken_in_again() {
     01-05 09:00 #1 var tier = "gold"
     01-05 09:00 #1 var by = "call"
     01-05 09:00 #1 note -> wait
-    01-05 09:00 #1 rests: branch 1 due 2026-01-07T09:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-07T09:00:00Z
     01-05 09:00 exit banned of help v1 (condition not evaluated: no field `banned` in `customer.traits`)
     "#);
 }

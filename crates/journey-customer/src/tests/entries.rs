@@ -29,16 +29,16 @@ fn a_whole_number_and_its_text_are_one_key_and_other_values_make_none() {
     assert_snapshot!(keyed("{}", script), @r"
     01-05 09:00 event start k=42 n=1
     01-05 09:00 #1 entered keyed v1 [42] at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event start k=1.5 n=1
-    01-05 09:00 entry into keyed v1 refused: key_invalid: double is no key
+    01-05 09:00 entry into keyed v1 rejected: key_invalid: double is no key
     01-05 09:00 event start k=null n=1
-    01-05 09:00 entry into keyed v1 refused: key_invalid: null is no key
+    01-05 09:00 entry into keyed v1 rejected: key_invalid: null is no key
     01-05 09:00 event start n=1
-    01-05 09:00 entry into keyed v1 refused: key_invalid: no field `k` in `event.properties`
+    01-05 09:00 entry into keyed v1 rejected: key_invalid: no field `k` in `event.properties`
     01-05 09:00 event start k=true n=1
     01-05 09:00 #2 entered keyed v1 [true] at wait
-    01-05 09:00 #2 rests
+    01-05 09:00 #2 waits
     01-05 09:00 event stop k=42
     01-05 09:00 #1 wait -> end (branch 0)
     01-05 09:00 #1 ended: completed
@@ -62,12 +62,12 @@ fn ignore_refuses_a_second_entry_of_the_key() {
     assert_snapshot!(keyed("{ on_conflict: ignore }", script), @r"
     01-05 09:00 event start k=1 n=1
     01-05 09:00 #1 entered keyed v1 [1] at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event start k=2 n=1
     01-05 09:00 #2 entered keyed v1 [2] at wait
-    01-05 09:00 #2 rests
+    01-05 09:00 #2 waits
     01-05 09:00 event start k=1 n=1
-    01-05 09:00 entry into keyed v1 refused: conflict
+    01-05 09:00 entry into keyed v1 rejected: conflict
     ");
 }
 
@@ -81,16 +81,16 @@ fn restart_ends_the_oldest_and_is_not_held_up_by_the_gap() {
     assert_snapshot!(keyed("{ on_conflict: restart, min_gap: 1h }", script), @r"
     01-05 09:00 event start k=1 n=1
     01-05 09:00 #1 entered keyed v1 [1] at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event start k=1 n=1
     01-05 09:00 #1 ended: exited:restarted
     01-05 09:00 #2 entered keyed v1 [1] at wait
-    01-05 09:00 #2 rests
+    01-05 09:00 #2 waits
     01-05 09:00 event stop k=1
     01-05 09:00 #2 wait -> end (branch 0)
     01-05 09:00 #2 ended: completed
     01-05 09:00 event start k=1 n=1
-    01-05 09:00 entry into keyed v1 refused: min_gap
+    01-05 09:00 entry into keyed v1 rejected: min_gap
     ");
 }
 
@@ -109,7 +109,7 @@ fn queued_entries_come_in_when_a_place_frees_if_they_still_match() {
     assert_snapshot!(keyed("{ on_conflict: queue }", script), @r"
     01-05 09:00 event start k=1 n=1
     01-05 09:00 #1 entered keyed v1 [1] at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:10 event start k=1 n=2
     01-05 09:10 entry into keyed [1] by start queued
     01-05 09:50 event start k=1 n=3
@@ -120,7 +120,7 @@ fn queued_entries_come_in_when_a_place_frees_if_they_still_match() {
     01-05 10:20 entry into keyed [1] dequeued
     01-05 10:20 entry into keyed [1] dequeued
     01-05 10:20 #2 entered keyed v1 [1] at wait
-    01-05 10:20 #2 rests
+    01-05 10:20 #2 waits
     01-05 10:20 no entry into keyed v1 by start (event too old)
     01-05 10:20 event stop k=1
     01-05 10:20 #2 wait -> end (branch 0)
@@ -158,15 +158,15 @@ fn a_gap_between_entries_is_kept_to_the_millisecond() {
     assert_snapshot!(keyed("{ min_gap: 1h }", script), @r"
     01-05 09:00 event start k=1 n=1
     01-05 09:00 #1 entered keyed v1 [1] at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event stop k=1
     01-05 09:00 #1 wait -> end (branch 0)
     01-05 09:00 #1 ended: completed
     01-05 09:59 event start k=1 n=1
-    01-05 09:59 entry into keyed v1 refused: min_gap
+    01-05 09:59 entry into keyed v1 rejected: min_gap
     01-05 10:00 event start k=1 n=1
     01-05 10:00 #2 entered keyed v1 [1] at wait
-    01-05 10:00 #2 rests
+    01-05 10:00 #2 waits
     ");
 }
 
@@ -180,15 +180,15 @@ fn never_counts_per_key() {
     assert_snapshot!(keyed("{ again: never }", script), @r"
     01-05 09:00 event start k=1 n=1
     01-05 09:00 #1 entered keyed v1 [1] at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event stop k=1
     01-05 09:00 #1 wait -> end (branch 0)
     01-05 09:00 #1 ended: completed
     01-05 09:00 event start k=1 n=1
-    01-05 09:00 entry into keyed v1 refused: reentry_never
+    01-05 09:00 entry into keyed v1 rejected: reentry_never
     01-05 09:00 event start k=2 n=1
     01-05 09:00 #2 entered keyed v1 [2] at wait
-    01-05 09:00 #2 rests
+    01-05 09:00 #2 waits
     ");
 }
 
@@ -211,8 +211,8 @@ fn journeys_enter_in_id_order_once_per_event() {
     01-05 09:00 event start x=1
     01-05 09:00 #1 entered a_first v1 at wait
     01-05 09:00 #2 entered b_second v1 at wait
-    01-05 09:00 #1 rests: delay due 2026-01-05T10:00:00Z
-    01-05 09:00 #2 rests: delay due 2026-01-05T10:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T10:00:00Z
+    01-05 09:00 #2 waits: delay due 2026-01-05T10:00:00Z
     ");
 }
 
@@ -222,9 +222,9 @@ fn an_entry_whose_exit_holds_already_is_refused() {
     01-05 09:00 event identify gone=true
     01-05 09:00 trait gone = true
     01-05 09:00 event start
-    01-05 09:00 entry into a_first v1 refused: exit_rule
+    01-05 09:00 entry into a_first v1 rejected: exit_rule
     01-05 09:00 #1 entered b_second v1 at wait
-    01-05 09:00 #1 rests: delay due 2026-01-05T10:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T10:00:00Z
     ");
 }
 
@@ -303,12 +303,12 @@ fn an_instance_stays_on_its_version_and_places_count_over_all_of_them() {
     assert_snapshot!(world.journal(), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered versions v1 at wait
-    01-05 09:00 #1 rests: delay due 2026-01-05T10:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T10:00:00Z
     01-05 09:00 event start
     01-05 09:00 #2 entered versions v2 at wait
-    01-05 09:00 #2 rests: delay due 2026-01-05T10:00:00Z
+    01-05 09:00 #2 waits: delay due 2026-01-05T10:00:00Z
     01-05 09:00 event start
-    01-05 09:00 entry into versions v2 refused: conflict
+    01-05 09:00 entry into versions v2 rejected: conflict
     01-05 10:00:00.001 #1 timer fired: delay, due 2026-01-05T10:00:00Z
     01-05 10:00:00.001 #1 wait -> mark
     01-05 10:00:00.001 #2 timer fired: delay, due 2026-01-05T10:00:00Z

@@ -27,7 +27,7 @@ fn a_goal_counts_once_and_moves_nothing_without_exit() {
     assert_snapshot!(run(GOALS, script), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered goals v1 at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event bought value=5
     01-05 09:00 event bought value=11
     01-05 09:00 #1 reached goal bought
@@ -40,7 +40,7 @@ fn a_goal_with_exit_completes_the_instance() {
     assert_snapshot!(run(GOALS, "event start \n event done"), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered goals v1 at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event done
     01-05 09:00 #1 reached goal done
     01-05 09:00 #1 ended: completed by goal done
@@ -53,7 +53,7 @@ fn when_exit_and_goal_fall_on_one_event_the_goal_counts_and_the_state_is_exited(
     assert_snapshot!(run(GOALS, "event start \n event done angry=true"), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered goals v1 at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event done angry=true
     01-05 09:00 #1 reached goal done
     01-05 09:00 #1 ended: exited:angry
@@ -65,11 +65,11 @@ fn an_event_can_reach_a_goal_and_move_the_wait() {
     assert_snapshot!(run(GOALS, "event start \n event seen"), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered goals v1 at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event seen
     01-05 09:00 #1 reached goal seen
     01-05 09:00 #1 wait -> more (branch 1)
-    01-05 09:00 #1 rests: delay due 2026-01-15T09:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-15T09:00:00Z
     ");
 }
 
@@ -89,7 +89,7 @@ fn a_goal_with_a_deadline_counts_after_the_end_until_then() {
     assert_snapshot!(run(GOALS, script), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered goals v1 at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event left
     01-05 09:00 #1 ended: exited:left_us
     01-06 08:00 event bought value=11
@@ -97,7 +97,7 @@ fn a_goal_with_a_deadline_counts_after_the_end_until_then() {
     01-06 08:00 event bought value=11
     01-06 08:00 event start
     01-06 08:00 #2 entered goals v1 at wait
-    01-06 08:00 #2 rests
+    01-06 08:00 #2 waits
     01-06 08:00 event left
     01-06 08:00 #2 ended: exited:left_us
     01-07 09:00 event bought value=11
@@ -111,11 +111,11 @@ fn a_condition_ends_an_instance_at_any_step() {
     assert_snapshot!(run(GOALS, script), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered goals v1 at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event seen
     01-05 09:00 #1 reached goal seen
     01-05 09:00 #1 wait -> more (branch 1)
-    01-05 09:00 #1 rests: delay due 2026-01-15T09:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-15T09:00:00Z
     01-05 09:00 event identify blocked=true
     01-05 09:00 trait blocked = true
     01-05 09:00 #1 ended: exited:blocked
@@ -136,10 +136,10 @@ fn a_windowed_exit_wakes_by_itself() {
     assert_snapshot!(run(WINDOWED_EXIT, script), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered quiet v1 at rest
-    01-05 09:00 #1 rests: recheck due 2026-01-07T09:00:00Z, delay due 2026-01-15T09:00:00Z
+    01-05 09:00 #1 waits: recheck due 2026-01-07T09:00:00Z, delay due 2026-01-15T09:00:00Z
     01-06 09:00 event start
-    01-06 09:00 entry into quiet v1 refused: conflict
-    01-07 09:00:00.001 #1 rests: recheck due 2026-01-08T09:00:00Z, delay due 2026-01-15T09:00:00Z
+    01-06 09:00 entry into quiet v1 rejected: conflict
+    01-07 09:00:00.001 #1 waits: recheck due 2026-01-08T09:00:00Z, delay due 2026-01-15T09:00:00Z
     01-08 09:00:00.001 #1 timer fired: recheck, due 2026-01-08T09:00:00Z
     01-08 09:00:00.001 #1 ended: exited:gone_quiet
     ");

@@ -44,11 +44,11 @@ fn a_customer_goes_into_an_arm_and_what_follows_counts_for_it() {
     assert_snapshot!(run(GREET, script), @r"
     01-05 09:00 event signed_up
     01-05 09:00 #1 entered hello v1 at greet
-    01-05 09:00 #1 drawn into arm b of greet
+    01-05 09:00 #1 assigned to arm b of greet
     01-05 09:00 #1 greet -> mail (branch 1)
     01-05 09:00 #1 message hello granted on email: purpose service; channel email is first available
     01-05 09:00 #1 mail -> rest
-    01-05 09:00 #1 rests: delay due 2026-01-06T09:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-06T09:00:00Z
     01-05 09:00 results of hello v1, b of greet: messages granted: 1
     01-05 09:00 event bought
     01-05 09:00 #1 reached goal bought
@@ -103,7 +103,7 @@ fn a_goal_without_a_time_of_its_own_counts_as_long_in_an_arm_that_ends_at_once()
     assert_snapshot!(run(&ends, script), @r"
     01-05 09:00 event signed_up
     01-05 09:00 #1 entered hello v1 at greet
-    01-05 09:00 #1 drawn into arm b of greet
+    01-05 09:00 #1 assigned to arm b of greet
     01-05 09:00 #1 greet -> end (branch 1)
     01-05 09:00 #1 ended: completed
     02-03 09:00 event bought
@@ -158,7 +158,7 @@ fn whoever_is_held_out_takes_no_step_until_goals_count_no_more() {
     01-05 09:00 #1 reached goal bought
     01-05 09:00 results of hello v1, held_out: goal bought
     01-05 09:00 event signed_up
-    01-05 09:00 entry into hello v1 refused: conflict
+    01-05 09:00 entry into hello v1 rejected: conflict
     01-19 09:00:00.001 #1 ended: exited:held_out (held out)
     ");
 }

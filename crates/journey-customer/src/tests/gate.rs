@@ -281,7 +281,7 @@ fn a_fallback_waits_for_its_cap() {
         assert!(
             world
                 .journal()
-                .contains("waits until 2026-01-05T10:00:00Z: cap_reached: texts")
+                .contains("deferred until 2026-01-05T10:00:00Z: cap_reached: texts")
         );
         world.script("advance 1h");
         assert_eq!(next(&mut world), Some(format!("sms: {event}")));
@@ -368,7 +368,7 @@ fn a_digest_that_fails_takes_the_next_channel() {
     assert!(
         world
             .journal()
-            .contains("#2 message note refused: unreachable"),
+            .contains("#2 message note skipped: unreachable"),
         "{}",
         world.journal()
     );

@@ -258,7 +258,7 @@ fn late_events_bring_nobody_back() {
     people.script("b readmit; b seen");
     assert!(matches!(
         people.line("b identify x=secret @ago=1h"),
-        Err(Rejection::Erased { .. })
+        Err(Rejection::BeforeErasure { .. })
     ));
     assert_eq!(people.summary(), "a erased, b seen 1");
 }

@@ -112,7 +112,7 @@ steps:
     }
     assert_eq!(world.state.instances.len(), 1_000);
     let journal = world.journal();
-    assert!(journal.ends_with("entry into many v1 refused: too_many_instances\n"));
+    assert!(journal.ends_with("entry into many v1 rejected: too_many_instances\n"));
     // All instances advance at once, which exceeds the step limit of one turn.
     world.script("advance 1h");
     assert!(world.state.instances.is_empty());

@@ -135,7 +135,7 @@ fn usual_spellings_of_an_opt_out_count() {
         Value::List(list.into()),
     );
     assert!(!is_mailed(&mut world));
-    assert!(world.journal().contains("refused product_news"));
+    assert!(world.journal().contains("opted out of product_news"));
 }
 
 #[test]

@@ -35,8 +35,8 @@ fn a_timer_fires_as_much_later_as_the_pause_took_though_nobody_was_visited() {
     assert_snapshot!(run(REMINDER, script), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered reminder v1 at rest
-    01-05 09:00 #1 rests: delay due 2026-01-05T15:00:00Z
-    01-05 15:00:00.001 #1 goes on after a pause, 3h later, delay at 2026-01-05T18:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T15:00:00Z
+    01-05 15:00:00.001 #1 resumed after a pause, 3h later, delay at 2026-01-05T18:00:00Z
     01-05 18:00:00.001 #1 timer fired: delay, due 2026-01-05T18:00:00Z
     01-05 18:00:00.001 #1 rest -> tell
     01-05 18:00:00.001 trait told = true
@@ -57,13 +57,13 @@ fn a_timer_that_comes_due_in_a_pause_waits_for_its_end() {
     assert_snapshot!(run(REMINDER, script), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered reminder v1 at rest
-    01-05 09:00 #1 rests: delay due 2026-01-05T15:00:00Z
-    01-05 15:00:00.001 #1 waits until its journey goes on
-    01-05 16:00:00.003 #1 waits until its journey goes on
-    01-05 18:00:00.007 #1 waits until its journey goes on
-    01-05 22:00:00.015 #1 waits until its journey goes on
-    01-06 06:00:00.031 #1 waits until its journey goes on
-    01-06 14:00 #1 goes on after a pause, 1d later, delay at 2026-01-06T15:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T15:00:00Z
+    01-05 15:00:00.001 #1 waits until its journey resumes
+    01-05 16:00:00.003 #1 waits until its journey resumes
+    01-05 18:00:00.007 #1 waits until its journey resumes
+    01-05 22:00:00.015 #1 waits until its journey resumes
+    01-06 06:00:00.031 #1 waits until its journey resumes
+    01-06 14:00 #1 resumed after a pause, 1d later, delay at 2026-01-06T15:00:00Z
     01-06 15:00:00.001 #1 timer fired: delay, due 2026-01-06T15:00:00Z
     01-06 15:00:00.001 #1 rest -> tell
     01-06 15:00:00.001 trait told = true
@@ -82,7 +82,7 @@ fn two_pauses_add_up_though_the_customer_slept_through_both() {
         13:00 resume reminder
         advance 10h";
     assert_snapshot!(told(&run(REMINDER, script), &["later", "ended"]), @r"
-    01-05 15:00:00.001 #1 goes on after a pause, 2h later, delay at 2026-01-05T17:00:00Z
+    01-05 15:00:00.001 #1 resumed after a pause, 2h later, delay at 2026-01-05T17:00:00Z
     01-05 17:00:00.001 #1 ended: completed
     ");
 }
@@ -119,15 +119,15 @@ steps:
         12:00 resume forms
         visit
         day 2026-01-09";
-    assert_snapshot!(told(&run(yaml, script), &["later", "fired", "rests"]), @r"
-    01-05 09:00 #1 rests: delay due 2026-01-05T16:00:00Z
-    01-05 16:00:00.001 #1 goes on after a pause, 3h later, delay at 2026-01-06T09:00:00Z
+    assert_snapshot!(told(&run(yaml, script), &["later", "fired", "waits:"]), @r"
+    01-05 09:00 #1 waits: delay due 2026-01-05T16:00:00Z
+    01-05 16:00:00.001 #1 resumed after a pause, 3h later, delay at 2026-01-06T09:00:00Z
     01-06 09:00:00.001 #1 timer fired: delay, due 2026-01-06T09:00:00Z
-    01-06 09:00:00.001 #1 rests: delay due 2026-01-07T09:00:00Z
-    01-07 09:00:00.001 #1 goes on after a pause, 2h later, delay at 2026-01-07T09:00:00Z
+    01-06 09:00:00.001 #1 waits: delay due 2026-01-07T09:00:00Z
+    01-07 09:00:00.001 #1 resumed after a pause, 2h later, delay at 2026-01-07T09:00:00Z
     01-07 09:00:00.001 #1 timer fired: delay, due 2026-01-07T09:00:00Z
-    01-07 09:00:00.001 #1 rests: branch 0 due 2026-01-08T12:00:00Z, branch 1 due 2026-01-16T09:00:00.001Z
-    01-07 12:00 #1 goes on after a pause, 2h later, branch 0 at 2026-01-08T12:00:00Z, branch 1 at 2026-01-16T11:00:00.001Z
+    01-07 09:00:00.001 #1 waits: branch 0 due 2026-01-08T12:00:00Z, branch 1 due 2026-01-16T09:00:00.001Z
+    01-07 12:00 #1 resumed after a pause, 2h later, branch 0 at 2026-01-08T12:00:00Z, branch 1 at 2026-01-16T11:00:00.001Z
     01-08 12:00:00.001 #1 timer fired: branch 0, due 2026-01-08T12:00:00Z
     ");
 }
@@ -163,26 +163,26 @@ fn events_are_kept_and_taken_in_first_and_in_order() {
     01-05 09:00 event start
     01-05 09:00 #1 entered order v1 at ask
     01-05 09:00 #1 call at ask goes to queue:risk
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 completed: 1
     01-05 09:00 #1 var ask = 1
     01-05 09:00 #1 ask -> first
-    01-05 09:00 #1 rests: branch 1 due 2026-01-14T09:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-14T09:00:00Z
     01-05 10:00 event one
-    01-05 10:00 #1 waits until its journey goes on
-    01-05 10:00 #1 event one kept until its journey goes on
+    01-05 10:00 #1 waits until its journey resumes
+    01-05 10:00 #1 event one buffered until its journey resumes
     01-05 10:00 event two
-    01-05 10:00 #1 event two kept until its journey goes on
+    01-05 10:00 #1 event two buffered until its journey resumes
     01-05 10:00 event other
     01-05 10:00 event bought
     01-05 10:00 #1 reached goal bought
-    01-05 11:00:00.001 #1 waits until its journey goes on
-    01-05 11:00:00.001 #1 goes on after a pause, 7200001ms later, branch 1 at 2026-01-14T11:00:00.001Z
-    01-05 11:00:00.001 #1 takes in a kept event
+    01-05 11:00:00.001 #1 waits until its journey resumes
+    01-05 11:00:00.001 #1 resumed after a pause, 7200001ms later, branch 1 at 2026-01-14T11:00:00.001Z
+    01-05 11:00:00.001 #1 processes a buffered event
     01-05 11:00:00.001 #1 first -> second (branch 0)
-    01-05 11:00:00.001 #1 rests: branch 1 due 2026-01-14T11:00:00.001Z
-    01-05 11:00:00.001 #1 takes in a kept event
+    01-05 11:00:00.001 #1 waits: branch 1 due 2026-01-14T11:00:00.001Z
+    01-05 11:00:00.001 #1 processes a buffered event
     01-05 11:00:00.001 #1 second -> done (branch 0)
     01-05 11:00:00.001 trait done = true
     01-05 11:00:00.001 #1 done -> end
@@ -207,20 +207,20 @@ fn an_answer_in_a_pause_brings_an_instance_before_its_next_step_and_no_further()
     01-05 09:00 event start
     01-05 09:00 #1 entered order v1 at ask
     01-05 09:00 #1 call at ask goes to queue:risk
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 10:00 effect 4 attempt 1 completed: 1
     01-05 10:00 #1 var ask = 1
     01-05 10:00 #1 ask -> first
-    01-05 10:00 #1 waits before its step until its journey goes on
+    01-05 10:00 #1 waits before its step until its journey resumes
     01-05 10:00 event one
-    01-05 10:00 #1 event one kept until its journey goes on
-    01-05 11:00:00.001 #1 waits until its journey goes on
-    01-05 11:00:00.001 #1 goes on after a pause, 3600001ms later
-    01-05 11:00:00.001 #1 rests: branch 1 due 2026-01-14T11:00:00.001Z
-    01-05 11:00:00.001 #1 takes in a kept event
+    01-05 10:00 #1 event one buffered until its journey resumes
+    01-05 11:00:00.001 #1 waits until its journey resumes
+    01-05 11:00:00.001 #1 resumed after a pause, 3600001ms later
+    01-05 11:00:00.001 #1 waits: branch 1 due 2026-01-14T11:00:00.001Z
+    01-05 11:00:00.001 #1 processes a buffered event
     01-05 11:00:00.001 #1 first -> second (branch 0)
-    01-05 11:00:00.001 #1 rests: branch 1 due 2026-01-14T11:00:00.001Z
+    01-05 11:00:00.001 #1 waits: branch 1 due 2026-01-14T11:00:00.001Z
     ");
 }
 
@@ -236,14 +236,14 @@ fn exits_work_in_a_pause_and_nobody_enters() {
     assert_snapshot!(run(REMINDER, script), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered reminder v1 at rest
-    01-05 09:00 #1 rests: delay due 2026-01-05T15:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T15:00:00Z
     01-05 09:00 event start
-    01-05 09:00 entry into reminder v1 refused: paused
+    01-05 09:00 entry into reminder v1 rejected: paused
     01-05 09:00 event moved
     01-05 09:00 #1 ended: exited:moved
     01-05 09:00 event start
     01-05 09:00 #2 entered reminder v1 at rest
-    01-05 09:00 #2 rests: delay due 2026-01-05T15:00:00Z
+    01-05 09:00 #2 waits: delay due 2026-01-05T15:00:00Z
     ");
 }
 
@@ -287,7 +287,7 @@ fn more_events_than_are_kept_are_told_of() {
         world.script("event two");
     }
     let journal = world.journal();
-    assert_eq!(journal.matches("event two kept").count(), 64);
+    assert_eq!(journal.matches("event two buffered").count(), 64);
     assert_eq!(journal.matches("will not see event two").count(), 2);
     let timeline = world.state.timeline.iter();
     assert!(timeline.last().unwrap().text.contains("will not see"));
@@ -308,17 +308,17 @@ fn an_end_takes_those_who_were_inside_and_nobody_who_comes_later() {
     assert_snapshot!(run(REMINDER, script), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered reminder v1 at rest
-    01-05 09:00 #1 rests: delay due 2026-01-05T15:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T15:00:00Z
     01-05 09:00 event start
     01-05 09:00 #2 entered reminder v1 at rest
-    01-05 09:00 #2 rests: delay due 2026-01-05T15:00:00Z
+    01-05 09:00 #2 waits: delay due 2026-01-05T15:00:00Z
     01-05 09:00 #1 ended: exited:stopped
     01-05 09:00 #2 ended: exited:stopped
     01-05 09:00 event start
-    01-05 09:00 entry into reminder v1 refused: stopped
+    01-05 09:00 entry into reminder v1 rejected: stopped
     01-05 10:00 event start
     01-05 10:00 #3 entered reminder v1 at rest
-    01-05 10:00 #3 rests: delay due 2026-01-05T16:00:00Z
+    01-05 10:00 #3 waits: delay due 2026-01-05T16:00:00Z
     01-05 16:00:00.001 #3 timer fired: delay, due 2026-01-05T16:00:00Z
     01-05 16:00:00.001 #3 rest -> tell
     01-05 16:00:00.001 trait told = true
@@ -349,16 +349,16 @@ steps:
     01-05 09:00 event start
     01-05 09:00 #1 entered score v1 at rate
     01-05 09:00 #1 parked: no field `points` in `customer.traits`
-    01-05 09:00 #1 runs its step anew
+    01-05 09:00 #1 retries its step
     01-05 09:00 #1 parked: no field `points` in `customer.traits`
     01-05 09:00 -- 1 tried again
     01-05 09:00 -- 0 tried again
     01-05 09:00 event identify points=2
     01-05 09:00 trait points = 2
-    01-05 09:00 #1 runs its step anew
-    01-05 09:00 #1 waits before its step until its journey goes on
+    01-05 09:00 #1 retries its step
+    01-05 09:00 #1 waits before its step until its journey resumes
     01-05 09:00 -- 1 tried again
-    01-05 09:00 #1 goes on after a pause, 0s later
+    01-05 09:00 #1 resumed after a pause, 0s later
     01-05 09:00 trait score = 3
     01-05 09:00 #1 rate -> end
     01-05 09:00 #1 ended: completed
@@ -386,8 +386,8 @@ steps:
         visit";
     assert_snapshot!(told(&run(yaml, script), &["#1"]), @r"
     01-05 09:00 #1 entered wait v1 at rest
-    01-05 09:00 #1 rests: branch 1 due 2026-01-14T09:00:00Z, branch 0 is false
-    01-05 10:00 #1 goes on after a pause, 1h later, branch 1 at 2026-01-14T10:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-14T09:00:00Z, branch 0 is false
+    01-05 10:00 #1 resumed after a pause, 1h later, branch 1 at 2026-01-14T10:00:00Z
     01-05 10:00 #1 rest -> end (branch 0)
     01-05 10:00 #1 ended: completed
     ");

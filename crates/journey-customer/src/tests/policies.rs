@@ -53,8 +53,8 @@ fn of_two_messages_in_one_turn_a_cap_of_one_lets_the_more_important_out() {
     ];
     assert_snapshot!(said(caps, &journeys, both), @"
     01-05 09:00 #2 message note granted on email: purpose service; channel email is first available
-    01-05 09:00 #1 message note waits until 2026-01-06T09:00:00Z: cap_reached: daily
-    01-05 09:00 #1 rests: deferred message due 2026-01-06T09:00:00Z
+    01-05 09:00 #1 message note deferred until 2026-01-06T09:00:00Z: cap_reached: daily
+    01-05 09:00 #1 waits: deferred message due 2026-01-06T09:00:00Z
     01-05 09:00 effect 5 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 5 counts for caps until 2026-01-06T09:00:00Z
     01-05 09:00 effect 5 attempt 1 sent
@@ -71,7 +71,7 @@ fn what_is_skipped_does_not_wait() {
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 counts for caps until 2026-01-06T09:00:00Z
     01-05 09:00 effect 4 attempt 1 sent
-    01-05 09:00 #2 message note refused: cap_reached: daily
+    01-05 09:00 #2 message note skipped: cap_reached: daily
     01-06 10:00 #3 message note granted on email: purpose service; channel email is first available
     ");
 }
@@ -101,8 +101,8 @@ fn a_message_counts_from_when_it_is_handed_over_and_a_failed_one_is_given_back()
     01-05 19:00 effect 4 claimed: attempt 1 until 2026-01-05T19:01:00Z
     01-05 19:00 effect 4 counts for caps until 2026-01-06T19:00:00Z
     01-05 19:00 effect 4 attempt 1 sent
-    01-05 19:00 #2 message note waits until 2026-01-06T19:00:00Z: cap_reached: daily
-    01-05 19:00 #2 rests: deferred message due 2026-01-06T19:00:00Z
+    01-05 19:00 #2 message note deferred until 2026-01-06T19:00:00Z: cap_reached: daily
+    01-05 19:00 #2 waits: deferred message due 2026-01-06T19:00:00Z
     01-06 19:00:00.001 #2 message note granted on email: purpose service; channel email is first available
     ");
     let failed = "event a
@@ -113,7 +113,7 @@ fn a_message_counts_from_when_it_is_handed_over_and_a_failed_one_is_given_back()
     01-05 09:00 #1 message note granted on email: purpose service; channel email is first available
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 counts for caps until 2026-01-06T09:00:00Z
-    01-05 09:00 effect 4 attempt 1 failed for good: no such address
+    01-05 09:00 effect 4 attempt 1 failed permanently: no such address
     01-05 09:00 #2 message note granted on email: purpose service; channel email is first available
     ");
 }
@@ -133,8 +133,8 @@ fn a_message_that_is_to_go_once_more_counts_as_if_it_went_now() {
     01-05 09:00 #1 message note granted on email: purpose service; channel email is first available
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 counts for caps until 2026-01-06T09:00:00Z
-    01-06 10:00 #2 message note waits until 2026-01-07T10:00:00Z: cap_reached: daily
-    01-06 10:00 #2 rests: deferred message due 2026-01-07T10:00:00Z
+    01-06 10:00 #2 message note deferred until 2026-01-07T10:00:00Z: cap_reached: daily
+    01-06 10:00 #2 waits: deferred message due 2026-01-07T10:00:00Z
     01-06 10:00 effect 4 claimed: attempt 2 until 2026-01-06T10:01:00Z
     01-06 10:00 effect 4 counts for caps until 2026-01-07T10:00:00Z
     01-06 10:00 effect 4 attempt 2 sent
@@ -142,7 +142,7 @@ fn a_message_that_is_to_go_once_more_counts_as_if_it_went_now() {
     ");
     let failed = "event a \n claim \n nack 30h \n advance 25h \n event a";
     let journal = said(caps, &journeys, failed);
-    assert!(journal.contains("#2 message note waits"), "{journal}");
+    assert!(journal.contains("#2 message note deferred"), "{journal}");
 }
 
 #[test]
@@ -155,7 +155,10 @@ caps: { daily: { max: 1, per: 24h } }";
         said(caps, &journeys, &refused)
     };
     let unanswered = after("advance 1h");
-    assert!(unanswered.contains("#2 message note waits"), "{unanswered}");
+    assert!(
+        unanswered.contains("#2 message note deferred"),
+        "{unanswered}"
+    );
     let given_back = after("return");
     assert!(
         given_back.contains("#2 message note granted"),
@@ -171,7 +174,7 @@ fn caps_count_by_what_their_scope_says() {
     assert_snapshot!(said(by_journey, &journeys, both), @"
     01-05 09:00 #1 message note granted on email: purpose service; channel email is first available
     01-05 09:00 #2 message note granted on email: purpose service; channel email is first available
-    01-05 09:00 #3 message note refused: cap_reached: each
+    01-05 09:00 #3 message note skipped: cap_reached: each
     ");
     let of_one = "caps: { some: { max: 1, per: 24h, journeys: [b], then: skip } }";
     assert_snapshot!(said(of_one, &journeys, both), @"
@@ -189,7 +192,7 @@ fn a_cap_to_opt_in_covers_only_who_names_it() {
     01-05 09:00 #1 message note granted on email: purpose service; channel email is first available
     01-05 09:00 #2 message note granted on email: purpose service; channel email is first available
     01-05 09:00 #3 message note granted on email: purpose service; channel email is first available
-    01-05 09:00 #4 message note refused: cap_reached: soft
+    01-05 09:00 #4 message note skipped: cap_reached: soft
     ");
 }
 
@@ -207,8 +210,8 @@ fn nobody_is_woken_at_night() {
         day 2026-01-06
         10:00 advance 1h";
     assert_snapshot!(said(hours, &journeys, night), @"
-    01-05 20:30 #1 message note waits until 2026-01-06T07:00:00Z: quiet_hours
-    01-05 20:30 #1 rests: deferred message due 2026-01-06T07:00:00Z
+    01-05 20:30 #1 message note deferred until 2026-01-06T07:00:00Z: quiet_hours
+    01-05 20:30 #1 waits: deferred message due 2026-01-06T07:00:00Z
     01-05 20:30 #2 message note granted on email: purpose service; channel email is first available
     01-06 07:00:00.001 #1 message note granted on email: purpose ads; channel email is first available
     ");
@@ -232,7 +235,7 @@ fn a_gateway_that_comes_back_at_night_sends_nothing_then() {
     assert_snapshot!(said(hours, &journeys, night), @"
     01-05 09:00 #1 message note granted on email: purpose ads; channel email is first available
     01-05 23:00 #2 message note granted on email: purpose service; channel email is first available
-    01-05 23:00 effect 6 waits until 2026-01-06T08:00:00Z: quiet_hours
+    01-05 23:00 effect 6 deferred until 2026-01-06T08:00:00Z: quiet_hours
     01-05 23:00 effect 11 claimed: attempt 1 until 2026-01-05T23:01:00Z
     01-05 23:00 effect 11 attempt 1 sent
     01-06 08:00 effect 6 claimed: attempt 1 until 2026-01-06T08:01:00Z
@@ -245,9 +248,9 @@ fn a_journey_tightens_quiet_hours_and_never_loosens_them() {
     let own = r#"{ quiet_hours: { from: "18:00", to: "22:30", then: skip } }"#;
     let journeys = [("a", own, "[email]")];
     assert_snapshot!(said(hours, &journeys, "19:00 event a \n 23:00 event a \n day 2026-01-07"), @"
-    01-05 19:00 #1 message note refused: quiet_hours
-    01-05 23:00 #2 message note waits until 2026-01-06T06:00:00Z: quiet_hours
-    01-05 23:00 #2 rests: deferred message due 2026-01-06T06:00:00Z
+    01-05 19:00 #1 message note skipped: quiet_hours
+    01-05 23:00 #2 message note deferred until 2026-01-06T06:00:00Z: quiet_hours
+    01-05 23:00 #2 waits: deferred message due 2026-01-06T06:00:00Z
     01-06 06:00:00.001 #2 message note granted on email: purpose service; channel email is first available
     ");
 }
@@ -261,9 +264,9 @@ fn a_message_waits_no_longer_than_it_may() {
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 counts for caps until 2026-02-04T09:00:00Z
     01-05 09:00 effect 4 attempt 1 sent
-    01-05 09:00 #2 message note waits until 2026-01-07T09:00:00Z: cap_reached: monthly
-    01-05 09:00 #2 rests: deferred message due 2026-01-07T09:00:00Z
-    01-07 09:00:00.001 #2 message note refused: deferred_too_long: cap_reached monthly
+    01-05 09:00 #2 message note deferred until 2026-01-07T09:00:00Z: cap_reached: monthly
+    01-05 09:00 #2 waits: deferred message due 2026-01-07T09:00:00Z
+    01-07 09:00:00.001 #2 message note skipped: deferred_too_long: cap_reached monthly
     ");
 }
 
@@ -291,8 +294,8 @@ steps:
     let script = "event big \n event small \n advance 1d \n event bought";
     assert_snapshot!(messages(&run(&yaml, script)), @"
     01-05 09:00 #1 message note granted on email: purpose service; channel email is first available
-    01-05 09:00 #2 message note waits until 2026-01-08T09:00:00Z: exclusive: offers
-    01-05 09:00 #2 rests: deferred message due 2026-01-08T09:00:00Z
+    01-05 09:00 #2 message note deferred until 2026-01-08T09:00:00Z: exclusive: offers
+    01-05 09:00 #2 waits: deferred message due 2026-01-08T09:00:00Z
     01-06 09:00 effect 4 withdrawn: message note on email, since #1 ended: exited:bought
     01-06 09:00 #2 message note granted on email: purpose service; channel email is first available
     ");
@@ -318,10 +321,10 @@ steps:
     assert_snapshot!(run(&yaml, script), @"
     01-05 22:00 event due
     01-05 22:00 #1 entered dunning v1 at remind
-    01-05 22:00 #1 message note waits until 2026-01-06T08:00:00Z: quiet_hours
-    01-05 22:00 #1 rests: deferred message due 2026-01-06T08:00:00Z
+    01-05 22:00 #1 message note deferred until 2026-01-06T08:00:00Z: quiet_hours
+    01-05 22:00 #1 waits: deferred message due 2026-01-06T08:00:00Z
     01-05 23:00 event paid
-    01-05 23:00 #1 foresaw branch 0 of wait
+    01-05 23:00 #1 matched early: branch 0 of wait
     01-06 08:00:00.001 #1 timer fired: deferred message, due 2026-01-06T08:00:00Z
     01-06 08:00:00.001 #1 message note granted on email: purpose service; channel email is first available
     01-06 08:00:00.001 #1 remind -> wait
@@ -334,12 +337,12 @@ steps:
     01-05 20:00 #1 entered dunning v1 at remind
     01-05 20:00 #1 message note granted on email: purpose service; channel email is first available
     01-05 20:00 #1 remind -> wait
-    01-05 20:00 #1 rests: branch 1 due 2026-01-08T20:00:00Z
+    01-05 20:00 #1 waits: branch 1 due 2026-01-08T20:00:00Z
     01-08 20:00:00.001 #1 timer fired: branch 1, due 2026-01-08T20:00:00Z
     01-08 20:00:00.001 #1 wait -> remind (branch 1)
     01-08 20:00:00.001 #1 message note granted on email: purpose service; channel email is first available
     01-08 20:00:00.001 #1 remind -> wait
-    01-08 20:00:00.001 #1 rests: branch 1 due 2026-01-11T20:00:00.001Z
+    01-08 20:00:00.001 #1 waits: branch 1 due 2026-01-11T20:00:00.001Z
     01-08 22:00 event paid
     01-08 22:00 #1 wait -> end (branch 0)
     01-08 22:00 #1 ended: completed
@@ -360,10 +363,10 @@ quiet_hours: {{ from: \"21:00\", to: \"08:00\" }}
     assert_snapshot!(run(&yaml, script), @"
     01-05 22:00 event a
     01-05 22:00 #1 entered a v1 at say
-    01-05 22:00 #1 message note waits until 2026-01-06T08:00:00Z: quiet_hours
-    01-05 22:00 #1 rests: deferred message due 2026-01-06T08:00:00Z
-    01-06 08:00:00.001 #1 waits until its journey goes on
-    01-06 12:00 #1 goes on after a pause, 14h later, deferred message at 2026-01-06T08:00:00Z
+    01-05 22:00 #1 message note deferred until 2026-01-06T08:00:00Z: quiet_hours
+    01-05 22:00 #1 waits: deferred message due 2026-01-06T08:00:00Z
+    01-06 08:00:00.001 #1 waits until its journey resumes
+    01-06 12:00 #1 resumed after a pause, 14h later, deferred message at 2026-01-06T08:00:00Z
     01-06 12:00 #1 timer fired: deferred message, due 2026-01-06T08:00:00Z
     01-06 12:00 #1 message note granted on email: purpose service; channel email is first available
     01-06 12:00 #1 say -> end
@@ -388,6 +391,6 @@ caps: {{ weekly: {{ max: 5, per: 7d }} }}
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 counts for caps until 2026-01-12T09:00:00Z
     01-05 09:00 effect 4 attempt 1 sent
-    01-06 09:00 #2 message note refused: cap_reached: weekly
+    01-06 09:00 #2 message note skipped: cap_reached: weekly
     ");
 }

@@ -38,9 +38,9 @@ fn whoever_comes_to_meet_the_condition_enters_once() {
     01-05 09:00 event visited
     01-05 09:00 event identify plan="gold"
     01-05 09:00 trait plan = "gold"
-    01-05 09:00 standing conditions: 1 hold now, 0 no longer
+    01-05 09:00 standing conditions: 1 became true, 0 became false
     01-05 09:00 #1 entered vip v1 at rest by its `qualify`
-    01-05 09:00 #1 rests: delay due 2026-01-06T09:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-06T09:00:00Z
     01-05 09:00 event visited
     01-05 09:00 event identify city="Kyiv"
     01-05 09:00 trait city = "Kyiv"
@@ -49,12 +49,12 @@ fn whoever_comes_to_meet_the_condition_enters_once() {
     01-06 09:00:00.001 #1 ended: completed
     01-08 09:00 event identify plan="blue"
     01-08 09:00 trait plan = "blue"
-    01-08 09:00 standing conditions: 0 hold now, 1 no longer
+    01-08 09:00 standing conditions: 0 became true, 1 became false
     01-08 09:00 event identify plan="gold"
     01-08 09:00 trait plan = "gold"
-    01-08 09:00 standing conditions: 1 hold now, 0 no longer
+    01-08 09:00 standing conditions: 1 became true, 0 became false
     01-08 09:00 #2 entered vip v1 at rest by its `qualify`
-    01-08 09:00 #2 rests: delay due 2026-01-09T09:00:00Z
+    01-08 09:00 #2 waits: delay due 2026-01-09T09:00:00Z
     "#);
 }
 
@@ -134,7 +134,7 @@ fn a_pause_keeps_them_out_until_they_are_asked_about_again() {
         advance 2d";
     assert_snapshot!(entries(&run(&journey, script)), @"
     01-05 09:00 #1 entered vip v1 at rest by its `qualify`
-    01-12 09:00:00.001 entry into vip v1 refused: paused
+    01-12 09:00:00.001 entry into vip v1 rejected: paused
     01-13 09:00:00.002 #2 entered vip v1 at rest by its `qualify`
     ");
 }
@@ -149,7 +149,7 @@ fn journeys_that_qualify_one_another_at_once_come_to_an_end() {
     let both = journey("a", 1, 2) + "---\n" + &journey("b", 2, 1);
     let journal = run(&both, "event identify x=1");
     assert_eq!(journal.matches(" entered ").count(), 16, "{journal}");
-    assert!(journal.contains("refused: too_deep"), "{journal}");
+    assert!(journal.contains("rejected: too_deep"), "{journal}");
 }
 
 const WELCOME: &str = r"
@@ -210,7 +210,7 @@ fn journeys_that_follow_one_another_at_once_come_to_an_end() {
     let both = journey("a", "b") + &journey("b", "a");
     let journal = run(both.trim_end_matches("---\n"), "event a");
     assert_eq!(journal.matches(" entered ").count(), 17, "{journal}");
-    assert!(journal.contains("refused: too_deep"), "{journal}");
+    assert!(journal.contains("rejected: too_deep"), "{journal}");
 }
 
 #[test]

@@ -27,7 +27,7 @@ fn a_condition_that_never_comes_ends_in_the_timeout_branch() {
     assert_snapshot!(run(WAIT_WITH_TIMEOUT, "event signed_up \n advance 3d"), @r"
     01-05 09:00 event signed_up
     01-05 09:00 #1 entered verify v1 at wait
-    01-05 09:00 #1 rests: branch 1 due 2026-01-07T09:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-07T09:00:00Z
     01-07 09:00:00.001 #1 timer fired: branch 1, due 2026-01-07T09:00:00Z
     01-07 09:00:00.001 #1 wait -> remind (branch 1)
     01-07 09:00:00.001 #1 message hello granted on email: purpose service; channel email is first available
@@ -57,7 +57,7 @@ fn a_condition_that_becomes_true_disarms_the_timer() {
     assert_snapshot!(run(WAIT_WITH_TIMEOUT, script), @r"
     01-05 09:00 event signed_up
     01-05 09:00 #1 entered verify v1 at wait
-    01-05 09:00 #1 rests: branch 1 due 2026-01-07T09:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-07T09:00:00Z
     01-06 09:00 event identify verified=true
     01-06 09:00 trait verified = true
     01-06 09:00 #1 wait -> welcome (branch 0)
@@ -94,10 +94,10 @@ fn of_two_appointments_only_the_cancelled_one_is_called_off() {
     assert_snapshot!(run(APPOINTMENTS, script), @r#"
     01-05 09:00 event appointment_booked appointment="a1" day="2026-01-10T10:00:00Z"
     01-05 09:00 #1 entered appointment v1 [a1] at wait
-    01-05 09:00 #1 rests: branch 1 due 2026-01-09T10:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-09T10:00:00Z
     01-05 09:00 event appointment_booked appointment="a2" day="2026-01-12T10:00:00Z"
     01-05 09:00 #2 entered appointment v1 [a2] at wait
-    01-05 09:00 #2 rests: branch 1 due 2026-01-11T10:00:00Z
+    01-05 09:00 #2 waits: branch 1 due 2026-01-11T10:00:00Z
     01-05 10:00 event appointment_cancelled appointment="a1"
     01-05 10:00 #1 wait -> cancelled (branch 0)
     01-05 10:00 #1 message note granted on sms: purpose service; channel sms is first available
@@ -147,7 +147,7 @@ fn nine_in_the_morning_is_right_across_a_change_of_the_clocks() {
     assert_snapshot!(run(LOCAL_NINE, script), @r#"
     03-28 12:00 event signed_up
     03-28 12:00 #1 entered morning v1 at wait
-    03-28 12:00 #1 rests: delay due 2026-03-29T08:00:00Z
+    03-28 12:00 #1 waits: delay due 2026-03-29T08:00:00Z
     03-29 08:00:00.001 #1 timer fired: delay, due 2026-03-29T08:00:00Z
     03-29 08:00:00.001 #1 wait -> end
     03-29 08:00:00.001 #1 ended: completed
@@ -155,7 +155,7 @@ fn nine_in_the_morning_is_right_across_a_change_of_the_clocks() {
     03-29 12:00 trait zone = "America/New_York"
     03-29 12:00 event signed_up
     03-29 12:00 #2 entered morning v1 at wait
-    03-29 12:00 #2 rests: delay due 2026-03-29T13:00:00Z
+    03-29 12:00 #2 waits: delay due 2026-03-29T13:00:00Z
     03-29 13:00:00.001 #2 timer fired: delay, due 2026-03-29T13:00:00Z
     03-29 13:00:00.001 #2 wait -> end
     03-29 13:00:00.001 #2 ended: completed
@@ -177,13 +177,13 @@ fn always_runs_twice() {
     assert_snapshot!(run(&yaml, script), @r"
     01-05 09:00 event signed_up
     01-05 09:00 #1 entered greet v1 at wait
-    01-05 09:00 #1 rests: delay due 2026-01-05T10:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T10:00:00Z
     01-05 10:00:00.001 #1 timer fired: delay, due 2026-01-05T10:00:00Z
     01-05 10:00:00.001 #1 wait -> end
     01-05 10:00:00.001 #1 ended: completed
     01-05 11:00 event signed_up
     01-05 11:00 #2 entered greet v1 at wait
-    01-05 11:00 #2 rests: delay due 2026-01-05T12:00:00Z
+    01-05 11:00 #2 waits: delay due 2026-01-05T12:00:00Z
     01-05 12:00:00.001 #2 timer fired: delay, due 2026-01-05T12:00:00Z
     01-05 12:00:00.001 #2 wait -> end
     01-05 12:00:00.001 #2 ended: completed
@@ -197,12 +197,12 @@ fn never_runs_once() {
     assert_snapshot!(run(&yaml, script), @r"
     01-05 09:00 event signed_up
     01-05 09:00 #1 entered greet v1 at wait
-    01-05 09:00 #1 rests: delay due 2026-01-05T10:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T10:00:00Z
     01-05 10:00:00.001 #1 timer fired: delay, due 2026-01-05T10:00:00Z
     01-05 10:00:00.001 #1 wait -> end
     01-05 10:00:00.001 #1 ended: completed
     01-05 11:00 event signed_up
-    01-05 11:00 entry into greet v1 refused: reentry_never
+    01-05 11:00 entry into greet v1 rejected: reentry_never
     ");
 }
 
@@ -224,19 +224,19 @@ fn every_unit_is_waited_out_and_a_past_date_goes_on_at_once_and_says_so() {
     assert_snapshot!(run(PAST_DATES, script), @r#"
     01-05 09:00 event booked day="2026-01-10T00:00:00Z"
     01-05 09:00 #1 entered dates v1 at a
-    01-05 09:00 #1 rests: delay due 2026-01-05T09:00:45Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T09:00:45Z
     01-05 09:00:45.001 #1 timer fired: delay, due 2026-01-05T09:00:45Z
     01-05 09:00:45.001 #1 a -> b
-    01-05 09:00:45.001 #1 rests: delay due 2026-01-05T09:30:45.001Z
+    01-05 09:00:45.001 #1 waits: delay due 2026-01-05T09:30:45.001Z
     01-05 09:30:45.002 #1 timer fired: delay, due 2026-01-05T09:30:45.001Z
     01-05 09:30:45.002 #1 b -> c
-    01-05 09:30:45.002 #1 rests: delay due 2026-01-05T11:00:45.002Z
+    01-05 09:30:45.002 #1 waits: delay due 2026-01-05T11:00:45.002Z
     01-05 11:00:45.003 #1 timer fired: delay, due 2026-01-05T11:00:45.002Z
     01-05 11:00:45.003 #1 c -> d
-    01-05 11:00:45.003 #1 rests: delay due 2026-01-07T11:00:45.003Z
+    01-05 11:00:45.003 #1 waits: delay due 2026-01-07T11:00:45.003Z
     01-07 11:00:45.004 #1 timer fired: delay, due 2026-01-07T11:00:45.003Z
     01-07 11:00:45.004 #1 d -> e
-    01-07 11:00:45.004 #1 rests: delay due 2026-01-14T11:00:45.004Z
+    01-07 11:00:45.004 #1 waits: delay due 2026-01-14T11:00:45.004Z
     01-14 11:00:45.005 #1 timer fired: delay, due 2026-01-14T11:00:45.004Z
     01-14 11:00:45.005 #1 e -> past
     01-14 11:00:45.005 #1 past -> end (already due at 2026-01-09T00:00:00Z)

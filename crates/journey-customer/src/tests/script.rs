@@ -661,7 +661,10 @@ impl World {
     /// The journal so far, without the births.
     pub(super) fn journal(&self) -> String {
         let mut journal = String::new();
-        let lines = self.lines.iter().filter(|line| !line.contains(" born "));
+        let lines = self
+            .lines
+            .iter()
+            .filter(|line| !line.contains(" created, generation "));
         for line in lines {
             writeln!(journal, "{line}").unwrap();
         }

@@ -29,7 +29,7 @@ steps:
     01-05 09:00 #1 second -> third
     01-05 09:00 lifecycle = none
     01-05 09:00 #1 third -> rest
-    01-05 09:00 #1 rests: delay due 2026-01-05T10:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T10:00:00Z
     "#);
 }
 
@@ -92,7 +92,7 @@ steps:
     01-05 09:00 #1 entered with_else v1 at first
     01-05 09:00 #2 entered without v1 at first
     01-05 09:00 #1 first -> rest (branch 1)
-    01-05 09:00 #1 rests: delay due 2026-01-05T10:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T10:00:00Z
     01-05 09:00 #2 parked: no field `age` in `customer.traits`
     01-05 09:00 step first of with_else v1 (condition not evaluated: no field `age` in `customer.traits`)
     ");
@@ -120,7 +120,7 @@ steps:
     01-05 09:00 event start
     01-05 09:00 #1 entered a_sender v1 at wait
     01-05 09:00 #2 entered b_caller v1 at call
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 #2 call -> end
     01-05 09:00 #2 ended: completed
     01-05 09:00 event question n=42 who="anna" (raised by #2)
@@ -146,13 +146,13 @@ steps:
     assert_snapshot!(run(yaml, "event start \n advance 2d"), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered timeout v1 at wait
-    01-05 09:00 #1 rests: timeout due 2026-01-05T11:00:00Z
+    01-05 09:00 #1 waits: timeout due 2026-01-05T11:00:00Z
     01-05 11:00:00.001 #1 timer fired: timeout, due 2026-01-05T11:00:00Z
     01-05 11:00:00.001 #1 wait -> other (timeout)
-    01-05 11:00:00.001 #1 rests: timeout due 2026-01-05T12:00:00.001Z, delay due 2026-01-06T11:00:00.001Z
+    01-05 11:00:00.001 #1 waits: timeout due 2026-01-05T12:00:00.001Z, delay due 2026-01-06T11:00:00.001Z
     01-05 12:00:00.002 #1 timer fired: timeout, due 2026-01-05T12:00:00.001Z
     01-05 12:00:00.002 #1 other -> last (timeout)
-    01-05 12:00:00.002 #1 rests: delay due 2026-01-05T13:00:00.002Z, timeout due 2026-01-06T12:00:00.002Z
+    01-05 12:00:00.002 #1 waits: delay due 2026-01-05T13:00:00.002Z, timeout due 2026-01-06T12:00:00.002Z
     01-05 13:00:00.003 #1 timer fired: delay, due 2026-01-05T13:00:00.002Z
     01-05 13:00:00.003 #1 last -> end
     01-05 13:00:00.003 #1 ended: completed

@@ -1,7 +1,10 @@
 //! What happened comes as data, each with its journey.
 
 use super::script::World;
-use crate::{Obstacle, Timeline, TimelineForm, TimelineItem, timeline_kinds};
+use crate::{
+    Ending, Obstacle, Timeline, TimelineForm, TimelineItem, absent_path, is_effect_withdrawal,
+    timeline_kinds,
+};
 
 const OFFER: &str = r#"
 journey: offer
@@ -74,4 +77,50 @@ fn decisions_are_kept_when_other_things_push_them_out() {
     // What says the same again and again is kept once, and again among the latest.
     assert_eq!(segments.iter().map(Timeline::len).sum::<usize>(), 3);
     assert!(items.is_sorted_by_key(|it| it.sequence));
+}
+
+#[test]
+fn success_and_purpose_are_available_without_the_text() {
+    let mut world = World::new(OFFER);
+    world.script("event asked plan=gold \n claim push \n deliver");
+    let items = world.state.timeline_items(&[]);
+    let successes = items.iter().filter(|it| it.tells_of_success());
+    assert_eq!(
+        successes.map(|it| it.kind).collect::<Vec<_>>(),
+        ["delivery"]
+    );
+    let purposes: Vec<_> = items.iter().filter_map(TimelineItem::purpose).collect();
+    assert_eq!(purposes, ["service"]);
+}
+
+#[test]
+fn the_evaluators_error_names_the_absent_path() {
+    let mut world = World::new(OFFER);
+    world.script("event asked");
+    let items = world.state.timeline_items(&[]);
+    let obstacle = items.iter().find_map(TimelineItem::obstacle).unwrap();
+    let path = absent_path(obstacle.detail().unwrap());
+    assert_eq!(path.as_deref(), Some("event.properties.plan"));
+}
+
+#[test]
+fn a_withdrawal_is_recognized_by_its_text_only_in_format_1() {
+    let effect = [("effect".to_owned(), "4".to_owned())].into();
+    let (none, text) = ([].into(), "effect 4 withdrawn: its instance ended");
+    assert!(is_effect_withdrawal("withdrawn", &effect, "reworded"));
+    assert!(!is_effect_withdrawal("withdrawn", &none, "a digest item"));
+    assert!(!is_effect_withdrawal("delivery", &effect, text));
+    assert!(is_effect_withdrawal("note", &none, text));
+}
+
+#[test]
+fn an_ending_is_restored_from_its_stored_outcome() {
+    for (ending, stored) in [
+        (Ending::Completed, "completed"),
+        (Ending::Goal("exited_cart".to_owned()), "exited_cart"),
+        (Ending::Exited("a: b".to_owned()), "exited:a: b"),
+    ] {
+        assert_eq!(ending.outcome(), stored);
+        assert_eq!(Ending::from_outcome(stored), ending);
+    }
 }

@@ -24,7 +24,7 @@ fn branches_are_tried_in_listed_order_with_the_event_counted_already() {
     assert_snapshot!(run(LISTED_ORDER, script), @r#"
     01-05 09:00 event start
     01-05 09:00 #1 entered order v1 at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event ping loud=false
     01-05 09:00 event ping loud=true
     01-05 09:00 #1 wait -> counted (branch 0)
@@ -39,7 +39,7 @@ fn a_condition_that_fails_to_evaluate_counts_as_false() {
     assert_snapshot!(run(LISTED_ORDER, "event start \n event ping \n"), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered order v1 at wait
-    01-05 09:00 #1 rests
+    01-05 09:00 #1 waits
     01-05 09:00 event ping
     01-05 09:00 step wait of order v1 (condition not evaluated: no field `loud` in `event.properties`)
     ");
@@ -66,10 +66,10 @@ fn a_rising_condition_needs_to_be_false_first() {
     01-05 09:00 trait hot = true
     01-05 09:00 event start
     01-05 09:00 #1 entered rising v1 at wait
-    01-05 09:00 #1 rests: branch 0 is true
+    01-05 09:00 #1 waits: branch 0 is true
     01-05 09:00 event identify hot=1
     01-05 09:00 trait hot = 1
-    01-05 09:00 #1 rests: branch 0 is false
+    01-05 09:00 #1 waits: branch 0 is false
     01-05 09:00 step wait of rising v1 (condition not evaluated: gave int instead of true or false)
     01-05 09:00 event identify hot=true
     01-05 09:00 trait hot = true
@@ -100,9 +100,9 @@ fn a_windowed_condition_wakes_by_itself_when_its_window_empties() {
     01-05 09:00 event purchase
     01-06 09:00 event start
     01-06 09:00 #1 entered lapse v1 at wait
-    01-06 09:00 #1 rests: recheck due 2026-02-04T09:00:00Z
+    01-06 09:00 #1 waits: recheck due 2026-02-04T09:00:00Z
     01-16 09:00 event purchase
-    02-04 09:00:00.001 #1 rests: recheck due 2026-02-15T09:00:00Z
+    02-04 09:00:00.001 #1 waits: recheck due 2026-02-15T09:00:00Z
     02-15 09:00:00.001 #1 timer fired: recheck, due 2026-02-15T09:00:00Z
     02-15 09:00:00.001 #1 wait -> end (branch 0)
     02-15 09:00:00.001 #1 ended: completed
@@ -133,18 +133,18 @@ fn an_event_before_the_wait_counts_once_where_the_branch_looks_back_to_entry() {
     assert_snapshot!(run(FORESEEN, script), @r"
     01-05 09:00 event start
     01-05 09:00 #1 entered remember_early_match v1 at rest
-    01-05 09:00 #1 rests: delay due 2026-01-05T10:00:00Z
+    01-05 09:00 #1 waits: delay due 2026-01-05T10:00:00Z
     01-05 09:00 event seen
     01-05 09:00 event paid
-    01-05 09:00 #1 foresaw branch 0 of wait
+    01-05 09:00 #1 matched early: branch 0 of wait
     01-05 09:00 event paid
     01-05 10:00:00.001 #1 timer fired: delay, due 2026-01-05T10:00:00Z
     01-05 10:00:00.001 #1 rest -> wait
     01-05 10:00:00.001 #1 wait -> rest (branch 0)
-    01-05 10:00:00.001 #1 rests: delay due 2026-01-05T11:00:00.001Z
+    01-05 10:00:00.001 #1 waits: delay due 2026-01-05T11:00:00.001Z
     01-05 11:00:00.002 #1 timer fired: delay, due 2026-01-05T11:00:00.001Z
     01-05 11:00:00.002 #1 rest -> wait
-    01-05 11:00:00.002 #1 rests
+    01-05 11:00:00.002 #1 waits
     01-05 11:00:00.002 event seen
     01-05 11:00:00.002 #1 wait -> end (branch 1)
     01-05 11:00:00.002 #1 ended: completed
@@ -167,7 +167,7 @@ fn an_after_branch_moves_into_its_window() {
     assert_snapshot!(run(AT_AND_AFTER, script), @r#"
     01-05 09:00 event start day="2026-03-01T00:00:00Z"
     01-05 09:00 #1 entered at v1 at wait
-    01-05 09:00 #1 rests: branch 1 due 2026-01-06T12:00:00Z, branch 0 due 2026-03-01T00:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-06T12:00:00Z, branch 0 due 2026-03-01T00:00:00Z
     01-06 12:00:00.001 #1 timer fired: branch 1, due 2026-01-06T12:00:00Z
     01-06 12:00:00.001 #1 wait -> end (branch 1)
     01-06 12:00:00.001 #1 ended: completed
@@ -222,8 +222,8 @@ fn a_wait_can_watch_another_journey() {
     01-05 09:00 event start
     01-05 09:00 #1 entered first v1 at wait
     01-05 09:00 #2 entered second v1 at wait
-    01-05 09:00 #1 rests
-    01-05 09:00 #2 rests
+    01-05 09:00 #1 waits
+    01-05 09:00 #2 waits
     01-05 09:00 event go
     01-05 09:00 #1 wait -> end (branch 0)
     01-05 09:00 #1 ended: completed
@@ -258,7 +258,7 @@ fn an_event_at_the_very_instant_of_a_timer_comes_first() {
     assert_snapshot!(world.journal(), @r#"
     01-05 09:00 event start
     01-05 09:00 #1 entered tie v1 at wait
-    01-05 09:00 #1 rests: branch 1 due 2026-01-05T10:00:00Z
+    01-05 09:00 #1 waits: branch 1 due 2026-01-05T10:00:00Z
     01-05 10:00 event ping
     01-05 10:00 #1 wait -> pinged (branch 0)
     01-05 10:00 trait way = "pinged"

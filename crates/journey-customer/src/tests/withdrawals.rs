@@ -38,7 +38,7 @@ fn an_exit_withdraws_what_no_worker_has_in_hand() {
     });
     assert_eq!(granted, sent);
     assert_snapshot!(granted, @"
-    01-05 09:00 refused everything but service
+    01-05 09:00 opted out of everything but service
     01-05 09:00 #1 ended: exited:unsubscribed
     01-05 09:00 effect 4 withdrawn: message one on email, since #1 ended: exited:unsubscribed
     01-05 09:00 -- rejected: the effect cannot be claimed: it is gone
@@ -64,7 +64,7 @@ fn a_goal_that_ends_the_instance_withdraws_and_another_goal_does_not() {
 fn a_retry_that_waits_is_withdrawn() {
     let script = "event start \n claim \n nack 5m \n event unsubscribed \n advance 1h \n claim";
     assert_snapshot!(after(&run(&series("await: granted"), script), "event unsubscribed"), @"
-    01-05 09:00 refused everything but service
+    01-05 09:00 opted out of everything but service
     01-05 09:00 #1 ended: exited:unsubscribed
     01-05 09:00 effect 4 withdrawn: message one on email, since #1 ended: exited:unsubscribed
     01-05 10:00 -- rejected: the effect cannot be claimed: it is gone
@@ -75,9 +75,9 @@ fn a_retry_that_waits_is_withdrawn() {
 fn what_a_worker_has_in_hand_is_left_to_it_and_its_outcome_is_recorded() {
     let script = "event start \n claim \n event unsubscribed \n ack";
     assert_snapshot!(after(&run(&series("await: granted"), script), "event unsubscribed"), @"
-    01-05 09:00 refused everything but service
+    01-05 09:00 opted out of everything but service
     01-05 09:00 #1 ended: exited:unsubscribed
-    01-05 09:00 effect 4 withdrawn unless it has gone out: message one on email, since #1 ended: exited:unsubscribed
+    01-05 09:00 effect 4 withdrawn unless already sent: message one on email, since #1 ended: exited:unsubscribed
     01-05 09:00 effect 4 attempt 1 sent
     ");
 }
@@ -87,7 +87,7 @@ fn what_comes_back_from_a_worker_is_not_tried_again() {
     for (outcome, expected) in [
         ("nack 5m", "failed for now"),
         ("return", "returned"),
-        ("fail", "failed for good"),
+        ("fail", "failed permanently"),
         ("advance 1h \n claim", "withdrawn: message one"),
     ] {
         let script = format!("event start \n claim \n event unsubscribed \n {outcome} \n claim");
@@ -149,10 +149,10 @@ fn a_dead_letter_of_an_exited_instance_is_replayed_only_knowingly() {
     assert_eq!(world.state.incidents.dead_letters.len(), 1);
     world.script("replay withdrawn \n claim \n nack 1m");
     assert_snapshot!(after(&world.journal(), "event unsubscribed"), @"
-    01-05 09:00 refused everything but service
+    01-05 09:00 opted out of everything but service
     01-05 09:00 #1 ended: exited:unsubscribed
-    01-05 09:00 effect 4 withdrawn unless it has gone out: message one on email, since #1 ended: exited:unsubscribed
-    01-05 09:00 -- rejected: it cannot be replayed: it was withdrawn: message one on email, since #1 ended: exited:unsubscribed; say that withdrawn ones are meant too (--withdrawn), or discard it
+    01-05 09:00 effect 4 withdrawn unless already sent: message one on email, since #1 ended: exited:unsubscribed
+    01-05 09:00 -- rejected: it cannot be replayed: it was withdrawn: message one on email, since #1 ended: exited:unsubscribed; pass --withdrawn to send it anyway, or discard it
     01-05 09:00 dead letter 4 replayed
     01-05 09:00 -- it had been withdrawn: message one on email, since #1 ended: exited:unsubscribed
     01-05 09:00 effect 4 claimed: attempt 2 until 2026-01-05T09:01:00Z

@@ -56,7 +56,7 @@ fn the_answer_of_a_call_lands_in_vars_and_counts_once() {
     01-05 09:00 event start who="Anna"
     01-05 09:00 #1 entered one v1 at ask
     01-05 09:00 #1 call at ask goes to queue:risk max=9 who="Anna"
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 -- rejected: the effect cannot be claimed: it is gone
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 -- rejected: the effect is a call and cannot be sent; answer it with completed and its result, failed for now or failed for good
@@ -86,11 +86,11 @@ fn a_call_that_fails_for_good_goes_to_on_error_and_without_it_parks() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at ask
     01-05 09:00 #1 call at ask goes to webhook:crm
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 failed for now, again at 2026-01-05T09:05:00Z: busy
     01-05 09:05 effect 4 claimed: attempt 2 until 2026-01-05T09:06:00Z
-    01-05 09:05 effect 4 attempt 2 failed for good: no such address
+    01-05 09:05 effect 4 attempt 2 failed permanently: no such address
     01-05 09:05 #1 ask -> failed (failed: no such address)
     01-05 09:05 trait failed = true
     01-05 09:05 #1 failed -> end
@@ -101,11 +101,11 @@ fn a_call_that_fails_for_good_goes_to_on_error_and_without_it_parks() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at ask
     01-05 09:00 #1 call at ask goes to webhook:crm
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 failed for now, again at 2026-01-05T09:05:00Z: busy
     01-05 09:05 effect 4 claimed: attempt 2 until 2026-01-05T09:06:00Z
-    01-05 09:05 effect 4 attempt 2 failed for good: no such address
+    01-05 09:05 effect 4 attempt 2 failed permanently: no such address
     01-05 09:05 #1 parked: no such address
     01-05 09:05 event moved_house
     01-05 09:05 #1 ended: exited:moved
@@ -119,7 +119,7 @@ fn at_the_timeout_a_call_is_withdrawn_with_a_worker_or_without() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at ask
     01-05 09:00 #1 call at ask goes to queue:risk
-    01-05 09:00 #1 rests: timeout due 2026-01-05T10:00:00Z, awaits effect 4
+    01-05 09:00 #1 waits: timeout due 2026-01-05T10:00:00Z, awaits effect 4
     01-05 10:00:00.001 #1 timer fired: timeout, due 2026-01-05T10:00:00Z
     01-05 10:00:00.001 effect 4 withdrawn: timed out
     01-05 10:00:00.001 #1 ask -> late (timeout)
@@ -133,7 +133,7 @@ fn at_the_timeout_a_call_is_withdrawn_with_a_worker_or_without() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at ask
     01-05 09:00 #1 call at ask goes to queue:risk
-    01-05 09:00 #1 rests: timeout due 2026-01-05T10:00:00Z, awaits effect 4
+    01-05 09:00 #1 waits: timeout due 2026-01-05T10:00:00Z, awaits effect 4
     01-05 09:30 effect 4 claimed: attempt 1 until 2026-01-05T09:31:00Z
     01-05 10:00:00.001 #1 timer fired: timeout, due 2026-01-05T10:00:00Z
     01-05 10:00:00.001 effect 4 withdrawn: timed out
@@ -153,14 +153,14 @@ fn exits_and_goals_end_the_wait_for_an_answer() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at ask
     01-05 09:00 #1 call at ask goes to queue:risk
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 event moved_house
     01-05 09:00 effect 4 withdrawn: its instance ended
     01-05 09:00 #1 ended: exited:moved
     01-05 09:00 event start
     01-05 09:00 #2 entered one v1 at ask
     01-05 09:00 #2 call at ask goes to queue:risk
-    01-05 09:00 #2 rests: awaits effect 11
+    01-05 09:00 #2 waits: awaits effect 11
     01-05 09:00 effect 11 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 event bought
     01-05 09:00 #2 reached goal bought
@@ -187,7 +187,7 @@ fn a_task_beyond_its_sla_is_offered_to_others_and_whoever_is_done_first_counts()
     01-05 09:00 event start who="Anna"
     01-05 09:00 #1 entered one v1 at ask
     01-05 09:00 #1 task at ask goes to queue:care who="Anna"
-    01-05 09:00 #1 rests: sla due 2026-01-05T13:00:00Z, awaits effect 4
+    01-05 09:00 #1 waits: sla due 2026-01-05T13:00:00Z, awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 13:00:00.001 #1 timer fired: sla, due 2026-01-05T13:00:00Z
     01-05 13:00:00.001 #1 task 4 overdue since 2026-01-05T13:00:00Z, escalated to queue:leads
@@ -210,7 +210,7 @@ fn a_task_without_escalate_stays_where_it_is_and_the_delay_is_recorded() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at ask
     01-05 09:00 #1 task at ask goes to queue:care
-    01-05 09:00 #1 rests: sla due 2026-01-05T13:00:00Z, awaits effect 4
+    01-05 09:00 #1 waits: sla due 2026-01-05T13:00:00Z, awaits effect 4
     01-05 13:00:00.001 #1 timer fired: sla, due 2026-01-05T13:00:00Z
     01-05 13:00:00.001 #1 task 4 overdue since 2026-01-05T13:00:00Z
     01-05 14:00 effect 4 claimed: attempt 1 until 2026-01-05T14:01:00Z
@@ -231,11 +231,11 @@ fn calls_of_one_customer_do_not_wait_for_one_another() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at ask
     01-05 09:00 #1 call at ask goes to queue:risk
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 event start
     01-05 09:00 #2 entered one v1 at ask
     01-05 09:00 #2 call at ask goes to queue:risk
-    01-05 09:00 #2 rests: awaits effect 8
+    01-05 09:00 #2 waits: awaits effect 8
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 8 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 8 attempt 1 completed: 1
@@ -257,7 +257,7 @@ fn what_does_not_fit_into_vars_or_input_fails_the_step_with_its_size() {
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at ask
     01-05 09:00 #1 call at ask goes to queue:risk
-    01-05 09:00 #1 rests: awaits effect 4
+    01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 completed: "xxx"
     01-05 09:00 #1 ask -> failed (failed: vars_too_large: with the answer vars would take 17010 bytes, at most 16384 are allowed; let the worker answer less)
@@ -296,10 +296,10 @@ variants: [ { channel: push, body: Hi } ]
     01-05 09:00 event start
     01-05 09:00 #1 entered one v1 at say
     01-05 09:00 #1 message note granted on push: purpose service; channel push is first available
-    01-05 09:00 #1 rests: timeout due 2026-01-05T10:00:00Z, awaits effect 4
+    01-05 09:00 #1 waits: timeout due 2026-01-05T10:00:00Z, awaits effect 4
     01-05 10:00:00.001 #1 timer fired: timeout, due 2026-01-05T10:00:00Z
     01-05 10:00:00.001 #1 say -> late (timeout)
-    01-05 10:00:00.001 #1 rests: branch 1 due 2026-01-14T10:00:00.001Z
+    01-05 10:00:00.001 #1 waits: branch 1 due 2026-01-14T10:00:00.001Z
     01-05 10:00:00.001 effect 4 withdrawn: expired
     01-05 10:00:00.001 event message_failed channels=["push"] content="note" journey="one" reason="expired" step="say" version=1 (raised by #1)
     01-05 10:00:00.001 #1 late -> end (branch 0)

@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use journey_types::{InstanceNumber, Sequence, Timestamp};
 
 use super::{Line, Timeline};
+use crate::arbiter::purpose_of_grant;
 use crate::obstacle::Obstacle;
-use crate::phrases;
+use crate::phrases::{self, Phrase};
 use crate::state::CustomerState;
 
 /// Something that happened.
@@ -27,6 +28,19 @@ pub struct TimelineItem {
     pub text: String,
     /// Its parts, such as `reason`, `event`, `content`, `channel`.
     pub fields: BTreeMap<String, String>,
+    /// The stored number of the phrase that the entry begins with.
+    phrase: u8,
+}
+
+/// Whether a timeline entry of the API records that an effect was withdrawn.
+#[must_use]
+pub fn is_effect_withdrawal(kind: &str, fields: &BTreeMap<String, String>, text: &str) -> bool {
+    match kind {
+        "withdrawn" => fields.contains_key("effect"),
+        // Stored format 1 has only the text, which no longer changes. Its nodes send no kind.
+        "note" | "" => text.starts_with("effect ") && text.contains(" withdrawn"),
+        _ => false,
+    }
 }
 
 /// Every kind of [`TimelineItem`], in alphabetical order.
@@ -42,14 +56,17 @@ impl TimelineItem {
         self.fields.get(name).map_or("", String::as_str)
     }
 
-    /// Whether it tells that an effect went out.
+    /// Whether the entry records that an effect was sent, delivered or completed.
     #[must_use]
     pub fn tells_of_success(&self) -> bool {
-        let is_outcome = self.kind == "delivery" && !self.fields.contains_key("reason");
-        is_outcome
-            && (self.fields.contains_key("answer")
-                || self.text.ends_with(" sent")
-                || self.text.ends_with(" delivered"))
+        let successes = [Phrase::Sent, Phrase::Delivered, Phrase::WorkCompleted];
+        successes.iter().any(|phrase| *phrase as u8 == self.phrase)
+    }
+
+    /// The purpose of the message, if the entry records a granted message.
+    #[must_use]
+    pub fn purpose(&self) -> Option<&str> {
+        purpose_of_grant(self.field("why"))
     }
 
     /// What stood in the way, if that is what it tells.
@@ -96,6 +113,7 @@ impl TimelineItem {
                 kind: sentence.kind,
                 text: sentence.text,
                 fields: sentence.fields,
+                phrase: sentence.phrase,
             }
         })
     }

@@ -4,6 +4,7 @@ use journey_model::{EntryRule, EntryTrigger, Plan};
 
 use super::{ConditionPlace, EvaluationSubject, Turn};
 use crate::entry::{EntryFact, EntrySource};
+use crate::instance::Ending;
 use crate::key;
 use crate::limits::KEY_SIZE_BYTES_MAX;
 use crate::obstacle::{JourneyPlace, Obstacle};
@@ -116,11 +117,11 @@ fn listens(rule: &EntryRule, entry: &EntrySource) -> bool {
 /// Whether the outcome is one that the rule names; where it names none, whether the journey
 /// completed.
 fn is_one_of(outcomes: &[String], outcome: &str) -> bool {
-    let exited = outcome.strip_prefix("exited:");
+    let has_exited = matches!(Ending::from_outcome(outcome), Ending::Exited(_));
     if outcomes.is_empty() {
-        exited.is_none()
+        !has_exited
     } else {
-        let is_named = |named: &String| named == outcome || (named == "exited" && exited.is_some());
+        let is_named = |named: &String| named == outcome || (named == "exited" && has_exited);
         outcomes.iter().any(is_named)
     }
 }

@@ -71,7 +71,7 @@ impl Turn<'_> {
         match outgoing.len() < RELAY_MESSAGES_MAX && outgoing.size_bytes() < RELAY_SIZE_BYTES_MAX {
             true => Ok(()),
             false => Err(Rejection::not_now(
-                "as much as may be is on its way from this identifier to another one of the person",
+                "the queue from this identifier to its merged customer is full",
             )),
         }
     }
@@ -161,7 +161,7 @@ impl Turn<'_> {
         self.advance_if_moving();
         match self.can_move() || !self.out_of_steps.is_empty() {
             true => Err(Rejection::not_now(
-                "it has yet to follow what operators asked",
+                "pending operations must be applied to it first",
             )),
             false => Ok(()),
         }

@@ -118,7 +118,7 @@ fn parked(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
     let mut reason = format!("{} parked until an operator acts", counts.parked);
     let causes = counts.obstacles.iter().filter(|met| met.code == PARKED);
     if let Some(met) = causes.max_by_key(|met| (met.today, met.count)) {
-        let text = met.text.trim_start_matches("parked: ");
+        let text = journey_customer::words_of_cause(&met.code, &met.detail, &met.text);
         reason += &format!(", most often at `{}`: {text}", met.name);
     }
     (counts.parked > 0).then(|| advice(("retry", ""), plan, counts.parked, reason))

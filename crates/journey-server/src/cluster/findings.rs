@@ -8,6 +8,7 @@ use journey_consensus::{NodeState, PartitionPlacement, ReplicaRole};
 use journey_proto::v1 as wire;
 use journey_proto::v1::ClusterHealth;
 use journey_types::{NodeId, PartitionId};
+use journey_wire::FindingSubject;
 
 use crate::cluster::status_poll::{GroupView, PolledNode, StatusPoll};
 use crate::limits::CLOCK_SKEW_MAX;
@@ -67,21 +68,20 @@ pub(super) fn judge(
     }
 }
 
-/// What a node says of that partition: stopped, or with work that does not move.
+/// The problems that a node reports for the partition: it has stopped, or makes no progress.
 fn stuck_at(poll: &StatusPoll, node: NodeId, partition: PartitionId) -> Vec<String> {
-    let report = poll
-        .nodes
-        .get(&node)
-        .and_then(|node| node.report.as_ref().ok());
-    let (named, stopped) = (
-        format!("partition {partition}:"),
-        format!("partition {partition} stopped:"),
-    );
-    let problems = report.iter().flat_map(|report| &report.problems);
-    problems
-        .filter(|problem| problem.contains(&named) || problem.contains(&stopped))
-        .cloned()
-        .collect()
+    let Some(Ok(report)) = poll.nodes.get(&node).map(|node| &node.report) else {
+        return Vec::new();
+    };
+    if report.typed_problems.is_empty() {
+        // Nodes up to version 0.2.0 name the partition only in the text.
+        let names = [":", " stopped:"].map(|end| format!("partition {partition}{end}"));
+        let is_named = |text: &&String| names.iter().any(|name| text.contains(name));
+        return report.problems.iter().filter(is_named).cloned().collect();
+    }
+    let problems = report.typed_problems.iter();
+    let problems = problems.filter(|problem| problem.partition == Some(partition.get()));
+    problems.map(|problem| problem.text.clone()).collect()
 }
 
 /// Everything that is not as it should be, the worst first.
@@ -107,13 +107,10 @@ pub(super) fn health_of(findings: &[wire::Finding]) -> ClusterHealth {
     worst.unwrap_or(ClusterHealth::Healthy)
 }
 
-fn finding(severity: ClusterHealth, subject: String, text: String, advice: &str) -> wire::Finding {
-    wire::Finding {
-        severity: severity.into(),
-        subject,
-        text,
-        advice: advice.to_owned(),
-    }
+/// `journeyctl` 0.2.0 recognizes a node by the label `node N`, so the label must not change. The
+/// same applies to `metadata`, and to the `node N:` that starts the text about its replica.
+fn about_node(node: NodeId, severity: ClusterHealth, text: String, advice: &str) -> wire::Finding {
+    FindingSubject::Node(node.get()).finding(severity, format!("node {node}"), text, advice)
 }
 
 fn without_leader(verdicts: &BTreeMap<PartitionId, PartitionVerdict>) -> Option<wire::Finding> {
@@ -125,7 +122,7 @@ fn without_leader(verdicts: &BTreeMap<PartitionId, PartitionVerdict>) -> Option<
     let (_, first) = leaderless().next()?;
     let which = ranges(leaderless().map(|(partition, _)| partition.get()));
     let why = first.problems.first().map_or("", String::as_str);
-    Some(finding(
+    Some(FindingSubject::Partitions.finding(
         ClusterHealth::Unhealthy,
         format!("partitions {which}"),
         format!("no leader with a quorum, so their events are rejected: {why}"),
@@ -139,7 +136,6 @@ fn node_finding(
     verdicts: &BTreeMap<PartitionId, PartitionVerdict>,
 ) -> Option<wire::Finding> {
     let record = &node.record;
-    let subject = format!("node {}", record.id);
     let report = match &node.report {
         Ok(report) if report.serving => return None,
         Ok(report) => report,
@@ -158,7 +154,7 @@ fn node_finding(
                      rebuilt elsewhere"
                 }
             };
-            return Some(finding(ClusterHealth::Degraded, subject, text, advice));
+            return Some(about_node(record.id, ClusterHealth::Degraded, text, advice));
         }
     };
     let leads = verdicts
@@ -169,9 +165,9 @@ fn node_finding(
     } else {
         ClusterHealth::Degraded
     };
-    Some(finding(
+    Some(about_node(
+        record.id,
         severity,
-        subject,
         format!("not serving: {}", report.problems.join("; ")),
         "see its log and its /healthz?verbose for details",
     ))
@@ -183,9 +179,9 @@ fn clock_finding(node: &PolledNode) -> Option<wire::Finding> {
     let skew = Duration::from_millis(skew_ms.unsigned_abs());
     let side = if skew_ms > 0 { "ahead of" } else { "behind" };
     (skew > CLOCK_SKEW_MAX).then(|| {
-        finding(
+        about_node(
+            node.record.id,
             ClusterHealth::Degraded,
-            format!("node {}", node.record.id),
             format!("its clock is {skew:?} {side} most nodes; the cluster uses their time"),
             "correct the machine's clock (chrony, ntpd); no restart is needed",
         )
@@ -198,14 +194,14 @@ fn metadata_finding(poll: &StatusPoll) -> Option<wire::Finding> {
         let mut replicas = group.replicas.iter();
         let (node, problem) =
             replicas.find_map(|view| Some((view.node, group.problem_of(view)?)))?;
-        return Some(finding(
+        return Some(FindingSubject::MetadataReplica(node.get()).finding(
             ClusterHealth::Degraded,
             "metadata".to_owned(),
             format!("node {node}: {problem}"),
             "it catches up automatically; if it does not, see that node's log",
         ));
     }
-    Some(finding(
+    Some(FindingSubject::Metadata.finding(
         ClusterHealth::Degraded,
         "metadata".to_owned(),
         format!(
@@ -242,7 +238,7 @@ fn under_replicated(
     by_number
         .into_iter()
         .map(|(n_in_order, partitions)| {
-            finding(
+            FindingSubject::Partitions.finding(
                 ClusterHealth::Degraded,
                 format!("partitions {}", ranges(partitions.into_iter())),
                 format!("{n_in_order} of {wanted} replicas are healthy"),

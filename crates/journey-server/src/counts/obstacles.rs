@@ -49,6 +49,7 @@ fn line_to_wire(line: ObstacleLine<'_>, now: Timestamp) -> wire::ObstacleCount {
         name: line.place.name().to_owned(),
         code: line.code.to_owned(),
         text: line.text,
+        detail: line.detail.to_owned(),
         count: line.n,
         ..Default::default()
     };

@@ -12,7 +12,7 @@ mod waits;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_customer::{CustomerState, Instance, TimelineItem, words_of_refusal};
+use journey_customer::{CustomerState, Ending, Instance, TimelineItem, words_of_refusal};
 use journey_model::{Catalog, DocumentKind, Plan};
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
@@ -155,12 +155,12 @@ impl Explained<'_> {
                     "Was held out{when}: the customer is in the control group, so the journey took no steps."
                 )
             }
-            Some(memory) => match memory.outcome.strip_prefix("exited:") {
-                Some(reason) => format!("Entered, and exited{when}: {reason}."),
-                None if memory.outcome == "completed" => {
+            Some(memory) => match Ending::from_outcome(&memory.outcome) {
+                Ending::Exited(reason) => format!("Entered, and exited{when}: {reason}."),
+                Ending::Completed => {
                     format!("Entered, and completed the journey{when}.")
                 }
-                None => format!("Entered, and reached `{}`{when}.", memory.outcome),
+                Ending::Goal(goal) => format!("Entered, and reached `{goal}`{when}."),
             },
         }
     }
@@ -205,7 +205,7 @@ fn sentence_of(item: &TimelineItem) -> Option<String> {
             };
             (field("until") != item.stamp.to_string()).then(|| {
                 format!(
-                    "On {when} {what} had to wait: {}.",
+                    "On {when} {what} was deferred: {}.",
                     words_of_refusal(field("reason"))
                 )
             })

@@ -52,8 +52,9 @@ fn what_the_rules_refuse_is_explained() {
 
 #[test]
 fn bad_input_is_rejected_by_its_own_code_and_load_refused_with_advice() {
-    let reason = "input_too_deep: the input nests deeper than 32 levels".to_owned();
-    let bad = told(Answer::Rejected(Rejection::EnrollRefused { reason }));
+    let code = "input_too_deep";
+    let reason = "the input nests deeper than 32 levels".to_owned();
+    let bad = told(Answer::Rejected(Rejection::EnrollRefused { code, reason }));
     assert_eq!(
         bad,
         (EnrollStatus::Rejected, "input_too_deep".to_owned(), 0)

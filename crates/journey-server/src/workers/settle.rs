@@ -7,7 +7,7 @@ use journey_customer::{Command, Outcome as CustomerOutcome, Reply};
 use journey_partition::Answer;
 use journey_proto::v1 as wire;
 use journey_proto::v1::outcome::Result as OutcomeKind;
-use journey_proto::v1::outcome_result::Status as OutcomeStatus;
+use journey_proto::v1::outcome_result::{Cause, Status as OutcomeStatus};
 use journey_proto::v1::worker_service_client::WorkerServiceClient;
 use journey_transport::CallChannel;
 use journey_types::limits::{VALUE_DEPTH_MAX, VARS_SIZE_BYTES_MAX};
@@ -90,7 +90,7 @@ pub(super) async fn settle_each(
     for (position, outcome) in outcomes.into_iter().enumerate() {
         let admitted = read(node, &outcome).and_then(|(attempt, command)| {
             let admitted = scope.workspaces.admit(&attempt.customer.workspace);
-            admitted.map_err(|error| error.to_string())?;
+            admitted.map_err(|error| Unusable::from(error.to_string()))?;
             Ok((attempt, command))
         });
         match admitted {
@@ -99,7 +99,10 @@ pub(super) async fn settle_each(
                 attempts[position] = Some(attempt);
                 shares.add((node, position), (customer, command), outcome);
             }
-            Err(reason) => refuse(&mut results[position], reason, false),
+            Err(Unusable { cause, reason }) => {
+                refuse(&mut results[position], reason, false);
+                results[position].set_cause(cause);
+            }
         }
     }
     let under_way = shares.submit((node, scope), |partition, leader, outcomes| {
@@ -108,6 +111,9 @@ pub(super) async fn settle_each(
     drop(pass);
     let answered = |result: &mut wire::OutcomeResult, _, answer| {
         let (status, reason, retry) = outcome_status(answer);
+        if status == OutcomeStatus::Rejected {
+            result.set_cause(Cause::Other);
+        }
         result.status = status.into();
         result.reason = reason;
         result.retry = retry;
@@ -160,6 +166,7 @@ fn unsettled(outcome: &wire::Outcome) -> wire::OutcomeResult {
 
 fn refuse(result: &mut wire::OutcomeResult, reason: String, retry: bool) {
     result.status = OutcomeStatus::Rejected.into();
+    result.set_cause(Cause::Other);
     result.reason = reason;
     result.retry = retry;
 }
@@ -283,7 +290,20 @@ pub(super) fn effect_of(node: &Node, text: &str) -> Result<EffectId, String> {
     Ok(effect)
 }
 
-fn read(node: &Node, outcome: &wire::Outcome) -> Result<(Attempt, Command), String> {
+/// Why an outcome is rejected before it reaches its partition.
+struct Unusable {
+    cause: Cause,
+    reason: String,
+}
+
+impl From<String> for Unusable {
+    fn from(reason: String) -> Self {
+        let cause = Cause::Other;
+        Self { cause, reason }
+    }
+}
+
+fn read(node: &Node, outcome: &wire::Outcome) -> Result<(Attempt, Command), Unusable> {
     let kind = outcome.result();
     let effect = effect_of(node, &outcome.effect_id)?;
     check_effect(node, &effect)?;
@@ -292,7 +312,10 @@ fn read(node: &Node, outcome: &wire::Outcome) -> Result<(Attempt, Command), Stri
         OutcomeKind::Sent => CustomerOutcome::Sent,
         OutcomeKind::Delivered => CustomerOutcome::Delivered,
         OutcomeKind::Completed => CustomerOutcome::Completed {
-            result: answer(outcome)?,
+            result: answer(outcome).map_err(|reason| Unusable {
+                cause: Cause::InvalidAnswer,
+                reason,
+            })?,
         },
         OutcomeKind::FailedForGood => CustomerOutcome::FailedForGood { reason },
         // The partition takes the later of this and its backoff.
@@ -309,7 +332,7 @@ fn read(node: &Node, outcome: &wire::Outcome) -> Result<(Attempt, Command), Stri
         OutcomeKind::Unspecified => {
             return Err(
                 "result is not set; say sent, delivered, completed, failed for now, failed for good or returned"
-                    .to_owned(),
+                    .to_owned().into(),
             );
         }
     };
@@ -338,7 +361,8 @@ fn retry_at(node: &Node, retry_after: Option<&pbjson_types::Duration>) -> Timest
     node.now().plus(TimeSpan::from_ms(ms.max(0)))
 }
 
-/// What a call or task answers, if it can be kept at all.
+/// The answer of a call or task, if it can be stored. The client libraries of version 0.2.0
+/// recognize these errors by their first words.
 fn answer(outcome: &wire::Outcome) -> Result<Value, String> {
     let value = read_value(outcome.answer.clone(), &outcome.answer_json)
         .map_err(|wrong| format!("answer_json {wrong}"))?;

@@ -13,6 +13,7 @@ import {
   type Outcome,
   Outcome_Result as Result,
   type OutcomeResult,
+  OutcomeResult_Cause as Cause,
   OutcomeResult_Status as Status,
   OutcomeSchema,
 } from './generated/journey/v1/workers_pb.js';
@@ -93,8 +94,12 @@ export class Outcomes {
       const outcome = this.#sent.get(name);
       this.#sent.delete(name);
       if (!outcome || result.status !== Status.REJECTED) continue;
-      if (outcome.answerJson && /^(the answer|answer_json) /.test(result.reason))
-        this.#addUnusable(outcome, result.reason);
+      // Nodes up to version 0.2.0 send only the text.
+      const rejectsAnswer =
+        result.cause === Cause.UNSPECIFIED
+          ? /^(the answer|answer_json) /.test(result.reason)
+          : result.cause === Cause.INVALID_ANSWER;
+      if (outcome.answerJson && rejectsAnswer) this.#addUnusable(outcome, result.reason);
       else this.warn(`the outcome of an effect is not recorded: ${result.reason}`);
     }
   }

@@ -1,7 +1,7 @@
 //! When a node may be stopped.
 
-use journey_client::wire;
 use journey_client::wire::partition_replica::Role;
+use journey_client::{FindingSubject, wire};
 
 use super::reasons;
 
@@ -120,4 +120,51 @@ fn a_replica_that_lacks_altogether_is_waited_for() {
         told(&status, &partitions, 4),
         "partition 0: 2 other replicas in sync, 3 required"
     );
+}
+
+/// Whether node 2 of a healthy cluster must keep running because of the finding.
+fn blocks(finding: wire::Finding) -> bool {
+    let (mut status, partitions) = healthy(3);
+    status.findings = vec![finding];
+    !reasons(&status, &partitions, 2).is_empty()
+}
+
+#[test]
+fn typed_findings_are_judged_by_their_fields_and_not_by_their_text() {
+    for (subject, is_blocking) in [
+        (FindingSubject::Node(2), false),
+        (FindingSubject::Node(3), true),
+        (FindingSubject::MetadataReplica(2), false),
+        (FindingSubject::MetadataReplica(3), true),
+        (FindingSubject::Metadata, true),
+        (FindingSubject::Partitions, false),
+    ] {
+        for label in ["node 2", "node 3", "metadata", "reworded"] {
+            let severity = wire::ClusterHealth::Degraded;
+            let finding = subject.finding(severity, label.to_owned(), format!("{label}: x"), "");
+            assert_eq!(blocks(finding), is_blocking, "{subject:?} as {label}");
+        }
+    }
+}
+
+#[test]
+fn findings_of_other_versions_block_unless_they_are_known_to_be_harmless() {
+    for (component, subject, text, is_blocking) in [
+        (0, "node 2", "does not answer", false),
+        (0, "node 21", "does not answer", true),
+        (0, "metadata", "node 2: it is behind", false),
+        (0, "metadata", "node 21: it is behind", true),
+        (0, "metadata", "no leader: node 2: it is behind", true),
+        (0, "partitions 0-1", "2 of 3 replicas", false),
+        (0, "something else", "", true),
+        (99, "node 2", "a component of a later version", true),
+    ] {
+        let finding = wire::Finding {
+            component,
+            subject: subject.to_owned(),
+            text: text.to_owned(),
+            ..Default::default()
+        };
+        assert_eq!(blocks(finding), is_blocking, "{subject}: {text}");
+    }
 }

@@ -6,6 +6,7 @@ use journey_model::{Detector, STRUGGLE_EVENTS, is_named_after};
 use journey_types::{CustomerEvent, EventName, JourneyId, SourceName, Timestamp, Value};
 
 use super::detectors::Finding;
+use crate::arbiter::Reason;
 use crate::turn::queue::SOURCE;
 use crate::turn::{Raising, Turn};
 use crate::{
@@ -210,7 +211,7 @@ impl Turn<'_> {
             self.send_digests(due_at);
         }
         for row in self.state.outbox.clone().values() {
-            if matches!(&row.status, crate::EffectStatus::Held { reason, .. } if reason.starts_with("struggle"))
+            if matches!(&row.status, crate::EffectStatus::Held { reason, .. } if Reason::is_struggle(reason))
             {
                 self.record(EffectFact::Held {
                     effect: row.effect,

@@ -23,7 +23,8 @@ impl Turn<'_> {
             .erased_at
             .filter(|at| erasure.is_tombstone || occurred_at < *at)
         {
-            Some(at) => Err(Rejection::Erased { at }),
+            Some(at) if erasure.is_tombstone => Err(Rejection::Erased { at }),
+            Some(at) => Err(Rejection::BeforeErasure { at }),
             None => Ok(()),
         }
     }
@@ -107,7 +108,9 @@ impl Turn<'_> {
         let named = self.state.named_among(self.context.cluster_key, pseudonyms);
         let names_one = |it: &Arc<RelayMessage>| it.identifiers().any(|id| named.contains_key(id));
         if identity.outgoing.iter().any(names_one) {
-            return Err(Rejection::not_now("an earlier parcel names who is erased"));
+            return Err(Rejection::not_now(
+                "an earlier cross-partition message still names the erased customer",
+            ));
         }
         let stretch = identity.stretch_of(&named);
         let shared = self.state.sift_incidents(&named, true);

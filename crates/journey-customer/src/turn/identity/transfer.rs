@@ -214,7 +214,7 @@ impl Turn<'_> {
             // Whoever did not hear the answer asks again.
             None if !self.state.identity.merges.split_from.is_empty() => return Ok(()),
             None => return refused(
-                "it is not merged into another identifier; name the one that is to be split off"
+                "it is not merged into another identifier; specify the merged identifier to split off"
                     .to_owned(),
             ),
             Some(link) if link.is_leaving => return Ok(()),

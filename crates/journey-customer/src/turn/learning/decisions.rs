@@ -134,7 +134,7 @@ impl Turn<'_> {
             .get(&question.placement)
             .filter(|_| self.must_be_finalized().is_ok());
         let inbound = inbound.ok_or(Rejection::not_now(
-            "its partition has yet to adopt what was published",
+            "its partition has not yet adopted the published documents",
         ))?;
         let subject = EvaluationSubject {
             input: Some(&question.context),

@@ -109,6 +109,23 @@ fn a_leader_whose_work_does_not_move_is_unhealthy() {
 }
 
 #[test]
+fn a_typed_problem_is_matched_by_its_partition_and_not_by_its_text() {
+    let mut poll = healthy(3, 2);
+    let said = poll.said(1);
+    said.serving = false;
+    said.problems = vec!["slower than partition 1: for 9 s".to_owned()];
+    said.typed_problems = vec![journey_proto::internal::NodeProblem {
+        text: said.problems[0].clone(),
+        partition: Some(0),
+    }];
+    let subject = journey_wire::FindingSubject::of(&status(&poll).findings[0]);
+    assert_eq!(subject, journey_wire::FindingSubject::Node(1));
+    let partitions = JudgedPoll::of(&poll).partitions();
+    assert_eq!(partitions[0].health(), ClusterHealth::Unhealthy);
+    assert_eq!(partitions[1].health(), ClusterHealth::Healthy);
+}
+
+#[test]
 fn a_follower_that_does_not_serve_degrades() {
     let mut poll = healthy(3, 1);
     let said = poll.said(2);

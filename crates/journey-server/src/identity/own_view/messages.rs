@@ -19,15 +19,13 @@ pub(super) fn messages(items: &[TimelineItem], catalog: &Catalog) -> Vec<wire::O
         let public = public.as_ref();
         let title = public.and_then(|it| it.message_title(sent.field("content")));
         let event = public.and_then(|_| began_with(sent, &items[..idx], catalog));
-        let purpose = sent.field("why").strip_prefix("purpose ");
-        let purpose = purpose.and_then(|it| it.split(';').next());
         wire::OwnMessage {
             at: Some(timestamp_to_wire(sent.stamp)),
             content: title.unwrap_or_default().to_owned(),
             channel: sent.field("channel").to_owned(),
             journey: public.map_or("", |it| it.title).to_owned(),
             event: event.unwrap_or_default(),
-            purpose: purpose.unwrap_or_default().to_owned(),
+            purpose: sent.purpose().unwrap_or_default().to_owned(),
         }
     });
     messages.collect()
