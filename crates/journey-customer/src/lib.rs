@@ -114,7 +114,7 @@ pub use history::{Aggregate, EarlierEvents, Feed, History, HistoryFact};
 pub use identity::{
     ALSO_KNOWN_AS, Assignment, AwaitedMerge, Erasure, Holdings, Identity, IdentityChange,
     IdentityFact, Join, Link, Member, Merges, MovedEffect, OWN_SOURCE, RecentEvent, RelayBody,
-    RelayMessage, Remains, Share, Stretch, Transfer,
+    RelayLane, RelayMessage, Remains, Share, Stretch, Transfer,
 };
 pub use incident::{
     Closing, DeadLetter, IncidentFact, Incidents, Parking, QuarantinedCommand, SetAside,

@@ -120,7 +120,7 @@ pub const RELAY_MESSAGES_AT_ONCE: usize = 32;
 /// eighth of a customer's limit. Older IDs are still deduplicated under their original identifier.
 pub const ID_SEGMENTS_MOVED_MAX: usize = 512;
 
-/// Maximum number of customers queued for the relay of cross-partition messages. Further senders
+/// Maximum number of customers queued for one lane of the relay. Further senders
 /// are picked up when their resend timers fire.
 pub const SENDERS_WAITING_MAX: usize = 16_384;
 

@@ -480,7 +480,7 @@ impl SoloPartition {
             }
             Output::HandOver(hand_over) if self.is_answered(&hand_over) => self.deliver(&hand_over),
             Output::HandOver(hand_over) => self.hand_overs.push(hand_over),
-            Output::RelayMessages(sender) => drop(self.senders.insert(sender)),
+            Output::RelayMessages(sender, _) => drop(self.senders.insert(sender)),
             Output::WakeAt(at) => self.wake_at = Some(at),
             Output::Stopped { reason } => {
                 let partition = self.replica.lock().partition();

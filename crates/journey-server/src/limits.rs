@@ -267,8 +267,8 @@ pub const IDENTITY_WAIT_MAX: Duration = Duration::from_secs(15);
 /// Polling interval during that wait: about the latency of a cross-partition message.
 pub const IDENTITY_LOOK_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Maximum number of customers whose cross-partition messages a node relays concurrently: enough to
-/// fill the batches of its partitions. Further senders wait.
+/// Maximum number of customers whose cross-partition messages a node relays concurrently on each
+/// lane: enough to fill the batches of its partitions. Further senders wait.
 pub const SENDERS_AT_ONCE: usize = 512;
 
 /// Maximum number of one sender's receivers that are served concurrently. Their acknowledgements

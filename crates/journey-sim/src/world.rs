@@ -286,7 +286,7 @@ impl World {
                 self.confirmations.push_back(confirmation);
             }
             Output::HandOver(hand_over) => self.handed_over(hand_over),
-            Output::RelayMessages(sender) => unreachable!("no document here merges {sender}"),
+            Output::RelayMessages(sender, _) => unreachable!("no document here merges {sender}"),
             Output::WakeAt(at) => self.wake_at = Some(at),
             Output::Stopped { reason } => panic!("the partition stopped: {reason}"),
         }

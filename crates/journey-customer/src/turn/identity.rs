@@ -12,13 +12,12 @@ use std::sync::Arc;
 use journey_types::{CustomerId, Fingerprint, Sequence, StoredFormat, TimeSpan};
 
 use super::Turn;
-use crate::address::AddressChange;
 use crate::limits::{
     LOOKUP_RESEND_GROWTH, LOOKUP_RESEND_PAUSE_FIRST, LOOKUP_RESEND_PAUSE_MAX, RELAY_MESSAGES_MAX,
     RELAY_SIZE_BYTES_MAX, RESEND_PAUSE_FIRST, RESEND_PAUSE_LATER,
 };
 use crate::measure::Measure;
-use crate::{IdentityChange, IdentityFact, Rejection, RelayBody, RelayMessage};
+use crate::{IdentityChange, IdentityFact, Rejection, RelayBody, RelayLane, RelayMessage};
 
 impl Turn<'_> {
     /// Whether every node reads the facts of identities.
@@ -118,10 +117,7 @@ impl Turn<'_> {
     /// queues these for every customer at once, so their resends need exponential backoff: at a
     /// fixed interval, the timers alone would starve the relay.
     fn relays_only_lookups(&self) -> bool {
-        self.state.identity.outgoing.iter().all(|message| {
-            matches!(&message.body, RelayBody::ToAddress(request)
-                if matches!(request.change, AddressChange::Register | AddressChange::Release))
-        })
+        self.state.identity.relay_lane() == Some(RelayLane::Lookups)
     }
 
     /// Arms the resend timer, or brings it forward if an urgent message has joined the lookups.

@@ -312,7 +312,7 @@ impl Driver {
                 self.shared.options.journal.confirm_leadership(done);
             }
             Output::HandOver(hand_over) => self.hand_over(hand_over),
-            Output::RelayMessages(sender) => self.shared.identities.notify_relay(sender),
+            Output::RelayMessages(sender, lane) => self.shared.identities.notify(sender, lane),
             Output::WakeAt(at) => self.wake_at(at),
             Output::Stopped { reason } => {
                 tracing::error!(

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Instant;
 
 use bytes::Bytes;
-use journey_customer::{Command, Learned, OutboxRow, Rejection, Reply};
+use journey_customer::{Command, Learned, OutboxRow, Rejection, RelayLane, Reply};
 use journey_model::Catalog;
 use journey_types::{
     Advance, BackupMark, BirthIndex, CustomerKey, Destination, Lsn, Sequence, TimeSpan, Timestamp,
@@ -154,8 +154,8 @@ pub enum Output {
     ConfirmLeadership(ConfirmationId),
     /// Hand an effect to a worker: its claim is applied.
     HandOver(HandOver),
-    /// This customer has relay messages, as of an applied turn: a relay is wanted.
-    RelayMessages(CustomerKey),
+    /// An applied turn left this customer with cross-partition messages to relay on this lane.
+    RelayMessages(CustomerKey, RelayLane),
     /// Call again with [`Input::Wake`] at this instant; replaces what was asked for before.
     WakeAt(Timestamp),
     /// The core refuses everything from now on; an operator must act.

@@ -87,11 +87,8 @@ impl PartitionCore {
         if active.n_in_flight == 0 && active.lifecycle != Lifecycle::Quarantined {
             self.index_committed(idx, &after);
         }
-        if after
-            .live()
-            .is_some_and(|it| !it.identity.outgoing.is_empty())
-        {
-            self.outputs.push(Output::RelayMessages(after.key()));
+        if let Some(lane) = after.live().and_then(|it| it.identity.relay_lane()) {
+            self.outputs.push(Output::RelayMessages(after.key(), lane));
         }
         match mail.origin {
             Origin::Core => self.counters.n_fires += u64::from(reply != Reply::Parked),

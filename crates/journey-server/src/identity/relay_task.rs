@@ -1,13 +1,13 @@
-//! Carries the relay messages of the customers that this node leads. It keeps nothing that matters:
-//! whatever does not arrive is offered again by its sender's timer.
+//! Delivers the cross-partition messages of the customers that this node leads. The relay has no
+//! durable state: the sender's timer offers an undelivered message again.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use futures::future::select_all;
+use futures::future::{join_all, select_all};
 use futures::stream::{self, FuturesUnordered};
 use futures::{FutureExt, StreamExt};
-use journey_customer::{RelayBody, RelayMessage};
+use journey_customer::{RelayBody, RelayLane, RelayMessage};
 use journey_types::CustomerKey;
 use tonic::Status;
 
@@ -15,8 +15,13 @@ use crate::customers::internal;
 use crate::limits::{RECEIVERS_AT_ONCE, RELAY_POLL_INTERVAL, SENDERS_AT_ONCE};
 use crate::node::Node;
 
-/// Ends with the node's services.
+/// Runs until the node stops.
 pub async fn run_relay(node: Arc<Node>) {
+    join_all(RelayLane::ALL.map(|lane| run_lane(&node, lane))).await;
+}
+
+/// A sender can be on two lanes at once. Receivers deduplicate its messages by their numbers.
+async fn run_lane(node: &Node, lane: RelayLane) {
     let mut waiting = VecDeque::new();
     // Waiting or under way, and of those the ones that have had a turn since.
     let (mut known, mut called_again) = (BTreeSet::new(), BTreeSet::new());
@@ -26,7 +31,6 @@ pub async fn run_relay(node: Arc<Node>) {
             && let Some(sender) = waiting.pop_front()
         {
             called_again.remove(&sender);
-            let node = &node;
             under_way.push(async move {
                 if let Err(status) = carry(node, &sender).await {
                     tracing::debug!(%status, "parcels are sent again later");
@@ -40,7 +44,7 @@ pub async fn run_relay(node: Arc<Node>) {
                 true => waiting.push_back(sender),
                 false => drop(known.take(&sender)),
             },
-            senders = next_senders(&node), if waiting.len() < SENDERS_AT_ONCE => for sender in senders {
+            senders = next_senders(node, lane), if waiting.len() < SENDERS_AT_ONCE => for sender in senders {
                 if known.insert(sender.clone()) {
                     waiting.push_back(sender);
                 } else {
@@ -51,10 +55,12 @@ pub async fn run_relay(node: Arc<Node>) {
     }
 }
 
-/// None when it is time to look for new partitions.
-async fn next_senders(node: &Node) -> BTreeSet<CustomerKey> {
+/// Returns an empty set when it is time to check for new partitions.
+async fn next_senders(node: &Node, lane: RelayLane) -> BTreeSet<CustomerKey> {
     let partitions = node.partitions();
-    let calls = partitions.values().map(|handle| handle.senders().boxed());
+    let calls = partitions
+        .values()
+        .map(|handle| handle.senders(lane).boxed());
     let look = tokio::time::sleep(RELAY_POLL_INTERVAL)
         .map(|()| BTreeSet::new())
         .boxed();

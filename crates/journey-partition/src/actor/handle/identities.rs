@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_codec::Control;
-use journey_customer::RelayMessage;
+use journey_customer::{RelayLane, RelayMessage};
 use journey_types::{BackupMark, CustomerKey};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
@@ -15,27 +15,35 @@ use crate::{Erasures, PartitionError, Refusal};
 
 #[derive(Default)]
 pub(in crate::actor) struct Identities {
-    senders: Mutex<BTreeSet<CustomerKey>>,
-    has_senders: Notify,
+    lanes: [Senders; RelayLane::ALL.len()],
     /// As they were last found.
     erasures: Mutex<Option<Arc<Erasures>>>,
 }
 
+/// The customers who wait for one lane of the relay.
+#[derive(Default)]
+struct Senders {
+    waiting: Mutex<BTreeSet<CustomerKey>>,
+    added: Notify,
+}
+
 impl Identities {
-    pub(in crate::actor) fn notify_relay(&self, sender: CustomerKey) {
-        let mut senders = self.senders.lock();
-        if senders.len() < SENDERS_WAITING_MAX {
-            senders.insert(sender);
+    pub(in crate::actor) fn notify(&self, sender: CustomerKey, lane: RelayLane) {
+        let senders = &self.lanes[lane as usize];
+        let mut waiting = senders.waiting.lock();
+        if waiting.len() < SENDERS_WAITING_MAX {
+            waiting.insert(sender);
         }
-        self.has_senders.notify_one();
+        senders.added.notify_one();
     }
 }
 
 impl PartitionHandle {
-    /// Waits for customers that have relay messages. May be cancelled.
-    pub async fn senders(&self) -> BTreeSet<CustomerKey> {
-        self.shared.identities.has_senders.notified().await;
-        std::mem::take(&mut self.shared.identities.senders.lock())
+    /// Waits for customers that have cross-partition messages on a lane. Cancel safe.
+    pub async fn senders(&self, lane: RelayLane) -> BTreeSet<CustomerKey> {
+        let senders = &self.shared.identities.lanes[lane as usize];
+        senders.added.notified().await;
+        std::mem::take(&mut senders.waiting.lock())
     }
 
     /// The oldest relay messages of a customer, by receiver.

@@ -310,7 +310,7 @@ impl CoreHarness {
         let monotonic = virtual_instant(self.now) + self.monotonic_ahead;
         for output in self.core.handle_at(input, self.now, monotonic) {
             match output {
-                Output::RelayMessages(_) => {}
+                Output::RelayMessages(..) => {}
                 Output::Propose {
                     proposal,
                     entry,
