@@ -260,6 +260,11 @@ impl Content {
                 reason: format!("content `{}` has no variant for `{channel}`", self.id),
             });
         };
+        let size_bytes = variant.fields.values().map(String::len).sum::<usize>();
+        let is_constant = variant.fields.values().all(|source| is_plain(source));
+        if is_constant && size_bytes <= FIELD_SIZE_BYTES_MAX.min(MESSAGE_SIZE_BYTES_MAX) {
+            return Ok((variant.fields.clone(), reads.has_html_body));
+        }
         let text_context = context(reads, scope, false)?;
         // Only the items of a digest differ between text and HTML.
         let html_context = reads.messages.then(|| context(reads, scope, true));
