@@ -49,7 +49,7 @@ impl TrackedMessage {
 }
 
 /// Stores a status, and evicts the oldest finished message beyond the limit. Part of `apply`.
-pub(super) fn track(state: &mut CustomerState, effect: EffectKey, message: &TrackedMessage) {
+pub(super) fn track(state: &mut CustomerState, effect: EffectKey, message: &Arc<TrackedMessage>) {
     let (now, outbox, letters) = (state.stamp, &state.outbox, &state.incidents.dead_letters);
     let is_finished = |key: &EffectKey| !outbox.contains_key(key) && !letters.contains_key(key);
     let contact = &mut *state.contact;
@@ -57,7 +57,7 @@ pub(super) fn track(state: &mut CustomerState, effect: EffectKey, message: &Trac
         contact.counted.remove(&effect);
     }
     let messages = &mut contact.messages;
-    messages.insert(effect, Arc::new(message.clone()));
+    messages.insert(effect, Arc::clone(message));
     for message in messages.values_mut() {
         if message.fallback.is_some() && message.fallback_at(now).is_none() {
             Arc::make_mut(message).fallback = None;
