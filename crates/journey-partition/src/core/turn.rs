@@ -244,10 +244,14 @@ impl PartitionCore {
             state.last_sequence.get() == sequence_before + turn.events.len() as u64,
             "a decision's state is the state before it plus its facts"
         );
+        let had_effects = active.live_head().is_none_or(|it| !it.outbox.is_empty());
         let after = Body::of(Arc::clone(&state));
         let before = active.set_head(after.clone());
         self.timers.arm(&active.key, active.next_due_at);
-        self.offers.update(&state, Timestamp::EPOCH, &active.claims);
+        // Most turns have no effects, and the index is large when workers lag.
+        if had_effects || !state.outbox.is_empty() {
+            self.offers.update(&state, Timestamp::EPOCH, &active.claims);
+        }
         let decided = DecidedTurn {
             customer: idx,
             after,
