@@ -112,6 +112,7 @@ pub(super) const DEAD_ADDRESS: &[&str] = &[
     "no mailbox|account",
     "no valid recipient|recipients",
     "not a valid|known user|recipient|mailbox|address",
+    "not our user|customer",
     "not listed in .. directory|book",
     "mailbox unavailable",
     "no longer .. exists|active|valid|available|use|here",

@@ -9,7 +9,7 @@ use crate::mail::phrases;
 use crate::mail::references::MailReferences;
 use crate::mail::report::MailReport;
 use crate::mail::sections::{ReportFormat, Sections, field_values};
-use crate::mail::status::{MailStatus, reply_code_in};
+use crate::mail::status::{MailStatus, quoted_reply, reply_code_in};
 use crate::mail::words::Words;
 use crate::said::shortened;
 
@@ -156,6 +156,19 @@ fn bounce(mail: &Sections<'_>, fields: &str) -> MailReport {
     let (cause, status) = match diagnostic.as_deref().map(classify) {
         None | Some((BounceCause::Unknown, _)) => classify(&mail.notice),
         Some(classified) => classified,
+    };
+    // Reporting servers guess. Sendmail turns any 550 to `RCPT TO` into "5.1.1 User unknown", and
+    // Gmail's notice says "Address not found" even for a rejected sender. So a dead address has to
+    // follow from the quoted reply alone, as it would if we had received that reply ourselves.
+    let cause = match quoted_reply(diagnostic.as_deref().unwrap_or(&mail.notice)) {
+        Some(reply) if cause.is_permanent() => Failure {
+            stage,
+            code: reply_code_in(&reply),
+            status: MailStatus::find(&reply),
+            text: &reply,
+        }
+        .cause(),
+        Some(_) | None => cause,
     };
     let reason = diagnostic.or_else(|| Some(format!("status {}", stated?)));
     MailReport::Bounced {

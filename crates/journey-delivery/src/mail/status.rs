@@ -69,9 +69,27 @@ impl MailStatus {
 
 /// The first SMTP failure code in a text, such as 550.
 pub(super) fn reply_code_in(text: &str) -> Option<u16> {
-    let words = text.split_whitespace();
-    let mut codes = words.filter_map(|word| word.split(['-', ':']).next()?.parse().ok());
-    codes.find(|code| matches!(code, 421 | 450..=455 | 500..=504 | 521 | 530..=535 | 550..=556))
+    text.split_whitespace().find_map(reply_code)
+}
+
+/// The receiver's SMTP reply in a report's text: the rest of the text from the first failure code.
+/// Exchange Online starts with a reply of its own and quotes the receiver's after an arrow.
+pub(super) fn quoted_reply(text: &str) -> Option<String> {
+    let from_code = |text: &str| {
+        let words: Vec<&str> = text.split_whitespace().collect();
+        let start = words.iter().position(|word| reply_code(word).is_some())?;
+        Some(words[start..].join(" "))
+    };
+    let reply = from_code(text)?;
+    let inner = reply.split_once(" -> ").and_then(|(_, it)| from_code(it));
+    inner.or(Some(reply))
+}
+
+/// The SMTP failure code at the start of a word, without the punctuation that reports add.
+fn reply_code(word: &str) -> Option<u16> {
+    let word = word.trim_matches([':', ',', '\'']);
+    let code = word.split(['-', ':']).next()?.parse().ok()?;
+    matches!(code, 421 | 450..=455 | 500..=504 | 521 | 530..=535 | 550..=556).then_some(code)
 }
 
 impl FromStr for MailStatus {

@@ -22,6 +22,7 @@ fn missing_mailboxes_and_domains_are_dead() {
         "550 5.1.1 <ann@mail.example>: Recipient address rejected: User unknown in local table",
         "550 5.1.1 No such user. If you think that you are blocked, see our spam policy",
         "550 No such user here",
+        "550 Not our customer",
         "550 <spam@mail.example> unknown user at mx.quota.example",
         "550 Requested action not taken: mailbox unavailable",
         "550 5.2.1 User unknown",

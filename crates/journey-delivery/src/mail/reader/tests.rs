@@ -238,6 +238,63 @@ fn the_diagnostic_decides_when_the_status_is_generic() {
     }
 }
 
+/// The causes of reports whose server declares the address dead, whatever `reply` says.
+fn causes_despite_guess(reply: &str) -> [BounceCause; 5] {
+    let notification = |notice: &str, status: &str, diagnostic: &str| {
+        let fields = format!(
+            "Final-Recipient: rfc822; ann@mail.example\nAction: failed\nStatus: {status}\n\
+             Diagnostic-Code: smtp; {diagnostic}\n"
+        );
+        report("x@shop.example", "delivery-status", &fields, &returned())
+            .replace("We are sorry.", notice)
+    };
+    let quoted = format!("550 {reply}");
+    let transcript = format!(
+        ">>> RCPT To:<ann@mail.example>\n<<< {quoted}\n550 5.1.1 <ann@mail.example>... User unknown"
+    );
+    let exchange = format!("550 5.1.351 Remote server returned unknown recipient -> {quoted}");
+    let cisco = format!("5.1.0 - Unknown address error 550-'{reply}'");
+    let zoho = format!("ann@mail.example Invalid Address, ERROR_CODE :550, ERROR_CODE :{reply}");
+    [
+        // Sendmail
+        notification(&transcript, "5.1.1", &quoted),
+        // Gmail
+        notification("Address not found", "5.0.0", &quoted),
+        notification("Sorry.", "5.1.351", &exchange),
+        notification("Sorry.", "5.0.0", &cisco),
+        plain("mailer-daemon@mail.example", "Notice", &zoho),
+    ]
+    .map(|mail| address_and_cause(&bounced(&mail)).1)
+}
+
+#[test]
+fn the_reporting_servers_guess_does_not_make_an_address_dead() {
+    for (reply, cause) in [
+        ("Administrative prohibition", BounceCause::Unknown),
+        ("Access denied", BounceCause::Unknown),
+        ("No such user", BounceCause::DeadAddress),
+        ("5.1.1 Ukendt modtager", BounceCause::DeadAddress),
+    ] {
+        assert_eq!(causes_despite_guess(reply), [cause; 5], "{reply}");
+    }
+}
+
+#[test]
+fn after_data_only_the_receivers_own_status_confirms_an_unknown_user() {
+    for (reply, cause) in [
+        // A mailbox server behind LMTP
+        ("550 5.1.1 User unknown", BounceCause::DeadAddress),
+        // A mobile carrier's filter
+        ("550 User unknown", BounceCause::Rejected),
+    ] {
+        let report = notification(&format!(
+            "Final-Recipient: rfc822; ann@mail.example\nAction: failed\nStatus: 5.1.1\n\
+             Diagnostic-Code: smtp; {reply} (in reply to end of DATA command)\n"
+        ));
+        assert_eq!(address_and_cause(&report).1, cause, "{reply}");
+    }
+}
+
 #[test]
 fn irregular_notifications_are_read() {
     let expired = "Final-Recipient: rfc822; ann@mail.example\nAction: expired\nStatus: 4.4.7\n";

@@ -1,6 +1,6 @@
 //! Which status says that an address is dead.
 
-use super::{MailStatus, reply_code_in};
+use super::{MailStatus, quoted_reply, reply_code_in};
 use crate::mail::BounceCause;
 
 fn status(text: &str) -> MailStatus {
@@ -27,6 +27,22 @@ fn codes_are_found_in_text_but_not_in_ip_addresses() {
     assert_eq!(MailStatus::find(text), Some(status("5.2.2")));
     assert_eq!(reply_code_in(text), Some(550));
     assert_eq!(MailStatus::find("host 5.1.1.9, version v5.1.1"), None);
+}
+
+#[test]
+fn the_quoted_reply_starts_at_the_receivers_code() {
+    for (text, reply) in [
+        ("host said:\n  550 no", Some("550 no")),
+        ("server returned '550 no'", Some("'550 no'")),
+        ("550 5.1.351 Bad address -> 554 no", Some("554 no")),
+        (
+            "550 ann -> bob is unknown",
+            Some("550 ann -> bob is unknown"),
+        ),
+        ("no mailbox among 550,000", None),
+    ] {
+        assert_eq!(quoted_reply(text).as_deref(), reply, "{text}");
+    }
 }
 
 #[test]
