@@ -16,7 +16,7 @@ use crate::sealing_keys::{ADDRESS_HASH_SIZE_BYTES, AddressHash};
 use crate::tables::Table;
 
 /// Set in the first byte of stored keys that hold a hash; no table has it.
-const HASHED: u8 = 0x80;
+pub(crate) const HASHED: u8 = 0x80;
 
 /// The key of a customer's row, taken apart.
 #[derive(Debug, Clone, Copy)]

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use crate::error::StorageError;
 use crate::limits::{ATOMIC_BATCH_SIZE_BYTES_MAX, KEY_SIZE_BYTES_MAX};
+use crate::tables::Table;
 
 /// One key with its value, as read from a tree.
 pub type Row = (Vec<u8>, Vec<u8>);
@@ -141,6 +142,34 @@ pub trait Tree: Send + Sync + std::fmt::Debug + 'static {
         to: Bound<&[u8]>,
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError>;
+
+    /// Returns the lowest slot number, starting at `from`, that has a row of [`Table::Customer`].
+    /// It decrypts nothing, whereas [`Tree::range`] decrypts a whole slot to find its first row.
+    ///
+    /// # Errors
+    /// The engine's own failure, or a key that is too short.
+    fn first_slot_from(&self, from: u16) -> Result<Option<u16>, StorageError> {
+        first_slot_in(self, Table::Customer.byte(), from)
+    }
+}
+
+/// [`Tree::first_slot_from`] for the keys that begin with the byte `table`.
+pub(crate) fn first_slot_in(
+    tree: &(impl Tree + ?Sized),
+    table: u8,
+    from: u16,
+) -> Result<Option<u16>, StorageError> {
+    let [high, low] = from.to_be_bytes();
+    let (start, end) = ([table, high, low], [table + 1]);
+    let rows = tree.range(Bound::Included(&start), Bound::Excluded(&end), 1)?;
+    match rows.first().map(|(key, _)| key.as_slice()) {
+        None => Ok(None),
+        Some(&[_, high, low, ..]) => Ok(Some(u16::from_be_bytes([high, low]))),
+        Some(_) => Err(StorageError::Damaged {
+            tree: tree.name().to_owned(),
+            reason: "the key of a customer's row has no slot".to_owned(),
+        }),
+    }
 }
 
 /// Refuses changes that no engine may take, before the first is made.

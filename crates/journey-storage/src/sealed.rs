@@ -24,9 +24,9 @@ use parking_lot::{Mutex, RwLock};
 
 pub use self::pass::SealingPass;
 use self::read_ahead::ReadAheads;
-use crate::customer_row::CustomerRow;
+use crate::customer_row::{CustomerRow, HASHED};
 use crate::earlier_row::{earlier_address, earlier_key};
-use crate::engine::{Engine, Put, Row, Tree, check_sizes};
+use crate::engine::{Engine, Put, Row, Tree, check_sizes, first_slot_in};
 use crate::error::StorageError;
 use crate::sealing_key::{SEALED, SealingKey};
 use crate::sealing_keys::{AddressHash, Bucket, SealingKeys};
@@ -399,6 +399,17 @@ impl Tree for SealedTree {
     ) -> Result<Vec<Row>, StorageError> {
         let _shared = self.within.writing.read();
         self.rows_between((from, to), rows_max)
+    }
+
+    fn first_slot_from(&self, from: u16) -> Result<Option<u16>, StorageError> {
+        // Blocks the migration, which could move a row between the two lookups.
+        let _shared = self.within.writing.read();
+        let earlier = match self.holds_earlier() {
+            true => self.tree.first_slot_from(from)?,
+            false => None,
+        };
+        let hashed = first_slot_in(self.tree.as_ref(), Table::Customer.byte() | HASHED, from)?;
+        Ok(earlier.into_iter().chain(hashed).min())
     }
 }
 

@@ -25,6 +25,13 @@ impl SealingKey {
         Self(LessSafeKey::new(key.expect("a secret has 32 bytes")))
     }
 
+    /// Creates a random key that is never stored. Data encrypted with it becomes unreadable when
+    /// the key is dropped or the process ends.
+    #[must_use]
+    pub fn ephemeral() -> Self {
+        Self::new(rand::random())
+    }
+
     /// The value sealed; it opens only where it is read for the same place.
     #[must_use]
     pub fn seal(&self, place: &[u8], value: &[u8]) -> Vec<u8> {

@@ -257,6 +257,12 @@ proptest! {
             let found = Scan::by_pages_of(3, tree.as_ref(), (Unbounded, Unbounded));
             let found: Result<Vec<Row>, _> = found.collect();
             prop_assert_eq!(&all_moved(found.unwrap()), &map);
+            for from in 0..4 {
+                let heads = map.keys().filter_map(|key| Table::Customer.read(key).ok());
+                let slots = heads.map(|mut key| key.u16().unwrap());
+                let expected = slots.filter(|slot| *slot >= from).min();
+                prop_assert_eq!(tree.first_slot_from(from).unwrap(), expected);
+            }
             for (key, value) in &map {
                 let found = tree.get(key).unwrap();
                 prop_assert_eq!(found.as_ref(), Some(value));
