@@ -53,12 +53,12 @@ pub use decided::DecidedEntry;
 pub use error::PartitionError;
 pub use journal::{ConfirmationDone, Journal, ProposalDone, ProposeResult};
 pub use journey_customer::{DeliverySettings, RetryBudget};
-pub use reader::{CommittedControl, CommittedReader, Loaded};
+pub use reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
 pub use replica::{
-    ApplyVerdict, CheckpointProgress, Checkpointer, ErasedCustomer, Erasures, MemoryPressure,
-    Remembered, Replica, ReplicaOptions, ReplicaStats, ScannedState, SharedReplica, Shredding,
-    SnapshotAssembler, SnapshotCheck, SnapshotChunk, SnapshotEnd, SnapshotPlace, SnapshotReceiver,
-    SnapshotRecord, SnapshotRecords, SnapshotSender, SnapshotStart, TimerPage, Usage, Usages,
-    partition_tree, remove_partition,
+    ApplyVerdict, CheckpointProgress, Checkpointer, CustomerScan, ErasedCustomer, Erasures,
+    MemoryPressure, Remembered, Replica, ReplicaOptions, ReplicaStats, ScannedCustomer,
+    SharedReplica, Shredding, SnapshotAssembler, SnapshotCheck, SnapshotChunk, SnapshotEnd,
+    SnapshotPlace, SnapshotReceiver, SnapshotRecord, SnapshotRecords, SnapshotSender,
+    SnapshotStart, TimerPage, Usage, Usages, partition_tree, remove_partition,
 };
 pub use solo::{AnsweredEffects, FactObserver, IsOver, SoloOptions, SoloPartition};

@@ -84,8 +84,7 @@ pub const ADOPTIONS_PER_CHECK: u64 = 1_024;
 /// below the message size limit.
 pub const SNAPSHOT_CHUNK_SIZE_BYTES_MAX: usize = 256 * 1024;
 
-/// Number of customers that a snapshot reads at a time. The replica is locked during the read,
-/// which takes about a millisecond.
+/// Number of customers that a snapshot decodes before it locks the replica to check its side table.
 pub const SNAPSHOT_PAGE_CUSTOMERS_MAX: usize = 64;
 
 /// Maximum size of a snapshot record: a customer of the maximum size with all its remembered event
@@ -99,9 +98,9 @@ pub const SNAPSHOT_ROWS_MAX: usize = 512;
 /// replica, and one more. Further requests are rejected and must be retried.
 pub const SNAPSHOT_STREAMS_MAX: usize = 2;
 
-/// Maximum size of the old states that one snapshot retains for customers that change before it has
-/// read them. Each becomes a separate copy when the applier changes the customer. Above the limit,
-/// the snapshot is cancelled.
+/// Maximum size of the old states that one snapshot keeps in memory for customers that change
+/// before it has read them. Each becomes a separate copy when the applier changes the customer.
+/// Above the limit, further states spill to disk.
 pub const SNAPSHOT_SIDE_TABLE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Estimated memory of a side table entry beyond its state.
@@ -128,7 +127,3 @@ pub const SENDERS_WAITING_MAX: usize = 16_384;
 /// sender has passed. A backup marks all partitions at once, so the wait is short. After it, the
 /// receiving partition journals the mark itself.
 pub const MARK_AWAITED_FOR: std::time::Duration = std::time::Duration::from_secs(1);
-
-/// Page size of a scan for erased customers. The replica is locked for each page, which takes about
-/// a millisecond.
-pub const CUSTOMERS_SEARCHED_AT_ONCE: usize = 256;

@@ -15,7 +15,7 @@ use journey_types::{
 
 use crate::error::PartitionError;
 use crate::prefetch::Hashes;
-use crate::replica::{SharedReplica, TimerPage};
+use crate::replica::{CustomerScan, SharedReplica, TimerPage};
 
 /// What the partition itself holds, as of the last applied entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -147,16 +147,17 @@ pub trait CommittedReader: Send {
         n_max: usize,
     ) -> Result<Vec<IndexPlace>, PartitionError>;
 
-    /// Up to `n_max` customers of all workspaces, after the given one, in an order that does not
-    /// change. They are about to be loaded.
+    /// Starts a scan of the customers of all workspaces, for a caller that will load them.
+    fn scan(&self) -> Box<dyn CustomerPages>;
+}
+
+/// A scan of all customers, in a fixed order.
+pub trait CustomerPages: Send + std::fmt::Debug {
+    /// Returns the next `n_max` customers. A shorter page is the last.
     ///
     /// # Errors
     /// The storage engine's failure.
-    fn customers_after(
-        &self,
-        after: Option<&CustomerKey>,
-        n_max: usize,
-    ) -> Result<Vec<CustomerKey>, PartitionError>;
+    fn next_page(&mut self, n_max: usize) -> Result<Vec<CustomerKey>, PartitionError>;
 }
 
 impl CommittedReader for SharedReplica {
@@ -260,11 +261,7 @@ impl CommittedReader for SharedReplica {
         self.lock().open_effects(after, n_max)
     }
 
-    fn customers_after(
-        &self,
-        after: Option<&CustomerKey>,
-        n_max: usize,
-    ) -> Result<Vec<CustomerKey>, PartitionError> {
-        self.lock().read_ahead(after, n_max)
+    fn scan(&self) -> Box<dyn CustomerPages> {
+        Box::new(CustomerScan::after(self, None))
     }
 }

@@ -62,7 +62,7 @@ pub use self::erasures::{ErasedCustomer, Erasures};
 use self::place::Place;
 pub use self::remembered::Remembered;
 use self::rows::{CheckpointPosition, Passed, Reach, Rows};
-pub use self::scan::ScannedState;
+pub use self::scan::{CustomerScan, ScannedCustomer};
 pub use self::shredding::Shredding;
 pub(crate) use self::snapshot::MarkedSnapshot;
 use self::snapshot::Streams;
@@ -206,7 +206,7 @@ impl Replica {
     #[must_use]
     pub fn options(&self) -> ReplicaOptions {
         let size_bytes_max = self.cache.size_bytes_max();
-        self.rows.options(self.cluster_key, size_bytes_max)
+        self.rows.options(size_bytes_max)
     }
 
     /// Which partition this is a copy of.
@@ -343,6 +343,23 @@ impl Replica {
     /// Has the processor fetch the customers with these hashes, who are about to be loaded.
     pub(crate) fn prefetch_customers(&self, hashes: Hashes) {
         fetch_bodies(&self.cache.prefetch(hashes).into_iter().flatten());
+    }
+
+    /// Whether transient activations should be packed after their turns.
+    #[must_use]
+    pub fn is_crowded(&self) -> bool {
+        self.cache.is_crowded()
+    }
+
+    /// Packs the given customers if they are dirty, and evicts them otherwise. Returns whether
+    /// dirty customers almost fill the cache.
+    pub fn put_away(&mut self, customers: &[CustomerKey]) -> bool {
+        for customer in customers {
+            if let Some(idx) = self.cache.find(&Place::of(&self.cluster_key, customer)) {
+                self.cache.put_away(idx);
+            }
+        }
+        self.cache.is_nearly_full()
     }
 
     /// How customers whose rows are behind press on the memory they may take.

@@ -40,14 +40,10 @@ pub(crate) async fn sample(node: &Node, workspaces: &Workspaces) -> Vec<Arc<Cust
     let mut customers = Vec::new();
     for partition in partitions.values() {
         // A partition that cannot be read is told of elsewhere; the others are a sample too.
-        let keys = partition.customers_after(None, n_each).unwrap_or_default();
-        let keys = keys.iter();
-        let keys = keys.filter(|key| workspaces.admit(&key.workspace).is_ok());
-        let read = keys.map(|key| partition.customer(key));
-        customers.extend(
-            read.filter_map(|read| read.ok().flatten())
-                .filter(|it| it.is_person()),
-        );
+        let scanned = partition.scan(None).take(n_each).map_while(Result::ok);
+        let scanned = scanned.filter(|it| workspaces.admit(&it.key().workspace).is_ok());
+        let states = scanned.filter_map(|it| it.state().ok().flatten());
+        customers.extend(states.filter(|it| it.is_person()));
         tokio::task::yield_now().await;
     }
     customers

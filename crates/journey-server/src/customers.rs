@@ -24,12 +24,11 @@ use tonic::{Request, Response, Status};
 use self::inside::Place;
 use crate::convert::{decimal_text, exact_text, struct_from_map, timestamp_to_wire, workspace_id};
 use crate::error::ServerError;
-use crate::limits::{
-    CUSTOMERS_LOOKED_AT_PER_PAGE, CUSTOMERS_READ_AT_ONCE, FORWARD_ANSWER_SIZE_BYTES_MAX,
-};
+use crate::limits::{CUSTOMERS_LOOKED_AT_PER_PAGE, FORWARD_ANSWER_SIZE_BYTES_MAX};
 use crate::node::Node;
 use crate::paging::{Page, page_size, token_parts, token_text};
 use crate::router::{RequestScope, Target, peer_request};
+use crate::scan::next_batch;
 use crate::segments;
 use crate::waits_for::{waits, waits_text};
 
@@ -50,7 +49,7 @@ impl CustomerApi {
     async fn fill(
         &self,
         scope: &RequestScope,
-        (partition, mut after): (PartitionId, Option<CustomerId>),
+        (partition, after): (PartitionId, Option<CustomerId>),
         wanted: &Wanted,
         listing: &mut Listing,
     ) -> Result<(), Status> {
@@ -89,25 +88,26 @@ impl CustomerApi {
         }
         let catalog = self.node.catalog();
         let catalog = catalog.within(&wanted.workspace);
-        loop {
-            let n_max = CUSTOMERS_READ_AT_ONCE.min(listing.n_to_look_at());
-            let keys = handle
-                .customers(&wanted.workspace, after.as_ref(), n_max)
-                .map_err(internal)?;
-            for key in &keys {
-                let state = handle.customer(key).map_err(internal)?;
+        let after = after.map(|customer| CustomerKey {
+            workspace: wanted.workspace.clone(),
+            customer,
+        });
+        let mut scan = handle.scan(after.as_ref());
+        while let Some(batch) = next_batch(&mut scan).await? {
+            for scanned in batch
+                .iter()
+                .filter(|it| it.key().workspace == wanted.workspace)
+            {
+                let state = scanned.state().map_err(internal)?;
                 let customer = state.and_then(|it| wanted.shown(partition, &it, catalog));
-                listing.take(token_text(partition.get(), key.customer.as_str()), customer);
+                let token = token_text(partition.get(), scanned.key().customer.as_str());
+                listing.take(token, customer);
                 if listing.page.is_full() {
                     return Ok(());
                 }
             }
-            if keys.len() < n_max {
-                return Ok(());
-            }
-            after = keys.into_iter().last().map(|key| key.customer);
-            tokio::task::yield_now().await;
         }
+        Ok(())
     }
 
     async fn list_customers_once(

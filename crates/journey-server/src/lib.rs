@@ -63,6 +63,7 @@ mod refusals;
 mod results;
 mod retirement;
 mod router;
+mod scan;
 mod segments;
 mod serve;
 mod set_aside;

@@ -253,8 +253,7 @@ pub const CANARY_BAKE_DEFAULT: TimeSpan = TimeSpan::from_hours(1);
 /// Minimum number of customers who must enter the new version before a canary stage ends. This many
 /// are enough to detect a version that fails for half of them.
 pub const CANARY_PEOPLE_MIN: u64 = 20;
-/// Number of customers counted at a time. The partition applies no entries meanwhile, for at most a
-/// millisecond.
+/// Minimum number of customers counted at a time. Each step reads whole slots.
 pub const CUSTOMERS_COUNTED_AT_ONCE: usize = 32;
 /// Interval between recounts of customers when no workspace has a quota.
 pub const UNBOUNDED_COUNT_INTERVAL: Duration = Duration::from_secs(3_600);

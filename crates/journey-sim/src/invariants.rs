@@ -19,10 +19,10 @@ mod timers;
 
 pub(crate) use bounds::{check as check_bounds, check_entry};
 
-use crate::world::World;
+use journey_partition::CustomerScan;
+use journey_types::{CustomerKey, WorkspaceId};
 
-/// Customers of a run, at most.
-const CUSTOMERS_MAX: usize = 1_000;
+use crate::world::World;
 
 /// One invariant: what is wrong, in words.
 type Check = fn(&World) -> Result<(), String>;
@@ -54,4 +54,13 @@ pub(crate) fn check_all(world: &World) -> Result<(), String> {
         check(world).map_err(|reason| format!("invariant {name}: {reason}"))?;
     }
     Ok(())
+}
+
+/// Lists the customers of the default workspace.
+fn customers(world: &World) -> Result<Vec<CustomerKey>, String> {
+    let keys = CustomerScan::after(&world.replica, None).map(|it| it.map(|it| it.key().clone()));
+    let keys: Result<Vec<_>, _> = keys.collect();
+    let mut keys = keys.map_err(|error| error.to_string())?;
+    keys.retain(|key| key.workspace == WorkspaceId::default_workspace());
+    Ok(keys)
 }

@@ -21,8 +21,8 @@ use journey_customer::{Command, CustomerState};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
 use journey_types::{
-    BackupMark, CatalogRevision, CustomerId, CustomerKey, DURATION_BOUNDS_US, Histogram,
-    HistogramCounts, Lsn, PartitionId, Timestamp, WorkspaceId,
+    BackupMark, CatalogRevision, CustomerKey, DURATION_BOUNDS_US, Histogram, HistogramCounts, Lsn,
+    PartitionId, Timestamp,
 };
 use parking_lot::Mutex;
 use ractor::{ActorCell, ActorRef};
@@ -481,23 +481,6 @@ impl PartitionHandle {
         now: Timestamp,
     ) -> Result<Option<Remembered>, PartitionError> {
         self.shared.options.replica.lock().remembered(key, now)
-    }
-
-    /// Customers of a workspace after one, in an order of the partition's own.
-    ///
-    /// # Errors
-    /// A failing disk.
-    pub fn customers(
-        &self,
-        workspace: &WorkspaceId,
-        after: Option<&CustomerId>,
-        n_max: usize,
-    ) -> Result<Vec<CustomerKey>, PartitionError> {
-        self.shared
-            .options
-            .replica
-            .lock()
-            .customers(workspace, after, n_max)
     }
 
     /// Customers with effects that have no outcome yet, after one, in order.

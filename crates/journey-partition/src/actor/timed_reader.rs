@@ -12,7 +12,7 @@ use journey_types::{CustomerKey, DefinitionVersion, Fingerprint, JourneyId, Time
 use super::handle::Shared;
 use crate::error::PartitionError;
 use crate::prefetch::Hashes;
-use crate::reader::{CommittedControl, CommittedReader, Loaded};
+use crate::reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
 use crate::replica::TimerPage;
 
 /// Reads the replica and measures activations that read rows, waits for the replica's lock
@@ -106,11 +106,7 @@ impl CommittedReader for TimedReader {
         CommittedReader::open_effects(&self.0.options.replica, after, n_max)
     }
 
-    fn customers_after(
-        &self,
-        after: Option<&CustomerKey>,
-        n_max: usize,
-    ) -> Result<Vec<CustomerKey>, PartitionError> {
-        CommittedReader::customers_after(&self.0.options.replica, after, n_max)
+    fn scan(&self) -> Box<dyn CustomerPages> {
+        self.0.options.replica.scan()
     }
 }

@@ -72,9 +72,6 @@ pub const OFFERS_LOADED_AT_ONCE: usize = 64;
 /// Page size of a sweep. The turns of one page run before the next page starts, so a new command
 /// waits for at most one page.
 pub const CUSTOMERS_SWEPT_AT_ONCE: usize = 64;
-/// Number of customer keys that a sweep reads in one call. The keys of a slot are stored unordered,
-/// so finding the first one reads them all: a few hundred when there are millions of customers.
-pub const CUSTOMERS_LISTED_AT_ONCE: usize = 256;
 /// How long a sweep stays throttled after an event. A few dozen events per second on a node keep it
 /// throttled, and a single event costs it little.
 pub const SWEEP_YIELDS_FOR: Duration = Duration::from_secs(1);

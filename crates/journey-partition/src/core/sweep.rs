@@ -19,9 +19,10 @@ use journey_types::{CustomerKey, JourneyId, TimeSpan, Timestamp};
 
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Mail, Origin};
-use crate::core::limits::{CUSTOMERS_LISTED_AT_ONCE, CUSTOMERS_SWEPT_AT_ONCE};
+use crate::core::limits::CUSTOMERS_SWEPT_AT_ONCE;
 use crate::core::sweep_pace::SweepPace;
 use crate::error::PartitionError;
+use crate::reader::CustomerPages;
 
 /// Where the sweep is.
 #[derive(Debug, Default)]
@@ -48,12 +49,8 @@ struct Pass {
     began_at: Timestamp,
     /// The schedules for which it asks.
     waves: Vec<Wave>,
-    /// The last customer that was listed.
-    after: Option<CustomerKey>,
-    /// Those who were listed and not looked at yet.
-    listed: VecDeque<CustomerKey>,
-    /// Whether there is none behind those listed.
-    is_listed: bool,
+    /// Opened when the first page is read.
+    scan: Option<Box<dyn CustomerPages>>,
     /// Whether all were looked at.
     is_through: bool,
     /// Turns that wait in mailboxes.
@@ -249,24 +246,15 @@ impl PartitionCore {
         if !may_begin {
             return Ok(());
         }
-        if pass.listed.is_empty() {
-            let after = pass.after.as_ref();
-            let listed = self
-                .reader
-                .customers_after(after, CUSTOMERS_LISTED_AT_ONCE)?;
-            pass.is_listed = listed.len() < CUSTOMERS_LISTED_AT_ONCE;
-            pass.after = listed.last().cloned().or_else(|| pass.after.take());
-            pass.listed = listed.into();
-        }
-        let n_next = pass.listed.len().min(CUSTOMERS_SWEPT_AT_ONCE);
-        let page: Vec<CustomerKey> = pass.listed.drain(..n_next).collect();
+        let scan = pass.scan.get_or_insert_with(|| self.reader.scan());
+        let page = scan.next_page(CUSTOMERS_SWEPT_AT_ONCE)?;
         pass.n_visited += page.iter().filter(|it| !it.is_address_record()).count() as u64;
         let mut n_waiting = 0;
         for customer in &page {
             n_waiting += usize::from(self.visit(customer)?);
         }
         if let Some(pass) = &mut self.sweep.pass {
-            pass.is_through = pass.is_listed && pass.listed.is_empty();
+            pass.is_through = page.len() < CUSTOMERS_SWEPT_AT_ONCE;
             pass.n_waiting = n_waiting;
         }
         // Also when it is through: the journal is to say so.

@@ -257,11 +257,13 @@ impl Replica {
         change: impl FnOnce(&mut Body, &Outline) -> Result<(), PartitionError>,
     ) -> Result<(), PartitionError> {
         let (is_behind_rows, far) = (lsn > self.cache.mark(idx), self.timers_far_from());
+        let changed_at = self.cache.changed_at(idx);
         self.cache.change(idx, (lsn, far), |body, before| {
             if !is_behind_rows {
                 return Ok(());
             }
-            self.streams.before_change(place, body)?;
+            self.streams
+                .before_change(&self.rows, place, body, changed_at)?;
             change(body, before)
         })
     }

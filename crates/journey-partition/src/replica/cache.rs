@@ -20,13 +20,12 @@ mod indexes;
 mod shelves;
 mod table;
 
-use std::ops::Bound;
 use std::sync::Arc;
 
 use journey_codec::Outline;
 use journey_customer::CustomerState;
 use journey_storage::IndexPlace;
-use journey_types::{CustomerKey, Lsn, Timestamp};
+use journey_types::{CustomerKey, Lsn, Slot, Timestamp};
 
 pub(super) use self::cached_customer::Taken;
 use self::cached_customer::{CachedCustomer, Unwritten};
@@ -102,6 +101,12 @@ impl ReplicaCache {
     /// The last entry that a customer's rows reflect; 0 without rows.
     pub(super) fn mark(&self, idx: CacheIdx) -> Lsn {
         self.table.get(idx).mark()
+    }
+
+    /// The last entry that changed a customer; 0 if there is none.
+    pub(super) fn changed_at(&self, idx: CacheIdx) -> Lsn {
+        let cached = self.table.get(idx);
+        cached.unwritten.map_or(cached.mark(), |it| it.last)
     }
 
     /// Notes a use of a customer.
@@ -342,19 +347,18 @@ impl ReplicaCache {
         }
     }
 
-    /// Dirty customers that somebody has heard of behind the place, in the order of head rows.
-    pub(super) fn dirty_after(&self, after: Bound<&Place>) -> impl Iterator<Item = (Place, &Body)> {
-        let behind = self.dirty.behind(after, &self.table);
-        let cache = behind.map(|idx| self.table.get(idx));
-        cache
-            .filter(|cached| cached.body.outline().last_sequence.get() > 0)
-            .map(|cached| (cached.place(), &cached.body))
+    /// The lowest slot number, starting at `from`, that has a dirty customer.
+    pub(super) fn first_dirty_slot(&self, from: u16) -> Option<u16> {
+        self.dirty.first_slot_from(Slot::new(from)?).map(Slot::get)
     }
 
-    /// The body of a customer whose rows are behind.
-    pub(super) fn dirty_body(&self, place: &Place) -> Option<&Body> {
-        let cached = self.table.get(self.find(place)?);
-        cached.unwritten.as_ref().map(|_| &cached.body)
+    /// The dirty customers of a slot that have at least one fact, in no particular order.
+    pub(super) fn dirty_in(&self, slot: u16) -> impl Iterator<Item = (Place, Body)> {
+        let dirty = Slot::new(slot).map_or(&[][..], |slot| self.dirty.in_slot(slot));
+        let dirty = dirty.iter().map(|idx| self.table.get(*idx));
+        dirty
+            .filter(|cached| cached.body.outline().last_sequence.get() > 0)
+            .map(|cached| (cached.place(), cached.body.clone()))
     }
 
     /// Dirty customers with a timer that stand behind the given place in the index of timers, each

@@ -5,10 +5,9 @@ use std::collections::BTreeMap;
 use journey_customer::{CustomerState, Erasure, RelayBody, Stretch};
 use journey_types::{ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
 
-use super::SharedReplica;
 use super::rows::whole_of;
+use super::{CustomerScan, SharedReplica};
 use crate::error::PartitionError;
-use crate::limits::CUSTOMERS_SEARCHED_AT_ONCE;
 
 /// A customer whose past no file may keep.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -84,18 +83,11 @@ impl Erasures {
             disowning: BTreeMap::new(),
         };
         drop(locked);
-        let mut after = None;
-        while found.n > 0 {
-            let states = replica
-                .lock()
-                .states_after(after.as_ref(), CUSTOMERS_SEARCHED_AT_ONCE)?;
-            if states.len() == 0 {
-                break;
-            }
-            for state in states {
-                let state = state?;
-                found.note(&state);
-                after = Some(state.key.clone());
+        if found.n > 0 {
+            for customer in CustomerScan::after(replica, None) {
+                if let Some(state) = customer?.state()? {
+                    found.note(&state);
+                }
             }
         }
         Ok(found)

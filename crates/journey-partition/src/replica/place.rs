@@ -3,7 +3,6 @@
 
 use std::cmp::Ordering;
 
-use journey_codec::PackedCustomer;
 use journey_storage::{IndexPlace, Table};
 use journey_types::{ClusterKey, CustomerKey, Slot, customer_hash};
 
@@ -24,11 +23,6 @@ impl Place {
             customer: customer.clone(),
             hash,
         }
-    }
-
-    /// Orders as the place does, and as a customer in memory can be held against it.
-    pub(super) fn in_order(&self) -> (Slot, [&[u8]; 2]) {
-        (self.slot, PackedCustomer::address_of(&self.customer))
     }
 
     /// Where the customer stands in indexes.

@@ -14,7 +14,7 @@ use journey_customer::CustomerState;
 use journey_storage::keys::prefix_bounds;
 use journey_storage::tables::{outbox_key, set_aside_key};
 use journey_storage::{IndexPlace, Scan, StorageError, Table};
-use journey_types::{CustomerId, CustomerKey, N_SLOTS, Slot, Timestamp, WorkspaceId};
+use journey_types::{CustomerKey, Timestamp};
 
 use super::Replica;
 use super::place::Place;
@@ -91,66 +91,6 @@ impl Replica {
         );
         let dirty = self.cache.set_aside_after(after).cloned();
         merged(rows, dirty).take(n_max).collect()
-    }
-
-    /// A page of a workspace's customers: behind `after`, in the order of (slot, customer id), at
-    /// most `n_max`.
-    ///
-    /// # Errors
-    /// When the replica is stopped or rows cannot be read.
-    pub fn customers(
-        &self,
-        workspace: &WorkspaceId,
-        after: Option<&CustomerId>,
-        n_max: usize,
-    ) -> Result<Vec<CustomerKey>, PartitionError> {
-        self.check_running()?;
-        let after = after.map(|customer| {
-            let customer = CustomerKey {
-                workspace: workspace.clone(),
-                customer: customer.clone(),
-            };
-            Place::of(&self.cluster_key, &customer)
-        });
-        let rows = WorkspaceRows {
-            replica: self,
-            workspace,
-            slot: after.as_ref().map_or(0, |place| place.slot.get()),
-            after: after.clone(),
-            scan: None,
-        };
-        let after = after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
-        let dirty = self.cache.dirty_after(after);
-        let dirty = dirty.filter(|(place, _)| place.customer.workspace == *workspace);
-        let dirty = dirty.map(|(place, _)| place);
-        let places = merged(rows, dirty).take(n_max);
-        places.map(|place| Ok(place?.customer)).collect()
-    }
-
-    /// Customers of all workspaces: behind `after`, in the order of (slot, workspace, customer id),
-    /// at most `n_max`.
-    ///
-    /// # Errors
-    /// When the replica is stopped or rows cannot be read.
-    pub fn customers_after(
-        &self,
-        after: Option<&CustomerKey>,
-        n_max: usize,
-    ) -> Result<Vec<CustomerKey>, PartitionError> {
-        self.check_running()?;
-        let after = after.map(|customer| Place::of(&self.cluster_key, customer));
-        let places = self.places_after(after.as_ref(), n_max)?;
-        Ok(places.into_iter().map(|place| place.customer).collect())
-    }
-
-    /// The same by their places.
-    pub(super) fn places_after(
-        &self,
-        after: Option<&Place>,
-        n_max: usize,
-    ) -> Result<Vec<Place>, PartitionError> {
-        let heads = self.heads_after(after, n_max)?;
-        Ok(heads.into_iter().map(|(place, _)| place).collect())
     }
 
     /// A customer's state without a use of it: whoever looks at all of them in turn must not press
@@ -249,71 +189,5 @@ where
         } else {
             self.rows.next()
         }
-    }
-}
-
-/// The places of a workspace's customers that have rows, slot by slot; slots that hold none are
-/// jumped over.
-struct WorkspaceRows<'a> {
-    replica: &'a Replica,
-    workspace: &'a WorkspaceId,
-    slot: u16,
-    after: Option<Place>,
-    scan: Option<Scan<'a>>,
-}
-
-impl WorkspaceRows<'_> {
-    fn next_place(&mut self) -> Result<Option<Place>, PartitionError> {
-        while let Some(slot) = Slot::new(self.slot) {
-            if self.scan.is_none() && !self.open_slot(slot)? {
-                return Ok(None);
-            }
-            let Some(scan) = &mut self.scan else {
-                continue;
-            };
-            let rows = &self.replica.rows;
-            let Some(row) = scan.next() else {
-                self.scan = None;
-                self.slot += 1;
-                continue;
-            };
-            let (key, _) = row.map_err(rows.failed("scanning head rows"))?;
-            return rows.place_of(&key).map(Some);
-        }
-        Ok(None)
-    }
-
-    /// Begins to scan the slot, or moves to the next one with any row; false when there is none.
-    fn open_slot(&mut self, slot: Slot) -> Result<bool, PartitionError> {
-        let rows = &self.replica.rows;
-        let mut slot = slot;
-        let start = match self.after.take() {
-            Some(after) => Bound::Excluded(after.head_key()),
-            None => {
-                let Some(found) = rows.first_slot_from(slot)? else {
-                    self.slot = N_SLOTS;
-                    return Ok(false);
-                };
-                slot = found;
-                self.slot = found.get();
-                Bound::Included(workspace_prefix(slot, self.workspace))
-            }
-        };
-        let (_, end) = prefix_bounds(&workspace_prefix(slot, self.workspace));
-        self.scan = Some(Scan::new(rows.tree(), start, end));
-        Ok(true)
-    }
-}
-
-fn workspace_prefix(slot: Slot, workspace: &WorkspaceId) -> Vec<u8> {
-    let key = Table::Customer.key().u16(slot.get());
-    key.text(workspace.as_str()).finish()
-}
-
-impl Iterator for WorkspaceRows<'_> {
-    type Item = Result<Place, PartitionError>;
-
-    fn next(&mut self) -> Option<Self::Item> {
-        self.next_place().transpose()
     }
 }

@@ -21,13 +21,15 @@ mod timeline;
 mod whole;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use bytes::Bytes;
 use journey_codec::Control;
 use journey_customer::JourneyCounts;
+use journey_storage::keys::prefix_bounds;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_storage::{Engine, MemoryEngine, Put, Scan, StorageError, Table, Tree};
-use journey_types::{ClusterKey, DefinitionVersion, JourneyId, Lsn, PartitionId, Slot};
+use journey_storage::{Engine, MemoryEngine, Put, Row, Scan, StorageError, Table, Tree};
+use journey_types::{ClusterKey, DefinitionVersion, JourneyId, Lsn, N_SLOTS, PartitionId};
 
 pub(super) use self::customer::Tidying;
 #[cfg(test)]
@@ -63,6 +65,8 @@ pub(super) struct Rows {
     engine: Arc<dyn Engine>,
     tree: Arc<dyn Tree>,
     row_size_bytes_max: usize,
+    /// Counts the writes of head rows by slot. Shared by all clones.
+    n_head_writes: Arc<[AtomicU32]>,
 }
 
 /// Tells counts from other aggregates.
@@ -70,14 +74,10 @@ const COUNTS: u8 = b'c';
 
 impl Rows {
     /// What was opened, for another tree of the same database.
-    pub(super) fn options(
-        &self,
-        cluster_key: ClusterKey,
-        customers_size_bytes_max: usize,
-    ) -> ReplicaOptions {
+    pub(super) fn options(&self, customers_size_bytes_max: usize) -> ReplicaOptions {
         ReplicaOptions {
             partition: self.partition,
-            cluster_key,
+            cluster_key: self.cluster_key,
             engine: Arc::clone(&self.engine),
             tree: Arc::clone(&self.tree),
             row_size_bytes_max: self.row_size_bytes_max,
@@ -93,6 +93,7 @@ impl Rows {
             engine: Arc::clone(&options.engine),
             tree: Arc::clone(&options.tree),
             row_size_bytes_max: options.row_size_bytes_max,
+            n_head_writes: (0..N_SLOTS).map(|_| AtomicU32::new(0)).collect(),
         }
     }
 
@@ -119,7 +120,29 @@ impl Rows {
     /// Writes the changes in order.
     pub(super) fn put(&self, puts: &[Put]) -> Result<(), PartitionError> {
         let written = self.tree.put_ordered(puts);
+        for put in puts {
+            let slot = Table::Customer.read(&put.key).and_then(|mut key| key.u16());
+            if let Some(n_writes) = slot.ok().and_then(|slot| self.head_writes(slot)) {
+                n_writes.fetch_add(1, Ordering::Relaxed);
+            }
+        }
         written.map_err(self.failed("writing rows"))
+    }
+
+    /// Returns a number that changes after each write of a head row in the slot. Read it under the
+    /// replica's lock: a writer holds or takes that lock before its customer can leave the cache.
+    pub(super) fn n_head_writes(&self, slot: u16) -> u32 {
+        let n_writes = self.head_writes(slot);
+        n_writes.map_or(0, |n_writes| n_writes.load(Ordering::Relaxed))
+    }
+
+    fn head_writes(&self, slot: u16) -> Option<&AtomicU32> {
+        self.n_head_writes.get(usize::from(slot))
+    }
+
+    /// Whether both are clones of one value. Installing a snapshot creates a new one.
+    pub(super) fn is_same_tree(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.n_head_writes, &other.n_head_writes)
     }
 
     pub(super) fn flush(&self) -> Result<(), PartitionError> {
@@ -219,15 +242,13 @@ impl Rows {
         self.put(&puts)
     }
 
-    /// The first slot from here on that holds a head row.
-    pub(super) fn first_slot_from(&self, slot: Slot) -> Result<Option<Slot>, PartitionError> {
-        let from = Table::Customer.key().u16(slot.get()).finish();
-        let (_, to) = journey_storage::keys::prefix_bounds(&Table::Customer.key().finish());
-        let to = to.as_ref().map(Vec::as_slice);
-        let rows = self.tree.range(std::ops::Bound::Included(&from), to, 1);
-        let rows = rows.map_err(self.failed("scanning head rows"))?;
-        let first = rows.first().map(|(key, _)| self.place_of(key));
-        Ok(first.transpose()?.map(|place| place.slot))
+    /// Reads all head rows of a slot in one call, which decrypts each of them once.
+    pub(super) fn heads_in(&self, slot: u16) -> Result<Vec<Row>, PartitionError> {
+        let (from, to) = prefix_bounds(&Table::Customer.key().u16(slot).finish());
+        let (from, to) = (from.as_ref(), to.as_ref());
+        let (from, to) = (from.map(Vec::as_slice), to.map(Vec::as_slice));
+        let rows = self.tree.range(from, to, usize::MAX);
+        rows.map_err(self.failed("scanning head rows"))
     }
 
     /// The place that the key of a head row names.

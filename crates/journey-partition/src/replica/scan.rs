@@ -1,130 +1,269 @@
-//! All customers in turn, with their states. To list a customer its head row is read and opened, so
-//! whoever wants the state too gets it from that row, and reads nothing twice.
+//! The scan of all customers of a partition, in the order of (slot, workspace, customer ID).
+//!
+//! ```text
+//!   locked     find the next slot, and clone the handles of its dirty customers
+//!   unlocked   read, decrypt and sort the slot's head rows
+//!   locked     check that no snapshot was installed, and look up cached customers
+//!   unlocked   decode a customer when the caller asks for its state
+//! ```
+//!
+//! Within a slot, rows are stored in the order of a hash that differs between nodes. Snapshots and
+//! page tokens need the same order on every node. The scan therefore reads a whole slot and holds
+//! it in memory, so that each head row is decrypted once.
 
-use std::ops::Bound;
+use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::vec;
 
 use journey_customer::CustomerState;
-use journey_storage::keys::prefix_bounds;
-use journey_storage::{Scan, Table};
-use journey_types::CustomerKey;
+use journey_types::{CustomerKey, N_SLOTS};
 
-use super::Replica;
 use super::place::Place;
-use super::reads::merged;
-use super::rows::is_whole;
+use super::reads::was_born;
+use super::rows::{Rows, is_whole};
+use super::{Replica, SharedReplica};
 use crate::body::Body;
 use crate::error::PartitionError;
+use crate::reader::CustomerPages;
 
-/// A customer's place, and its head row where it has one.
-type Listed = (Place, Option<Vec<u8>>);
+/// Iterates over the customers of a partition without evicting any from the cache. The caller must
+/// not hold the replica's lock.
+///
+/// A customer that exists throughout the scan is returned exactly once, in a state no older than
+/// the start of the scan. A customer that is created or removed during the scan may be missing.
+/// After an error, the next call retries the same slot.
+#[derive(Debug)]
+pub struct CustomerScan {
+    replica: SharedReplica,
+    /// The lowest slot that has not been read.
+    next_slot: u16,
+    /// Customers up to and including this one are skipped.
+    after: Option<Place>,
+    uses_clean_cache: bool,
+    /// The rest of the last slot that was read.
+    unread: vec::IntoIter<ScannedCustomer>,
+}
 
-/// All of a customer, to be decoded without the replica.
-enum Found {
-    Body(Body),
+/// A customer that a scan has found, not decoded yet.
+#[derive(Debug)]
+pub struct ScannedCustomer {
+    pub(super) place: Place,
+    source: Source,
+    origin: Arc<Origin>,
+}
+
+/// The origin of one slot's customers.
+#[derive(Debug)]
+struct Origin {
+    replica: SharedReplica,
+    rows: Rows,
+    /// [`Rows::n_head_writes`] before the slot was read.
+    n_head_writes: u32,
+}
+
+/// A customer's cached state or head row.
+#[derive(Debug)]
+pub(super) enum Source {
+    Cached(Body),
     Row(Vec<u8>),
 }
 
-/// A customer's state, unless its row does not decode.
-pub type ScannedState = Result<Arc<CustomerState>, PartitionError>;
+/// The part of a slot that is read under the replica's lock.
+pub(super) struct OpenSlot {
+    pub(super) number: u16,
+    dirty: Vec<(Place, Body)>,
+}
+
+impl CustomerScan {
+    /// Starts at the first customer, or resumes after the given one, which need not exist.
+    #[must_use]
+    pub fn after(replica: &SharedReplica, after: Option<&CustomerKey>) -> Self {
+        let after = after.map(|customer| Place::of(&replica.lock().cluster_key, customer));
+        let slot = after.as_ref().map_or(0, |place| place.slot.get());
+        Self {
+            after,
+            ..Self::from_slot(replica, slot)
+        }
+    }
+
+    pub(super) fn from_slot(replica: &SharedReplica, next_slot: u16) -> Self {
+        Self {
+            replica: Arc::clone(replica),
+            next_slot,
+            after: None,
+            uses_clean_cache: true,
+            unread: vec::IntoIter::default(),
+        }
+    }
+
+    /// Decodes clean customers from their rows even if they are cached, so that a state hash covers
+    /// the data on disk.
+    pub(super) const fn bypass_clean_cache(mut self) -> Self {
+        self.uses_clean_cache = false;
+        self
+    }
+
+    /// Reads whole slots until it has at least `n_min` customers. Also returns the slot at which to
+    /// resume, which is [`N_SLOTS`] at the end.
+    pub(super) fn read_slots(
+        mut self,
+        n_min: usize,
+    ) -> Result<(Vec<ScannedCustomer>, u16), PartitionError> {
+        let mut customers = Vec::new();
+        while customers.len() < n_min && self.next_slot < N_SLOTS {
+            customers.extend(self.read_slot()?);
+        }
+        Ok((customers, self.next_slot))
+    }
+
+    /// Reads the next slot that has customers. An empty result does not imply the end of the scan.
+    fn read_slot(&mut self) -> Result<Vec<ScannedCustomer>, PartitionError> {
+        let locked = self.replica.lock();
+        let Some(slot) = locked.open_slot(self.next_slot)? else {
+            self.next_slot = N_SLOTS;
+            return Ok(Vec::new());
+        };
+        let number = slot.number;
+        let origin = Arc::new(Origin {
+            replica: Arc::clone(&self.replica),
+            rows: locked.rows.clone(),
+            n_head_writes: locked.rows.n_head_writes(number),
+        });
+        drop(locked);
+        let sources = slot.read(&origin.rows);
+
+        let locked = self.replica.lock();
+        locked.check_running()?;
+        if !locked.rows.is_same_tree(&origin.rows) {
+            // Installing a snapshot deletes the old tree, so rows may be missing. Read them again.
+            return Ok(Vec::new());
+        }
+        let mut sources = sources?;
+        for (place, source) in sources.iter_mut().filter(|_| self.uses_clean_cache) {
+            if let Some(idx) = locked.cache.find(place) {
+                *source = Source::Cached(locked.cache.body(idx).clone());
+            }
+        }
+        drop(locked);
+
+        self.next_slot = number + 1;
+        let after = self.after.take();
+        let sources = sources.into_iter();
+        let sources = sources.filter(|(place, _)| Some(place) > after.as_ref());
+        let customers = sources.map(|(place, source)| ScannedCustomer {
+            place,
+            source,
+            origin: Arc::clone(&origin),
+        });
+        Ok(customers.collect())
+    }
+}
+
+impl Iterator for CustomerScan {
+    type Item = Result<ScannedCustomer, PartitionError>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        while self.unread.len() == 0 && self.next_slot < N_SLOTS {
+            match self.read_slot() {
+                Ok(customers) => self.unread = customers.into_iter(),
+                Err(error) => return Some(Err(error)),
+            }
+        }
+        self.unread.next().map(Ok)
+    }
+}
+
+impl CustomerPages for CustomerScan {
+    /// Also caches the page's customers, so that loading them does not read their rows again.
+    fn next_page(&mut self, n_max: usize) -> Result<Vec<CustomerKey>, PartitionError> {
+        let page: Vec<_> = self.take(n_max).collect::<Result<_, _>>()?;
+        let (mut keys, mut decoded) = (Vec::with_capacity(page.len()), Vec::new());
+        for customer in page {
+            keys.push(customer.key().clone());
+            // A customer with several rows is large, and is loaded only when it is needed.
+            if let Source::Row(row) = customer.source
+                && is_whole(&row)
+            {
+                let read = customer.origin.rows.decode_customer(&customer.place, row)?;
+                decoded.push((customer.place, customer.origin, read));
+            }
+        }
+        let mut replica = self.replica.lock();
+        for (place, origin, read) in decoded {
+            // After a write to the slot, the row may be stale and must not enter the cache.
+            let is_current = replica.rows.is_same_tree(&origin.rows)
+                && replica.rows.n_head_writes(place.slot.get()) == origin.n_head_writes;
+            if is_current && replica.cache.find(&place).is_none() {
+                replica.cache.keep(&place, read.state, Some(read.written));
+            }
+        }
+        replica.cache.shrink();
+        Ok(keys)
+    }
+}
+
+impl ScannedCustomer {
+    /// The customer's workspace and ID.
+    #[must_use]
+    pub const fn key(&self) -> &CustomerKey {
+        &self.place.customer
+    }
+
+    /// Decodes the customer. Returns `None` if an erasure has removed its rows in the meantime.
+    ///
+    /// # Errors
+    /// When its rows cannot be read or decoded.
+    pub fn state(&self) -> Result<Option<Arc<CustomerState>>, PartitionError> {
+        let state = match self.source.decode(&self.origin.rows, &self.place) {
+            Ok(state) => Some(state),
+            // A checkpoint may have replaced the rows that the head refers to. Under the lock, the
+            // rows are consistent, so only a real failure occurs again.
+            Err(_) => {
+                let replica = self.origin.replica.lock();
+                replica.check_running()?;
+                replica.state_as_it_lies(&self.place)?
+            }
+        };
+        Ok(state.filter(|state| was_born(state)))
+    }
+}
+
+impl Source {
+    pub(super) fn decode(
+        &self,
+        rows: &Rows,
+        place: &Place,
+    ) -> Result<Arc<CustomerState>, PartitionError> {
+        match self {
+            Self::Cached(body) => body.state(&place.customer),
+            Self::Row(row) => Ok(rows.decode_customer(place, row.clone())?.state),
+        }
+    }
+}
 
 impl Replica {
-    /// As [`Self::customers_after`], for whoever is about to load them: they stay in memory.
-    ///
-    /// # Errors
-    /// When the replica is stopped or rows cannot be read.
-    pub fn read_ahead(
-        &mut self,
-        after: Option<&CustomerKey>,
-        n_max: usize,
-    ) -> Result<Vec<CustomerKey>, PartitionError> {
+    /// Finds the lowest slot, starting at `from`, that has customers in rows or in memory.
+    pub(super) fn open_slot(&self, from: u16) -> Result<Option<OpenSlot>, PartitionError> {
         self.check_running()?;
-        let after = after.map(|customer| Place::of(&self.cluster_key, customer));
-        let mut customers = Vec::new();
-        for (place, row) in self.heads_after(after.as_ref(), n_max)? {
-            // Large ones are read when their turn comes.
-            if let Some(row) = row.filter(|row| is_whole(row) && self.cache.find(&place).is_none())
-            {
-                let read = self.rows.decode_customer(&place, row)?;
-                self.cache.keep(&place, read.state, Some(read.written));
-            }
-            customers.push(place.customer);
-        }
-        self.cache.shrink();
-        Ok(customers)
-    }
-
-    /// Whether transient activations are to be packed after their turns.
-    #[must_use]
-    pub fn is_crowded(&self) -> bool {
-        self.cache.is_crowded()
-    }
-
-    /// Packs customers who are not needed soon, or drops them where their rows have everything.
-    /// Answers whether memory is nearly full of those who are not written.
-    pub fn put_away(&mut self, customers: &[CustomerKey]) -> bool {
-        for customer in customers {
-            if let Some(idx) = self.cache.find(&Place::of(&self.cluster_key, customer)) {
-                self.cache.put_away(idx);
-            }
-        }
-        self.cache.is_nearly_full()
-    }
-
-    /// The states of [`Self::customers_after`] as they are now, without a use of them. Each is decoded
-    /// when it is taken, for which the replica need not be locked.
-    ///
-    /// # Errors
-    /// When the replica is stopped or rows cannot be read.
-    pub fn states_after(
-        &self,
-        after: Option<&CustomerKey>,
-        n_max: usize,
-    ) -> Result<impl ExactSizeIterator<Item = ScannedState> + use<>, PartitionError> {
-        self.check_running()?;
-        let after = after.map(|customer| Place::of(&self.cluster_key, customer));
-        let mut all = Vec::new();
-        for (place, row) in self.heads_after(after.as_ref(), n_max)? {
-            let found = match (self.cache.find(&place), row) {
-                (Some(idx), _) => Found::Body(self.cache.body(idx).clone()),
-                (None, Some(row)) if is_whole(&row) => Found::Row(row),
-                // Its other rows may be gone later.
-                (None, Some(row)) => {
-                    Found::Body(Body::of(self.rows.decode_customer(&place, row)?.state))
-                }
-                (None, None) => unreachable!("whoever has no row is listed from memory"),
-            };
-            all.push((place, found));
-        }
-        let rows = self.rows.clone();
-        Ok(all.into_iter().map(move |(place, found)| match found {
-            Found::Body(body) => body.state(&place.customer),
-            Found::Row(row) => Ok(rows.decode_customer(&place, row)?.state),
+        let stored = self.rows.tree().first_slot_from(from);
+        let stored = stored.map_err(self.rows.failed("scanning head rows"))?;
+        let first = stored.into_iter().chain(self.cache.first_dirty_slot(from));
+        Ok(first.min().map(|number| OpenSlot {
+            number,
+            dirty: self.cache.dirty_in(number).collect(),
         }))
     }
+}
 
-    /// Customers behind the place in the order of head rows, those that only memory has among them.
-    pub(super) fn heads_after(
-        &self,
-        after: Option<&Place>,
-        n_max: usize,
-    ) -> Result<Vec<Listed>, PartitionError> {
-        let (first, end) = prefix_bounds(&Table::Customer.key().finish());
-        let start = after.map_or(first, |place| Bound::Excluded(place.head_key()));
-        let mut heads = Vec::new();
-        for row in Scan::new(self.rows.tree(), start, end).take(n_max) {
-            let (key, row) = row.map_err(self.rows.failed("scanning head rows"))?;
-            heads.push((self.rows.place_of(&key)?, row));
-        }
-        let after = after.map_or(Bound::Unbounded, Bound::Excluded);
-        let dirty = self.cache.dirty_after(after).map(|(place, _)| place);
-        let places = merged(heads.iter().map(|(place, _)| Ok(place.clone())), dirty);
-        let places: Vec<Place> = places.take(n_max).collect::<Result<_, _>>()?;
-        let mut heads = heads.into_iter().peekable();
-        let listed = places.into_iter().map(|place| {
-            let head = heads.next_if(|(of, _)| *of == place);
-            (place, head.map(|(_, row)| row))
-        });
-        Ok(listed.collect())
+impl OpenSlot {
+    /// Reads the slot's head rows, which does not need the lock. A customer that was clean when the
+    /// slot was opened has a row that is at least as new. For a dirty customer, the row is ignored.
+    pub(super) fn read(self, rows: &Rows) -> Result<BTreeMap<Place, Source>, PartitionError> {
+        let heads = rows.heads_in(self.number)?.into_iter();
+        let heads = heads.map(|(key, row)| Ok((rows.place_of(&key)?, Source::Row(row))));
+        let mut sources = heads.collect::<Result<BTreeMap<_, _>, PartitionError>>()?;
+        let dirty = self.dirty.into_iter();
+        sources.extend(dirty.map(|(place, body)| (place, Source::Cached(body))));
+        Ok(sources)
     }
 }

@@ -1,20 +1,19 @@
-//! Snapshots that are exact at one entry, while entries go on being applied.
+//! Snapshots that are exact at one entry, while further entries are applied.
 //!
 //! ```text
-//!   SnapshotSender::open: S0 = applied now; control, counts and consensus' blob as of S0 are kept
-//!     ─► customers in the order of head rows, page by page: from the side table, else from memory, else from rows
-//!          ▲ the applier, before it first changes a customer that the cursor has not passed, saves the old state
-//!     ─► counts, trailer with the state hash at S0
-//!   SnapshotReceiver: rows into a tree of its own (wake and outbox indexes are made anew) ─► flush ─► hash checked
-//!     ─► one durable write names that tree as the partition's, whose floor is S0
+//!   SnapshotSender::open: S0 = applied now; keeps control, counts and the consensus blob as of S0
+//!     ─► customers in scan order; a state in the side table replaces the scanned state
+//!          ▲ the applier saves a customer's old state before its first change after S0,
+//!            unless the stream has passed that customer
+//!     ─► counts, and a trailer with the state hash at S0
+//!   SnapshotReceiver: rows into a new tree, with rebuilt timer and outbox indexes ─► flush
+//!     ─► verify the hash ─► one durable write activates the tree, with checkpoint index S0
 //! ```
 //!
-//! What a customer is at S0 is an `Arc` that somebody holds already, so saving it costs a map entry
-//! and, where the applier goes on with it, a copy. The side table is bounded: beyond it the stream
-//! is cancelled and may be tried again.
+//! A customer's state is an `Arc`, so saving it costs a map entry, and a copy when the applier
+//! changes it. The side table's memory is bounded. Further states spill to disk (`spill.rs`).
 //!
-//! The way between replicas is not here: whoever has a channel carries [`SnapshotChunk`]s over it,
-//! in order.
+//! The caller transports the [`SnapshotChunk`]s between replicas, in order.
 
 mod check;
 mod erasing;
@@ -23,10 +22,10 @@ mod marked;
 mod receive;
 mod records;
 mod send;
+mod spill;
 mod wire;
 
 use std::collections::BTreeMap;
-use std::ops::Bound;
 use std::sync::Arc;
 
 use journey_customer::CustomerState;
@@ -43,9 +42,12 @@ pub use self::records::{
 #[cfg(test)]
 pub(in crate::replica) use self::send::Sizes;
 pub use self::send::SnapshotSender;
+use self::spill::Spill;
 pub use self::wire::SnapshotChunk;
+use super::SharedReplica;
 use super::place::Place;
 use super::reads::is_in_state;
+use super::rows::Rows;
 use crate::body::Body;
 use crate::error::PartitionError;
 use crate::limits::SNAPSHOT_SAVED_OVERHEAD_BYTES;
@@ -62,51 +64,65 @@ pub(super) struct Streams {
     marks: BTreeMap<BackupMark, MarkState>,
 }
 
-/// What one stream has read, and what it must not see changed.
+/// Customers as of a stream's entry. `None` for a customer that was not part of the state then.
+type SideTable = BTreeMap<Place, Option<Arc<CustomerState>>>;
+
+/// The position of one stream, and the old states that it has yet to read.
 #[derive(Debug)]
 struct Stream {
-    /// The log is kept behind there, for whoever goes on from it.
+    /// The entry at which the snapshot is exact.
+    at: Lsn,
+    /// The log after this entry is retained for the receiver.
     log_behind: Option<Lsn>,
-    /// The last place read; `None` before the first.
+    /// The last customer read; `None` before the first.
     cursor: Option<Place>,
     has_read_all: bool,
-    /// Customers behind the cursor that have changed since, as they were at `at`; `None` when
-    /// nobody had heard of them.
-    side_table: BTreeMap<Place, Option<Arc<CustomerState>>>,
+    /// Customers after the cursor that have changed since `at`, except the spilled ones.
+    side_table: SideTable,
     side_table_bytes: usize,
     side_table_bytes_max: usize,
+    spill: Option<Spill>,
+    /// Set if spilling has failed. This ends the stream, but does not stop the replica.
     cancelled: Option<String>,
 }
 
 impl Streams {
-    /// To be called before a customer changes, with its state so far.
+    /// Must be called before a customer changes. `changed_at` is the entry of its previous change.
     pub(super) fn before_change(
         &mut self,
+        rows: &Rows,
         place: &Place,
         body: &Body,
+        changed_at: Lsn,
     ) -> Result<(), PartitionError> {
-        for stream in self.open.values_mut().filter(|stream| stream.lacks(place)) {
-            stream.save(place, body.state(&place.customer)?);
+        for (id, stream) in &mut self.open {
+            if changed_at <= stream.at
+                && stream.will_read(place)
+                && let Err(error) = stream.save(*id, rows, place, body.state(&place.customer)?)
+            {
+                stream.cancelled = Some(error.to_string());
+            }
         }
         Ok(())
     }
 
-    /// The first entry's predecessor that some stream still stands for: the log must be kept behind
-    /// it.
+    /// The oldest entry after which a stream needs the log.
     pub(super) fn oldest(&self) -> Option<Lsn> {
         let streams = self.open.values();
         streams.filter_map(|stream| stream.log_behind).min()
     }
 
-    fn add(&mut self, log_behind: Option<Lsn>, side_table_bytes_max: usize) -> StreamId {
+    fn add(&mut self, at: Lsn, log_behind: Option<Lsn>, side_table_bytes_max: usize) -> StreamId {
         self.n_opened += 1;
         let stream = Stream {
+            at,
             log_behind,
             cursor: None,
             has_read_all: false,
-            side_table: BTreeMap::new(),
+            side_table: SideTable::new(),
             side_table_bytes: 0,
             side_table_bytes_max,
+            spill: None,
             cancelled: None,
         };
         self.open.insert(self.n_opened, stream);
@@ -114,44 +130,60 @@ impl Streams {
     }
 }
 
+/// Closes a stream. Its spilled rows are deleted without the replica's lock.
+fn close_stream(replica: &SharedReplica, stream: StreamId) {
+    let closed = replica.lock().streams.open.remove(&stream);
+    if let Some(spill) = closed.and_then(|stream| stream.spill) {
+        spill.delete();
+    }
+}
+
 impl Stream {
-    /// Whether it is still to read that customer, as it is now.
-    fn lacks(&self, place: &Place) -> bool {
-        let is_past = self.has_read_all || self.cursor.as_ref().is_some_and(|at| place <= at);
-        !is_past && self.cancelled.is_none() && !self.side_table.contains_key(place)
+    fn will_read(&self, place: &Place) -> bool {
+        !self.has_read_all && self.cancelled.is_none() && Some(place) > self.cursor.as_ref()
     }
 
-    fn save(&mut self, place: &Place, state: Arc<CustomerState>) {
-        let state = is_in_state(&state).then_some(state);
-        self.side_table_bytes += saved_size_bytes(state.as_ref());
-        self.side_table.insert(place.clone(), state);
-        if self.side_table_bytes > self.side_table_bytes_max {
-            self.cancelled = Some(format!(
-                "customers changed faster than it was read: {} of them wait with {} bytes, above the limit of {}",
-                self.side_table.len(),
-                self.side_table_bytes,
-                self.side_table_bytes_max
-            ));
-            self.side_table.clear();
-        }
-    }
-
-    fn behind_cursor(&self) -> Bound<&Place> {
-        self.cursor
-            .as_ref()
-            .map_or(Bound::Unbounded, Bound::Excluded)
-    }
-
-    /// Everything up to there is read: what was saved of it is not needed any more.
-    fn pass(&mut self, place: Place) {
-        while let Some(first) = self.side_table.first_entry() {
-            if *first.key() > place {
-                break;
+    fn save(
+        &mut self,
+        id: StreamId,
+        rows: &Rows,
+        place: &Place,
+        state: Arc<CustomerState>,
+    ) -> Result<(), PartitionError> {
+        if self.side_table_bytes < self.side_table_bytes_max {
+            if !self.side_table.contains_key(place) {
+                let state = is_in_state(&state).then_some(state);
+                self.side_table_bytes += saved_size_bytes(state.as_ref());
+                self.side_table.insert(place.clone(), state);
             }
-            let state = first.remove();
-            self.side_table_bytes -= saved_size_bytes(state.as_ref());
+            return Ok(());
         }
-        self.cursor = Some(place);
+        let failed = rows.failed("spilling a snapshot's side table");
+        let spill = match &mut self.spill {
+            Some(spill) => spill,
+            None => {
+                let created = Spill::create(rows.options(0), self.at, id);
+                self.spill.insert(created.map_err(&failed)?)
+            }
+        };
+        let customer = rows.encode_whole(place, &state, self.at)?;
+        spill.add(place.slot.get(), &customer).map_err(&failed)
+    }
+
+    /// Moves the cursor to `last`, or to the end if it is `None`. Removes and returns the states in
+    /// memory up to there.
+    fn pass(&mut self, last: Option<&Place>) -> SideTable {
+        let mut passed = SideTable::new();
+        while let Some(first) = self.side_table.first_entry()
+            && last.is_none_or(|last| first.key() <= last)
+        {
+            let (place, state) = first.remove_entry();
+            self.side_table_bytes -= saved_size_bytes(state.as_ref());
+            passed.insert(place, state);
+        }
+        self.has_read_all = last.is_none();
+        self.cursor = last.cloned();
+        passed
     }
 }
 

@@ -2,12 +2,9 @@
 //! entries (G8).
 
 use std::collections::BTreeMap;
-use std::ops::Bound;
 
 use journey_codec::{Control, HashChain, control_hash, counts_hash, state_hash};
-use journey_customer::CustomerState;
 use journey_customer::JourneyCounts;
-use journey_storage::{Scan, Table};
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::Replica;
@@ -23,24 +20,16 @@ impl Replica {
     /// # Errors
     /// When the replica is stopped or rows cannot be read.
     pub fn state_hash(&mut self) -> Result<u128, PartitionError> {
-        self.check_running()?;
         let mut hashes = HashChain::default();
-        let dirty = self.cache.dirty_after(Bound::Unbounded);
-        let mut dirty = dirty.peekable();
-        for row in Scan::prefix(self.rows.tree(), &Table::Customer.key().finish()) {
-            let (key, head) = row.map_err(self.rows.failed("scanning head rows"))?;
-            let place = self.rows.place_of(&key)?;
-            while let Some((before, body)) = dirty.next_if(|(dirty, _)| *dirty < place) {
-                add(&mut hashes, body.state(&before.customer)?.as_ref());
+        let mut next_slot = 0;
+        while let Some(slot) = self.open_slot(next_slot)? {
+            next_slot = slot.number.saturating_add(1);
+            for (place, source) in slot.read(&self.rows)? {
+                let state = source.decode(&self.rows, &place)?;
+                if is_in_state(&state) {
+                    hashes.push(state_hash(&state));
+                }
             }
-            if let Some((_, body)) = dirty.next_if(|(dirty, _)| *dirty == place) {
-                add(&mut hashes, body.state(&place.customer)?.as_ref());
-            } else {
-                add(&mut hashes, &self.rows.decode_customer(&place, head)?.state);
-            }
-        }
-        for (place, body) in dirty {
-            add(&mut hashes, body.state(&place.customer)?.as_ref());
         }
         push_partition(&mut hashes, self.counts(), &self.control);
         Ok(hashes.finish())
@@ -59,10 +48,4 @@ pub(super) fn push_partition(
         hashes.push(counts_hash(counts));
     }
     hashes.push(control_hash(control));
-}
-
-fn add(hashes: &mut HashChain, state: &CustomerState) {
-    if is_in_state(state) {
-        hashes.push(state_hash(state));
-    }
 }

@@ -3,6 +3,7 @@
 mod facts;
 mod ids;
 mod interrupted;
+mod scans;
 mod snapshots;
 mod world;
 

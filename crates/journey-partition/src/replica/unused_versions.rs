@@ -1,73 +1,107 @@
-//! Which superseded versions of journeys nobody in the partition needs any more.
+//! Finds the superseded journey versions that no customer of the partition needs.
 //!
-//! Nobody enters a superseded version, so it only loses those who need it: a customer who was seen
-//! not to need it never will. So each version that all instances have left is led past every
-//! customer once. Before one who still needs it, for an effect or a goal that counts on, it waits
-//! until the next look.
+//! No customer enters a superseded version, so a customer that does not need it now never will. A
+//! version without instances is therefore checked against each customer once. If a customer still
+//! needs it, for an effect or a goal that is still counting, the check resumes there in the next
+//! round.
 //!
 //! ```text
-//!   counts say that nobody ever entered ─────────────────────────────────────► unused
-//!   counts say that all have ended ─► past customers, page by page ─► the last ─┘
+//!   the counts show no entries ────────────────────────────────────────► unused
+//!   the counts show that all instances ended ─► scan all customers ──────┘
 //! ```
 //!
-//! Nothing of it is stored: a replica that is opened begins anew.
+//! The progress is not stored. A replica starts again when it is opened.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_customer::JourneyCounts;
 use journey_model::Catalog;
-use journey_types::{DefinitionVersion, JourneyId};
+use journey_types::{DefinitionVersion, JourneyId, N_SLOTS, Timestamp};
 
-use super::Replica;
 use super::counts::CountsKey;
-use super::place::Place;
+use super::{CustomerScan, Replica, SharedReplica};
 use crate::error::PartitionError;
 
-/// How far each version has come.
+/// The progress of each version's check.
 #[derive(Debug, Default)]
 pub(super) struct UnusedVersions {
-    /// By the last customer that they are past, `None` before the first.
-    under_way: BTreeMap<Option<Place>, BTreeSet<CountsKey>>,
-    /// Those behind whom stands a customer that needs them, as this look has found.
-    waiting: BTreeMap<Option<Place>, BTreeSet<CountsKey>>,
-    /// Those that are past the last one.
+    checks: BTreeMap<CountsKey, Check>,
+    /// Versions that have been checked against every customer.
     unused: BTreeSet<CountsKey>,
+    /// The number of checks that were started.
+    n_checks: u64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Check {
+    /// Distinguishes a restarted check from the one that a running step began with.
+    id: u64,
+    /// No customer in a lower slot needs the version.
+    next_slot: u16,
+    /// Whether this round has found a customer that needs the version.
+    is_waiting: bool,
 }
 
 impl UnusedVersions {
-    /// Forgets what was found of versions that a merge has brought.
+    /// Discards the progress for versions that a merge has brought into the partition.
     pub(super) fn look_anew_for<'v>(
         &mut self,
         versions: impl Iterator<Item = (&'v JourneyId, DefinitionVersion)>,
     ) {
         for (journey, version) in versions {
             let key = (journey.clone(), version);
-            for found in self
-                .under_way
-                .values_mut()
-                .chain(self.waiting.values_mut())
-                .chain([&mut self.unused])
-            {
-                found.remove(&key);
+            self.checks.remove(&key);
+            self.unused.remove(&key);
+        }
+    }
+
+    /// The lowest slot that a check of this round has yet to read.
+    fn next_slot(&self) -> Option<u16> {
+        let running = self.checks.values().filter(|check| !check.is_waiting);
+        running.map(|check| check.next_slot).min()
+    }
+
+    /// Applies a step that read up to `next_slot` to the checks that have not changed since
+    /// `before`.
+    fn end_step(
+        &mut self,
+        before: BTreeMap<CountsKey, Check>,
+        needed: &BTreeSet<CountsKey>,
+        next_slot: u16,
+    ) {
+        for (key, before) in before {
+            let Some(check) = self.checks.get_mut(&key).filter(|check| **check == before) else {
+                continue;
+            };
+            if check.is_waiting || check.next_slot >= next_slot {
+                continue;
+            }
+            if needed.contains(&key) {
+                check.is_waiting = true;
+            } else if next_slot < N_SLOTS {
+                check.next_slot = next_slot;
+            } else {
+                self.checks.remove(&key);
+                self.unused.insert(key);
             }
         }
     }
+}
 
-    fn contains(&self, key: &CountsKey) -> bool {
-        let mut waiting = self.under_way.values().chain(self.waiting.values());
-        self.unused.contains(key) || waiting.any(|versions| versions.contains(key))
+/// Returns the versions that at least `n_min` customers need, and the slot at which to resume.
+fn needed_versions(
+    scan: CustomerScan,
+    n_min: usize,
+    now: Timestamp,
+) -> Result<(BTreeSet<CountsKey>, u16), PartitionError> {
+    let (customers, next_slot) = scan.read_slots(n_min)?;
+    let mut needed = BTreeSet::new();
+    for customer in customers {
+        let state = customer.state()?;
+        let versions = state.iter().flat_map(|state| state.needed_versions(now));
+        needed.extend(versions.map(|(journey, version)| (journey.clone(), version)));
     }
-
-    /// Lets go of what is retired by now.
-    fn keep(&mut self, superseded: &BTreeSet<CountsKey>) {
-        self.unused.retain(|key| superseded.contains(key));
-        for places in [&mut self.under_way, &mut self.waiting] {
-            places.retain(|_, versions| {
-                versions.retain(|key| superseded.contains(key));
-                !versions.is_empty()
-            });
-        }
-    }
+    Ok((needed, next_slot))
 }
 
 impl Replica {
@@ -79,66 +113,54 @@ impl Replica {
         }
         let superseded = catalog.superseded(self.control.stamp);
         let found = &mut self.unused_versions;
-        found.keep(&superseded);
-        for (place, versions) in std::mem::take(&mut found.waiting) {
-            found.under_way.entry(place).or_default().extend(versions);
-        }
+        // A retired version is no longer in the catalog.
+        found.unused.retain(|key| superseded.contains(key));
+        found.checks.retain(|key, check| {
+            check.is_waiting = false;
+            superseded.contains(key)
+        });
         for key in superseded {
             let counts = self.counts.by_version().get(&key);
-            if found.contains(&key) || counts.is_some_and(has_instances) {
+            let is_known = found.unused.contains(&key) || found.checks.contains_key(&key);
+            if is_known || counts.is_some_and(has_instances) {
                 continue;
             }
             if counts.is_none_or(|counts| counts.entered + counts.n_moved_in == 0) {
                 found.unused.insert(key);
             } else {
-                found.under_way.entry(None).or_default().insert(key);
+                found.n_checks += 1;
+                let check = Check {
+                    id: found.n_checks,
+                    next_slot: 0,
+                    is_waiting: false,
+                };
+                found.checks.insert(key, check);
             }
         }
     }
 
-    /// Leads the versions that are furthest behind past the next customers; answers whether there
-    /// is more to look at.
+    /// Advances the checks that are furthest behind by whole slots, with at least `n_min`
+    /// customers. Returns whether this round has more to check.
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read.
-    pub fn look_on(&mut self, n_customers: usize) -> Result<bool, PartitionError> {
-        self.check_running()?;
-        let now = self.control.stamp;
-        let Some((mut place, mut versions)) = self.unused_versions.under_way.pop_first() else {
+    pub fn look_on(replica: &SharedReplica, n_min: usize) -> Result<bool, PartitionError> {
+        let locked = replica.lock();
+        locked.check_running()?;
+        let Some(from) = locked.unused_versions.next_slot() else {
             return Ok(false);
         };
-        let next = self.places_after(place.as_ref(), n_customers)?;
-        let is_last = next.len() < n_customers;
-        for next in next {
-            let state = self.state_as_it_lies(&next)?;
-            let found = &mut self.unused_versions;
-            // Others have come as far before.
-            while let Some(others) = found.under_way.first_entry()
-                && others.key().as_ref() < Some(&next)
-            {
-                versions.extend(others.remove());
-            }
-            for (journey, version) in state.iter().flat_map(|state| state.needed_versions(now)) {
-                if let Some(needed) = versions.take(&(journey.clone(), version)) {
-                    found
-                        .waiting
-                        .entry(place.clone())
-                        .or_default()
-                        .insert(needed);
-                }
-            }
-            if versions.is_empty() {
-                return Ok(!found.under_way.is_empty());
-            }
-            place = Some(next);
+        let (before, now) = (locked.unused_versions.checks.clone(), locked.control.stamp);
+        let rows = locked.rows.clone();
+        drop(locked);
+        let scan = CustomerScan::from_slot(replica, from);
+        let (needed, next_slot) = needed_versions(scan, n_min, now)?;
+        let mut locked = replica.lock();
+        // Installing a snapshot restarts all checks, and their IDs.
+        if locked.rows.is_same_tree(&rows) {
+            locked.unused_versions.end_step(before, &needed, next_slot);
         }
-        let found = &mut self.unused_versions;
-        if is_last {
-            found.unused.extend(versions);
-        } else {
-            found.under_way.entry(place).or_default().extend(versions);
-        }
-        Ok(!found.under_way.is_empty())
+        Ok(locked.unused_versions.next_slot().is_some())
     }
 
     /// What looks have found so far. Stays true for good.

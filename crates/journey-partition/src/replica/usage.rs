@@ -1,14 +1,13 @@
-//! How many customers each workspace has here, and what they take. Kept nowhere: everybody is looked
-//! at in turn, in the background, and whoever is born meanwhile is counted at once.
+//! Counts the customers of each workspace and their size. The result is not stored: a background
+//! scan computes it, and new customers are added as they are created.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
-use journey_types::{CustomerKey, WorkspaceId};
+use journey_types::{CustomerKey, N_SLOTS, WorkspaceId};
 
-use super::Replica;
 use super::place::Place;
 use super::reads::is_in_state;
-use crate::core::limits::CUSTOMERS_LISTED_AT_ONCE;
+use super::{CustomerScan, Replica, SharedReplica};
 use crate::error::PartitionError;
 
 /// What the customers of a workspace take.
@@ -24,21 +23,20 @@ pub struct Usage {
 /// By workspace.
 pub type Usages = BTreeMap<WorkspaceId, Usage>;
 
+/// The encoded size of each customer.
+type Sizes = BTreeMap<Place, u64>;
+
 /// # Invariants
-/// `known` has every customer. `found` has those up to `last` but for `listed`: whoever is born among
-/// these is not in that list, and counts at once.
+/// `known` includes every customer. `found` includes the customers in the slots below `next_slot`.
 #[derive(Debug, Default)]
 pub(super) struct UsageLook {
     known: Option<Usages>,
-    /// While a look is under way.
+    /// Set while a scan is in progress.
     found: Option<Usages>,
-    /// The last place of those who were listed.
-    last: Option<Place>,
-    /// Listed, and not looked at yet.
-    listed: VecDeque<Place>,
-    /// Whether there is nobody behind them.
-    is_listed: bool,
-    /// Somebody had a turn since the last look began.
+    next_slot: u16,
+    /// Set while a step reads without the lock. The step may or may not see these new customers.
+    created_during_step: Option<Sizes>,
+    /// Whether any customer had a turn since the last scan began.
     has_changed: bool,
 }
 
@@ -48,64 +46,89 @@ impl UsageLook {
     }
 
     fn note_birth(&mut self, place: &Place, size_bytes: u64) {
-        let workspace = &place.customer.workspace;
-        let is_passed = self.is_listed || self.last.as_ref().is_some_and(|last| place <= last);
+        let is_passed = place.slot.get() < self.next_slot;
         let found = self.found.as_mut().filter(|_| is_passed);
         for usages in self.known.iter_mut().chain(found) {
-            let usage = usages.entry(workspace.clone()).or_default();
-            usage.n_customers += 1;
-            usage.size_bytes += size_bytes;
+            add(usages, place, size_bytes);
         }
+        if let Some(created) = self.created_during_step.as_mut().filter(|_| !is_passed) {
+            created.insert(place.clone(), size_bytes);
+        }
+    }
+
+    /// Adds the result of a step. Returns whether the scan has more to read.
+    fn end_step(
+        &mut self,
+        step: Result<(Sizes, u16), PartitionError>,
+    ) -> Result<bool, PartitionError> {
+        let (Some(created), Some(found)) = (self.created_during_step.take(), &mut self.found)
+        else {
+            // A snapshot was installed during the step, so the count starts again.
+            return Ok(true);
+        };
+        let (mut sizes, next_slot) = step?;
+        let created = created.into_iter();
+        sizes.extend(created.filter(|(place, _)| place.slot.get() < next_slot));
+        for (place, size_bytes) in &sizes {
+            add(found, place, *size_bytes);
+        }
+        self.next_slot = next_slot;
+        if next_slot == N_SLOTS {
+            self.known = self.found.take();
+        }
+        Ok(self.found.is_some())
     }
 }
 
+fn add(usages: &mut Usages, place: &Place, size_bytes: u64) {
+    let usage = usages.entry(place.customer.workspace.clone()).or_default();
+    usage.n_customers += 1;
+    usage.size_bytes += size_bytes;
+}
+
+/// Measures at least `n_min` customers. Also returns the slot at which to resume.
+fn measure(scan: CustomerScan, n_min: usize) -> Result<(Sizes, u16), PartitionError> {
+    let (customers, next_slot) = scan.read_slots(n_min)?;
+    let mut sizes = Sizes::new();
+    for customer in customers {
+        if !customer.key().is_address_record()
+            && let Some(state) = customer.state()?.filter(|state| is_in_state(state))
+        {
+            sizes.insert(customer.place, state.size_bytes() as u64);
+        }
+    }
+    Ok((sizes, next_slot))
+}
+
 impl Replica {
-    /// Looks at the next customers; answers whether there is more to look at.
+    /// Counts the next slots, with at least `n_min` customers. Returns whether there are more.
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read.
-    pub fn measure_on(&mut self, n_customers: usize) -> Result<bool, PartitionError> {
-        self.check_running()?;
-        // Until then some rows are ahead of what is told of them.
-        if !self.is_exact() {
+    pub fn measure_on(replica: &SharedReplica, n_min: usize) -> Result<bool, PartitionError> {
+        let mut locked = replica.lock();
+        locked.check_running()?;
+        // During a replay, some rows are ahead of the applied entries.
+        if !locked.is_exact() {
             return Ok(false);
         }
-        let look = &mut self.usage;
+        let look = &mut locked.usage;
+        if look.created_during_step.is_some() {
+            // Another caller is running a step.
+            return Ok(true);
+        }
         if look.found.is_none() {
             if look.known.is_some() && !look.has_changed {
                 return Ok(false);
             }
-            (look.found, look.last) = (Some(Usages::new()), None);
+            (look.found, look.next_slot) = (Some(Usages::new()), 0);
             look.has_changed = false;
         }
-        if self.usage.listed.is_empty() {
-            let listed = self.places_after(self.usage.last.as_ref(), CUSTOMERS_LISTED_AT_ONCE)?;
-            let look = &mut self.usage;
-            look.is_listed = listed.len() < CUSTOMERS_LISTED_AT_ONCE;
-            look.last = listed.last().cloned().or_else(|| look.last.take());
-            look.listed = listed.into();
-        }
-        for _ in 0..n_customers {
-            let Some(place) = self.usage.listed.pop_front() else {
-                break;
-            };
-            let state = self.state_as_it_lies(&place)?;
-            let (Some(state), Some(found)) = (state, self.usage.found.as_mut()) else {
-                continue;
-            };
-            if is_in_state(&state) && !state.key.is_address_record() {
-                let workspace = place.customer.workspace.clone();
-                let usage = found.entry(workspace).or_default();
-                usage.n_customers += 1;
-                usage.size_bytes += state.size_bytes() as u64;
-            }
-        }
-        let look = &mut self.usage;
-        if look.is_listed && look.listed.is_empty() {
-            (look.known, look.last) = (look.found.take(), None);
-            return Ok(false);
-        }
-        Ok(true)
+        look.created_during_step = Some(Sizes::new());
+        let scan = CustomerScan::from_slot(replica, look.next_slot);
+        drop(locked);
+        let step = measure(scan, n_min);
+        replica.lock().usage.end_step(step)
     }
 
     /// What each workspace takes; `None` until everybody was looked at.

@@ -15,10 +15,11 @@ use super::published;
 use crate::counts::sum_here;
 use crate::customers::internal;
 use crate::error::ServerError;
-use crate::limits::{CUSTOMERS_READ_AT_ONCE, RETRY_PAGE_MAX};
+use crate::limits::RETRY_PAGE_MAX;
 use crate::node::Node;
 use crate::paging::{customer_of_token, token_of_customer, token_parts, token_text};
 use crate::router::{RequestScope, Target, peer_request};
+use crate::scan::next_batch;
 
 /// One page: as many customers as are looked at in [`RETRY_PAGE_MAX`].
 ///
@@ -125,15 +126,11 @@ impl Visit<'_> {
         if counts.parked() == 0 {
             return Ok(String::new());
         }
-        let mut after = customer_of_token(after)?;
-        loop {
-            let found = self
-                .handle
-                .customers_after(after.as_ref(), CUSTOMERS_READ_AT_ONCE);
-            let found = found.map_err(internal)?;
+        let mut scan = self.handle.scan(customer_of_token(after)?.as_ref());
+        while let Some(batch) = next_batch(&mut scan).await? {
             let mut commands = Vec::new();
-            for customer in &found {
-                let state = self.handle.customer(customer).map_err(internal)?;
+            for customer in &batch {
+                let state = customer.state().map_err(internal)?;
                 let instances = state.iter().flat_map(|state| state.instances.values());
                 let matching = instances.filter(|instance| self.parked.contains(instance));
                 let n_instances = matching.count() as u64;
@@ -145,24 +142,16 @@ impl Visit<'_> {
                     page.instances += n_instances;
                 } else {
                     let command = Command::RetryParked(Arc::clone(self.parked));
-                    commands.push((customer.clone(), command));
+                    commands.push((customer.key().clone(), command));
                 }
             }
             self.carry_out(commands, page).await?;
-            let Some(last) = found
-                .last()
-                .filter(|_| found.len() == CUSTOMERS_READ_AT_ONCE)
-            else {
-                return Ok(String::new());
-            };
-            if Instant::now() > self.deadline {
-                return Ok(token_text(
-                    self.handle.partition().get(),
-                    &token_of_customer(last),
-                ));
+            if let Some(last) = batch.last().filter(|_| Instant::now() > self.deadline) {
+                let partition = self.handle.partition().get();
+                return Ok(token_text(partition, &token_of_customer(last.key())));
             }
-            after = Some(last.clone());
         }
+        Ok(String::new())
     }
 
     async fn carry_out(

@@ -9,7 +9,6 @@ use journey_customer::{
 };
 use journey_model::{Catalog, Operation, OperationDraft, Verb};
 use journey_partition::PartitionHandle;
-use journey_partition::core::limits::CUSTOMERS_LISTED_AT_ONCE;
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
 use journey_transport::CallChannel;
@@ -22,10 +21,11 @@ use super::directives::add_directives;
 use super::start::Asker;
 use crate::customers::internal;
 use crate::error::ServerError;
-use crate::limits::{CUSTOMERS_READ_AT_ONCE, ENROLLMENTS_PER_CALL_MAX, RETRY_PAGE_MAX};
+use crate::limits::{ENROLLMENTS_PER_CALL_MAX, RETRY_PAGE_MAX};
 use crate::node::Node;
 use crate::paging::{customer_of_token, token_of_customer, token_parts, token_text};
 use crate::router::{RequestScope, Target, peer_request};
+use crate::scan::next_batch;
 use crate::{catalogs, enroll};
 
 /// One page of customers, or those of a list.
@@ -129,35 +129,25 @@ async fn look(
     deadline: Instant,
 ) -> Result<wire::OperationEffect, Status> {
     let handle = trial.handle;
-    let mut after = customer_of_token(after)?;
-    loop {
-        let found = handle
-            .states_after(after.as_ref(), CUSTOMERS_LISTED_AT_ONCE)
-            .map_err(internal)?;
-        let has_more = found.len() == CUSTOMERS_LISTED_AT_ONCE;
-        for (n_read, state) in found.enumerate() {
-            if n_read % CUSTOMERS_READ_AT_ONCE == 0 {
-                tokio::task::yield_now().await;
-            }
-            let state = state.map_err(internal)?;
-            if scope.workspaces.admit(&state.key.workspace).is_ok()
-                && !state.key.is_address_record()
+    let mut scan = handle.scan(customer_of_token(after)?.as_ref());
+    while let Some(batch) = next_batch(&mut scan).await? {
+        for customer in &batch {
+            if scope.workspaces.admit(&customer.key().workspace).is_ok()
+                && !customer.key().is_address_record()
+                && let Some(state) = customer.state().map_err(internal)?
             {
                 trial.decide(&state, &Command::FollowControls);
             }
-            after = Some(state.key.clone());
         }
-        let Some(last) = after.as_ref().filter(|_| has_more) else {
-            return Ok(trial.into_effect());
-        };
-        if Instant::now() > deadline {
-            let next_page_token = token_text(handle.partition().get(), &token_of_customer(last));
+        if let Some(last) = batch.last().filter(|_| Instant::now() > deadline) {
+            let after = token_of_customer(last.key());
             return Ok(wire::OperationEffect {
-                next_page_token,
+                next_page_token: token_text(handle.partition().get(), &after),
                 ..trial.into_effect()
             });
         }
     }
+    Ok(trial.into_effect())
 }
 
 /// What enroll calls for these customers would do.

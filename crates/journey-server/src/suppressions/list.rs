@@ -5,19 +5,18 @@ use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::suppression_service_client::SuppressionServiceClient;
 use journey_transport::CallChannel;
-use journey_types::{AddressId, CustomerId, PartitionId};
+use journey_types::{AddressId, CustomerId, CustomerKey, PartitionId};
 use tonic::Status;
 
 use super::filter::Filter;
 use super::records::{find, suppression_to_wire};
 use crate::customers::internal;
 use crate::error::ServerError;
-use crate::limits::{
-    CUSTOMERS_LOOKED_AT_PER_PAGE, CUSTOMERS_READ_AT_ONCE, FORWARD_ANSWER_SIZE_BYTES_MAX,
-};
+use crate::limits::{CUSTOMERS_LOOKED_AT_PER_PAGE, FORWARD_ANSWER_SIZE_BYTES_MAX};
 use crate::node::Node;
 use crate::paging::{Page, not_of_this_list, page_size, token_parts, token_text};
 use crate::router::{RequestScope, Target, peer_request};
+use crate::scan::next_batch;
 
 /// Looks up one address, with the customers who have it.
 pub(super) async fn look_up(
@@ -107,14 +106,17 @@ impl Scan {
         filter: &Filter,
     ) -> Result<(), ServerError> {
         let after = (!after.is_empty()).then(|| CustomerId::new(after));
-        let mut after = after.transpose().map_err(|_| not_of_this_list())?;
+        let after = after.transpose().map_err(|_| not_of_this_list())?;
         // All address records share one reserved workspace.
         let records = AddressId::new(Default::default()).record_key().workspace;
-        loop {
-            let keys = handle.customers(&records, after.as_ref(), CUSTOMERS_READ_AT_ONCE);
-            let keys = keys.map_err(internal)?;
-            for key in &keys {
-                let state = handle.customer(key).map_err(internal)?;
+        let after = after.map(|customer| CustomerKey {
+            workspace: records.clone(),
+            customer,
+        });
+        let mut scan = handle.scan(after.as_ref());
+        while let Some(batch) = next_batch(&mut scan).await? {
+            for record in batch.iter().filter(|it| it.key().workspace == records) {
+                let (key, state) = (record.key(), record.state().map_err(internal)?);
                 let entry = state.and_then(|it| entry_of(&it, filter));
                 let entry = entry.filter(|it| !it.suppressions.is_empty());
                 if entry.is_none_or(|entry| self.page.push(entry)) {
@@ -125,12 +127,8 @@ impl Scan {
                     return Ok(());
                 }
             }
-            if keys.len() < CUSTOMERS_READ_AT_ONCE {
-                return Ok(());
-            }
-            after = keys.last().map(|key| key.customer.clone());
-            tokio::task::yield_now().await;
         }
+        Ok(())
     }
 
     fn add_remote(&mut self, partition: PartitionId, remote: wire::ListSuppressionsResponse) {

@@ -4,17 +4,13 @@
 use std::collections::BTreeMap;
 
 use journey_customer::{FactBody, InstanceFact};
-use journey_types::WorkspaceId;
 
-use super::CUSTOMERS_MAX;
+use super::customers;
 use crate::world::World;
 
 pub(super) fn check(world: &World) -> Result<(), String> {
+    let customers = customers(world)?;
     let mut replica = world.replica.lock();
-    let workspace = WorkspaceId::default_workspace();
-    let customers = replica
-        .customers(&workspace, None, CUSTOMERS_MAX)
-        .map_err(|error| error.to_string())?;
     let mut held: BTreeMap<_, (u64, u64)> = BTreeMap::new();
     for customer in customers {
         let state = replica

@@ -5,8 +5,7 @@ use std::sync::atomic::Ordering;
 use journey_types::CustomerKey;
 
 use super::PartitionHandle;
-use crate::error::PartitionError;
-use crate::replica::ScannedState;
+use crate::replica::CustomerScan;
 
 /// How far the visits of all customers have come.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -18,30 +17,10 @@ pub struct SweepProgress {
 }
 
 impl PartitionHandle {
-    /// Customers of all workspaces after one, in an order of the partition's own.
-    ///
-    /// # Errors
-    /// A failing disk.
-    pub fn customers_after(
-        &self,
-        after: Option<&CustomerKey>,
-        n_max: usize,
-    ) -> Result<Vec<CustomerKey>, PartitionError> {
-        let replica = self.shared.options.replica.lock();
-        replica.customers_after(after, n_max)
-    }
-
-    /// The committed states of the same customers. Nobody is pressed out of memory for them.
-    ///
-    /// # Errors
-    /// A failing disk.
-    pub fn states_after(
-        &self,
-        after: Option<&CustomerKey>,
-        n_max: usize,
-    ) -> Result<impl ExactSizeIterator<Item = ScannedState> + use<>, PartitionError> {
-        let replica = self.shared.options.replica.lock();
-        replica.states_after(after, n_max)
+    /// Starts a scan of the committed customers of all workspaces, or resumes one after a customer.
+    #[must_use]
+    pub fn scan(&self, after: Option<&CustomerKey>) -> CustomerScan {
+        CustomerScan::after(&self.shared.options.replica, after)
     }
 
     /// How far the sweep has come.

@@ -7,6 +7,7 @@ use journey_types::{DefinitionVersion, JourneyId};
 
 use super::PartitionHandle;
 use crate::error::PartitionError;
+use crate::replica::Replica;
 
 impl PartitionHandle {
     /// Begins a look for versions of journeys that the catalog has superseded and nobody here needs
@@ -21,7 +22,7 @@ impl PartitionHandle {
     /// # Errors
     /// A failing disk.
     pub fn look_on(&self, n_customers: usize) -> Result<bool, PartitionError> {
-        self.shared.options.replica.lock().look_on(n_customers)
+        Replica::look_on(&self.shared.options.replica, n_customers)
     }
 
     /// Superseded versions of which looks have found that nobody here needs them, which stays true

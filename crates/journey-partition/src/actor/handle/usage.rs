@@ -3,7 +3,7 @@
 use super::PartitionHandle;
 use crate::core::{FullWorkspaces, Input};
 use crate::error::PartitionError;
-use crate::replica::Usages;
+use crate::replica::{Replica, Usages};
 
 impl PartitionHandle {
     /// Goes on counting what customers take; answers whether there is more to look at.
@@ -11,8 +11,7 @@ impl PartitionHandle {
     /// # Errors
     /// A failing disk.
     pub fn measure_on(&self, n_customers: usize) -> Result<bool, PartitionError> {
-        let mut replica = self.shared.options.replica.lock();
-        replica.measure_on(n_customers)
+        Replica::measure_on(&self.shared.options.replica, n_customers)
     }
 
     /// Whether everybody was looked at once.

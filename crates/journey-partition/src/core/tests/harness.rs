@@ -30,7 +30,7 @@ use crate::core::{
 };
 use crate::error::PartitionError;
 use crate::journal::ProposeResult;
-use crate::reader::{CommittedControl, CommittedReader};
+use crate::reader::{CommittedControl, CommittedReader, CustomerPages};
 use crate::replica::TimerPage;
 
 pub(super) const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
@@ -196,15 +196,15 @@ impl CommittedReader for FakeReplica {
         Ok(behind.take(n_max).collect())
     }
 
-    fn customers_after(
-        &self,
-        after: Option<&CustomerKey>,
-        n_max: usize,
-    ) -> Result<Vec<CustomerKey>, PartitionError> {
-        let committed = self.0.lock();
-        let keys = committed.customers.keys();
-        let behind = keys.filter(|key| after.is_none_or(|after| *key > after));
-        Ok(behind.take(n_max).cloned().collect())
+    fn scan(&self) -> Box<dyn CustomerPages> {
+        let keys: VecDeque<_> = self.0.lock().customers.keys().cloned().collect();
+        Box::new(keys)
+    }
+}
+
+impl CustomerPages for VecDeque<CustomerKey> {
+    fn next_page(&mut self, n_max: usize) -> Result<Vec<CustomerKey>, PartitionError> {
+        Ok(self.drain(..n_max.min(self.len())).collect())
     }
 }
 

@@ -1,6 +1,6 @@
 //! The heap and its horizon, over a reader that holds a sorted list.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use journey_codec::Held;
@@ -14,7 +14,7 @@ use journey_types::{
 
 use super::TimerHeap;
 use crate::error::PartitionError;
-use crate::reader::{CommittedControl, CommittedReader};
+use crate::reader::{CommittedControl, CommittedReader, CustomerPages};
 use crate::replica::TimerPage;
 
 const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
@@ -115,12 +115,8 @@ impl CommittedReader for Rows {
         Ok(Vec::new())
     }
 
-    fn customers_after(
-        &self,
-        _after: Option<&CustomerKey>,
-        _n_max: usize,
-    ) -> Result<Vec<CustomerKey>, PartitionError> {
-        Ok(Vec::new())
+    fn scan(&self) -> Box<dyn CustomerPages> {
+        Box::new(VecDeque::new())
     }
 }
 

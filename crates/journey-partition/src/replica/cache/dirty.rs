@@ -9,7 +9,6 @@ use std::ops::Bound;
 use journey_types::Slot;
 
 use super::table::{CacheIdx, Table};
-use crate::replica::place::Place;
 
 /// # Invariants
 /// Each dirty customer stands in its slot's list, at the position that it holds itself; no list is
@@ -63,30 +62,13 @@ impl DirtySlots {
         Some((*slot, in_order(list, table)))
     }
 
-    /// Customers behind the place, in the order of head rows.
-    pub(super) fn behind<'a>(
-        &'a self,
-        after: Bound<&Place>,
-        table: &'a Table,
-    ) -> impl Iterator<Item = CacheIdx> + use<'a> {
-        let after = after.cloned();
-        let from = after.as_ref().map(|place| place.slot);
-        // The slot of the place itself may hold more.
-        let from = match from {
-            Bound::Included(slot) | Bound::Excluded(slot) => Bound::Included(slot),
-            Bound::Unbounded => Bound::Unbounded,
-        };
-        let lists = self.slots.range((from, Bound::Unbounded));
-        let all = lists.flat_map(|(_, list)| in_order(list, table));
-        all.filter(move |idx| {
-            let cached = table.get(*idx);
-            let place = (cached.slot(), cached.body.address());
-            match &after {
-                Bound::Included(after) => place >= after.in_order(),
-                Bound::Excluded(after) => place > after.in_order(),
-                Bound::Unbounded => true,
-            }
-        })
+    pub(super) fn first_slot_from(&self, from: Slot) -> Option<Slot> {
+        self.slots.range(from..).next().map(|(slot, _)| *slot)
+    }
+
+    /// The customers of a slot, in no particular order.
+    pub(super) fn in_slot(&self, slot: Slot) -> &[CacheIdx] {
+        self.slots.get(&slot).map_or(&[], Vec::as_slice)
     }
 }
 

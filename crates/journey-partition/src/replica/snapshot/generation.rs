@@ -16,8 +16,8 @@ use crate::error::PartitionError;
 const GENERATIONS_TREE: &str = "partitions";
 const FORMAT_VERSION: u8 = 1;
 
-/// The tree that holds the partition's rows now. Removes those of other generations, which a crash
-/// while a snapshot was received, or an installed one, has left.
+/// Returns the partition's active tree. Deletes its other trees: those of an incomplete or replaced
+/// generation, and the spilled rows of snapshots that a crash interrupted.
 ///
 /// # Errors
 /// When the database fails, or a later release has written which generation it is.

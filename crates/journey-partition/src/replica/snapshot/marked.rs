@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use journey_types::{BackupMark, Timestamp};
 
-use super::Streams;
 use super::send::{Sizes, SnapshotSender, StreamStart};
+use super::{Streams, close_stream};
 use crate::error::PartitionError;
 use crate::replica::{Replica, SharedReplica};
 
@@ -88,9 +88,9 @@ impl MarkedSnapshot {
 
 impl Drop for MarkedSnapshot {
     fn drop(&mut self) {
-        let mut replica = self.replica.lock();
-        if let Some(MarkState::Open(start)) = replica.streams.marks.remove(&self.mark) {
-            replica.streams.open.remove(&start.stream);
+        let state = self.replica.lock().streams.marks.remove(&self.mark);
+        if let Some(MarkState::Open(start)) = state {
+            close_stream(&self.replica, start.stream);
         }
     }
 }

@@ -8,13 +8,12 @@ use bytes::Bytes;
 use journey_codec::{Control, HASH_VERSION, HashChain, state_hash};
 use journey_customer::CustomerState;
 use journey_customer::JourneyCounts;
-use journey_storage::keys::prefix_bounds;
-use journey_storage::{Scan, Table};
-use journey_types::{Lsn, PartitionId, Timestamp};
+use journey_types::{Lsn, N_SLOTS, PartitionId, Timestamp};
 use xxhash_rust::xxh3::Xxh3;
 
+use super::spill::Spill;
 use super::wire::{Header, Record, SnapshotChunk, Trailer};
-use super::{StreamId, Streams};
+use super::{SideTable, StreamId, close_stream};
 use crate::error::PartitionError;
 use crate::limits::{
     SNAPSHOT_CHUNK_SIZE_BYTES_MAX, SNAPSHOT_PAGE_CUSTOMERS_MAX, SNAPSHOT_SIDE_TABLE_BYTES_MAX,
@@ -23,15 +22,19 @@ use crate::limits::{
 use crate::replica::counts::CountsKey;
 use crate::replica::place::Place;
 use crate::replica::reads::is_in_state;
+use crate::replica::rows::Rows;
 use crate::replica::state_hash::push_partition;
-use crate::replica::{Replica, SharedReplica};
+use crate::replica::{CustomerScan, Replica, SharedReplica};
 
-/// Reads a snapshot of a replica, exact at one entry, chunk by chunk and as fast as it should be
-/// paced. The replica is locked only for a page of customers at a time. Dropping it lets the
-/// applier and the log go.
+/// Reads a snapshot of a replica, exact at one entry, chunk by chunk at the caller's pace. Dropping
+/// it frees the side table and allows the log to be purged.
 pub struct SnapshotSender {
     replica: SharedReplica,
     start: StreamStart,
+    scan: CustomerScan,
+    /// States taken from the side table and not written yet: at most the rest of one slot.
+    saved: SideTable,
+    n_spilled_rows_read: u64,
     /// Customers whose last turn came before are read and hashed, and not written.
     changed_since: Option<Timestamp>,
     phase: Phase,
@@ -80,9 +83,6 @@ impl Default for Sizes {
 
 /// A customer as it was at the stream's entry.
 type Customer = (Place, Arc<CustomerState>);
-
-/// A place, and its head row where there is one.
-type PlaceWithRow = (Place, Option<Vec<u8>>);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Phase {
@@ -133,6 +133,9 @@ impl SnapshotSender {
         Self {
             later_turns_from: start.control.stamp,
             start,
+            scan: CustomerScan::after(replica, None).bypass_clean_cache(),
+            saved: SideTable::new(),
+            n_spilled_rows_read: 0,
             changed_since: None,
             phase: Phase::Header,
             hashes: HashChain::default(),
@@ -168,8 +171,9 @@ impl SnapshotSender {
     /// The next chunk; `None` behind the last.
     ///
     /// # Errors
-    /// [`PartitionError::SnapshotCancelled`] when customers changed faster than they were read: a
-    /// new stream may be opened later. When the replica is stopped or rows cannot be read.
+    /// [`PartitionError::SnapshotCancelled`] when the replica has installed another snapshot or the
+    /// side table could not spill; a new stream can be opened. Also when the replica is stopped or
+    /// rows cannot be read.
     pub fn next_chunk(&mut self) -> Result<Option<SnapshotChunk>, PartitionError> {
         while self.buffer.len() < self.start.sizes.chunk_size_bytes_max && self.phase != Phase::Done
         {
@@ -214,10 +218,8 @@ impl SnapshotSender {
                 self.phase = Phase::Customers;
             }
             Phase::Customers => {
-                let mut replica = self.replica.lock();
-                let (page, is_last) = replica.page_of(self.start.stream, self.start.sizes)?;
-                let rows = replica.rows.clone();
-                drop(replica);
+                let rows = self.replica.lock().rows.clone();
+                let (page, is_last) = self.next_page(&rows)?;
                 for (place, state) in &page {
                     self.hashes.push(state_hash(state));
                     if let Some(paused) = &state.paused_turn {
@@ -242,6 +244,75 @@ impl SnapshotSender {
             Phase::Done => {}
         }
         Ok(())
+    }
+
+    /// Returns the next customers as of the stream's entry, and whether they are the last.
+    fn next_page(&mut self, rows: &Rows) -> Result<(Vec<Customer>, bool), PartitionError> {
+        let sizes = self.start.sizes;
+        let (mut page, mut size_bytes, mut is_last) = (BTreeMap::new(), 0, false);
+        while page.len() < sizes.page_customers_max && size_bytes < sizes.chunk_size_bytes_max {
+            let Some(customer) = self.scan.next().transpose()? else {
+                is_last = true;
+                break;
+            };
+            let state = customer.state()?.filter(|state| is_in_state(state));
+            size_bytes += state.as_ref().map_or(0, |state| state.size_bytes());
+            page.insert(customer.place, state);
+        }
+        // The side table is read after the scan. A customer that it lacks had not changed by then,
+        // so the scan has returned the customer's state as of the stream's entry.
+        let last = page.keys().next_back().filter(|_| !is_last).cloned();
+        self.take_side_table(rows, last.as_ref())?;
+        while let Some(first) = self.saved.first_entry()
+            && last.as_ref().is_none_or(|last| first.key() <= last)
+        {
+            let (place, state) = first.remove_entry();
+            page.insert(place, state);
+        }
+        let page = page.into_iter();
+        let page = page.filter_map(|(place, state)| Some((place, state?)));
+        Ok((page.collect(), is_last))
+    }
+
+    /// Moves the cursor to `last`, or to the end, and adds the old states up to there to `saved`.
+    fn take_side_table(&mut self, rows: &Rows, last: Option<&Place>) -> Result<(), PartitionError> {
+        let mut replica = self.replica.lock();
+        let cluster_key = replica.cluster_key;
+        let stream = replica.stream_mut(self.start.stream)?;
+        let (mut states, spill) = (Vec::from_iter(stream.pass(last)), stream.spill.clone());
+        drop(replica);
+        if let Some(spill) = spill {
+            for customer in self.take_spilled(rows, &spill, last)? {
+                let (place, read) = rows.decode_whole(&cluster_key, customer)?;
+                states.push((place, Some(read.state).filter(|state| is_in_state(state))));
+            }
+        }
+        for (place, state) in states {
+            // A customer whose rows an erasure has removed can be saved a second time, as absent.
+            let saved = self.saved.entry(place).or_default();
+            *saved = saved.take().or(state);
+        }
+        Ok(())
+    }
+
+    fn take_spilled(
+        &mut self,
+        rows: &Rows,
+        spill: &Spill,
+        last: Option<&Place>,
+    ) -> Result<Vec<Vec<u8>>, PartitionError> {
+        let taken = spill.take_through(last.map_or(N_SLOTS, |last| last.slot.get()));
+        let (customers, n_rows) = taken.map_err(rows.failed("reading a snapshot's side table"))?;
+        self.n_spilled_rows_read += n_rows;
+        // Installing a snapshot or removing the replica deletes the rows, possibly during this
+        // read.
+        if last.is_none() && self.n_spilled_rows_read != spill.n_rows {
+            return Err(PartitionError::SnapshotCancelled {
+                partition: self.start.partition,
+                reason: "its side table was deleted".to_owned(),
+            });
+        }
+        Ok(customers)
     }
 
     fn write_end(&mut self) {
@@ -286,7 +357,7 @@ impl std::fmt::Debug for SnapshotSender {
 
 impl Drop for SnapshotSender {
     fn drop(&mut self) {
-        self.replica.lock().streams.open.remove(&self.start.stream);
+        close_stream(&self.replica, self.start.stream);
     }
 }
 
@@ -294,7 +365,9 @@ impl Replica {
     /// Opens a stream at the last entry applied.
     pub(super) fn begin_stream(&mut self, log_behind: Option<Lsn>, sizes: Sizes) -> StreamStart {
         StreamStart {
-            stream: self.streams.add(log_behind, sizes.side_table_bytes_max),
+            stream: self
+                .streams
+                .add(self.applied, log_behind, sizes.side_table_bytes_max),
             sizes,
             partition: self.partition,
             at: self.applied,
@@ -314,104 +387,18 @@ impl Replica {
         })
     }
 
-    /// The next customers of a stream as they were at its entry, and whether they are the last.
-    fn page_of(
-        &mut self,
-        stream: StreamId,
-        sizes: Sizes,
-    ) -> Result<(Vec<Customer>, bool), PartitionError> {
-        self.check_running()?;
-        let mut page = Vec::new();
-        let mut size_bytes = 0;
-        // At most so many places, so that those nobody had heard of at the entry cannot hold the
-        // lock either.
-        let mut n_left = sizes.page_customers_max;
-        while n_left > 0 && size_bytes < sizes.chunk_size_bytes_max {
-            let places = self.places_behind(stream, n_left)?;
-            if places.is_empty() {
-                self.stream_mut(stream)?.has_read_all = true;
-                return Ok((page, true));
-            }
-            for (place, row) in places {
-                if let Some(state) = self.state_at(stream, &place, row)? {
-                    size_bytes += state.size_bytes();
-                    page.push((place.clone(), state));
-                }
-                self.stream_mut(stream)?.pass(place);
-                n_left -= 1;
-                if size_bytes >= sizes.chunk_size_bytes_max {
-                    break;
-                }
-            }
-        }
-        Ok((page, false))
-    }
-
     fn stream_mut(&mut self, stream: StreamId) -> Result<&mut super::Stream, PartitionError> {
         let partition = self.partition;
         let cancelled = |reason: &str| PartitionError::SnapshotCancelled {
             partition,
             reason: reason.to_owned(),
         };
-        let Streams { open, .. } = &mut self.streams;
-        let stream = open.get_mut(&stream);
+        self.check_running()?;
+        let stream = self.streams.open.get_mut(&stream);
         let stream = stream.ok_or_else(|| cancelled("its stream was closed"))?;
         match &stream.cancelled {
             None => Ok(stream),
             Some(reason) => Err(cancelled(reason)),
         }
-    }
-
-    /// The next places behind a stream's cursor that rows, memory or its side table know, with the
-    /// head row where there is one.
-    fn places_behind(
-        &mut self,
-        stream: StreamId,
-        n_max: usize,
-    ) -> Result<Vec<PlaceWithRow>, PartitionError> {
-        self.stream_mut(stream)?;
-        let stream = &self.streams.open[&stream];
-        let cursor = stream.behind_cursor();
-        let (first, end) = prefix_bounds(&Table::Customer.key().finish());
-        let start = match &stream.cursor {
-            Some(place) => std::ops::Bound::Excluded(place.head_key()),
-            None => first,
-        };
-        let mut places = BTreeMap::new();
-        for row in Scan::new(self.rows.tree(), start, end).take(n_max) {
-            let (key, row) = row.map_err(self.rows.failed("scanning head rows"))?;
-            places.insert(self.rows.place_of(&key)?, Some(row));
-        }
-        for (place, _) in self.cache.dirty_after(cursor).take(n_max) {
-            places.entry(place.clone()).or_insert(None);
-        }
-        let saved = stream
-            .side_table
-            .range((cursor, std::ops::Bound::Unbounded));
-        for (place, _) in saved.take(n_max) {
-            places.entry(place.clone()).or_insert(None);
-        }
-        // Each source gave its first so many: of all of them together only the first so many are
-        // sure to be complete.
-        Ok(places.into_iter().take(n_max).collect())
-    }
-
-    /// A customer as it was at a stream's entry.
-    fn state_at(
-        &self,
-        stream: StreamId,
-        place: &Place,
-        row: Option<Vec<u8>>,
-    ) -> Result<Option<Arc<CustomerState>>, PartitionError> {
-        let saved = self.streams.open[&stream].side_table.get(place);
-        if let Some(saved) = saved {
-            return Ok(saved.clone());
-        }
-        let state = match (self.cache.dirty_body(place), row) {
-            (Some(body), _) => body.state(&place.customer)?,
-            (None, Some(row)) => self.rows.decode_customer(place, row)?.state,
-            (None, None) => return Ok(None),
-        };
-        Ok(is_in_state(&state).then_some(state))
     }
 }

@@ -1,10 +1,10 @@
-//! An engine that lets something else happen just before it writes: the replica goes on while rows
-//! are written.
+//! An engine that runs an action in the middle of a write, and counts the rows read.
 
 use std::ops::Bound;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
-use journey_storage::{Engine, Put, Row, StorageError, Tree};
+use journey_storage::{Engine, Put, Row, StorageError, Table, Tree};
 use parking_lot::Mutex;
 
 use crate::replica::SharedReplica;
@@ -15,11 +15,22 @@ struct Interruption {
     act: Box<dyn FnOnce() + Send>,
 }
 
-/// What happens before the next write.
+/// The action to run before the next write, and the number of head rows read.
 #[derive(Clone, Default)]
-pub(super) struct Interrupter(Arc<Mutex<Option<Interruption>>>);
+pub(super) struct Interrupter(Arc<Mutex<Option<Interruption>>>, Arc<AtomicUsize>);
 
 impl Interrupter {
+    /// Returns and resets the number of encrypted head rows that were read. The encryption layer is
+    /// above this engine, so it cannot have decrypted more.
+    pub(super) fn take_n_heads_read(&self) -> usize {
+        self.1.swap(0, Ordering::Relaxed)
+    }
+
+    fn count_read(&self, key: &[u8]) {
+        let is_head = key.first() == Some(&(Table::Customer.byte() | 0x80));
+        self.1.fetch_add(usize::from(is_head), Ordering::Relaxed);
+    }
+
     pub(super) fn set(&self, interruption: impl FnOnce() + Send + 'static) {
         *self.0.lock() = Some(Interruption {
             unlocked: None,
@@ -99,6 +110,7 @@ impl Tree for InterruptedTree {
     }
 
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        self.interrupter.count_read(key);
         self.tree.get(key)
     }
 
@@ -119,6 +131,10 @@ impl Tree for InterruptedTree {
         to: Bound<&[u8]>,
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
-        self.tree.range(from, to, rows_max)
+        let rows = self.tree.range(from, to, rows_max)?;
+        for (key, _) in &rows {
+            self.interrupter.count_read(key);
+        }
+        Ok(rows)
     }
 }

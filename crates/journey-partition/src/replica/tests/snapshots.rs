@@ -4,20 +4,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_storage::{CrashPoint, Engine, MemoryEngine};
+use journey_storage::{CrashPoint, Engine, Fault, MemoryEngine, Scan};
 use journey_types::{BackupMark, Lsn, PartitionId, TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use proptest::prelude::*;
 
 use super::super::snapshot::Sizes;
 use super::super::{
-    MarkedSnapshot, Replica, ReplicaOptions, SharedReplica, SnapshotAssembler, SnapshotCheck,
-    SnapshotChunk, SnapshotPlace, SnapshotReceiver, SnapshotRecord, SnapshotRecords,
-    SnapshotSender, partition_tree,
+    CustomerScan, Erasures, MarkedSnapshot, Replica, ReplicaOptions, SharedReplica, Shredding,
+    SnapshotAssembler, SnapshotCheck, SnapshotChunk, SnapshotPlace, SnapshotReceiver,
+    SnapshotRecord, SnapshotRecords, SnapshotSender, partition_tree,
 };
 use super::facts::Draw;
 use super::interrupted::{InterruptedEngine, Interrupter};
-use super::world::{Act, CLUSTER_KEY, World, consensus, memory, sealed};
+use super::world::{Act, CLUSTER_KEY, N_CUSTOMERS, World, consensus, customer, memory, sealed};
 use super::{SHORT_ROW_SIZE_BYTES, act};
 use crate::error::PartitionError;
 
@@ -94,10 +94,16 @@ fn assert_equal(one: &SharedReplica, other: &SharedReplica) {
 
 /// Reads a snapshot with acts in between, and holds the replica made of it against the one read.
 fn read_while_it_goes_on(before: Vec<Act>, between: Vec<(u8, Act)>, row_size_bytes_max: usize) {
+    // The side table spills every state, some states, or none.
+    let sizes = Sizes {
+        page_customers_max: 1 + between.len() % 2 * 3,
+        side_table_bytes_max: [0, 1_500, usize::MAX][before.len() % 3],
+        ..SMALL
+    };
     let mut world = World::in_memory(row_size_bytes_max);
     before.into_iter().for_each(|act| world.act(act));
     let hash_at = hash(&world.replica);
-    let mut sender = SnapshotSender::open_with(&world.replica, SMALL).unwrap();
+    let mut sender = SnapshotSender::open_with(&world.replica, sizes).unwrap();
     let at = sender.at();
     assert_eq!(at, world.replica.lock().applied());
     let mut chunks = Vec::new();
@@ -319,39 +325,30 @@ fn busy_world(seed: u64, row_size_bytes_max: usize) -> World<MemoryEngine> {
     world
 }
 
-#[test]
-fn stream_that_falls_behind_is_cancelled_and_a_new_one_succeeds() {
-    let mut world = busy_world(1, STATE_VALUE_SIZE_BYTES_MAX);
+/// Opens a snapshot, and then changes more customers than its side table holds in memory.
+fn fallen_behind(world: &mut World<MemoryEngine>) -> SnapshotSender {
     let sizes = Sizes {
         side_table_bytes_max: 1_500,
         ..SMALL
     };
-    let mut sender = SnapshotSender::open_with(&world.replica, sizes).unwrap();
-    assert!(sender.next_chunk().unwrap().is_some());
+    let sender = SnapshotSender::open_with(&world.replica, sizes).unwrap();
     for seed in 0..20 {
         world.act(Act::Turns { seed });
     }
-    let error = loop {
-        match sender.next_chunk() {
-            Ok(chunk) => assert!(chunk.is_some(), "it read to its end"),
-            Err(error) => break error,
-        }
-    };
-    let message = error.to_string();
-    assert!(
-        message.starts_with(
-            "partition 3 gave up reading a snapshot: customers changed faster than it was read"
-        ),
-        "{message}"
-    );
-    assert!(
-        message.ends_with("above the limit of 1500; open another one"),
-        "{message}"
-    );
-    world.check();
-    drop(sender);
-    let mut sender = SnapshotSender::open(&world.replica).unwrap();
+    world.act(Act::CompleteCheckpoint);
+    sender
+}
+
+#[test]
+fn snapshot_that_falls_behind_spills_and_stays_exact() {
+    let mut world = busy_world(1, STATE_VALUE_SIZE_BYTES_MAX);
+    let hash_at = hash(&world.replica);
+    let mut sender = fallen_behind(&mut world);
     let chunks = read_all(&mut sender);
+    assert_eq!(world.engine.tree_names().len(), 2, "it has spilled");
+    drop(sender);
+    assert_eq!(world.engine.tree_names(), ["p3"]);
+    world.check();
     let engine = memory(STATE_VALUE_SIZE_BYTES_MAX);
     receive(
         Arc::new(engine.clone()),
@@ -360,7 +357,55 @@ fn stream_that_falls_behind_is_cancelled_and_a_new_one_succeeds() {
     )
     .unwrap();
     let replica = open(&engine, STATE_VALUE_SIZE_BYTES_MAX);
+    assert_eq!(hash(&replica), hash_at);
+    catch_up(&replica, &world);
     assert_equal(&replica, &world.replica);
+}
+
+#[test]
+fn spilled_rows_are_unreadable_with_the_keys_of_the_node_and_deleted_after_a_crash() {
+    let mut world = busy_world(1, STATE_VALUE_SIZE_BYTES_MAX);
+    let _sender = fallen_behind(&mut world);
+    let engine = world.engine.survivor(CrashPoint::Written);
+    let decrypted = sealed(Arc::new(engine.clone()), STATE_VALUE_SIZE_BYTES_MAX);
+    let spill = decrypted.tree(&engine.tree_names()[1]).unwrap();
+    let rows = Vec::from_iter(Scan::prefix(spill.as_ref(), b"").map(Result::unwrap));
+    assert!(!rows.is_empty());
+    for bytes in rows.iter().flat_map(|(key, value)| [key, value]) {
+        // Every encoded customer contains the name of its workspace.
+        let text = String::from_utf8_lossy(bytes);
+        assert!(!text.contains("shop") && !text.contains("default"));
+    }
+    open(&engine, STATE_VALUE_SIZE_BYTES_MAX);
+    assert_eq!(engine.tree_names(), ["p3", "partitions"]);
+}
+
+#[test]
+fn snapshot_stays_exact_when_an_erasure_removes_the_rows_of_a_spilled_customer() {
+    let mut world = busy_world(1, STATE_VALUE_SIZE_BYTES_MAX);
+    let hash_at = hash(&world.replica);
+    let sender = fallen_behind(&mut world);
+    (0..N_CUSTOMERS).for_each(|number| world.pseudonymize(customer(number)));
+    let erasures = Erasures::find(&world.replica).unwrap();
+    let shredding = Shredding::begin(&world.replica, &erasures).unwrap();
+    shredding.finish().unwrap();
+    let mut left = CustomerScan::after(&world.replica, None);
+    assert!(left.all(|it| it.unwrap().key().customer.is_pseudonym()));
+    assert_eq!(sender.into_state_hash().unwrap(), hash_at);
+}
+
+#[test]
+fn failure_to_spill_cancels_the_snapshot_and_not_the_replica() {
+    let mut world = busy_world(1, STATE_VALUE_SIZE_BYTES_MAX);
+    let mut sender = fallen_behind(&mut world);
+    world.engine.inject(Fault::NextPut { after: 0 });
+    world.turns_of(&[customer(1_000)], &mut Draw::new(1));
+    let error = sender.next_chunk().unwrap_err();
+    assert!(
+        matches!(error, PartitionError::SnapshotCancelled { .. }),
+        "{error}"
+    );
+    assert_eq!(world.replica.lock().stopped(), None);
 }
 
 #[test]

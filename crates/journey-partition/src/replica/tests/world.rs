@@ -7,7 +7,7 @@ use bytes::Bytes;
 use journey_codec::{
     BackupMarked, Batch, CatalogAdopted, JournalEntry, Record, SessionOpened, Turn,
 };
-use journey_customer::CustomerState;
+use journey_customer::{CustomerState, Fact, FactBody, IdentityFact, Remains};
 use journey_storage::limits::{SEALED_ROW_OVERHEAD_BYTES, STATE_VALUE_SIZE_BYTES_MAX};
 use journey_storage::tables::{outbox_key, timer_key};
 use journey_storage::{
@@ -23,8 +23,8 @@ use parking_lot::Mutex;
 use super::super::place::Place;
 use super::super::rows::{HeadIndex, segment_key};
 use super::super::{
-    ApplyVerdict, CheckpointProgress, Checkpointer, Replica, ReplicaOptions, SharedReplica,
-    TimerPage,
+    ApplyVerdict, CheckpointProgress, Checkpointer, CustomerScan, Replica, ReplicaOptions,
+    SharedReplica, TimerPage,
 };
 use super::facts::{Draw, draw_turn};
 use super::ids::{AcceptedIds, draw_busy_turn};
@@ -131,7 +131,7 @@ pub(super) enum Act {
 pub(super) struct World<E> {
     pub(super) engine: E,
     row_size_bytes_max: usize,
-    interrupter: Interrupter,
+    pub(super) interrupter: Interrupter,
     pub(super) replica: SharedReplica,
     /// Never writes, never restarts.
     pub(super) reference: SharedReplica,
@@ -507,6 +507,19 @@ impl<E: Engine + Clone> World<E> {
         assert_eq!(verdict, ApplyVerdict::Applied);
     }
 
+    /// Applies the fact that moves an erased customer to its pseudonym.
+    pub(super) fn pseudonymize(&mut self, customer: CustomerKey) {
+        let head = self.heads.remove(&customer).unwrap();
+        let fact = IdentityFact::Pseudonymized(Arc::new(Remains::of(&head)));
+        let events = vec![Fact {
+            sequence: head.last_sequence.next(),
+            stamp: self.stamp,
+            body: FactBody::Identity(fact),
+        }];
+        let batch = self.numbered(vec![Record::Turn(Turn { customer, events })]);
+        self.append(Some(JournalEntry::Batch(batch)));
+    }
+
     fn turn_of(&mut self, customer: CustomerKey, draw: &mut Draw) -> Record {
         let head = self.heads.entry(customer.clone());
         let head = head.or_insert_with(|| CustomerState::new(customer.clone()));
@@ -623,6 +636,7 @@ impl<E: Engine + Clone> World<E> {
 
     /// Holds everything that can be read against the replica that never wrote or crashed.
     pub(super) fn check(&self) {
+        self.check_scan();
         let mut replica = self.replica.lock();
         let mut reference = self.reference.lock();
         assert_eq!(replica.applied(), reference.applied());
@@ -633,16 +647,6 @@ impl<E: Engine + Clone> World<E> {
             (replica.n_customers(), n_heads),
             (reference.n_customers(), n_heads)
         );
-        let scanned = paged(3, |after: Option<&Arc<CustomerState>>| {
-            let states = replica.states_after(after.map(|state| &state.key), 3);
-            states.unwrap().map(Result::unwrap).collect()
-        });
-        assert_eq!(scanned.len(), self.heads.len());
-        for state in scanned {
-            assert_eq!(*state, self.heads[&state.key]);
-        }
-        // Some are read ahead, the others as they lie.
-        replica.read_ahead(None, self.heads.len() / 2).unwrap();
         for number in 0..N_CUSTOMERS {
             let key = customer(number);
             let found = replica.customer(&key).unwrap();
@@ -761,16 +765,20 @@ impl<E: Engine + Clone> World<E> {
             .values()
             .map(|head| head.incidents.quarantined.len() as u64);
         assert_eq!(replica.control().quarantined.n, commands.sum::<u64>());
-        for workspace in ["shop", "default", "nobody"] {
-            let workspace = WorkspaceId::new(workspace).unwrap();
-            let mut listed = paged(2, |after: Option<&CustomerKey>| {
-                let after = after.map(|key| &key.customer);
-                replica.customers(&workspace, after, 2).unwrap()
-            });
-            listed.sort();
-            let keys = self.heads.keys().filter(|key| key.workspace == workspace);
-            assert_eq!(listed, keys.cloned().collect::<Vec<_>>());
-        }
+    }
+
+    /// Checks that a scan that is resumed every three customers returns all of them, in order.
+    fn check_scan(&self) {
+        let scanned = paged(3, |after: Option<&Arc<CustomerState>>| {
+            let scan = CustomerScan::after(&self.replica, after.map(|state| &state.key));
+            let states = scan.map(|customer| customer.unwrap().state().unwrap().unwrap());
+            states.take(3).collect()
+        });
+        let mut expected: Vec<_> = self.heads.values().collect();
+        expected.sort_by_key(|head| place(&head.key));
+        assert_eq!(Vec::from_iter(scanned.iter().map(Arc::as_ref)), expected);
+        // Caches some customers, so that later reads cover both the cache and the rows.
+        self.replica.scan().next_page(self.heads.len() / 2).unwrap();
     }
 }
 

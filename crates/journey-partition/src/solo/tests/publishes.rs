@@ -72,10 +72,10 @@ impl World {
     }
 
     fn unused(&self) -> BTreeSet<(JourneyId, DefinitionVersion)> {
-        let mut replica = self.solo.replica().lock();
-        replica.look_for_unused(&self.catalog);
-        while replica.look_on(2).unwrap() {}
-        replica.unused_versions().clone()
+        let replica = self.solo.replica();
+        replica.lock().look_for_unused(&self.catalog);
+        while crate::Replica::look_on(replica, 2).unwrap() {}
+        replica.lock().unused_versions().clone()
     }
 
     fn versions(&self) -> Vec<u32> {

@@ -1,7 +1,7 @@
 //! Customers are counted while they come: page by page, and at once once all were seen.
 
 use super::{AnsweredEffects, WorkspaceId, buy, solo};
-use crate::replica::Usage;
+use crate::replica::{Replica, Usage};
 
 const N_CUSTOMERS: usize = 50;
 
@@ -25,13 +25,13 @@ fn whoever_is_born_while_others_are_counted_counts_once() {
                 buy(&mut solo, &format!("c{n_born}"), "1");
                 n_born += 1;
             }
-            has_more = solo.replica().lock().measure_on(n_at_once).unwrap();
+            has_more = Replica::measure_on(solo.replica(), n_at_once).unwrap();
             if let Some(usage) = usage(&solo) {
                 assert_eq!(usage.n_customers, n_born as u64, "{n_at_once} at once");
             }
         }
         // The last look may have begun before the last of them came.
-        while solo.replica().lock().measure_on(n_at_once).unwrap() {}
+        while Replica::measure_on(solo.replica(), n_at_once).unwrap() {}
         let Usage {
             n_customers,
             size_bytes,
@@ -40,6 +40,6 @@ fn whoever_is_born_while_others_are_counted_counts_once() {
         let mean = size_bytes / n_customers;
         assert!((20..5_000).contains(&mean), "{mean}");
         // Nobody had a turn: nothing is read again.
-        assert!(!solo.replica().lock().measure_on(1).unwrap());
+        assert!(!Replica::measure_on(solo.replica(), 1).unwrap());
     }
 }

@@ -1,0 +1,20 @@
+//! Reads a partition's customer scan from an async task.
+
+use journey_partition::{CustomerScan, ScannedCustomer};
+
+use crate::error::ServerError;
+use crate::limits::CUSTOMERS_READ_AT_ONCE;
+
+/// Returns the next customers, or `None` at the end. Yields to other tasks after a full batch.
+pub(crate) async fn next_batch(
+    scan: &mut CustomerScan,
+) -> Result<Option<Vec<ScannedCustomer>>, ServerError> {
+    let batch: Result<Vec<_>, _> = scan.take(CUSTOMERS_READ_AT_ONCE).collect();
+    let batch = batch.map_err(|error| ServerError::Internal {
+        reason: error.to_string(),
+    })?;
+    if batch.len() == CUSTOMERS_READ_AT_ONCE {
+        tokio::task::yield_now().await;
+    }
+    Ok(Some(batch).filter(|batch| !batch.is_empty()))
+}
