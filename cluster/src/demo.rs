@@ -123,7 +123,7 @@ async fn keep_on(work: impl AsyncFn() -> Result<(), ClientError>) -> Result<(), 
     loop {
         match work().await {
             Err(error) if error.is_retryable() => {
-                tracing::info!(%error, "the demo connects again");
+                tracing::info!(%error, "demo reconnecting");
                 tokio::time::sleep(CONNECT_PAUSE).await;
             }
             ended => return ended,

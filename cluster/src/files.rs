@@ -69,14 +69,14 @@ pub(crate) fn raise_limit() -> u64 {
             maximum,
         };
         if let Err(error) = setrlimit(Resource::Nofile, raised) {
-            tracing::warn!(%error, "the limit of open files cannot be raised");
+            tracing::warn!(%error, "failed to raise the open file limit");
         }
     }
     let n_files = limit();
     if n_files < FILES_LOW {
         tracing::warn!(
             n_files,
-            "few files may be open: raise the hard limit (`ulimit -Hn`, LimitNOFILE=)"
+            "open file limit is low: raise the hard limit (`ulimit -Hn`, LimitNOFILE=)"
         );
     }
     n_files

@@ -76,12 +76,12 @@ impl LogLevel {
     fn put(&self, level: &str) -> u64 {
         let mut in_force = self.in_force.lock();
         if let Err(error) = self.filter.reload(filter_of(level)) {
-            tracing::warn!(%error, "the level of the log cannot be changed");
+            tracing::warn!(%error, "the log level cannot be changed");
         }
         *in_force = (level.to_owned(), in_force.1 + 1);
         let n_set = in_force.1;
         drop(in_force);
-        tracing::info!(level, "the level of the log was set");
+        tracing::info!(level, "log level set");
         n_set
     }
 }

@@ -39,7 +39,7 @@ pub(crate) fn start(config: &Config) {
         .with(recent)
         .with(traces);
     if tracing::dispatcher::set_global_default(subscriber.into()).is_err() {
-        tracing::debug!("logging was started before");
+        tracing::debug!("logging was already started");
         return;
     }
     std::panic::set_hook(Box::new(log_panic));
@@ -132,7 +132,7 @@ fn lost_line(format: LogFormat, n_lines: u64) -> Vec<u8> {
     let subscriber =
         tracing_subscriber::registry().with(collected.with_filter(EnvFilter::new("warn")));
     tracing::dispatcher::with_default(&subscriber.into(), || {
-        tracing::warn!(n_lines, "the log could not be written: lines are lost");
+        tracing::warn!(n_lines, "failed to write the log; lines were dropped");
     });
     std::mem::take(&mut line.lock())
 }
@@ -166,8 +166,8 @@ fn log_panic(panic: &std::panic::PanicHookInfo<'_>) {
             thread,
             place,
             message,
-            "the storage engine has panicked while it wrote and would never answer again: this process ends; start it again, \
-             what was acknowledged is there"
+            "storage engine panicked during a write; exiting: restart the node, acknowledged data \
+             is intact"
         );
         // Nothing can be stopped in order: whatever writes waits for that thread.
         flush();

@@ -293,7 +293,7 @@ impl RunningNode {
         let written =
             tokio::task::spawn_blocking(move || checkpointing::checkpoint_all(&replicas)).await;
         if let Err(error) = self.metadata.checkpoint().await {
-            tracing::info!(%error, "the metadata is not written; the next start reads it from the log");
+            tracing::info!(%error, "metadata checkpoint not written; the next start replays the log");
         }
         self.consensus.shutdown().await;
         written.map_err(|error| NodeError::Task(error.to_string()))?

@@ -29,7 +29,7 @@ pub(crate) async fn run(
         // so that no signal finds nobody there; what a start leaves behind is what a killed process
         // leaves.
         why = stop_told(&mut signals, &mut closed) => {
-            tracing::info!("{why} before the node served: it has stopped");
+            tracing::info!(reason = why, "stopped during startup");
             return Ok(());
         }
         node = RunningNode::start_with(config, test_hooks) => node?,
@@ -43,7 +43,7 @@ pub(crate) async fn run(
     let ended = tokio::select! {
         biased;
         why = stop_told(&mut signals, &mut closed) => {
-            tracing::info!("{why}: stopping");
+            tracing::info!(reason = why, "stopping");
             Ok(())
         }
         ended = node.failed() => Err(ended),
@@ -61,7 +61,9 @@ pub(crate) async fn run(
 /// what was acknowledged is durable.
 async fn end_when_told_again(signals: &mut StopSignals) -> Infallible {
     signals.next().await;
-    tracing::warn!("a second signal to stop came: ended at once, the next start replays the log");
+    tracing::warn!(
+        "second stop signal received: exiting immediately; the next start replays the log"
+    );
     logging::flush();
     std::process::exit(0)
 }
@@ -79,8 +81,8 @@ async fn stop_told(
     };
     tokio::select! {
         biased;
-        () = signals.next() => "a signal to stop came",
-        () = closed => "standard input has closed, as --stop-with-stdin watches for,",
+        () = signals.next() => "stop signal received",
+        () = closed => "standard input closed (--stop-with-stdin)",
     }
 }
 

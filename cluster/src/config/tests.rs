@@ -93,7 +93,7 @@ const MISTAKES: &[(&str, &str)] = &[
     ("[traces]\nshare = \"0.1\"", "`0.1` is not a percentage"),
     (
         "[traces]\nendpoint = \"localhost:4317\"",
-        "traces.endpoint: `localhost:4317` is no address of a collector",
+        "traces.endpoint: `localhost:4317` is not a collector address",
     ),
     (
         "[cluster]\njoin = \"a:7703\"",

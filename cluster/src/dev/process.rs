@@ -114,6 +114,6 @@ async fn watch(
     };
     let how = how.map_or_else(|error| error.to_string(), |status| status.to_string());
     if ended.send(ProcessExit { at, how }).await.is_err() {
-        tracing::debug!(at, "nobody waits for the end of the node any more");
+        tracing::debug!(at, "the node's exit is no longer awaited");
     }
 }

@@ -62,7 +62,7 @@ async fn expire(node: Arc<Node>) {
     while !node.tasks().is_closed() {
         let node = Arc::clone(&node);
         if let Err(reason) = blocking(move || node.archives().expire(node.now())).await {
-            tracing::warn!(reason, "old events were not removed from the archive");
+            tracing::warn!(reason, "failed to remove old events from the archive");
         }
         tokio::time::sleep(EXPIRY_INTERVAL).await;
     }

@@ -105,14 +105,14 @@ impl Backups {
         let to = Some(request.to).filter(|to| !to.is_empty());
         let place = BackupPlace::of(&self.config, to)?;
         if self.metadata.current().stored_format() < StoredFormat::BACKUP_MARKS {
-            let reason = "a backup leaves marks in the journals that earlier releases cannot read; once every node runs this \
-                          release, end the upgrade (`journeyctl upgrade finalize`) and take it then";
+            let reason = "a backup writes journal markers that earlier releases cannot read; once every \
+                 node runs this release, run `journeyctl upgrade finalize`, then take the backup";
             return Err(ServerError::Precondition {
                 reason: reason.to_owned(),
             });
         }
         let Ok(_only) = self.taking.try_lock() else {
-            let reason = "this node is taking a backup already; wait for its end".to_owned();
+            let reason = "this node is already taking a backup; wait for it to finish".to_owned();
             return Err(ServerError::Conflict { reason });
         };
         let began_at = SystemClock.now();
@@ -133,7 +133,7 @@ impl Backups {
             }
             Err(error) => {
                 self.figures.failed();
-                tracing::warn!(%error, "no backup was taken");
+                tracing::warn!(%error, "backup failed");
             }
         }
         Ok(place.store.to_wire(taken?))
@@ -193,7 +193,7 @@ impl Backups {
         if written.is_err()
             && let Err(error) = place.store.remove(&name).await
         {
-            tracing::debug!(%error, backup = %name, "part of a backup is left, without a manifest");
+            tracing::debug!(%error, backup = %name, "incomplete backup left without a manifest");
         }
         written.map_err(|fault| ServerError::Unavailable {
             reason: format!("no backup was created: {fault}"),

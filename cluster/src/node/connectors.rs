@@ -172,7 +172,7 @@ pub(crate) fn delivery_settings(config: &Config) -> Result<DeliverySettings, Nod
     for (name, channel) in &config.channels {
         let destination = name.parse().map_err(|error| NodeError::Connector {
             name: name.clone(),
-            reason: format!("it names no channel: {error}"),
+            reason: format!("it is not a valid channel name: {error}"),
         })?;
         by_destination.insert(destination, budget(channel.retry));
     }

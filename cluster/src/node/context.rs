@@ -120,7 +120,7 @@ impl NodeContext {
             tracing::info!(
                 n_partitions = identity.n_partitions,
                 configured = config.partitions,
-                "the number of partitions was fixed when the cluster was founded"
+                "the number of partitions was fixed when the cluster was created"
             );
         }
         if let Some(last) = metadata.current().former_lives().last() {

@@ -46,7 +46,9 @@ impl Discovery {
             if known != stored {
                 match self.store(known.clone()).await {
                     Ok(()) => stored = known,
-                    Err(error) => tracing::warn!(%error, "where other nodes are is not written"),
+                    Err(error) => {
+                        tracing::warn!(%error, "failed to store the addresses of other nodes")
+                    }
                 }
             }
             let stopped = metadata.wait_for(|now| now.stopped.is_some());
@@ -84,7 +86,7 @@ impl Discovery {
         let answer = match member_calls::identify(&dialer, address.as_str(), request).await {
             Ok(answer) => answer,
             Err(refused) => {
-                tracing::debug!(%address, %refused, "no node says who it is");
+                tracing::debug!(%address, %refused, "failed to identify the node at this address");
                 return Vec::new();
             }
         };

@@ -29,7 +29,8 @@ pub enum NodeError {
     Archive(#[from] ArchiveError),
     /// Who this node is does not read from its data folder, or was not written there.
     #[error(
-        "the identity of this node in {} cannot be loaded: {fault}; restore KEYS, log/ and state/ together from a backup, or start with an empty folder, as a new node", folder.display()
+        "the identity of this node in {} cannot be loaded: {fault}; restore KEYS, log/ and state/ \
+         together from a backup, or start with an empty directory, as a new node", folder.display()
     )]
     Identity {
         /// The state database.
@@ -109,7 +110,8 @@ pub enum NodeError {
     },
     /// The data folder belongs to somebody that the cluster does not know.
     #[error(
-        "this data directory has the metadata of cluster {cluster_id:016x} but is not a member of it; restore KEYS, log/ and state/ together, or start with an empty folder"
+        "this data directory has the metadata of cluster {cluster_id:016x} but is not a member of \
+         it; restore KEYS, log/ and state/ together, or start with an empty directory"
     )]
     NotAMember {
         /// Which cluster.

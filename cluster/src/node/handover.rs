@@ -83,7 +83,7 @@ impl<'a> Handover<'a> {
             }
         }
         if n_handed_over > 0 && timeout(KNOWN_MAX, self.known_to(&staying)).await.is_err() {
-            tracing::debug!("not every node knows yet who leads");
+            tracing::debug!("not all nodes know the new leader yet");
         }
         n_handed_over
     }
@@ -134,7 +134,7 @@ impl<'a> Handover<'a> {
                 Ok(()) => return true,
                 Err(error) => {
                     let partition_id = local.id().get();
-                    tracing::debug!(partition_id, heir = %target, %error, "leadership not handed over");
+                    tracing::debug!(partition_id, heir = %target, %error, "leadership not transferred");
                 }
             }
         }

@@ -149,7 +149,7 @@ impl Health {
             tracing::error!(subject = stall.subject, reason = stall.reason, "wedged");
         }
         for stall in before.iter().filter(|stall| !is_in(&now, stall)) {
-            tracing::info!(subject = stall.subject, "moves again");
+            tracing::info!(subject = stall.subject, "component recovered");
         }
         self.stopped.store(Arc::new(stopped));
         self.tell();
@@ -162,10 +162,10 @@ impl Health {
         let before_ms = self.clock_skew_ms.swap(skew_ms, Ordering::Relaxed);
         match (clock_fault(before_ms), clock_fault(skew_ms)) {
             (None, Some(fault)) => {
-                tracing::warn!(skew_ms, "{fault}");
+                tracing::warn!(skew_ms, reason = %fault, "clock is out of sync with most nodes");
             }
             (Some(_), None) => {
-                tracing::info!(skew_ms, "this machine's clock agrees with most nodes again")
+                tracing::info!(skew_ms, "clock is back in sync with most nodes")
             }
             (None, None) | (Some(_), Some(_)) => {}
         }
@@ -176,7 +176,7 @@ impl Health {
         let before = std::mem::replace(&mut *self.clock_held.lock(), held);
         match (before, held) {
             (None, Some(held)) => tracing::warn!("{}", held_text(held)),
-            (Some(_), None) => tracing::info!("timers go on"),
+            (Some(_), None) => tracing::info!("timers resumed"),
             (None, None) | (Some(_), Some(_)) => {}
         }
     }

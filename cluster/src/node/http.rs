@@ -37,10 +37,10 @@ pub(crate) async fn serve(listener: Option<TcpListener>, observed: Arc<ObserverS
             let connections = Arc::clone(&observed.ports.http);
             let listener = Bounded(Incoming::new(listener, connections));
             if let Err(error) = axum::serve(listener, router(observed)).await {
-                tracing::error!(%error, "health and metrics are not answered any more");
+                tracing::error!(%error, "health and metrics server failed");
             }
         }
-        Err(error) => tracing::error!(%error, "health and metrics are not answered"),
+        Err(error) => tracing::error!(%error, "failed to start the health and metrics server"),
     }
     std::future::pending().await
 }

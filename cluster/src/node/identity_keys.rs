@@ -27,13 +27,13 @@ pub(super) fn spawn(config: JwtConfig, provider: Arc<IdentityProvider>) {
             {
                 Ok(n_keys) => {
                     if !has_keys {
-                        tracing::info!(n_keys, "the identity provider's keys are known");
+                        tracing::info!(n_keys, "identity provider keys loaded");
                     }
                     has_keys = true;
                 }
                 Err(reason) => {
                     let keys = &config.keys;
-                    tracing::warn!(keys, reason, "the identity provider's keys cannot be read");
+                    tracing::warn!(keys, reason, "failed to load identity provider keys");
                 }
             }
             let pause = if has_keys {

@@ -43,7 +43,7 @@ pub(crate) fn spawn(tasks: &TaskTracker, own: &Arc<LocalMember>) {
             };
             tracing::info!(
                 n_handed_over,
-                "leaderships handed over, as this node is to have none"
+                "leaderships transferred because this node is excluded from leadership"
             );
             if n_led(&own) > 0 {
                 sleep(RETRY_PAUSE).await;
@@ -60,10 +60,7 @@ pub(crate) async fn drain_leaders(own: &LocalMember, begins: bool) -> DrainLeade
     let led = n_led(own);
     let before = own.drains_leaders.send_replace(begins);
     if before != begins {
-        tracing::info!(
-            leads_nothing = begins,
-            "whether this node may lead has changed"
-        );
+        tracing::info!(leads_nothing = begins, "leadership exclusion changed");
     }
     if begins {
         let drained = async {

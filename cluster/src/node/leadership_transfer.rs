@@ -41,7 +41,7 @@ pub(crate) async fn transfer(
     if timeout(REST_MAX, local.handle.step_down()).await.is_err() {
         tracing::debug!(
             partition_id,
-            "commands are still under way when it is handed over"
+            "transferring leadership with commands still in flight"
         );
     }
     let handed_over = local.group.transfer_leadership(to).await;

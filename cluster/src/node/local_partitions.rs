@@ -255,7 +255,7 @@ impl LocalPartitions {
         consensus
             .erase_group(GroupId::of_partition(partition))
             .await?;
-        tracing::info!(partition_id = partition.get(), "partition's replica erased");
+        tracing::info!(partition_id = partition.get(), "partition replica erased");
         Ok(())
     }
 
@@ -406,7 +406,7 @@ async fn follow_leadership(
             raise(&leaders);
             if !local.is_only_voter() {
                 // Others serve it; this replica's health tells of it.
-                tracing::error!(group, reason, "partition's replica stopped on this node");
+                tracing::error!(group, reason, "partition replica stopped on this node");
                 return;
             }
             failed.send_replace(Some(Arc::new(NodeError::GroupStopped {

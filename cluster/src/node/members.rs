@@ -89,13 +89,13 @@ pub(crate) fn serve(own: Arc<LocalMember>, listener: TcpListener, connections: A
         let listener = match tokio::net::TcpListener::from_std(listener) {
             Ok(listener) => listener,
             Err(error) => {
-                tracing::error!(%error, "other nodes are not answered");
+                tracing::error!(%error, "failed to start the peer server");
                 return;
             }
         };
         let incoming = Incoming::new(listener, connections);
         if let Err(error) = serve_peers(routes, incoming, KEEPALIVE_INTERVAL).await {
-            tracing::error!(%error, "other nodes are not answered any more");
+            tracing::error!(%error, "peer server failed");
         }
     });
 }

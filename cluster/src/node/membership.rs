@@ -217,7 +217,7 @@ impl ClusterJoin<'_> {
             match founded {
                 Ok(()) => return Ok(()),
                 Err(error) if error.is_retryable() && monotonic_now() - began < FOUND_WAIT => {
-                    tracing::debug!(%error, "not founded yet");
+                    tracing::debug!(%error, "not created yet");
                 }
                 Err(error) => return Err(error.into()),
             }
@@ -245,7 +245,10 @@ impl ClusterJoin<'_> {
                 });
             }
             if knows_itself && !is_alone(&current) && monotonic_now() - began > NEWEST_WAIT {
-                tracing::warn!(reason = refused, "starting with the metadata that is here");
+                tracing::warn!(
+                    reason = refused,
+                    "starting with the local copy of the metadata"
+                );
                 return Ok(current);
             }
             let missing = &self.local_member.directory;

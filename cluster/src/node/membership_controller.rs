@@ -91,13 +91,13 @@ impl MembershipController {
     async fn round(&mut self, state: &MetadataState) {
         self.listen(state).await;
         if let Err(error) = self.tend_states(state).await {
-            tracing::debug!(%error, "a node's state is not changed");
+            tracing::debug!(%error, "failed to change a node's state");
         }
         if let Err(error) = self.tend_members(state).await {
-            tracing::debug!(%error, "the metadata group's members are not changed");
+            tracing::debug!(%error, "failed to change the metadata group's members");
         }
         if let Err(error) = self.tend_placement().await {
-            tracing::debug!(%error, "the placement is not changed");
+            tracing::debug!(%error, "failed to change the placement");
         }
     }
 
@@ -161,7 +161,7 @@ impl MembershipController {
                 node_id = node.id.get(),
                 from = node.state.word(),
                 to = next.word(),
-                "node changes its state"
+                "node state changing"
             );
             self.metadata
                 .set_node_state(node.id, node.version, next)
@@ -188,7 +188,7 @@ impl MembershipController {
             if !known(&node.metadata_replica) {
                 tracing::info!(
                     node_id = node.id.get(),
-                    "node gets its copy of the metadata"
+                    "adding a metadata replica to a node"
                 );
                 return group.add_learner(node.metadata_replica).await;
             }
@@ -201,7 +201,7 @@ impl MembershipController {
         let is_due = membership.is_joint || wanted != membership.voters;
         if is_due && wanted.iter().all(has_caught_up) {
             let voters: Vec<u64> = wanted.iter().map(|replica| replica.get()).collect();
-            tracing::info!(?voters, "voters of the metadata group change");
+            tracing::info!(?voters, "metadata group voters changing");
             return group.change_voters(wanted).await;
         }
         let ids: BTreeSet<ReplicaId> = members.iter().map(|node| node.metadata_replica).collect();
@@ -235,7 +235,7 @@ impl MembershipController {
                 continue;
             }
             let group_id = GroupId::of_partition(step.partition);
-            tracing::info!(%group_id, partition_id = step.partition.get(), change = ?step.change, "placement changes");
+            tracing::info!(%group_id, partition_id = step.partition.get(), change = ?step.change, "placement changing");
             self.metadata
                 .change_placement(step.partition, step.expected_version, step.change)
                 .await?;

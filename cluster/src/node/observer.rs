@@ -127,7 +127,7 @@ impl Drop for Observer {
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
         {
-            tracing::error!("the observer ended by a panic");
+            tracing::error!("observer panicked");
         }
     }
 }
@@ -169,7 +169,7 @@ impl Rounds {
             // The folder is made when the node starts; a disk that cannot be measured says so by
             // its writes.
             Err(error) => {
-                tracing::debug!(%error, "the disk was not measured");
+                tracing::debug!(%error, "failed to measure disk space");
                 return;
             }
         };
@@ -249,15 +249,17 @@ fn measure_delay(runtime: &Handle, delay_us: &Arc<Histogram>) {
 fn tell_level(level: DiskLevel, free_bytes: u64) {
     let free_mib = free_bytes >> 20;
     match level {
-        DiskLevel::Ok => tracing::info!(free_mib, "the disk has room again"),
-        DiskLevel::Low => tracing::warn!(free_mib, "the disk is low: logs are purged earlier"),
+        DiskLevel::Ok => tracing::info!(free_mib, "disk space recovered"),
+        DiskLevel::Low => {
+            tracing::warn!(free_mib, "the disk is low on space: purging logs earlier")
+        }
         DiskLevel::High => tracing::error!(
             free_mib,
-            "the disk is nearly full: new events and publishes are refused"
+            "disk is nearly full: rejecting new events and publishes"
         ),
         DiskLevel::Critical => tracing::error!(
             free_mib,
-            "the disk is critically full: nothing is written but checkpoints"
+            "disk is critically full: writing only checkpoints"
         ),
     }
 }
@@ -304,7 +306,7 @@ fn measure_backlog(local: &Arc<LocalPartition>, watched: &ObservedNode) {
     tokio::task::spawn_blocking(move || {
         // A failing disk stops the partition, which reports it.
         if let Err(error) = local.probe.backlog.sample(&local.handle, &catalog, now) {
-            tracing::debug!(%error, "the backlog was not sampled");
+            tracing::debug!(%error, "failed to sample the backlog");
         }
     });
 }
@@ -315,7 +317,7 @@ async fn look_at_dead_letters(local: Arc<LocalPartition>) {
         match local.handle.oldest_dead_letter() {
             Ok(since) => local.probe.set_oldest_dead_letter(since),
             // A failing disk stops the partition, which says so.
-            Err(error) => tracing::debug!(%error, "the oldest dead letter was not found"),
+            Err(error) => tracing::debug!(%error, "failed to find the oldest dead letter"),
         }
     });
     if let Err(error) = found.await {
@@ -338,7 +340,7 @@ fn sample(subject: String, position: u64, has_work: bool, reason: String) -> Sam
 fn log_sample(log: &LogStorage) -> Sample {
     let metrics = log.metrics();
     let has_work = metrics.n_flushes_begun > metrics.n_flushes;
-    let reason = "a flush of the log does not end".to_owned();
+    let reason = "a log flush is not completing".to_owned();
     sample(
         "log: flushing".to_owned(),
         metrics.n_flushes,
@@ -350,7 +352,7 @@ fn log_sample(log: &LogStorage) -> Sample {
 fn checkpointing_sample(checkpointing: &CheckpointingActivity) -> Sample {
     let n_steps = checkpointing.n_steps.load(Ordering::Acquire);
     let is_busy = checkpointing.is_busy.load(Ordering::Acquire);
-    let reason = "a step of a checkpoint does not end".to_owned();
+    let reason = "a checkpoint step is not completing".to_owned();
     Sample {
         standstill_max: CHECKPOINT_STANDSTILL_MAX,
         ..sample("checkpoints".to_owned(), n_steps, is_busy, reason)
@@ -371,7 +373,7 @@ fn group_samples(name: &str, group: &GroupHandle) -> [Sample; 3] {
             format!("{name}: log"),
             durable,
             last > durable,
-            format!("its log is durable up to entry {durable} and has {last}"),
+            format!("its log is durable up to entry {durable} but ends at {last}"),
         ),
         sample(
             format!("{name}: applying"),

@@ -173,10 +173,10 @@ impl Reconciler {
             tracing::debug!(
                 partition_id = partition.get(),
                 ?step,
-                "next step of a partition"
+                "next placement step of a partition"
             );
             let taken = self.take(local, metadata, step).await;
-            self.note(*partition, "a step of its placement", taken);
+            self.note(*partition, "taking a placement step", taken);
         }
     }
 
@@ -229,7 +229,8 @@ impl Reconciler {
 
     fn note(&mut self, partition: PartitionId, attempt: &str, outcome: Result<(), NodeError>) {
         if let Err(error) = outcome {
-            tracing::warn!(partition_id = partition.get(), %error, "{attempt} failed; it is tried again");
+            let partition_id = partition.get();
+            tracing::warn!(partition_id, attempt, %error, "reconciliation failed; retrying");
             self.paused
                 .insert(partition, monotonic_now() + FAILED_PAUSE);
         }

@@ -24,13 +24,13 @@ pub(super) fn spawn(tls: Arc<NodeTls>) {
                 Ok(is_new) => {
                     told = None;
                     if is_new {
-                        tracing::info!("new certificates are in force for new connections");
+                        tracing::info!("new certificates are in effect for new connections");
                     }
                 }
                 Err(error) => {
                     let reason = error.to_string();
                     if told.as_ref() != Some(&reason) {
-                        tracing::error!(%error, "new certificates are not taken over, the old ones stay");
+                        tracing::error!(%error, "failed to load new certificates; keeping the old ones");
                     }
                     told = Some(reason);
                 }

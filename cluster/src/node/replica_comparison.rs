@@ -125,13 +125,13 @@ impl ReplicaComparison {
                         tracing::error!(
                             partition_id,
                             node_id = node.get(),
-                            "this node's replica has another state than the leader's"
+                            "replica state differs from the leader's"
                         );
                     }
                     self.found.note(local.id(), &found);
                 }
                 Err(reason) => {
-                    tracing::debug!(partition_id, reason, "its replicas are not compared");
+                    tracing::debug!(partition_id, reason, "replica consistency check skipped");
                 }
             }
         }

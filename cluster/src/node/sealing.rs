@@ -26,7 +26,7 @@ pub(crate) fn spawn(tasks: &TaskTracker, context: &NodeContext, failed: Failed) 
     own.holds_unsealed.store(true, Ordering::Release);
     let stopping = tasks.clone();
     tasks.spawn(async move {
-        tracing::info!("sealing what an earlier release stored");
+        tracing::info!("encrypting data stored by an earlier release");
         while !stopping.is_closed() {
             let from = monotonic_now();
             let step = tokio::task::spawn_blocking(move || {
@@ -40,7 +40,7 @@ pub(crate) fn spawn(tasks: &TaskTracker, context: &NodeContext, failed: Failed) 
             match step {
                 Ok((_, false)) => {
                     own.holds_unsealed.store(false, Ordering::Release);
-                    tracing::info!("everything that an earlier release stored is sealed");
+                    tracing::info!("all data stored by an earlier release is encrypted");
                     return;
                 }
                 Ok((same, true)) => pass = same,

@@ -29,7 +29,7 @@ pub(crate) fn spawn(tasks: &TaskTracker, partitions: &Arc<LocalPartitions>) {
                 for (partition, local) in partitions.all().iter() {
                     let shredded = shred(&partitions, local, &stopping).await;
                     if let Err(error) = shredded && !local.is_retired() && !stopping.is_closed() {
-                        tracing::warn!(partition_id = partition.get(), %error, "files still hold erased customers; it is tried again");
+                        tracing::warn!(partition_id = partition.get(), %error, "files still contain erased customers; retrying");
                     }
                 }
                 rests_until = monotonic_now() + (monotonic_now() - began) * REST_PER_WORK;

@@ -24,7 +24,7 @@ pub(crate) fn state_hashes(partitions: &LocalPartitions) -> Vec<wire::StateHash>
                 version: HASH_VERSION,
             }),
             Err(error) => {
-                tracing::warn!(partition_id = local.id().get(), %error, "no hash of its state");
+                tracing::warn!(partition_id = local.id().get(), %error, "failed to hash the partition state");
             }
         }
     }

@@ -27,8 +27,8 @@ pub(crate) async fn transfer_all(own: &LocalMember, partitions: &LocalPartitions
         handover.run(TransferTargets::Anybody).await
     };
     match timeout(TRANSFER_ALL_MAX, handed_over).await {
-        Ok(n_handed_over) => tracing::info!(n_handed_over, "leaderships handed over"),
-        Err(_) => tracing::warn!("not every leadership could be handed over in time"),
+        Ok(n_handed_over) => tracing::info!(n_handed_over, "leaderships transferred"),
+        Err(_) => tracing::warn!("not all leaderships were transferred in time"),
     }
 }
 

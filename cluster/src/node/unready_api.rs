@@ -46,7 +46,7 @@ impl UnreadyApi {
         let served = serve_unready(Arc::new(reason), incoming, stopped);
         let server = tokio::spawn(async move {
             if let Err(error) = served.await {
-                tracing::info!(%error, "callers do not hear what the start waits for");
+                tracing::info!(%error, "failed to serve the startup status to clients");
             }
         });
         Ok(Self {

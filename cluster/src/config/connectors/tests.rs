@@ -92,7 +92,7 @@ fn an_unknown_key_is_refused_with_a_suggestion() {
     let refused = load_text(text).unwrap_err();
     assert!(refused.contains("did you mean `concurrency`?"), "{refused}");
     let refused = load_text(&text.replace("concurency = 2", "rate = \"fast\"")).unwrap_err();
-    assert!(refused.contains("`fast` is no rate"), "{refused}");
+    assert!(refused.contains("`fast` is not a rate"), "{refused}");
     let text = text.replace("concurency = 2", "");
     let refused = load_text(&text.replace("\"webhook\"", "\"sms\"")).unwrap_err();
     assert!(refused.contains("unknown variant `sms`"), "{refused}");

@@ -44,7 +44,7 @@ impl Backups {
                     reason: format!("no backup was created: {reason}"),
                 });
             }
-            tracing::debug!(reason, "another mark is tried");
+            tracing::debug!(reason, "retrying with a new backup marker");
             tokio::time::sleep(MARKING_PAUSE).await;
         }
     }

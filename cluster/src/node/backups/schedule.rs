@@ -52,7 +52,7 @@ impl Backups {
                     if self.figures.now().n_failures == n_failures {
                         self.figures.failed();
                     }
-                    tracing::error!(reason, "the backup that is due was not taken");
+                    tracing::error!(reason, "scheduled backup failed");
                     RETRY_PAUSE.min(every)
                 }
             };

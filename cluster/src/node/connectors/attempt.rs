@@ -56,7 +56,7 @@ pub(super) async fn carry_out(
         tracing::warn!(
             journey = %row.journey,
             step = %row.step,
-            "an attempt without an answer was repeated and refused with 422: it counts as taken"
+            "retry of an unanswered attempt was rejected with 422; counting it as accepted"
         );
     }
     let until = match hand_over.row.status {
@@ -94,7 +94,7 @@ async fn settle(node: &Node, customer: &CustomerKey, command: Command, until: Ti
         match node.settle_one(customer, command.clone()).await {
             SettledOne::Recorded => return true,
             SettledOne::Rejected(rejection) => {
-                tracing::warn!(rejection, "an outcome was rejected");
+                tracing::warn!(rejection, "outcome rejected");
                 return true;
             }
             SettledOne::Refused { retry: false } => return false,

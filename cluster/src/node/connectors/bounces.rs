@@ -22,8 +22,8 @@ pub(super) async fn tell(
     let event = match report.event(message, node.now()) {
         Ok(event) => event_to_wire(&event),
         Err(error) => {
-            tracing::error!("a refused message cannot be told of");
-            tracing::debug!(%error, "a refused message cannot be told of");
+            tracing::error!("failed to create the event for a rejected message");
+            tracing::debug!(%error, "failed to create the event for a rejected message");
             return true;
         }
     };
@@ -41,7 +41,7 @@ pub(super) async fn tell(
         {
             if result.status() == wire::event_result::Status::Rejected {
                 let reason = result.reason;
-                tracing::warn!(reason, "the event of a refused message was rejected");
+                tracing::warn!(reason, "event for a rejected message was not accepted");
             }
             return true;
         }

@@ -152,8 +152,8 @@ impl ConnectorWorker {
         let ended = match ended {
             Ok(ended) => ended,
             Err(error) => {
-                tracing::error!(connector = self.name, "a delivery panicked");
-                tracing::debug!(connector = self.name, %error, "a delivery panicked");
+                tracing::error!(connector = self.name, "delivery panicked");
+                tracing::debug!(connector = self.name, %error, "delivery panicked");
                 self.flow.ended(now, Health::Unknown);
                 return;
             }
@@ -234,7 +234,7 @@ impl ConnectorWorker {
             tracing::warn!(
                 connector = name,
                 n_on_their_way,
-                "credit was lost and is given anew"
+                "credit was lost; granting it again"
             );
             self.flow.withdrawn(n_on_their_way);
         }

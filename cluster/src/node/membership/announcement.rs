@@ -52,9 +52,11 @@ impl Announcement {
                 Ok(_) => return true,
                 Err(refused) if refused.code() == Code::FailedPrecondition => {
                     let reason = refused.message();
-                    tracing::error!(address, reason, "this node is refused");
+                    tracing::error!(address, reason, "node rejected by the cluster");
                 }
-                Err(refused) => tracing::debug!(address, %refused, "not told where this node is"),
+                Err(refused) => {
+                    tracing::debug!(address, %refused, "failed to announce this node's address")
+                }
             }
         }
         false

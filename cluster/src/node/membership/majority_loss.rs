@@ -48,7 +48,7 @@ pub(super) async fn tell(
     }
     tracing::warn!(
         recovered = loss.recovered,
-        "groups go on without most of their voters; what only these had is lost"
+        "groups recovered without most of their voters; data that only those voters had is lost"
     );
     MajorityLoss::clear(state)?;
     Ok(())

@@ -83,7 +83,7 @@ impl Seeds {
             tracing::warn!(
                 address,
                 cluster_id = theirs,
-                "a node of --join belongs to another cluster; take it out of the list"
+                "a node of --join belongs to another cluster; remove it from the list"
             );
         }
         Ok(())

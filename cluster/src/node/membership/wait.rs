@@ -19,7 +19,7 @@ impl Wait {
         let now = monotonic_now();
         if self.told.is_none_or(|told| now - told > TELL_INTERVAL) {
             self.told = Some(now);
-            tracing::info!(reason, "the start waits");
+            tracing::info!(reason, "startup is waiting");
         }
         local_member.health.awaits(reason);
     }
