@@ -20,7 +20,7 @@ pub enum ArchiveError {
         path: PathBuf,
     },
     /// A later release wrote it.
-    #[error("an archived event does not decode ({reason}); run the release that wrote it")]
+    #[error("an archived event cannot be decoded ({reason}); run the release that wrote it")]
     Undecodable {
         /// What of it.
         reason: String,
