@@ -220,7 +220,7 @@ impl Layer {
             FrameKind::End => match end_of(&value) {
                 Some(end) => SnapshotRecord::End(end),
                 None => {
-                    let reason = "has an end that does not read";
+                    let reason = "has an unreadable end record";
                     return Err(self.file.damaged(reason.to_owned()));
                 }
             },
