@@ -286,17 +286,17 @@ impl<'a> Fields<'a> {
                 let (bytes, rest) = self
                     .bytes
                     .split_first_chunk::<8>()
-                    .ok_or_else(|| Fault::new("cut off inside eight bytes"))?;
+                    .ok_or_else(|| Fault::new("truncated eight-byte value"))?;
                 self.bytes = rest;
                 Payload::Fixed64(u64::from_le_bytes(*bytes))
             }
             LENGTH_LED => {
                 let length = usize::try_from(take_varint(&mut self.bytes)?)
-                    .map_err(|_| Fault::new("a length beyond memory"))?;
+                    .map_err(|_| Fault::new("length out of range"))?;
                 let (bytes, rest) = self
                     .bytes
                     .split_at_checked(length)
-                    .ok_or_else(|| Fault::new(format!("cut off inside {length} bytes")))?;
+                    .ok_or_else(|| Fault::new(format!("truncated value of {length} bytes")))?;
                 self.bytes = rest;
                 Payload::LengthLed(bytes)
             }
@@ -313,7 +313,7 @@ pub(crate) fn take_varint(bytes: &mut &[u8]) -> Result<u64, Fault> {
     for (byte_idx, byte) in bytes.iter().copied().enumerate().take(10) {
         let bits = u64::from(byte & 0x7f);
         if byte_idx == 9 && bits > 1 {
-            return Err(Fault::new("a varint beyond 64 bits"));
+            return Err(Fault::new("varint exceeds 64 bits"));
         }
         value |= bits << (7 * byte_idx);
         if byte < 0x80 {
@@ -321,7 +321,7 @@ pub(crate) fn take_varint(bytes: &mut &[u8]) -> Result<u64, Fault> {
             return Ok(value);
         }
     }
-    Err(Fault::new("cut off inside a varint"))
+    Err(Fault::new("truncated varint"))
 }
 
 /// One field's value as it lies in the bytes.
@@ -363,7 +363,7 @@ impl<'a> Wire<'a> {
         if let Payload::LengthLed(bytes) = self.payload {
             Ok(bytes)
         } else {
-            Err(Fault::new("not bytes led by their length"))
+            Err(Fault::new("not a length-delimited field"))
         }
     }
 

@@ -79,6 +79,6 @@ fn recent_of(
     if nanos.len() == stamps.len() {
         Ok(stamps.into_iter().zip(nanos).collect())
     } else {
-        Err(Fault::new("not an amount for every instant"))
+        Err(Fault::new("the numbers of amounts and timestamps differ"))
     }
 }

@@ -37,7 +37,7 @@ impl IdList {
     fn of_packed(fingerprints: &[u8], stamps: Vec<Timestamp>) -> Result<Self, Fault> {
         let (fingerprints, rest) = fingerprints.as_chunks::<FINGERPRINT_SIZE_BYTES>();
         if !rest.is_empty() || fingerprints.len() != stamps.len() {
-            return Err(Fault::new("not a stamp for every fingerprint"));
+            return Err(Fault::new("the numbers of stamps and fingerprints differ"));
         }
         let fingerprints = fingerprints.iter().copied().map(Fingerprint::from_bytes);
         Ok(Self(fingerprints.zip(stamps).collect()))
@@ -109,7 +109,7 @@ impl Message for DedupeChunk {
 fn prefixes_of(bytes: &[u8]) -> Result<Vec<u16>, Fault> {
     let (prefixes, rest) = bytes.as_chunks::<2>();
     if !rest.is_empty() {
-        return Err(Fault::new("half a prefix"));
+        return Err(Fault::new("truncated prefix"));
     }
     Ok(prefixes.iter().copied().map(u16::from_be_bytes).collect())
 }
@@ -143,6 +143,6 @@ impl Plain for &'static str {
         INSTANCE_STATES
             .into_iter()
             .find(|state| *state == text)
-            .ok_or_else(|| Fault::new(format!("`{text}` is no state of an instance")))
+            .ok_or_else(|| Fault::new(format!("`{text}` is not an instance state")))
     }
 }

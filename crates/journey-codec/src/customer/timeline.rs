@@ -69,7 +69,8 @@ impl OneRow for Timeline {
             complete_since: since.unwrap_or(self.marks().complete_since),
         };
         let marked = std::mem::take(self).with_marks(marks);
-        let marked = marked.ok_or_else(|| Fault::new("more closed lines than there are"));
+        let marked = marked
+            .ok_or_else(|| Fault::new("the count of closed lines exceeds the number of lines"));
         *self = marked.map_err(|fault| fault.at(NAME, 3))?;
         Ok(())
     }
@@ -77,5 +78,5 @@ impl OneRow for Timeline {
 
 fn lines(wire: Wire<'_>, form: TimelineForm) -> Result<Timeline, Fault> {
     let read = Timeline::from_packed(wire.bytes()?, form);
-    read.ok_or_else(|| Fault::new("no packed lines of a timeline"))
+    read.ok_or_else(|| Fault::new("invalid packed timeline lines"))
 }

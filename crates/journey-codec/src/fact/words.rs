@@ -25,7 +25,7 @@ impl Plain for Closing {
             2 => Ok(Self::Expired),
             3 => Ok(Self::Settled),
             other => Err(Fault::new(format!(
-                "unknown end {other} of a thing set aside"
+                "unknown resolution {other} of a dead letter or quarantined command"
             ))),
         }
     }

@@ -388,6 +388,6 @@ impl<const N: usize> Plain for [u8; N] {
     fn take(wire: Wire<'_>) -> Result<Self, Fault> {
         let bytes = wire.bytes()?;
         Self::try_from(bytes)
-            .map_err(|_| Fault::new(format!("{} bytes where {N} belong", bytes.len())))
+            .map_err(|_| Fault::new(format!("{} bytes, expected {N}", bytes.len())))
     }
 }

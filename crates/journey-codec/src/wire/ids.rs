@@ -164,7 +164,7 @@ impl Plain for Timestamp {
             .ok()
             .filter(|unix_ms| *unix_ms <= Self::MAX.unix_ms())
             .map(Self::from_unix_ms)
-            .ok_or_else(|| Fault::new(format!("{unix_ms} ms lies after the year 9999")))
+            .ok_or_else(|| Fault::new(format!("{unix_ms} ms is after the year 9999")))
     }
 
     fn implied() -> Option<Self> {

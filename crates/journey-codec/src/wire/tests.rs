@@ -54,17 +54,17 @@ fn lengths_of_any_size_are_written_in_front() {
 #[test]
 fn bytes_that_are_no_fields_are_refused() {
     for (bytes, reason) in [
-        (&[0x80][..], "cut off inside a varint"),
-        (&[0x08, 0xff], "cut off inside a varint"),
+        (&[0x80][..], "truncated varint"),
+        (&[0x08, 0xff], "truncated varint"),
         (&[0x00, 0x00], "field number 0 is out of range"),
         (&[0x0b], "field 1 has wire type 3"),
-        (&[0x0a, 0x05, 0x00], "cut off inside 5 bytes"),
-        (&[0x09, 0x05, 0x00], "cut off inside eight bytes"),
+        (&[0x0a, 0x05, 0x00], "truncated value of 5 bytes"),
+        (&[0x09, 0x05, 0x00], "truncated eight-byte value"),
         (
             &[
                 0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x02,
             ],
-            "a varint beyond 64 bits",
+            "varint exceeds 64 bits",
         ),
     ] {
         let error = Fields::new(bytes, ReadContext::default())
