@@ -195,7 +195,9 @@ impl RaftStateMachine<Types> for Adapter {
         content: SnapshotContent,
     ) -> io::Result<()> {
         let (SnapshotContent::Received(received), Some(at)) = (content, meta.last_log_id) else {
-            return Err(io::Error::other("nothing was received to be installed"));
+            return Err(io::Error::other(
+                "no snapshot was received for installation",
+            ));
         };
         // Until openraft has purged it, the log ends before the state; this mark tells that from a
         // log that was lost.
@@ -204,7 +206,7 @@ impl RaftStateMachine<Types> for Adapter {
         let position = durable.and_then(position_of).map_err(io::Error::other)?;
         if position.applied != Some(at) {
             return Err(io::Error::other(format!(
-                "a snapshot of entry {at} was received, and the state installed is of {:?}",
+                "a snapshot at entry {at} was received, but the installed state is at {:?}",
                 position.applied
             )));
         }
@@ -213,7 +215,7 @@ impl RaftStateMachine<Types> for Adapter {
         self.position = position;
         tracing::info!(
             index = at.index(),
-            "a snapshot of another replica is installed"
+            "snapshot from another replica installed"
         );
         Ok(())
     }
@@ -270,18 +272,18 @@ pub(crate) fn position_of((index, blob): CheckpointPosition) -> Result<Position,
             Ok(Position::default())
         } else {
             Err(format!(
-                "its state reaches index {index} but holds no position of consensus"
+                "its state reaches index {index} but contains no Raft position"
             ))
         };
     };
     let position = Position::decode(blob)
-        .map_err(|reason| format!("its position of consensus does not read back: {reason}"))?;
+        .map_err(|reason| format!("its Raft position cannot be decoded: {reason}"))?;
     let found = position.applied.as_ref().map_or(0, LogId::index);
     if found == index {
         Ok(position)
     } else {
         Err(format!(
-            "its state reaches index {index} but its position of consensus is as of {found}"
+            "its state reaches index {index} but its Raft position is at {found}"
         ))
     }
 }

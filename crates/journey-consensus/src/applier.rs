@@ -153,7 +153,7 @@ impl Applier {
     }
 
     async fn ask<T>(&self, job: impl FnOnce(oneshot::Sender<T>) -> Job) -> Result<T, String> {
-        let ended = || "the applier thread has ended".to_owned();
+        let ended = || "the applier thread has exited".to_owned();
         let (done, answer) = oneshot::channel();
         self.queue.send(job(done)).await.map_err(|_| ended())?;
         answer.await.map_err(|_| ended())
@@ -232,7 +232,7 @@ fn apply(
     let outcomes = guarded("applying", || state_machine.apply(&entries, consensus))?;
     if outcomes.len() != entries.len() {
         return Err(format!(
-            "it answered {} outcomes for {} entries",
+            "it returned {} outcomes for {} entries",
             outcomes.len(),
             entries.len()
         ));
@@ -264,7 +264,7 @@ fn checkpoint(state_machine: &mut dyn StateMachine) -> Result<Checkpointed, Stri
     let durable = state_machine.applied();
     if durable.0 != index {
         return Err(format!(
-            "it wrote a checkpoint as of index {index} and says that {} is durable",
+            "it wrote a checkpoint at index {index} and reports that {} is durable",
             durable.0
         ));
     }
@@ -284,6 +284,6 @@ fn guarded<T>(attempt: &str, call: impl FnOnce() -> Result<T, String>) -> Result
 
 fn answer<T>(done: oneshot::Sender<T>, value: T) {
     if done.send(value).is_err() {
-        tracing::debug!("group ended before its state machine answered");
+        tracing::debug!("group stopped before its state machine responded");
     }
 }

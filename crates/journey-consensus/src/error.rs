@@ -8,7 +8,7 @@ use crate::{GroupId, ReplicaId};
 #[derive(Debug, thiserror::Error)]
 pub enum ConsensusError {
     /// The options contradict each other; every problem is named.
-    #[error("consensus options do not fit: {}", problems.join("; "))]
+    #[error("invalid consensus options: {}", problems.join("; "))]
     Options {
         /// One text per problem.
         problems: Vec<String>,
@@ -32,7 +32,8 @@ pub enum ConsensusError {
     },
     /// A row of the log does not read back.
     #[error(
-        "the log of {} in {log} is damaged at index {index}: {reason}; what was acknowledged there is lost to this replica, restore it from another one or from a backup",
+        "the log of {} in {log} is damaged at index {index}: {reason}; this replica has lost \
+         acknowledged entries, so restore it from another replica or from a backup",
         group.described()
     )]
     Damaged {
@@ -47,7 +48,8 @@ pub enum ConsensusError {
     },
     /// A row of the log was written by a later release.
     #[error(
-        "the log of {} in {log} holds {row} in format {found}, and this release reads format {supported}; start the release that wrote it, or a later one",
+        "the log of {} in {log} contains {row} in format {found}, and this release reads format \
+         {supported}; start the release that wrote it, or a later one",
         group.described()
     )]
     NewerFormat {
@@ -64,7 +66,8 @@ pub enum ConsensusError {
     },
     /// The log was written by another replica.
     #[error(
-        "the log of {} in {log} belongs to replica {found}, not to replica {wanted}; a replica id is never reused, so use the data folder of replica {wanted}",
+        "the log of {} in {log} belongs to replica {found}, not to replica {wanted}; a replica id \
+         is never reused, so use the data directory of replica {wanted}",
         group.described()
     )]
     ForeignLog {
@@ -79,7 +82,9 @@ pub enum ConsensusError {
     },
     /// State and log do not meet.
     #[error(
-        "the state of {} reaches index {checkpoint_index} but its log in {log} starts after index {purged}; the state folder was lost or is older than the log, restore both together from a backup, or this replica from another one",
+        "the state of {} reaches index {checkpoint_index} but its log in {log} starts after index \
+         {purged}; the state directory was lost or is older than the log, so restore both \
+         together from a backup, or this replica from another one",
         group.described()
     )]
     StateBehindLog {
@@ -94,7 +99,8 @@ pub enum ConsensusError {
     },
     /// The state is there and its log is not, or not all of it.
     #[error(
-        "the state of {} reaches index {checkpoint_index} but its log in {log} {last}; the log folder was lost or is older than the state, restore both together from a backup",
+        "the state of {} reaches index {checkpoint_index} but its log in {log} {last}; the log \
+         directory was lost or is older than the state, so restore both together from a backup",
         group.described()
     )]
     LogMissing {
@@ -109,7 +115,9 @@ pub enum ConsensusError {
     },
     /// The vote was saved before entries that only a later vote allows.
     #[error(
-        "the vote of {} in {log} is of term {vote_term} but its log holds entry {index} of term {entry_term}; the vote was lost, and a replica that forgot its vote may vote twice, so restore this replica from another one or from a backup",
+        "the vote of {} in {log} is of term {vote_term} but its log contains entry {index} of \
+         term {entry_term}; the vote was lost, and a replica that forgot its vote may vote twice, \
+         so restore this replica from another one or from a backup",
         group.described()
     )]
     VoteBehindLog {
@@ -151,7 +159,8 @@ pub enum ConsensusError {
     },
     /// A replica was to go on where it left off, and its log knows nothing of it.
     #[error(
-        "replica {replica} of {} was to go on where it left off, but its log in {log} holds nothing of it; the log folder was lost, so this replica must be removed and replaced by a new one",
+        "replica {replica} of {} cannot resume: its log in {log} is empty; the log directory was \
+         lost, so this replica must be removed and replaced by a new one",
         group.described()
     )]
     NothingToResume {
@@ -166,7 +175,7 @@ pub enum ConsensusError {
     #[error(
         "this replica does not lead {}; {}",
         group.described(),
-        leader.map_or_else(|| "nobody does at the moment, try again".to_owned(), |leader| format!("replica {leader} does"))
+        leader.map_or_else(|| "there is currently no leader, try again".to_owned(), |leader| format!("the leader is replica {leader}"))
     )]
     NotLeader {
         /// The group.
@@ -175,13 +184,13 @@ pub enum ConsensusError {
         leader: Option<ReplicaId>,
     },
     /// The membership is being changed.
-    #[error("the membership of {} is being changed; wait for that to end and try again", group.described())]
+    #[error("the membership of {} is being changed; wait for the change to finish and try again", group.described())]
     ChangeUnderWay {
         /// The group.
         group: GroupId,
     },
     /// The change cannot be made.
-    #[error("{} cannot be changed so: {reason}", group.described())]
+    #[error("the membership of {} cannot be changed: {reason}", group.described())]
     ChangeRefused {
         /// The group.
         group: GroupId,
@@ -189,7 +198,7 @@ pub enum ConsensusError {
         reason: String,
     },
     /// No leader could be asked.
-    #[error("{} gave no proof of its leader: {reason}; try again", group.described())]
+    #[error("the leader of {} could not be confirmed: {reason}; try again", group.described())]
     Unreached {
         /// The group.
         group: GroupId,
@@ -252,7 +261,7 @@ pub enum MetadataError {
     #[error("a publish needs at least one document")]
     NoDocuments,
     /// Two documents of one publish have the same kind and id.
-    #[error("{kind} {id} stands twice in one publish ({first} and {second}); keep one of them")]
+    #[error("{kind} {id} appears twice in one publish ({first} and {second}); keep one of them")]
     DocumentTwice {
         /// The kind.
         kind: String,
@@ -311,7 +320,8 @@ pub enum MetadataError {
     },
     /// The catalog is full.
     #[error(
-        "the catalog holds {size_bytes} bytes with this publish, above the limit of {size_bytes_max}"
+        "the catalog would have {size_bytes} bytes with this publish, above the limit of \
+         {size_bytes_max}"
     )]
     CatalogFull {
         /// Bytes of all versions with this publish.
@@ -320,7 +330,7 @@ pub enum MetadataError {
         size_bytes_max: usize,
     },
     /// What a node says of itself does not fit.
-    #[error("the node's {field} does not fit: {reason}")]
+    #[error("the node's {field} is invalid: {reason}")]
     NodePlace {
         /// Which part of it.
         field: &'static str,
@@ -338,7 +348,7 @@ pub enum MetadataError {
         reason: String,
     },
     /// Somebody else changed it first, or it does not allow that step now.
-    #[error("{what} is not changed: {reason}; read it again")]
+    #[error("{what} was not changed: {reason}; read it again")]
     Conflict {
         /// Which node, partition or setting.
         what: String,
@@ -346,14 +356,15 @@ pub enum MetadataError {
         reason: String,
     },
     /// The call was refused before anything was written.
-    #[error("the metadata group refused: {reason}")]
+    #[error("the metadata group rejected the change: {reason}")]
     Refused {
         /// Why.
         reason: String,
     },
     /// Nobody knows whether it took effect.
     #[error(
-        "the metadata group stopped before it answered; whether the change took effect is unknown, read the catalog before retrying"
+        "the metadata group stopped before it answered; whether the change took effect is \
+         unknown, so read the catalog before retrying"
     )]
     OutcomeUnknown,
 }

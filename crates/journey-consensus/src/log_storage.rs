@@ -122,7 +122,7 @@ impl LogStorage {
         // survives a power cut, so that everything recovered counts as durable.
         engine
             .flush_durable()
-            .map_err(storage_error("syncing what the last run left"))?;
+            .map_err(storage_error("syncing the data of the previous run"))?;
         let location = Arc::from(engine.location());
         let (queue, writes) = mpsc::channel(COMMIT_QUEUE_WRITES_MAX);
         let (report_failure, failure) = watch::channel(None);
@@ -186,13 +186,13 @@ impl LogStorage {
     pub async fn close(&self) {
         // A full queue is drained by the thread, an ended thread needs no word.
         if self.inner.queue.send(LogWrite::Close).await.is_err() {
-            tracing::debug!("log was closed before");
+            tracing::debug!("log was already closed");
         }
         let thread = self.inner.thread.lock().take();
         if let Some(thread) = thread {
             let joined = tokio::task::spawn_blocking(move || thread.join()).await;
             if !matches!(joined, Ok(Ok(()))) {
-                tracing::error!("log commit thread did not end in order");
+                tracing::error!("log commit thread did not exit cleanly");
             }
         }
         *self.inner.tree.lock() = None;

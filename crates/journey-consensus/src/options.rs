@@ -39,7 +39,8 @@ impl ConsensusOptions {
         require(
             self.election_min >= self.heartbeat.saturating_mul(3),
             format!(
-                "election_min is {:?}, it must be at least three heartbeats ({:?}), or one late heartbeat costs a leader",
+                "election_min is {:?}, it must be at least three heartbeats ({:?}), or one late \
+                 heartbeat triggers an election",
                 self.election_min,
                 self.heartbeat.saturating_mul(3)
             ),
@@ -47,7 +48,8 @@ impl ConsensusOptions {
         require(
             self.election_max > self.election_min,
             format!(
-                "election_max is {:?}, it must be above election_min ({:?}), or replicas stand at the same moment",
+                "election_max is {:?}, it must be above election_min ({:?}), or replicas start \
+                 elections at the same time",
                 self.election_max, self.election_min
             ),
         );

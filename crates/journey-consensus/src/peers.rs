@@ -132,7 +132,7 @@ impl Peers {
         let address = self.inner.directory.address_of(group, replica);
         address.ok_or_else(|| {
             PeerFault::NotSent(format!(
-                "nobody knows where replica {replica} of {} is",
+                "the address of replica {replica} of {} is unknown",
                 group.described()
             ))
         })

@@ -170,7 +170,7 @@ pub(crate) fn encode_entry_compressed(entry: &Entry) -> Vec<u8> {
 fn decompressed(block: &[u8]) -> Result<Bytes, RecordFault> {
     let length = block.first_chunk().map(|it| u32::from_le_bytes(*it));
     if length.is_none_or(|length| length as usize > ENTRY_SIZE_BYTES_MAX) {
-        let reason = "its length is none that an entry has".to_owned();
+        let reason = "its length is invalid for an entry".to_owned();
         return Err(RecordFault::Damaged(reason));
     }
     let bytes = lz4::block::decompress(block, None).map(Bytes::from);
@@ -207,7 +207,7 @@ pub(crate) fn decode_entry(bytes: Bytes) -> Result<Entry, RecordFault> {
             EntryPayload::Membership(membership_of(&membership))
         }
         None => {
-            let reason = "it carries nothing this release knows".to_owned();
+            let reason = "this release does not support its payload".to_owned();
             return Err(RecordFault::Damaged(reason));
         }
     };
@@ -268,11 +268,11 @@ pub(crate) fn decode<M: Message + Default>(mut bytes: Bytes) -> Result<M, Record
         return Err(RecordFault::Format { found });
     }
     if bytes.len() < HEADER_SIZE_BYTES - 1 {
-        return Err(damaged("it is cut"));
+        return Err(damaged("it is truncated"));
     }
     let checksum = bytes.get_u32();
     if crc32c::crc32c(&bytes) != checksum {
-        return Err(damaged("its checksum does not fit"));
+        return Err(damaged("its checksum does not match"));
     }
     M::decode(bytes).map_err(|error| RecordFault::Damaged(error.to_string()))
 }

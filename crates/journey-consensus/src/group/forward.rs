@@ -44,7 +44,7 @@ impl Running {
             let (tell, outcome) = oneshot::channel();
             let done = Box::new(move |outcome| {
                 if tell.send(outcome).is_err() {
-                    tracing::trace!("the proposer has gone");
+                    tracing::trace!("the proposer is no longer waiting");
                 }
             });
             self.propose(payload.clone(), done);
@@ -189,7 +189,9 @@ impl Forward {
                 "this replica has not applied entry {index} in {LEADER_WAIT_MAX:?}"
             )),
             Some(Outcome::Refused(reason)) => Err(format!("leader {leader}: {reason}")),
-            None => Err(format!("leader {leader} gave an answer of another release")),
+            None => Err(format!(
+                "leader {leader} sent a response that this release does not support"
+            )),
         }
     }
 

@@ -99,7 +99,7 @@ pub(super) async fn follow(
             tell(&leadership, stop_with(&leadership, reason));
             // Also a group that had nothing in the failed write stops, or it would look alive.
             if raft.shutdown().await.is_err() {
-                tracing::warn!("group ended by a panic");
+                tracing::warn!("group task panicked");
             }
             return;
         }

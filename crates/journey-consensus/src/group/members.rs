@@ -140,7 +140,7 @@ async fn run(group: GroupId, raft: &RaftGroup, change: Change) -> Result<(), Con
                 if now.voters.contains(replica) {
                     return Err(ConsensusError::ChangeRefused {
                         group,
-                        reason: format!("replica {replica} votes; take its vote away first"),
+                        reason: format!("replica {replica} is a voter; demote it first"),
                     });
                 }
                 if !now.learners.contains(replica) {
@@ -155,7 +155,7 @@ async fn run(group: GroupId, raft: &RaftGroup, change: Change) -> Result<(), Con
     }
     Err(ConsensusError::ChangeRefused {
         group,
-        reason: "its membership is changed from elsewhere too; read it and try again".to_owned(),
+        reason: "its membership is being changed concurrently; read it and try again".to_owned(),
     })
 }
 
@@ -191,7 +191,7 @@ async fn transfer(
     }
     let refused = |reason: String| Err(ConsensusError::ChangeRefused { group, reason });
     if !membership_of(&raft).voters.contains(&to) {
-        return refused(format!("replica {to} does not vote, so it cannot lead"));
+        return refused(format!("replica {to} is not a voter, so it cannot lead"));
     }
     // A leader that hands over takes no proposals until somebody else leads: not to one that has
     // far to go.
@@ -203,7 +203,7 @@ async fn transfer(
     match lag_of(&raft, to) {
         Some(lag) if lag <= TRANSFER_LAG_MAX => {}
         Some(lag) => return refused(format!("replica {to} is {lag} entries behind")),
-        None => return refused(format!("replica {to} has not been heard of")),
+        None => return refused(format!("replica {to} has never responded")),
     }
     // First, since from that moment on the other one may lead.
     let term = raft.server_metrics().borrow_watched().vote.leader_id.term;
@@ -216,13 +216,13 @@ async fn transfer(
     let wait = raft.wait(Some(TRANSFER_WAIT_MAX));
     let handed_over = wait.metrics(
         |metrics| metrics.current_leader == Some(to.get()),
-        "leadership handed over",
+        "leadership transferred",
     );
     match handed_over.await {
         Ok(_) => Ok(()),
         Err(_) => Err(ConsensusError::TimedOut {
             group,
-            attempt: format!("handing its leadership to replica {to}"),
+            attempt: format!("transferring its leadership to replica {to}"),
         }),
     }
 }

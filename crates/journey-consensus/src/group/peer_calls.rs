@@ -89,7 +89,7 @@ impl Running {
         };
         let done = Box::new(move |outcome| {
             if tell.send(outcome).is_err() {
-                tracing::trace!("the peer has gone");
+                tracing::trace!("the peer has disconnected");
             }
         });
         self.propose(payload, done);
@@ -154,6 +154,6 @@ async fn answer_raft(raft: RaftGroup, body: peer_request::Body) -> PeerAnswer {
         }
         peer_request::Body::Propose(_)
         | peer_request::Body::ReadIndex(_)
-        | peer_request::Body::Recall(_) => Err("it was to be answered elsewhere".to_owned()),
+        | peer_request::Body::Recall(_) => Err("the request reached the wrong handler".to_owned()),
     }
 }

@@ -77,7 +77,7 @@ impl Purge {
             "checkpoint",
         )
         .await
-        .map_err(|_| self.stopped_or("taking over a checkpoint"))?;
+        .map_err(|_| self.stopped_or("adopting a checkpoint"))?;
         let triggered = self.raft.trigger().purge_log(checkpoint_index).await;
         triggered.map_err(|_| self.stopped_or("starting a purge"))?;
         let wait = self.raft.wait(Some(PURGE_WAIT_MAX));

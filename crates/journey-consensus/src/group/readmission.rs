@@ -145,7 +145,7 @@ impl Readmission {
             self.log.last().index().unwrap_or(0)
         ));
         let described = self.group.described();
-        tracing::warn!(group = %described, replica = %self.own, %reason, "a replica came back with less than it had");
+        tracing::warn!(group = %described, replica = %self.own, %reason, "replica restarted without entries that it had acknowledged");
         self.admission
             .set(Participation::None(Some(Arc::clone(&reason))));
         // Who may be asked now may be gone when this process is started again.
@@ -155,7 +155,7 @@ impl Readmission {
             self.applied(since, index).await;
         }
         self.mark(None).await;
-        tracing::info!(group = %described, replica = %self.own, "the replica has what it had acknowledged");
+        tracing::info!(group = %described, replica = %self.own, "replica recovered all entries that it had acknowledged");
     }
 
     /// The other replicas, as far as the log and the node's directory know them.
@@ -168,7 +168,7 @@ impl Readmission {
     async fn mark(&self, through: Option<crate::raft_types::LogId>) {
         if let Err(error) = self.log.mark_lacking(through).await {
             // The log has failed: the group stops, and says why.
-            tracing::debug!(%error, "what a replica lacks is not noted");
+            tracing::debug!(%error, "failed to record the entries that the replica is missing");
             std::future::pending().await
         }
     }

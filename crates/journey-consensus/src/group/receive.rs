@@ -43,7 +43,7 @@ impl Running {
                 return Ok(answer(&own));
             }
             let position = Position::decode(opening.position)
-                .map_err(|fault| format!("its position does not read: {fault}"))?;
+                .map_err(|fault| format!("its position cannot be decoded: {fault}"))?;
             let received = receive(&snapshots, parts).await?;
             let snapshot = Snapshot {
                 meta: meta_of(&position),
@@ -77,15 +77,15 @@ async fn receive(
     loop {
         let part = timeout(SNAPSHOT_STALL_MAX, parts.message())
             .await
-            .map_err(|_| format!("nothing of it came for {SNAPSHOT_STALL_MAX:?}"))?
-            .map_err(|status| format!("its stream broke: {}", status.message()))?;
-        let part = part.ok_or_else(|| "it ended before its last piece".to_owned())?;
+            .map_err(|_| format!("no data arrived for {SNAPSHOT_STALL_MAX:?}"))?
+            .map_err(|status| format!("its stream failed: {}", status.message()))?;
+        let part = part.ok_or_else(|| "it ended before its last chunk".to_owned())?;
         let Some(snapshot_part::Body::Chunk(chunk)) = part.body else {
-            return Err("it holds something else than pieces".to_owned());
+            return Err("it contains a message that is not a chunk".to_owned());
         };
         if crc32c::crc32c(&chunk.bytes) != chunk.crc32c {
             return Err(format!(
-                "its piece at byte {} was damaged on the way",
+                "its chunk at byte {} was corrupted in transit",
                 chunk.offset
             ));
         }
@@ -112,5 +112,5 @@ async fn blocking(
         done.map(|()| sink)
     });
     task.await
-        .map_err(|error| format!("receiving it ended: {error}"))?
+        .map_err(|error| format!("the receiving task failed: {error}"))?
 }

@@ -77,7 +77,7 @@ impl GroupCore for Running {
         let reply: OnWriteResult = match fault {
             ProposalFault::Pass => Box::new(move |result| answer.give(outcome_of(result))),
             ProposalFault::Refuse => {
-                let reason = "refused by an injected fault".to_owned();
+                let reason = "rejected by an injected fault".to_owned();
                 return answer.give(ProposeOutcome::Refused(reason));
             }
             ProposalFault::Lose => {
@@ -248,17 +248,17 @@ impl GroupCore for Running {
         let group = self.group;
         let task = self.runtime.spawn(async move {
             if raft.shutdown().await.is_err() {
-                tracing::warn!(group_id = %group, "group ended by a panic");
+                tracing::warn!(group_id = %group, "group task panicked");
             }
             // The sender is dropped only after it has sent.
             if applier_ended.wait_for(|ended| *ended).await.is_err() {
-                tracing::warn!(group_id = %group, "applier thread ended by a panic");
+                tracing::warn!(group_id = %group, "applier thread panicked");
             }
             storage.release_group(group, &log);
         });
         async move {
             if task.await.is_err() {
-                tracing::warn!(group_id = %group, "shutdown was cut short");
+                tracing::warn!(group_id = %group, "shutdown was interrupted");
             }
         }
         .boxed()

@@ -174,7 +174,7 @@ async fn start_raft(
     raft.runtime_config().heartbeat(false);
     if let Err(error) = take_part(&raft, start, is_pristine).await {
         if raft.shutdown().await.is_err() {
-            tracing::warn!(group_id = %group, "group ended by a panic");
+            tracing::warn!(group_id = %group, "group task panicked");
         }
         return Err(error);
     }

@@ -479,7 +479,7 @@ async fn replica_that_forgot_its_vote_does_not_start() {
         .await;
     let forgot = forgot.unwrap_err().to_string();
     assert!(
-        forgot.starts_with("the vote of group 1 (partition 0) in memory is of term 0 but its log holds entry 2 of term 1"),
+        forgot.starts_with("the vote of group 1 (partition 0) in memory is of term 0 but its log contains entry 2 of term 1"),
         "{forgot}"
     );
     consensus.shutdown().await;

@@ -74,7 +74,7 @@ impl Done {
             Self::Flushed(flushed) => flushed.io_completed(outcome),
             Self::Waiter(waiter) => {
                 if waiter.send(outcome).is_err() {
-                    tracing::trace!("nobody waits for this write any more");
+                    tracing::trace!("the caller is no longer waiting for this write");
                 }
             }
             Self::Nobody => {}
@@ -237,7 +237,7 @@ impl Committer {
             is_first
         });
         if is_first {
-            tracing::error!(%reason, "log failed, no group of this node takes writes any more");
+            tracing::error!(%reason, "log failed; all groups on this node reject writes");
         }
     }
 }

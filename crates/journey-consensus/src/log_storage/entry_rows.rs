@@ -148,7 +148,7 @@ impl<'a> Assembler<'a> {
         let Some(key) = keys::parse_entry(&key) else {
             return Err(damaged(
                 0,
-                format!("a key of {} bytes is no entry", key.len()),
+                format!("a key of {} bytes is not an entry key", key.len()),
             ));
         };
         match key {
@@ -166,7 +166,7 @@ impl<'a> Assembler<'a> {
     /// As [`Assembler::push`].
     pub(super) fn finished(&self) -> Result<(), Fault> {
         self.open.as_ref().map_or(Ok(()), |open| {
-            Err(damaged(open.index, "chunks of it are missing"))
+            Err(damaged(open.index, "some of its chunks are missing"))
         })
     }
 
@@ -175,7 +175,7 @@ impl<'a> Assembler<'a> {
             return self.decode(index, value);
         }
         let (Some(size), Some(checksum)) = (u32_at(&value, 1), u32_at(&value, 5)) else {
-            return Err(damaged(index, "its head is too short"));
+            return Err(damaged(index, "its header is too short"));
         };
         self.open = Some(OpenEntry {
             index,
@@ -192,7 +192,7 @@ impl<'a> Assembler<'a> {
             return Ok(RowMeaning::Leftover { index });
         };
         if open.value.len() != usize::from(chunk) * LOG_VALUE_SIZE_BYTES_MAX {
-            return Err(damaged(index, format!("its chunk {chunk} is out of place")));
+            return Err(damaged(index, format!("its chunk {chunk} is out of order")));
         }
         open.value.extend_from_slice(value);
         if open.value.len() < open.size as usize {
@@ -200,7 +200,7 @@ impl<'a> Assembler<'a> {
         }
         let open = self.open.take().expect("checked above");
         if open.value.len() != open.size as usize || crc32c::crc32c(&open.value) != open.checksum {
-            return Err(damaged(index, "its checksum does not fit"));
+            return Err(damaged(index, "its checksum does not match"));
         }
         self.decode(index, open.value)
     }
@@ -213,14 +213,14 @@ impl<'a> Assembler<'a> {
                 return Ok(RowMeaning::Leftover { index });
             };
             let opened = key.open(&keys::entry(self.group, index), value);
-            opened.ok_or_else(|| damaged(index, "its checksum does not fit"))?
+            opened.ok_or_else(|| damaged(index, "its checksum does not match"))?
         } else {
             value
         };
         let entry = record::decode_entry(Bytes::from(value)).map_err(|fault| (index, fault))?;
         if entry.log_id.index() != index {
             let found = entry.log_id.index();
-            return Err(damaged(index, format!("its row holds entry {found}")));
+            return Err(damaged(index, format!("its row contains entry {found}")));
         }
         Ok(RowMeaning::Entry {
             size: EntrySize::of(&entry, stored_size_bytes),

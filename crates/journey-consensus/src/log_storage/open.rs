@@ -58,10 +58,10 @@ pub(super) fn recover(
     }
     let group = place.group;
     let log_id = |key: Vec<u8>, row| read(tree, place, (&key, row), record::decode_log_id);
-    let purged = log_id(keys::purged(group), "its purge mark")?;
-    let installing = log_id(keys::installing(group), "its mark of a snapshot installed")?;
-    let lacking = log_id(keys::lacking(group), "its mark of what it lacks")?;
-    let committed = log_id(keys::committed(group), "its commit mark")?;
+    let purged = log_id(keys::purged(group), "its purge marker")?;
+    let installing = log_id(keys::installing(group), "its installed-snapshot marker")?;
+    let lacking = log_id(keys::lacking(group), "its missing-entries marker")?;
+    let committed = log_id(keys::committed(group), "its commit marker")?;
     let vote = (keys::vote(group), "its vote");
     let vote = read(tree, place, (&vote.0, vote.1), record::decode_vote)?;
     let mut scan = Scan {
@@ -80,7 +80,7 @@ pub(super) fn recover(
     if found.is_none() {
         let begun = sealing.begin_log(group.get());
         begun.map_err(|source| ConsensusError::Storage {
-            attempt: format!("making keys for the log of {}", group.described()),
+            attempt: format!("creating keys for the log of {}", group.described()),
             source,
         })?;
     }
@@ -206,7 +206,8 @@ impl Scan<'_> {
                 log = %self.place.log,
                 index,
                 n_rows = self.torn.len(),
-                "dropped a torn tail of the log: a crash cut its writing off before it was acknowledged"
+                "dropped a torn tail of the log: a crash interrupted the write before it was \
+                 acknowledged"
             );
         }
         let torn = self.torn.drain(..).map(|(_, removal)| removal);
@@ -231,8 +232,8 @@ pub(super) fn owner(
         return Ok(None);
     };
     let number = <[u8; 8]>::try_from(value.as_slice());
-    let number = number
-        .map_err(|_| place.damaged(0, format!("the row of its owner has {} bytes", value.len())))?;
+    let number =
+        number.map_err(|_| place.damaged(0, format!("its owner row has {} bytes", value.len())))?;
     Ok(Some(ReplicaId::new(u64::from_be_bytes(number))))
 }
 

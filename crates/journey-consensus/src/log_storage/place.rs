@@ -37,7 +37,7 @@ impl LogPlace {
         match fault {
             RecordFault::Format { found } => self.newer(row.to_owned(), found),
             RecordFault::Damaged(reason) => {
-                self.damaged(0, format!("{row} does not read back: {reason}"))
+                self.damaged(0, format!("{row} cannot be decoded: {reason}"))
             }
         }
     }

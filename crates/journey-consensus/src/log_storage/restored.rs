@@ -33,7 +33,7 @@ impl LogStorage {
         };
         let log = self.open_group(group, replica).await?;
         if let Some(last) = log.last() {
-            let reason = format!("a log that ends at entry {} is there already", last.index());
+            let reason = format!("a log that ends at entry {} already exists", last.index());
             return Err(ConsensusError::LogFailed { reason });
         }
         let leader = LeaderId {

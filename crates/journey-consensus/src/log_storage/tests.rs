@@ -546,7 +546,7 @@ async fn flipped_bit_in_an_entry_of_one_row_is_found() {
     let message = refusal(&engine).await;
     assert_eq!(
         message,
-        "the log of group 3 (partition 2) in memory is damaged at index 2: its checksum does not fit; what was acknowledged there is lost to this replica, restore it from another one or from a backup"
+        "the log of group 3 (partition 2) in memory is damaged at index 2: its checksum does not match; this replica has lost acknowledged entries, so restore it from another replica or from a backup"
     );
 }
 

@@ -242,7 +242,7 @@ pub(super) fn change_of(record: ChangeRecord) -> Result<ClusterChange, String> {
             expected_version,
             value: setting.value,
         },
-        None => return Err("it is a change this release does not know".to_owned()),
+        None => return Err("this release does not support the change".to_owned()),
     })
 }
 
@@ -259,7 +259,7 @@ pub(super) fn new_node_of(record: &NewNodeRecord) -> Result<NewNode, String> {
     let place = record.place.as_ref().map(place_of);
     Ok(NewNode {
         join_key,
-        place: place.ok_or("a node names no addresses")?,
+        place: place.ok_or("a node has no addresses")?,
     })
 }
 

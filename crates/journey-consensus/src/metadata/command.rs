@@ -180,7 +180,7 @@ impl Command {
             Some(CommandBody::BeginLife(ended_ms)) => Self::BeginLife {
                 former_ends_at: Timestamp::from_unix_ms(ended_ms),
             },
-            None => return Err("it is a command this release does not know".to_owned()),
+            None => return Err("this release does not support the command".to_owned()),
         })
     }
 

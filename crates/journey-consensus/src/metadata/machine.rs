@@ -112,7 +112,7 @@ impl StateMachine for MetadataMachine {
                 None => ApplyOutcome::Applied,
                 Some(payload) => {
                     let command = Command::of_payload(payload).map_err(|reason| {
-                        format!("metadata entry {} does not read: {reason}", entry.index)
+                        format!("metadata entry {} cannot be decoded: {reason}", entry.index)
                     })?;
                     self.apply_one(&command, entry.index)
                 }

@@ -113,7 +113,7 @@ pub(super) fn check_place(place: &NodePlace) -> Result<(), MetadataError> {
             let size_bytes = address.len();
             return fault(
                 field,
-                format!("it has {size_bytes} bytes, at most {ADDRESS_SIZE_BYTES_MAX} fit"),
+                format!("it has {size_bytes} bytes, at most {ADDRESS_SIZE_BYTES_MAX} are allowed"),
             );
         }
     }
@@ -124,7 +124,7 @@ pub(super) fn check_place(place: &NodePlace) -> Result<(), MetadataError> {
         let size_bytes = place.zone.len();
         return fault(
             "zone",
-            format!("it has {size_bytes} bytes, at most {ZONE_SIZE_BYTES_MAX} fit"),
+            format!("it has {size_bytes} bytes, at most {ZONE_SIZE_BYTES_MAX} are allowed"),
         );
     }
     if !(1..=NODE_WEIGHT_MAX).contains(&place.weight) {

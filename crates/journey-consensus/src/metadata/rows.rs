@@ -141,7 +141,7 @@ impl Rows {
             let key = map_key(head.map_version);
             let value = chunked::read(rows.tree.as_ref(), &key)?;
             let value = value.ok_or_else(|| {
-                damaged(format!("map {} of the head is not there", head.map_version))
+                damaged(format!("map {} of the head is missing", head.map_version))
             })?;
             state.set_map(cluster_wire::decode_map(value).map_err(damaged)?);
             rows.stored_map = head.map_version;
@@ -214,7 +214,7 @@ impl Rows {
 
     fn read_audit(&self, number: u64) -> Result<AuditEntry, StorageError> {
         let value = self.tree.get(&audit_key(number))?;
-        let value = value.ok_or_else(|| damaged(format!("audit entry {number} is not there")))?;
+        let value = value.ok_or_else(|| damaged(format!("audit entry {number} is missing")))?;
         record::decode(Bytes::from(value)).map_err(faulty)
     }
 
@@ -309,7 +309,7 @@ impl Rows {
         // is damage.
         if document.revision != place.revision {
             return Err(damaged(format!(
-                "a document of revision {} lies under revision {}",
+                "a document of revision {} is stored under revision {}",
                 document.revision, place.revision
             )));
         }

@@ -83,7 +83,7 @@ pub(super) fn check(
     let size_bytes = value.map_or(0, str::len);
     if size_bytes > SETTING_VALUE_SIZE_BYTES_MAX {
         return fault(format!(
-            "its value has {size_bytes} bytes, at most {SETTING_VALUE_SIZE_BYTES_MAX} fit"
+            "its value has {size_bytes} bytes, at most {SETTING_VALUE_SIZE_BYTES_MAX} are allowed"
         ));
     }
     Ok(())

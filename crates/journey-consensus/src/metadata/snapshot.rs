@@ -74,7 +74,7 @@ impl CheckpointSink {
     pub(super) fn of_any(received: Box<dyn Any + Send>) -> Result<Checkpoint, String> {
         let sink = received.downcast::<Self>();
         sink.map(|sink| sink.checkpoint)
-            .map_err(|_| "what was received is no metadata".to_owned())
+            .map_err(|_| "the received data is not a metadata snapshot".to_owned())
     }
 }
 
@@ -82,7 +82,7 @@ impl SnapshotSink for CheckpointSink {
     fn take(&mut self, piece: &SnapshotPiece) -> Result<(), String> {
         if piece.offset != self.received.len() as u64 {
             return Err(format!(
-                "its piece at byte {} came where byte {} was due",
+                "its chunk at byte {} arrived when byte {} was expected",
                 piece.offset,
                 self.received.len()
             ));
@@ -144,7 +144,7 @@ fn decode(mut received: Bytes) -> Result<Checkpoint, String> {
 }
 
 fn take(from: &mut Bytes) -> Result<Bytes, String> {
-    let cut = || "a row of it is cut".to_owned();
+    let cut = || "one of its rows is truncated".to_owned();
     let length = from.try_get_u32().map_err(|_| cut())? as usize;
     if from.len() < length {
         return Err(cut());

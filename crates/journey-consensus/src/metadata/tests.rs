@@ -376,7 +376,7 @@ async fn bounds_are_named_before_anything_is_written() {
         (vec![], "a publish needs at least one document"),
         (
             vec![fine.clone(), fine.clone()],
-            "journey a stands twice in one publish (a.yaml and a.yaml); keep one of them",
+            "journey a appears twice in one publish (a.yaml and a.yaml); keep one of them",
         ),
         (
             vec![document("", "a", "1")],
@@ -471,7 +471,7 @@ async fn node_joins_once_and_its_record_changes_by_compare_and_set() {
     assert_eq!(
         stale,
         format!(
-            "node {} is not changed: it is at version {version}, not {}; read it again",
+            "node {} was not changed: it is at version {version}, not {}; read it again",
             joined.id, joined.version
         )
     );

@@ -70,7 +70,7 @@ pub(crate) fn append_of(append: wire::Append) -> Result<AppendEntriesRequest<Typ
         vote: vote_of(append.vote)?,
         prev_log_id: append.previous.map(position_of),
         leader_commit: append.committed.map(position_of),
-        entries: entries.map_err(|fault| format!("an entry does not read: {fault}"))?,
+        entries: entries.map_err(|fault| format!("an entry cannot be decoded: {fault}"))?,
     })
 }
 
@@ -251,7 +251,7 @@ pub(crate) fn answer_to_recall(
 
 pub(crate) fn recalled_of(answer: peer_answer::Body) -> Result<PeerRecollection, String> {
     let peer_answer::Body::Recall(answer) = answer else {
-        return Err(unexpected("a replica that comes back"));
+        return Err(unexpected("a restarted replica"));
     };
     let held = answer.held.map(holding_of).transpose()?;
     Ok(PeerRecollection {
@@ -262,5 +262,5 @@ pub(crate) fn recalled_of(answer: peer_answer::Body) -> Result<PeerRecollection,
 }
 
 fn unexpected(to: &str) -> String {
-    format!("the answer to {to} is none of those this release knows")
+    format!("this release does not support the response to {to}")
 }

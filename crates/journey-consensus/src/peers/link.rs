@@ -82,7 +82,7 @@ impl Link {
         if let Err(TrySendError::Full(call) | TrySendError::Closed(call)) =
             self.queue.try_send(call)
         {
-            refuse(call, "requests to this peer wait already");
+            refuse(call, "the request queue for this peer is full");
         }
         PendingAnswer(heard)
     }
@@ -97,7 +97,7 @@ impl PendingAnswer {
         match timeout(wait_max, self.0).await {
             Ok(Ok(Ok(peer_answer::Body::Refused(reason)))) => Err(PeerFault::Refused(reason)),
             Ok(Ok(answer)) => answer,
-            Ok(Err(_)) => Err(PeerFault::Unanswered("this node stops".to_owned())),
+            Ok(Err(_)) => Err(PeerFault::Unanswered("this node is stopping".to_owned())),
             Err(_) => Err(PeerFault::Unanswered(format!("no answer in {wait_max:?}"))),
         }
     }
@@ -135,14 +135,14 @@ impl LinkTask {
                 }
                 Err(_) => {
                     let reason = format!(
-                        "{} did not take a connection in {PEER_CONNECT_WAIT_MAX:?}",
+                        "{} did not accept a connection in {PEER_CONNECT_WAIT_MAX:?}",
                         self.address
                     );
                     refuse(first, &reason);
                     reason
                 }
             };
-            tracing::debug!(peer = %self.address, lane = ?self.lane, %reason, "peer cannot be reached");
+            tracing::debug!(peer = %self.address, lane = ?self.lane, %reason, "peer unreachable");
             self.pause(&reason).await;
         }
     }
@@ -216,7 +216,7 @@ impl LinkTask {
                         gathers_until = call.is_heartbeat().then(|| Instant::now() + PEER_PULSE_PAUSE);
                         next = Some(call);
                     }
-                    None => break "this node stops".to_owned(),
+                    None => break "this node is stopping".to_owned(),
                 },
                 () = until(silent_at), if silent_at.is_some() => {
                     break format!("{} has not answered for {silence_max:?}", self.address);
@@ -285,7 +285,7 @@ fn hear(answers: PeerAnswers, pending: &mut BTreeMap<u64, PendingCall>) {
             continue;
         };
         let body = answer.body.ok_or_else(|| {
-            PeerFault::Unanswered("an answer that this release does not know".to_owned())
+            PeerFault::Unanswered("a response that this release does not support".to_owned())
         });
         tell(pending.answer, body);
     }
@@ -305,6 +305,6 @@ fn refuse(call: Call, reason: &str) {
 
 fn tell(answer: Answer, outcome: Result<peer_answer::Body, PeerFault>) {
     if answer.send(outcome).is_err() {
-        tracing::trace!("the caller has given up");
+        tracing::trace!("the caller is no longer waiting");
     }
 }

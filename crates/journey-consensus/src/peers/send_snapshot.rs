@@ -33,7 +33,7 @@ impl Peers {
         let address = self.address(group, replica);
         let address = address.map_err(|fault| fault.to_string())?;
         let Ok(_turn) = self.inner.snapshots.try_acquire() else {
-            return Err("enough other snapshots are on their way; it is tried again".to_owned());
+            return Err("too many snapshots are being sent; it will be retried".to_owned());
         };
         let endpoint = Endpoint::from_shared(format!("http://{address}"))
             .map_err(|error| error.to_string())?
@@ -81,7 +81,7 @@ fn outcome_of(answer: SnapshotAnswer) -> Result<Vote, String> {
     match answer.outcome {
         Some(snapshot_answer::Outcome::Vote(vote)) => convert::vote_of(Some(vote)),
         Some(snapshot_answer::Outcome::Refused(reason)) => Err(reason),
-        None => Err("the answer to a snapshot is none this release knows".to_owned()),
+        None => Err("this release does not support the response to the snapshot".to_owned()),
     }
 }
 
@@ -100,7 +100,7 @@ async fn pump(
             (source, piece)
         })
         .await
-        .map_err(|error| format!("reading the snapshot ended: {error}"))?;
+        .map_err(|error| format!("reading the snapshot failed: {error}"))?;
         source = back;
         let Some(piece) = piece? else {
             return Ok(Some(source));
@@ -132,9 +132,9 @@ async fn send(
     let part = SnapshotPart { body: Some(body) };
     match timeout(SNAPSHOT_STALL_MAX, outgoing.send(part)).await {
         Ok(Ok(())) => Ok(()),
-        Ok(Err(_)) => Err("the other side does not take it any more".to_owned()),
+        Ok(Err(_)) => Err("the receiver closed the stream".to_owned()),
         Err(_) => Err(format!(
-            "nothing of it was taken for {SNAPSHOT_STALL_MAX:?}"
+            "the receiver accepted no data for {SNAPSHOT_STALL_MAX:?}"
         )),
     }
 }

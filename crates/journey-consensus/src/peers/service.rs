@@ -94,7 +94,7 @@ impl PeerService {
             Err(reason) => return std::future::ready(refused(reason)).boxed(),
         };
         let Some(body) = body else {
-            let reason = "a request that this release does not know".to_owned();
+            let reason = "a request that this release does not support".to_owned();
             return std::future::ready(refused(reason)).boxed();
         };
         let answered = handle.answer_peer(body);
@@ -138,7 +138,7 @@ impl PeerService {
                     Ok(Some(requests)) => {
                         if let Err(status) = self.check_cluster(requests.cluster) {
                             if outgoing.send(Err(status)).await.is_err() {
-                                tracing::trace!("the peer has gone");
+                                tracing::trace!("the peer has disconnected");
                             }
                             return;
                         }
@@ -148,7 +148,7 @@ impl PeerService {
                     }
                     Ok(None) => return,
                     Err(status) => {
-                        tracing::debug!(reason = status.message(), "a peer's connection broke");
+                        tracing::debug!(reason = status.message(), "peer connection failed");
                         return;
                     }
                 },
@@ -179,7 +179,7 @@ impl Peer for PeerService {
         let first = parts.message().await?;
         let Some(snapshot_part::Body::Opening(opening)) = first.and_then(|part| part.body) else {
             return Err(Status::invalid_argument(
-                "a snapshot begins with its opening",
+                "a snapshot stream must begin with its opening message",
             ));
         };
         self.check_cluster(opening.cluster)?;

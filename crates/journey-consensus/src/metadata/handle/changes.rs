@@ -37,7 +37,7 @@ impl MetadataHandle {
             .cloned()
             .ok_or_else(|| MetadataError::Conflict {
                 what: "the list of nodes".to_owned(),
-                reason: "it is full, or the cluster is not founded yet".to_owned(),
+                reason: "it is full, or the cluster is not created yet".to_owned(),
             })
     }
 
@@ -124,7 +124,7 @@ impl MetadataHandle {
                 what: format!("the placement of partition {partition}"),
                 reason: match version {
                     Some(version) if version == expected_version => {
-                        format!("{change:?} does not fit its replicas or nodes")
+                        format!("{change:?} conflicts with its replicas or nodes")
                     }
                     Some(version) => format!("it is at version {version}, not {expected_version}"),
                     None => "there is no such partition".to_owned(),
@@ -165,7 +165,7 @@ impl MetadataHandle {
             MetadataError::Conflict {
                 what: format!("{} {name}", kind.word()),
                 reason: if version == expected_version {
-                    "there is no room for another one".to_owned()
+                    "the maximum number is reached".to_owned()
                 } else {
                     format!("it is at version {version}, not {expected_version}")
                 },
@@ -212,7 +212,7 @@ impl MetadataHandle {
             None => "there is no such node".to_owned(),
             Some(record) if record.version == expected => {
                 let state = record.state.word();
-                format!("it is {state} and cannot get {wanted} now")
+                format!("it is {state} and cannot become {wanted} now")
             }
             Some(record) => format!("it is at version {}, not {expected}", record.version),
         };
