@@ -19,13 +19,13 @@ fn survey() -> JourneyGraph {
             step(
                 "wait",
                 "wait_until",
-                "wait for what comes first",
+                "wait for the first match",
                 &[("event survey_answered", "choose"), ("after 2d", "ask")],
             ),
             step(
                 "choose",
                 "split",
-                "go the first way that holds",
+                "take the first true branch",
                 &[("vars.wait.properties.stars < 3", "call"), ("else", "")],
             ),
             step("call", "task", "queue care within 4h", &[("", "")]),
@@ -98,7 +98,7 @@ fn a_step_that_repeats_itself_says_so() {
 #[test]
 fn a_draft_has_no_counts_and_links_nowhere() {
     let drawn = draw(&survey(), &Marks::default()).into_string();
-    assert!(drawn.contains("wait for what comes first"));
+    assert!(drawn.contains("wait for the first match"));
     assert!(
         !drawn.contains("entered") && !drawn.contains("href"),
         "{drawn}"
