@@ -65,10 +65,12 @@ impl AddressGuard {
             (Scope::Public, Reach::Outside | Reach::Everywhere)
             | (Scope::Private(_), Reach::Inside | Reach::Everywhere) => None,
             (Scope::Public, Reach::Inside) => Some(format!(
-                "{address} is on the open internet, where mail goes only over TLS; set `tls = \"starttls\"` or `\"implicit\"`"
+                "{address} is a public address, which requires TLS for mail; set `tls = \
+                 \"starttls\"` or `\"implicit\"`"
             )),
             (Scope::Private(kind), Reach::Outside) => Some(format!(
-                "{address} is {kind}; if the webhook lies in your own network, set `allow-private = true`"
+                "{address} is {kind}; if the webhook is in your own network, set `allow-private = \
+                 true`"
             )),
             (Scope::Forbidden(kind), _) => {
                 Some(format!("{address} is {kind}, which is never allowed"))

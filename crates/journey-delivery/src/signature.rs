@@ -49,8 +49,8 @@ impl Secret {
         if self.0.len() < SECRET_SIZE_BYTES_MIN {
             return Err(EndpointError::Secret {
                 reason: format!(
-                    "has {} bytes, at least {SECRET_SIZE_BYTES_MIN} are needed; draw one, such as with \
-                     `head -c 32 /dev/urandom | base64`",
+                    "has {} bytes, at least {SECRET_SIZE_BYTES_MIN} are needed; generate one, for \
+                     example with `head -c 32 /dev/urandom | base64`",
                     self.0.len()
                 ),
             });

@@ -29,7 +29,7 @@ pub(crate) fn client_config(
         }
         if roots.len() == n_before {
             return Err(refused(
-                "the file of certificates holds none in PEM".to_owned(),
+                "the certificate file contains no PEM certificate".to_owned(),
             ));
         }
     }

@@ -125,6 +125,6 @@ fn what_is_not_encrypted_stays_in_ones_own_network() {
     for address in ["127.0.0.1", "10.0.0.1", "::1", "fd00::7"] {
         assert_eq!(refusal(address), None, "{address}");
     }
-    assert!(refusal("1.1.1.1").unwrap().contains("only over TLS"));
+    assert!(refusal("1.1.1.1").unwrap().contains("requires TLS"));
     assert!(refusal("169.254.169.254").unwrap().contains("never"));
 }

@@ -31,20 +31,19 @@ impl ReturnPath {
                 || after.starts_with(|c: char| c.is_alphanumeric());
             if touches || after.contains(EFFECT) {
                 return Err(format!(
-                    "`{text}` must have one {EFFECT} between other signs than letters and digits, such as `bounces+{EFFECT}@shop.example`"
+                    "`{text}` must have one {EFFECT} delimited by characters other than letters \
+                     and digits, such as `bounces+{EFFECT}@shop.example`"
                 ));
             }
         }
         let sample = text.replace(EFFECT, LEFT_OUT);
         if sample.contains(['{', '}']) {
-            return Err(format!(
-                "`{text}` has a name in braces that is not {EFFECT}"
-            ));
+            return Err(format!("`{text}` has a placeholder other than {EFFECT}"));
         }
         let address =
             EmailAddress::parse(&sample).map_err(|reason| format!("`{text}` {reason}"))?;
         if !address.is_ascii() {
-            return Err(format!("`{text}` has letters beyond ASCII before the @"));
+            return Err(format!("`{text}` has non-ASCII characters before the @"));
         }
         let (mailbox, _) = text.rsplit_once('@').unwrap_or((text, ""));
         Ok(Self {
@@ -84,7 +83,7 @@ impl UnsubscribeLink {
             .fold(text.to_owned(), |text, name| text.replace(name, "x"));
         if sample.contains(['{', '}']) {
             return Err(format!(
-                "`{text}` has a name in braces that is none of {EFFECT}, {CUSTOMER} and {PURPOSE}"
+                "`{text}` has a placeholder other than {EFFECT}, {CUSTOMER} and {PURPOSE}"
             ));
         }
         let is_plain = sample

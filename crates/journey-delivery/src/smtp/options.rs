@@ -129,7 +129,7 @@ fn only_ascii(sender: NamedAddress) -> Result<NamedAddress, String> {
     if sender.address.is_ascii() {
         Ok(sender)
     } else {
-        Err("the sender's address has letters beyond ASCII before the @".to_owned())
+        Err("the sender's address has non-ASCII characters before the @".to_owned())
     }
 }
 
@@ -138,11 +138,12 @@ pub(super) fn server_address(text: &str, tls: SmtpTls) -> Result<ServerAddress, 
     let forms = "write a host, or host:port, such as `smtp.example.com:587`";
     let authority = text.parse::<Authority>().ok();
     let authority = authority.filter(|authority| !authority.as_str().contains('@'));
-    let authority = authority.ok_or_else(|| format!("`{text}` is no server; {forms}"))?;
+    let authority =
+        authority.ok_or_else(|| format!("`{text}` is not a server address; {forms}"))?;
     let is_port_wrong =
         authority.port_u16().is_none_or(|port| port == 0) && authority.as_str() != authority.host();
     if authority.host().is_empty() || is_port_wrong {
-        return Err(format!("`{text}` is no server; {forms}"));
+        return Err(format!("`{text}` is not a server address; {forms}"));
     }
     let host = authority.host().trim_matches(['[', ']']).to_owned();
     let port = authority.port_u16().unwrap_or(match tls {

@@ -402,7 +402,7 @@ async fn what_cannot_be_a_mail_server_is_refused_with_its_key() {
     };
     let problems: Vec<String> = options.problems().iter().map(ToString::to_string).collect();
     let expected = [
-        "is no server",
+        "is not a server address",
         "is no e-mail address",
         "is no e-mail address",
         "must be",

@@ -67,14 +67,15 @@ pub(super) fn check_url(url: &str, allow_private: bool) -> Result<Uri, EndpointE
         return refused("must be `https://host/path` or `http://host/path`".to_owned());
     }
     if url.contains('#') {
-        return refused("has a fragment (`#…`), which is never sent; leave it out".to_owned());
+        return refused("has a fragment (`#…`), which is never sent; remove it".to_owned());
     }
     if uri
         .authority()
         .is_some_and(|authority| authority.as_str().contains('@'))
     {
         return refused(
-            "holds a user or password; put it into a header by `header-files` instead".to_owned(),
+            "contains a user or password; send it in a header with `header-files` instead"
+                .to_owned(),
         );
     }
     let host = host_of(&uri);
@@ -86,7 +87,7 @@ pub(super) fn check_url(url: &str, allow_private: bool) -> Result<Uri, EndpointE
     let is_localhost = host.eq_ignore_ascii_case("localhost");
     if is_localhost && !allow_private {
         return refused(
-            "points to this machine; if that is meant, set `allow-private = true`".to_owned(),
+            "points to this machine; if that is intended, set `allow-private = true`".to_owned(),
         );
     }
     Ok(uri)
@@ -103,7 +104,7 @@ pub(super) fn check_header(
     };
     let parsed: HeaderName = name
         .parse()
-        .map_err(|_| refused("is no name of a header"))?;
+        .map_err(|_| refused("is not a valid header name"))?;
     let own = [
         HOST,
         CONTENT_LENGTH,
@@ -120,7 +121,7 @@ pub(super) fn check_header(
         return Err(refused("is set by journeyd and cannot be configured"));
     }
     let mut value = HeaderValue::from_bytes(value.bytes())
-        .map_err(|_| refused("has a value that no header may have (a line end, for one)"))?;
+        .map_err(|_| refused("has an invalid header value, such as one with a line break"))?;
     value.set_sensitive(true);
     Ok((parsed, value))
 }

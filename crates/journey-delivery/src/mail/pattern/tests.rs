@@ -26,11 +26,11 @@ fn a_return_path_names_the_effect_where_it_is_asked_to() {
 fn return_paths_that_would_not_come_back_are_refused() {
     for (text, expected) in [
         ("bounces", "is no e-mail address"),
-        ("bounces{effect}@shop.example", "between other signs"),
-        ("{effect}+{effect}@shop.example", "between other signs"),
-        ("b+{efect}@shop.example", "a name in braces"),
+        ("bounces{effect}@shop.example", "delimited by characters"),
+        ("{effect}+{effect}@shop.example", "delimited by characters"),
+        ("b+{efect}@shop.example", "a placeholder other than"),
         ("b ounces@shop.example", "a space"),
-        ("rückläufer@shop.example", "beyond ASCII"),
+        ("rückläufer@shop.example", "non-ASCII"),
     ] {
         let refused = ReturnPath::parse(text).unwrap_err();
         assert!(refused.contains(expected), "{text}: {refused}");
@@ -74,5 +74,5 @@ fn links_that_mail_readers_could_not_use_are_refused() {
         );
     }
     let refused = UnsubscribeLink::parse("https://shop.example/{user}").unwrap_err();
-    assert!(refused.contains("none of {effect}, {customer} and {purpose}"));
+    assert!(refused.contains("other than {effect}, {customer} and {purpose}"));
 }
