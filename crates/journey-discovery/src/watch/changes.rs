@@ -158,7 +158,7 @@ impl Evidence {
         let (from, now, usual) = (self.names.text(step), shares[0].rate(), shares[1].rate());
         let people = differs(shares).filter(|_| now < usual)?;
         let text = format!(
-            "after `{from}`, {} go on within {PATIENCE}, usually {}",
+            "after `{from}`, {} continue within {PATIENCE}, usually {}",
             percent(now),
             percent(usual)
         );
