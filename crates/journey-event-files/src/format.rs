@@ -22,7 +22,7 @@ pub enum MapError {
     #[error("the map has errors:\n{0}")]
     Mistakes(String),
     /// It holds no `map` document, or several.
-    #[error("{0} must hold exactly one `map` document")]
+    #[error("{0} must contain exactly one `map` document")]
     NotOne(String),
     /// It was checked and cannot be used: a fault of this program.
     #[error(transparent)]

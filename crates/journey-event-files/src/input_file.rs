@@ -125,7 +125,7 @@ struct Awaited {
 impl Read for Awaited {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         if (self.is_over)() {
-            return Err(io::Error::other("the reading was stopped"));
+            return Err(io::Error::other("reading was interrupted"));
         }
         self.reader.read(buffer)
     }

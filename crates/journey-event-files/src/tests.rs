@@ -117,7 +117,7 @@ fn a_line_of_any_length_is_skipped_in_bounded_memory() {
     for n_bytes in [size + 1, size * 2, size * 2 + 7] {
         let content = [event("a"), "x".repeat(n_bytes), event("b")].join("\n");
         let seen = written(content).read(&json_lines()).unwrap();
-        let reason = "2: line_too_long: longer than 1048576 bytes; an event stands on one line and its properties take at most 32 KiB";
+        let reason = "2: line_too_long: longer than 1048576 bytes; each event must be on one line and its properties take at most 32 KiB";
         assert_eq!(seen, ["1 a", reason, "3 b"]);
     }
     let at_the_end = event("a") + "\n" + &"x".repeat(size * 2);
@@ -147,7 +147,7 @@ fn damaged_gzip_gives_what_came_before_and_says_so() {
         let (last, before) = seen.split_last().unwrap();
         assert!(before.len() > 100, "{seen:?}");
         let end = before.len() + 1;
-        let expected = format!("{end}: gzip_damaged: the gzip data is cut off or damaged here (");
+        let expected = format!("{end}: gzip_damaged: the gzip data is truncated or damaged here (");
         assert!(last.starts_with(&expected), "{last}");
         assert!(before.iter().all(|line| line.contains(" e")), "{before:?}");
     }
@@ -256,7 +256,8 @@ fn lines_of_all_forms_stand_in_one_file() {
     assert_eq!(seen, ["2 cdnow-2", "3 a", "4 ce", "5 sg", "6 cdnow-6"]);
     // Without the map, the delimited lines say how they are read.
     let seen = file.read(&json_lines()).unwrap();
-    let expected = "2: not_json: `00001` is no number of JSON (an id stands in quotes) at column 1; needs a map";
+    let expected =
+        "2: not_json: `00001` is not a JSON number (put an id in quotes) at column 1; needs a map";
     assert_eq!(seen[1], expected);
     assert_eq!(seen[2..5], ["3 a", "4 ce", "5 sg"]);
 }
@@ -302,7 +303,7 @@ fn reading_ends_when_it_is_told_also_within_a_line() {
     }));
     let ended = read_events::<ReadError>(&file, &json_lines(), |_, _| Ok(()));
     let ended = whole(&ended.unwrap_err());
-    assert_eq!(ended, "reading bomb.gz: the reading was stopped");
+    assert_eq!(ended, "reading bomb.gz: reading was interrupted");
 }
 
 #[test]
@@ -352,7 +353,7 @@ fn a_map_file_holds_exactly_one_map() {
         "schema: s\nevents: {}\n".to_owned(),
     ] {
         let refused = mapped(&text).unwrap_err().to_string();
-        assert_eq!(refused, "map.yaml must hold exactly one `map` document");
+        assert_eq!(refused, "map.yaml must contain exactly one `map` document");
     }
 }
 

@@ -104,13 +104,14 @@ impl<R: Rows> Texts<R> {
         let line = self.window.line();
         if let Some(error) = self.window.take_damage() {
             let message = format!(
-                "the gzip data is cut off or damaged here ({error}); what came before was read"
+                "the gzip data is truncated or damaged here ({error}); the preceding data was read"
             );
             let problem = LineProblem::new("gzip_damaged", message);
             take((line, Err(problem)), self.rows.as_mut())?;
         } else if let Some((opened, _)) = self.list {
             let message = format!(
-                "the list that begins at line {opened} is never closed; is the file cut off here?"
+                "the list that begins at line {opened} is never closed; is the file truncated \
+                 here?"
             );
             take(
                 (line, Err(LineProblem::new("not_json", message))),
@@ -206,7 +207,8 @@ fn not_utf8() -> LineProblem {
 
 fn too_long() -> LineProblem {
     let message = format!(
-        "longer than {LINE_SIZE_BYTES_MAX} bytes; an event stands on one line and its properties take at most 32 KiB"
+        "longer than {LINE_SIZE_BYTES_MAX} bytes; each event must be on one line and its \
+         properties take at most 32 KiB"
     );
     LineProblem::new("line_too_long", message)
 }

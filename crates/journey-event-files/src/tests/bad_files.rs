@@ -49,15 +49,15 @@ fn broken_lines() {
         ),
         (
             "{\"a\":1} {\"b\":2}",
-            "1: not_json: something follows the end of the value at column 9",
+            "1: not_json: unexpected data after the value at column 9",
         ),
         (
             "{\"a\":\"\t\"}",
-            "1: not_json: a control character stands unescaped in a text at column 7",
+            "1: not_json: unescaped control character in a string at column 7",
         ),
         (
             "{\"a\":\"\\ud800\"}",
-            "1: not_json: half of a surrogate pair stands alone at column 7",
+            "1: not_json: unpaired surrogate at column 7",
         ),
         (
             "{\"a\":\u{201c}x\u{201d}}",
@@ -71,7 +71,7 @@ fn broken_lines() {
         ("[{\"id\":1}]", "1: missing_field: the event lacks `name`"),
         (
             "[2026-01-05 09:00] GET /",
-            "1: not_json: something follows the end of the value at column 5; needs a map",
+            "1: not_json: unexpected data after the value at column 5; needs a map",
         ),
         (
             "{62e2af55-6d92};2026-01-05",
@@ -97,11 +97,11 @@ fn lines_that_were_cut_off_cost_no_other() {
     says(
         format!("{}\n{fine}\n{{\n{fine}\n{{\"id\":", &fine[..40]),
         &[
-            "1: not_json: expected the closing quote of a text, found the end at column 41; is the file cut off here?",
+            "1: not_json: expected the closing quote of a string, found the end at column 41; is the file truncated here?",
             "2 1",
-            "3: not_json: expected a name in quotes, found the end at column 2; is the file cut off here?",
+            "3: not_json: expected a name in quotes, found the end at column 2; is the file truncated here?",
             "4 1",
-            "5: not_json: expected a value, found the end at column 7; is the file cut off here?",
+            "5: not_json: expected a value, found the end at column 7; is the file truncated here?",
         ],
     );
     says(
@@ -109,7 +109,7 @@ fn lines_that_were_cut_off_cost_no_other() {
         &[
             "1 1",
             "2 1",
-            "2: not_json: the list that begins at line 1 is never closed; is the file cut off here?",
+            "2: not_json: the list that begins at line 1 is never closed; is the file truncated here?",
         ],
     );
     says(
@@ -171,7 +171,7 @@ fn fields_that_do_not_fit() {
         ),
         (
             r#""customer_id":"c","id":"1","name":"n","time":"2026-01-05T09:00:00Z""#.to_owned(),
-            "unknown_field: unknown field `time`; an event has `workspace`, `customer_id`, `anonymous_id`, `source`, `id`, `name`, `occurred_at`, `channel`, `device` and `properties`; everything else goes into `properties`",
+            "unknown_field: unknown field `time`; an event has `workspace`, `customer_id`, `anonymous_id`, `source`, `id`, `name`, `occurred_at`, `channel`, `device` and `properties`; everything else belongs in `properties`",
         ),
     ] {
         says(format!("{{{fields}}}"), &[&format!("1: {expected}")]);
@@ -197,11 +197,11 @@ fn mapped_lines_that_do_not_fit() {
         ),
         (
             "ann,05.01.2026,1,true",
-            "2: bad_time: occurred_at `05.01.2026`: it does not fit `%Y-%m-%d`: ",
+            "2: bad_time: occurred_at `05.01.2026`: it does not match `%Y-%m-%d`: ",
         ),
         (
             "ann,1969-01-05,1,true",
-            "2: occurred_before_1970: occurred_at lies before 1970-01-01T00:00:00Z; check its unit (milliseconds, not seconds or days)",
+            "2: occurred_before_1970: occurred_at is before 1970-01-01T00:00:00Z; check its unit (milliseconds, not seconds or days)",
         ),
         (
             "ann,2026-01-05,1.5,true",
@@ -221,7 +221,7 @@ fn mapped_lines_that_do_not_fit() {
         ),
         (
             "\"ann\"x,2026-01-05,1,true",
-            "2: bad_columns: column 1 goes on after its closing quote",
+            "2: bad_columns: column 1 continues after its closing quote",
         ),
     ] {
         let file = written(format!("{head}{line}"));
