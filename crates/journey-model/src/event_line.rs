@@ -130,7 +130,8 @@ impl JsonEventReader {
 
 fn values_in(text: &str) -> Result<Vec<Value>, LineProblem> {
     if text.contains('\0') {
-        let message = "the line holds NUL bytes: the file is binary, or was cut off by a crash; write it as text";
+        let message = "the line contains NUL bytes: the file is binary, or was truncated by a crash; write \
+             it as text";
         return Err(LineProblem::new("not_json", message));
     }
     let value = read_json(text).map_err(|fault| not_json(&fault))?;
@@ -159,7 +160,7 @@ fn fill_in(fields: &mut BTreeMap<String, Value>, id: impl FnOnce() -> String, at
 fn not_json(fault: &JsonFault) -> LineProblem {
     let mut message = fault.to_string();
     if fault.ends_early {
-        message += "; is the file cut off here?";
+        message += "; is the file truncated here?";
     }
     LineProblem::new("not_json", message)
 }

@@ -28,11 +28,13 @@ pub(crate) fn occurred_at(unix_ms: i64) -> Result<Timestamp, LineProblem> {
     match unix_ms {
         ..0 => Err(LineProblem::new(
             "occurred_before_1970",
-            "occurred_at lies before 1970-01-01T00:00:00Z; check its unit (milliseconds, not seconds or days)",
+            "occurred_at is before 1970-01-01T00:00:00Z; check its unit (milliseconds, not \
+             seconds or days)",
         )),
         0 => Err(LineProblem::new(
             "occurred_unset",
-            "occurred_at is exactly 1970-01-01T00:00:00Z, as a time reads that was never filled in; say when it happened",
+            "occurred_at is exactly 1970-01-01T00:00:00Z, the value of an unset timestamp; set \
+             the time of the event",
         )),
         1.. => Ok(Timestamp::from_unix_ms(unix_ms)),
     }

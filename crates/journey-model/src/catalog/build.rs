@@ -52,7 +52,8 @@ pub struct PublishedDocument {
 pub enum CatalogError {
     /// A document cannot be read by this build.
     #[error(
-        "{kind} `{id}` version {version} cannot be read by this build ({problem}); it was published by another: run a build that knows it"
+        "{kind} `{id}` version {version} cannot be read by this build ({problem}); a different \
+         build published it: run a build that supports it"
     )]
     Unreadable {
         /// What it is.
@@ -78,7 +79,8 @@ pub enum CatalogError {
     },
     /// Two documents of one kind, id and version.
     #[error(
-        "{kind} `{id}` version {version} is there twice; the stored documents are damaged: restore them from a backup"
+        "{kind} `{id}` version {version} is stored twice; the stored documents are damaged: \
+         restore them from a backup"
     )]
     Twice {
         /// What it is.

@@ -41,7 +41,7 @@ impl fmt::Display for LocaleFit {
             Self::Exact => "the customer's locale",
             Self::Language => "the language of the customer's locale",
             Self::Unlocalized => "the variant for all other locales",
-            Self::FirstListed => "the first listed, for none fits",
+            Self::FirstListed => "the first listed, because none matches",
         })
     }
 }

@@ -57,7 +57,8 @@ pub(super) fn read(
         let is_extension = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
         if !name.chars().all(is_extension) {
             let message = format!(
-                "`{}` is no attribute of CloudEvents (they have lower-case letters and digits only); the content of the event goes into `data`",
+                "`{}` is not a CloudEvents attribute (names have only lower-case letters and \
+                 digits); the content of the event belongs in `data`",
                 shortened(&name)
             );
             return Err(LineProblem::new("unknown_field", message));
@@ -98,16 +99,16 @@ fn data(fields: &mut LineFields) -> Result<BTreeMap<String, Value>, LineProblem>
         return fields.map("data");
     };
     if fields.has("data") {
-        let message = "the event has both `data` and `data_base64`; one of them holds the content";
+        let message = "the event has both `data` and `data_base64`; use only one of them";
         return Err(LineProblem::new("ambiguous_field", message));
     }
     let not_json = |reason: String| {
-        let message = format!("`{DATA_BASE64}` holds no JSON object: {reason}");
+        let message = format!("`{DATA_BASE64}` does not contain a JSON object: {reason}");
         LineProblem::new("not_supported", message)
     };
     let bytes = STANDARD.decode(bytes.trim());
     let bytes = bytes.map_err(|error| not_json(error.to_string()))?;
-    let text = String::from_utf8(bytes).map_err(|_| not_json("it is no UTF-8 text".to_owned()))?;
+    let text = String::from_utf8(bytes).map_err(|_| not_json("it is not UTF-8 text".to_owned()))?;
     match read_json(&text).map_err(|fault: JsonFault| not_json(fault.to_string()))? {
         Value::Map(data) => Ok(data),
         other => Err(not_json(format!("found {}", other.kind()))),

@@ -69,7 +69,8 @@ fn customer(
         }
         (Some(customer_id), Some(anonymous_id)) => {
             if !JOINING_EVENTS.contains(&name.as_str()) {
-                let message = "the event has both `customer_id` and `anonymous_id`; only `identify`, `alias` and `login` say that two ids are one customer, every other event names one";
+                let message = "the event has both `customer_id` and `anonymous_id`; only `identify`, \
+                     `alias` and `login` link two ids, and every other event takes one";
                 return Err(LineProblem::new("two_customers", message));
             }
             // Checked here, kept as the producer wrote it.
@@ -92,7 +93,7 @@ fn refuse_unknown(fields: &LineFields) -> Result<(), LineProblem> {
     let suggestion = match nearest(unknown, FIELDS) {
         Some(meant) => format!("did you mean `{meant}`?"),
         None => format!(
-            "an event has {}; everything else goes into `properties`",
+            "an event has {}; everything else belongs in `properties`",
             one_of(FIELDS).replace(" or ", " and ")
         ),
     };

@@ -66,11 +66,11 @@ fn what_is_left_out_has_its_default() {
 fn bad_lines_say_what_is_wrong() {
     refused(
         "",
-        "not_json: expected a value, found the end at column 1; is the file cut off here?",
+        "not_json: expected a value, found the end at column 1; is the file truncated here?",
     );
     refused(
         "{\"id\":",
-        "not_json: expected a value, found the end at column 7; is the file cut off here?",
+        "not_json: expected a value, found the end at column 7; is the file truncated here?",
     );
     refused("[1]", "not_an_object: an event is a JSON object, found int");
     refused(
@@ -79,7 +79,7 @@ fn bad_lines_say_what_is_wrong() {
     );
     refused(
         r#"{"customer":"c1"}"#,
-        "unknown_field: unknown field `customer`; an event has `workspace`, `customer_id`, `anonymous_id`, `source`, `id`, `name`, `occurred_at`, `channel`, `device` and `properties`; everything else goes into `properties`",
+        "unknown_field: unknown field `customer`; an event has `workspace`, `customer_id`, `anonymous_id`, `source`, `id`, `name`, `occurred_at`, `channel`, `device` and `properties`; everything else belongs in `properties`",
     );
     refused(
         r#"{"customerid":"c1"}"#,
@@ -115,11 +115,11 @@ fn bad_lines_say_what_is_wrong() {
     );
     refused(
         r#"{"customer_id":"c","id":"a","name":"n","occurred_at":"1969-12-31T23:59:59Z"}"#,
-        "occurred_before_1970: occurred_at lies before 1970-01-01T00:00:00Z; check its unit (milliseconds, not seconds or days)",
+        "occurred_before_1970: occurred_at is before 1970-01-01T00:00:00Z; check its unit (milliseconds, not seconds or days)",
     );
     refused(
         r#"{"customer_id":"c","id":"a","name":"n","occurred_at":"1970-01-01T00:00:00Z"}"#,
-        "occurred_unset: occurred_at is exactly 1970-01-01T00:00:00Z, as a time reads that was never filled in; say when it happened",
+        "occurred_unset: occurred_at is exactly 1970-01-01T00:00:00Z, the value of an unset timestamp; set the time of the event",
     );
     refused(
         r#"{"customer_id":"c","id":"a","name":"n","occurred_at":"2026-01-05T09:00:00Z","properties":[]}"#,
@@ -143,7 +143,7 @@ fn an_anonymous_customer_is_a_customer_of_its_own() {
     );
     refused(
         &line("seen", both),
-        "two_customers: the event has both `customer_id` and `anonymous_id`; only `identify`, `alias` and `login` say that two ids are one customer, every other event names one",
+        "two_customers: the event has both `customer_id` and `anonymous_id`; only `identify`, `alias` and `login` link two ids, and every other event takes one",
     );
     refused(
         &line("seen", r#""anonymous_id":"""#),
@@ -207,15 +207,15 @@ fn bad_cloud_events_say_what_is_wrong() {
         ),
         (
             r#","subject":"c","data_base64":"AA==""#,
-            "not_supported: `data_base64` holds no JSON object: expected a value, found ` ` at column 1",
+            "not_supported: `data_base64` does not contain a JSON object: expected a value, found ` ` at column 1",
         ),
         (
             r#","subject":"c","data_base64":"?""#,
-            "not_supported: `data_base64` holds no JSON object: Invalid symbol 63, offset 0.",
+            "not_supported: `data_base64` does not contain a JSON object: Invalid symbol 63, offset 0.",
         ),
         (
             r#","subject":"c","data_base64":"e30=","data":{}"#,
-            "ambiguous_field: the event has both `data` and `data_base64`; one of them holds the content",
+            "ambiguous_field: the event has both `data` and `data_base64`; use only one of them",
         ),
         (
             r#","subject":"c","datacontenttype":"text/xml""#,
@@ -223,7 +223,7 @@ fn bad_cloud_events_say_what_is_wrong() {
         ),
         (
             r#","subject":"c","customer_id":"x""#,
-            "unknown_field: `customer_id` is no attribute of CloudEvents (they have lower-case letters and digits only); the content of the event goes into `data`",
+            "unknown_field: `customer_id` is not a CloudEvents attribute (names have only lower-case letters and digits); the content of the event belongs in `data`",
         ),
         (
             r#","subject":"c","n":1,"data":{"n":2}"#,
@@ -359,7 +359,7 @@ fn bad_segment_calls_say_what_is_wrong() {
 fn what_no_json_line_can_be_says_so() {
     refused(
         "{\"a\":1}\0",
-        "not_json: the line holds NUL bytes: the file is binary, or was cut off by a crash; write it as text",
+        "not_json: the line contains NUL bytes: the file is binary, or was truncated by a crash; write it as text",
     );
     refused(
         r#"{"customer_id":"c","properties":{"a":NaN}}"#,
@@ -367,7 +367,7 @@ fn what_no_json_line_can_be_says_so() {
     );
     refused(
         r#"{"customer_id":"c","properties":{"a":1e999}}"#,
-        "not_json: `1e999` is beyond every number at column 38",
+        "not_json: `1e999` is out of range at column 38",
     );
 }
 

@@ -98,19 +98,19 @@ before [delay] wait until 36h before entry.properties.at
   -> opening
 opening [delay] wait 1h, then mon-fri 09:00-18:00
   -> answer
-answer [wait_until] wait for what comes first, only if has(customer.traits.tier)
+answer [wait_until] wait for the first match, only if has(customer.traits.tier)
   -> thanks event bought where event.properties.value > 10
   -> tier customer.traits.tier == 'gold' becomes true
   -> draw after 2d
   -> tell skipped
-tier [split] go the first way that holds
+tier [split] take the first true branch
   -> thanks customer.traits.tier == 'gold'
   -> draw else
-draw [experiment] go a way by chance
+draw [experiment] take a random branch
   -> tell a 33.3%
   -> also b 33.3%
   -> end control 33.3%
-also [split] go the first way that holds
+also [split] take the first true branch
   -> tell has(customer.traits.tier)
   -> thanks else
 thanks [update] traits.tier = 'gold', vars.n = 1, lifecycle = null
@@ -175,7 +175,7 @@ steps: { rest: { delay: 1d } }
     assert_eq!(
         graph.entries,
         [
-            "whoever comes to meet history.count('bought') > 3",
+            "customers who start to match history.count('bought') > 3",
             "schedule 0 9 * * mon in Europe/London where has(customer.traits.email)",
             "journey welcome completed",
             "journey welcome ended as exited or read",

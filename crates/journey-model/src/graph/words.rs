@@ -23,7 +23,7 @@ pub(super) fn entry(rule: &EntryRule) -> String {
         EntryTrigger::Api => "enroll call".to_owned(),
         EntryTrigger::Qualify => {
             let condition = condition.map_or("", Expression::source);
-            return format!("whoever comes to meet {condition}");
+            return format!("customers who start to match {condition}");
         }
         EntryTrigger::Schedule(schedule) => {
             let zone = schedule.zone.as_ref();
@@ -71,9 +71,9 @@ pub(super) fn step(step: &Step) -> String {
         StepKind::Task(it) => task(it),
         StepKind::Delay(it) => delay(it),
         StepKind::WaitUntil(branches) if branches.len() == 1 => "wait".to_owned(),
-        StepKind::WaitUntil(_) => "wait for what comes first".to_owned(),
-        StepKind::Split(_) => "go the first way that holds".to_owned(),
-        StepKind::Experiment(_) => "go a way by chance".to_owned(),
+        StepKind::WaitUntil(_) => "wait for the first match".to_owned(),
+        StepKind::Split(_) => "take the first true branch".to_owned(),
+        StepKind::Experiment(_) => "take a random branch".to_owned(),
         StepKind::Update(assignments) => {
             let assignments: Vec<String> = assignments.iter().map(assignment).collect();
             assignments.join(", ")
@@ -85,8 +85,8 @@ pub(super) fn step(step: &Step) -> String {
         },
         StepKind::Decide(it) => format!("choose for {}", it.point.placement),
         StepKind::StartJourney(it) => format!("start {}", it.journey),
-        StepKind::Parallel(it) if it.joins_first => "go all ways until one ends".to_owned(),
-        StepKind::Parallel(_) => "go all ways at once".to_owned(),
+        StepKind::Parallel(it) if it.joins_first => "run branches until one ends".to_owned(),
+        StepKind::Parallel(_) => "run all branches in parallel".to_owned(),
     };
     match &step.only_if {
         None => text,

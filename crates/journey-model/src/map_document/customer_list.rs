@@ -34,7 +34,8 @@ impl CustomerListReader {
             self.table = Some(layout);
         } else if Layout::is_table(text) {
             let message = format!(
-                "the list has several columns, and none is called `{COLUMN}`; name the one that holds the ids so"
+                "the list has several columns, and none is called `{COLUMN}`; give that name to \
+                 the column with the ids"
             );
             return Err(LineProblem::new("bad_header", message));
         }

@@ -221,7 +221,7 @@ fn check_number(row: &Row<'_>) -> Result<(), LineProblem> {
     }
     let quotes = match row.layout.delimiter {
         Delimiter::Whitespace => "",
-        Delimiter::Character(_) => "; a text that holds the delimiter stands in double quotes",
+        Delimiter::Character(_) => "; put text that contains the delimiter in double quotes",
     };
     let message = format!(
         "the line has {} columns, its header {n_in_header}{quotes}",

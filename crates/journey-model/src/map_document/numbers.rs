@@ -138,14 +138,16 @@ pub(super) fn read_number(
         None if bare.digits.contains(',') => {
             let (comma, group) = (bare.digits.replace(',', "."), bare.digits.replace(',', ""));
             return Err(format!(
-                "it may be {comma} or {group}; say in the map's `format` what stands before decimals: `decimal: \",\"` or `decimal: \".\"`"
+                "it may be {comma} or {group}; set the decimal separator in the map's `format`: \
+                 `decimal: \",\"` or `decimal: \".\"`"
             ));
         }
         None => DecimalMark::Point,
     };
     match mark.read(&bare) {
         None if mark.other().read(&bare).is_some() => Err(format!(
-            "the column has `{}` before decimals; if that is wrong, set `decimal` in the map's `format`",
+            "the column uses `{}` as its decimal separator; if that is wrong, set `decimal` in \
+             the map's `format`",
             mark.char()
         )),
         number => Ok(number),

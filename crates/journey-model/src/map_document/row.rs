@@ -209,7 +209,7 @@ impl Row<'_> {
                     None => source.format.parse_unix_ms(text, None)?,
                 };
                 if unix_ms < 0 {
-                    return Err("it lies before 1970".to_owned());
+                    return Err("it is before 1970".to_owned());
                 }
                 Ok(Value::Time(Timestamp::from_unix_ms(unix_ms)))
             }

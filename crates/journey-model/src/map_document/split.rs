@@ -121,7 +121,7 @@ fn quoted_columns(row: &str, delimiter: char) -> Result<Vec<String>, String> {
             None if after.is_empty() => return Ok(columns),
             None => {
                 let n = columns.len();
-                return Err(format!("column {n} goes on after its closing quote"));
+                return Err(format!("column {n} continues after its closing quote"));
             }
         }
     }

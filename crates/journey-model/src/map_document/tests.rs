@@ -118,7 +118,7 @@ fn bad_lines_say_what_is_wrong_and_the_rest_is_read() {
     let found = read(CDNOW, lines);
     let expected = [
         "line 2: missing_column: the line has no column 2: it has 1 columns",
-        "line 3: bad_time: occurred_at `19971301`: it does not fit `%Y%m%d`: ",
+        "line 3: bad_time: occurred_at `19971301`: it does not match `%Y%m%d`: ",
         "line 4: bad_property: property `quantity` `1.5`: it is not a whole number",
         "line 5: bad_property: property `value` `inf`: it is not a number",
         "line 6: occurred_before_1970: ",
@@ -132,7 +132,7 @@ fn bad_lines_say_what_is_wrong_and_the_rest_is_read() {
     assert_eq!(
         read(SHOP, quotes),
         [
-            "line 2: bad_columns: column 1 goes on after its closing quote",
+            "line 2: bad_columns: column 1 continues after its closing quote",
             "line 3: bad_columns: a quoted column is never closed on its line",
         ]
     );

@@ -63,11 +63,11 @@ impl TimeFormat {
             }
             Self::Strptime { format, zone } => {
                 let parsed = BrokenDownTime::parse(format, text)
-                    .map_err(|error| format!("it does not fit `{format}`: {error}"))?;
+                    .map_err(|error| format!("it does not match `{format}`: {error}"))?;
                 if let Ok(instant) = parsed.to_timestamp() {
                     return Ok(instant.as_millisecond());
                 }
-                let incomplete = |error| format!("it is no day of the calendar: {error}");
+                let incomplete = |error| format!("it is not a calendar date: {error}");
                 let date = parsed.to_date().map_err(incomplete)?;
                 let time = parsed.to_time().unwrap_or(civil::Time::midnight());
                 unix_ms_of(date.to_datetime(time), zone)
@@ -89,16 +89,16 @@ impl DateOrder {
 }
 
 fn unix_ms_of(local: civil::DateTime, zone: &str) -> Result<i64, String> {
-    let zone = find_zone(zone).ok_or_else(|| format!("`{zone}` is no zone"))?;
+    let zone = find_zone(zone).ok_or_else(|| format!("`{zone}` is not a time zone"))?;
     if local.year() < 1970 {
         // Years before 1970 are refused by the caller whatever their zone.
         let early = local.to_zoned(jiff::tz::TimeZone::UTC);
-        let early = early.map_err(|error| format!("it is no day of the calendar: {error}"))?;
+        let early = early.map_err(|error| format!("it is not a calendar date: {error}"))?;
         return Ok(early.timestamp().as_millisecond().min(-1));
     }
     instant_of(local, &zone)
         .map(Timestamp::unix_ms)
-        .ok_or_else(|| "it lies beyond the year 9999".to_owned())
+        .ok_or_else(|| "it is after the year 9999".to_owned())
 }
 
 /// Days since 1899 with their fraction, as a spreadsheet holds a time that was never given a form.
@@ -131,7 +131,8 @@ fn serial(text: &str) -> Option<civil::DateTime> {
 /// `2026-01-05 09:30`, `05.01.2026`, `1/5/26 9:30 PM`.
 fn written(text: &str, order: Option<DateOrder>) -> Result<civil::DateTime, String> {
     let none = || {
-        "it is neither RFC 3339 such as `2026-01-05T09:00:00Z` nor a date of a spreadsheet; give its `format`, such as `%d %b %Y`"
+        "it is neither RFC 3339 such as `2026-01-05T09:00:00Z` nor a spreadsheet date; give its \
+         `format`, such as `%d %b %Y`"
             .to_owned()
     };
     let (day, time) = text.split_once([' ', 'T']).unwrap_or((text, ""));
@@ -141,7 +142,8 @@ fn written(text: &str, order: Option<DateOrder>) -> Result<civil::DateTime, Stri
         let may_be_either = first <= 12 && second <= 12 && first != second;
         let Some(order) = order.or((!may_be_either).then(|| DateOrder::of(first))) else {
             return Err(
-                "its day and its month could be either; give a `format` such as `%d/%m/%Y` or `%m/%d/%Y`"
+                "the order of day and month is ambiguous; give a `format` such as `%d/%m/%Y` or \
+                 `%m/%d/%Y`"
                     .to_owned(),
             );
         };

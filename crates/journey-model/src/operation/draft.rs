@@ -361,7 +361,8 @@ impl<'c> OperationDraft<'c> {
 
     fn revertible(&self, number: u32) -> Result<&'c Operation, String> {
         let operation = self.catalog.operations.get(&number);
-        let operation = operation.ok_or_else(|| format!("no operation {number} is remembered"))?;
+        let operation = operation
+            .ok_or_else(|| format!("operation {number} does not exist or is no longer retained"))?;
         if let Some(first) = operation.reverts() {
             return Err(format!(
                 "operation {number} is itself a revert; repeat operation {first} instead"

@@ -179,7 +179,7 @@ fn what_cannot_be_meant_is_told() {
         ),
         (
             "policy: p\nchannels: { email: { rate: 500 per second } }\n",
-            "`500 per second` is no rate; write a whole number from 1 to 100000 and `/s`, `/m` or `/h`, such as `50/s`",
+            "`500 per second` is not a rate; write a whole number from 1 to 100000 and `/s`, `/m` or `/h`, such as `50/s`",
         ),
         (
             "policy: p\ncaps: { daily: { max: 4, per: 1d }, weekly: { max: 3, per: 7d } }\n",

@@ -140,7 +140,7 @@ fn damaged_documents_are_refused_with_their_name() {
     assert!(matches!(error, CatalogError::Unreadable { .. }));
     assert_eq!(
         text,
-        "journey `lapse` version 1 cannot be read by this build (a.yaml:4:9: error: step `tell` has no action); it was published by another: run a build that knows it"
+        "journey `lapse` version 1 cannot be read by this build (a.yaml:4:9: error: step `tell` has no action); a different build published it: run a build that supports it"
     );
 }
 

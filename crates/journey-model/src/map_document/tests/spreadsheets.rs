@@ -83,11 +83,11 @@ fn what_may_be_two_numbers_or_days_is_refused_with_the_remedy() {
     };
     assert_eq!(
         one("2026-01-05", "1,234"),
-        "2: bad_property: property `total` `1,234`: it may be 1.234 or 1234; say in the map's `format` what stands before decimals: `decimal: \",\"` or `decimal: \".\"`"
+        "2: bad_property: property `total` `1,234`: it may be 1.234 or 1234; set the decimal separator in the map's `format`: `decimal: \",\"` or `decimal: \".\"`"
     );
     assert_eq!(
         one("01/02/2026", "1"),
-        "2: bad_time: occurred_at `01/02/2026`: its day and its month could be either; give a `format` such as `%d/%m/%Y` or `%m/%d/%Y`"
+        "2: bad_time: occurred_at `01/02/2026`: the order of day and month is ambiguous; give a `format` such as `%d/%m/%Y` or `%m/%d/%Y`"
     );
     // The same day either way, and a number that is plain by itself.
     assert_eq!(
@@ -276,7 +276,7 @@ fn lists_of_customers_are_ids_or_a_table() {
     assert_eq!(
         read("id;name\n1;ann\n"),
         [
-            "bad_header: the list has several columns, and none is called `customer_id`; name the one that holds the ids so"
+            "bad_header: the list has several columns, and none is called `customer_id`; give that name to the column with the ids"
         ]
     );
     assert_eq!(
