@@ -45,7 +45,8 @@ pub enum PartitionError {
     },
     /// An entry did not follow the last one.
     #[error(
-        "partition {partition} was given journal entry {lsn} after entry {applied}; an entry was lost or doubled on the way, restart the node so that it is read again"
+        "partition {partition} was given journal entry {lsn} after entry {applied}; an entry was \
+         lost or duplicated, so restart the node to read it again"
     )]
     EntryOutOfOrder {
         /// Which partition.
@@ -74,7 +75,8 @@ pub enum PartitionError {
     },
     /// The state that the leader decided is not the one that its facts make: a bug of `decide`.
     #[error(
-        "partition {partition} stopped at journal entry {lsn}: the state that was decided for a customer is not what its facts make; restart the node, which applies the facts, and report it"
+        "partition {partition} stopped at journal entry {lsn}: a customer's computed state does \
+         not match its facts; restart the node, which applies the facts, and report this bug"
     )]
     DecidedOtherwise {
         /// Which partition.
@@ -97,7 +99,7 @@ pub enum PartitionError {
         reason: String,
     },
     /// A committed entry does not decode: damaged, or of a newer release.
-    #[error("journal entry {lsn} does not decode: {reason}")]
+    #[error("journal entry {lsn} cannot be decoded: {reason}")]
     Undecodable {
         /// The entry.
         lsn: Lsn,
@@ -105,7 +107,7 @@ pub enum PartitionError {
         reason: String,
     },
     /// A customer that was packed in memory does not read again.
-    #[error("{customer} does not read as it was packed in memory: {reason}")]
+    #[error("the packed in-memory state of {customer} cannot be decoded: {reason}")]
     NotUnpacked {
         /// Who.
         customer: CustomerKey,
@@ -113,7 +115,7 @@ pub enum PartitionError {
         reason: String,
     },
     /// A snapshot cannot be read now, or one received is not taken over.
-    #[error("partition {partition} refuses a snapshot: {reason}")]
+    #[error("partition {partition} rejected a snapshot: {reason}")]
     SnapshotRefused {
         /// Which partition.
         partition: PartitionId,
@@ -121,7 +123,7 @@ pub enum PartitionError {
         reason: String,
     },
     /// A snapshot stream was given up; the replica goes on, and another stream may be opened.
-    #[error("partition {partition} gave up reading a snapshot: {reason}; open another one")]
+    #[error("partition {partition} stopped reading a snapshot: {reason}; open another one")]
     SnapshotCancelled {
         /// Which partition.
         partition: PartitionId,
@@ -145,7 +147,7 @@ pub enum PartitionError {
         reason: String,
     },
     /// Whoever waited for a simulation waits no more.
-    #[error("the simulation was ended from outside, in virtual time at {at}")]
+    #[error("the simulation was interrupted at virtual time {at}")]
     Interrupted {
         /// How far virtual time had come.
         at: Timestamp,

@@ -30,14 +30,15 @@ pub enum Intake {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
     /// As many requests wait as may.
-    #[error("PARTITION_BUSY: {n_waiting} requests wait, the most that may")]
+    #[error("PARTITION_BUSY: {n_waiting} requests are queued, which is the limit")]
     Overloaded {
         /// How many.
         n_waiting: usize,
     },
     /// One workspace holds its whole share of what may wait.
     #[error(
-        "WORKSPACE_BUSY: {n_waiting} requests of this workspace wait, the most that one workspace may"
+        "WORKSPACE_BUSY: {n_waiting} requests of this workspace are queued, which is the limit \
+         per workspace"
     )]
     WorkspaceBusy {
         /// How many.

@@ -254,7 +254,7 @@ impl Driver {
             && let Some(rest) = self.rest.take()
             && rest.send(()).is_err()
         {
-            tracing::debug!("whoever waited for an end of the work has given up");
+            tracing::debug!("the caller is no longer waiting for the work to finish");
         }
     }
 
@@ -356,7 +356,7 @@ impl Driver {
             None => Some(hand_over),
         };
         if let Some(unsent) = unsent {
-            tracing::debug!("an effect was not handed over: its worker is gone or full");
+            tracing::debug!("effect not dispatched: its worker disconnected or is full");
             let unsent = Input::Unsent(Box::new(unsent));
             drop(
                 self.myself

@@ -19,7 +19,7 @@ use crate::journal::Journal;
 use crate::replica::SharedReplica;
 
 /// Why there is no actor any more, without what it said last: that may name a customer.
-const STAYS_DOWN: &str = "its actor keeps failing: it panicked; the log says where";
+const STAYS_DOWN: &str = "its actor keeps failing: it panicked; see the log";
 
 /// What a partition is run with.
 #[derive(Clone)]
@@ -148,7 +148,7 @@ impl Actor for PartitionSupervisor {
         let partition_id = supervision.shared.partition().get();
         supervision.shared.count_failure();
         while !supervision.keeps_failing() {
-            tracing::error!(partition_id, "partition actor failed and is started anew");
+            tracing::error!(partition_id, "partition actor failed; restarting it");
             match spawn_actor(&supervision.shared, myself.get_cell()).await {
                 Ok(()) => return Ok(()),
                 // It failed again while it took up its work: one more failure, not one of the
@@ -156,7 +156,10 @@ impl Actor for PartitionSupervisor {
                 Err(error) => tracing::debug!(%error, "partition actor failed"),
             }
         }
-        tracing::error!(partition_id, "partition actor keeps failing and stays down");
+        tracing::error!(
+            partition_id,
+            "partition actor keeps failing; not restarting it"
+        );
         supervision.shared.set_stopped(STAYS_DOWN.to_owned());
         Ok(())
     }

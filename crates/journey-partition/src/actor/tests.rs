@@ -377,10 +377,7 @@ async fn an_actor_that_keeps_panicking_stays_down_and_says_why() {
         );
         tokio::time::sleep(Duration::from_millis(5)).await;
     };
-    assert_eq!(
-        reason,
-        "its actor keeps failing: it panicked; the log says where"
-    );
+    assert_eq!(reason, "its actor keeps failing: it panicked; see the log");
     assert!(handle.status().await.is_err());
     handle.stop().await;
 }

@@ -186,7 +186,8 @@ pub enum Answer {
 pub enum Refusal {
     /// The customer's mailbox is full.
     #[error(
-        "HOT_CUSTOMER: {n_waiting} commands wait for this customer, the most that may; slow its producer down and send again"
+        "HOT_CUSTOMER: {n_waiting} commands are queued for this customer, which is the limit; \
+         slow its producer down and send again"
     )]
     HotCustomer {
         /// How many.
@@ -199,7 +200,8 @@ pub enum Refusal {
     RetryInOrder,
     /// As many requests wait for the partition as may.
     #[error(
-        "PARTITION_BUSY: {n_waiting} requests wait for this partition, the most that may; send again later"
+        "PARTITION_BUSY: {n_waiting} requests are queued for this partition, which is the limit; \
+         send again later"
     )]
     PartitionBusy {
         /// How many.
@@ -207,7 +209,8 @@ pub enum Refusal {
     },
     /// One workspace holds its whole share of what may wait.
     #[error(
-        "WORKSPACE_BUSY: {n_waiting} requests of this workspace wait for this partition, the most that one workspace may; send again later"
+        "WORKSPACE_BUSY: {n_waiting} requests of this workspace are queued for this partition, \
+         which is the limit per workspace; send again later"
     )]
     WorkspaceBusy {
         /// How many.
@@ -231,11 +234,12 @@ pub enum Refusal {
     },
     /// The node's disk is nearly full.
     #[error(
-        "DISK_LOW: the node's disk is nearly full; it goes on by itself when there is room again; free space, and send again later"
+        "DISK_LOW: the node's disk is nearly full; the node resumes automatically when space is \
+         available; free space, and send again later"
     )]
     DiskLow,
     /// Deciding the command panicked; it is kept and can be read, the customer goes on.
-    #[error("QUARANTINED: deciding this command failed: {reason}; do not send it again")]
+    #[error("QUARANTINED: processing this command failed: {reason}; do not send it again")]
     Quarantined {
         /// The text of the panic.
         reason: String,
@@ -258,14 +262,15 @@ pub enum Refusal {
     #[error("NOT_LEADER: this replica does not lead the partition; send to the leader")]
     NotLeader,
     /// This replica leads but may not decide yet. Nothing was done.
-    #[error("NO_SESSION: the partition's leader cannot decide yet: {reason}; send again")]
+    #[error("NO_SESSION: the partition's leader cannot process commands yet: {reason}; send again")]
     NoSession {
         /// What it waits for.
         reason: String,
     },
     /// The session ended before the command was reported applied.
     #[error(
-        "OUTCOME_UNKNOWN: the command may have been applied or not; send it again with the same event id"
+        "OUTCOME_UNKNOWN: the command may or may not have been applied; send it again with the \
+         same event id"
     )]
     OutcomeUnknown,
     /// The partition stopped.

@@ -22,7 +22,7 @@ impl PartitionCore {
             self.counters.n_workers_refused += 1;
             tracing::warn!(
                 worker_id = worker.0,
-                "too many worker streams, one gets nothing"
+                "worker stream rejected: too many streams"
             );
         }
     }

@@ -41,7 +41,7 @@ impl PartitionCore {
             },
             Leadership::Leading(_) | Leadership::Waiting { .. } | Leadership::Opening { .. } => {
                 Refusal::NoSession {
-                    reason: "it is about to begin another session or catalog".to_owned(),
+                    reason: "it is starting a new session or adopting a new catalog".to_owned(),
                 }
             }
         }

@@ -19,14 +19,15 @@ impl PartitionCore {
         let refusal = if !self.takes_lone_records() {
             self.refusal_of_lone_records()
         } else if self.stored_format < StoredFormat::PRODUCERS {
-            let reason = "it has not adopted the stored format that knows producers".to_owned();
+            let reason = "it has not adopted the stored format that supports producers".to_owned();
             Refusal::NoSession { reason }
         } else if self.producers.has_room_for(&advance) {
             self.producers.advance(&advance);
             return self.propose_alone(ticket, Record::Advanced(advance));
         } else {
             let reason = format!(
-                "a cluster knows {PRODUCERS_MAX} producers with {TRACKS_MAX} tracks at most; `journeyctl source forget` makes room"
+                "a cluster supports at most {PRODUCERS_MAX} producers with {TRACKS_MAX} source \
+                 partitions; remove one with `journeyctl source forget`"
             );
             Refusal::Producer { reason }
         };
@@ -39,7 +40,8 @@ impl PartitionCore {
         let n_events = order?.numbers()?.len();
         (self.producers.n_taken() + n_events > POSITIONS_TAKEN_MAX).then(|| Refusal::Producer {
             reason: format!(
-                "{POSITIONS_TAKEN_MAX} events lie beyond the watermarks, the most that are remembered; advance them"
+                "{POSITIONS_TAKEN_MAX} events are beyond the watermarks, which is the limit; \
+                 advance the watermarks"
             ),
         })
     }
@@ -59,7 +61,8 @@ impl PartitionCore {
             None => {
                 let (track, epoch) = (number.track, number.position.epoch);
                 let reason = format!(
-                    "track {track} has no watermark in epoch {epoch}; begin again at the watermarks"
+                    "source partition {track} has no watermark in epoch {epoch}; resume from the \
+                     watermarks"
                 );
                 self.answer_now(origin, Refusal::Producer { reason });
             }

@@ -355,7 +355,7 @@ impl PartitionCore {
             }
             ProposeResult::Refused(reason) => {
                 self.counters.n_lost += 1;
-                let reason = format!("the journal refused an entry: {reason}");
+                let reason = format!("the journal rejected an entry: {reason}");
                 if let (Some(position), Leadership::Leading(session)) =
                     (batch, &mut self.leadership)
                 {
@@ -368,7 +368,7 @@ impl PartitionCore {
             }
             ProposeResult::DiskLow => {
                 self.counters.n_lost += 1;
-                "the journal refused an entry: DISK_LOW: the node's disk is nearly full".to_owned()
+                "the journal rejected an entry: DISK_LOW: the node's disk is nearly full".to_owned()
             }
             ProposeResult::Lost => {
                 self.counters.n_lost += 1;

@@ -201,7 +201,7 @@ impl PartitionCore {
             }
         }
         if !leads {
-            self.end_session("leadership could not be proven", now);
+            self.end_session("leadership could not be confirmed", now);
         }
     }
 }

@@ -90,7 +90,7 @@ impl PartitionCore {
                 workspace = %queue.0,
                 queue = %queue.2,
                 of_customer,
-                "dead letters take all of their budget, a queue stands still"
+                "dead-letter budget is full; delivery queue stopped"
             );
             self.stopped_queues.insert(queue, stamp);
         }

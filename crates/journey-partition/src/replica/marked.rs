@@ -48,10 +48,10 @@ pub(super) fn parse(tree: &dyn Tree, key: &[u8], row: &[u8]) -> Result<Marked, S
         });
     }
     let (mark, is_chunked, inline) =
-        header(row).ok_or_else(|| damaged("a marked row has no known form"))?;
+        header(row).ok_or_else(|| damaged("a marked row has an unknown format"))?;
     let value = if is_chunked {
         let value = chunked::read(tree, &body_key(key, mark))?;
-        value.ok_or_else(|| damaged("a marked row names a value that is not there"))?
+        value.ok_or_else(|| damaged("a marked row refers to a missing value"))?
     } else {
         inline.to_vec()
     };

@@ -154,7 +154,7 @@ impl Rows {
     /// partition.
     pub(super) fn read_checkpoint(&self) -> Result<(CheckpointPosition, Control), PartitionError> {
         let row = marked::read(self.tree(), &checkpoint_key());
-        let Some(row) = row.map_err(self.failed("reading the floor"))? else {
+        let Some(row) = row.map_err(self.failed("reading the checkpoint index"))? else {
             let checkpoint = CheckpointPosition {
                 lsn: Lsn::default(),
                 consensus: None,
@@ -183,12 +183,13 @@ impl Rows {
     /// The last entry that any row may reflect.
     pub(super) fn read_rows_through(&self) -> Result<Lsn, PartitionError> {
         let row = self.tree.get(&rows_through_key());
-        let Some(row) = row.map_err(self.failed("reading how far rows reflect"))? else {
+        let Some(row) = row.map_err(self.failed("reading the last index that the rows reflect"))?
+        else {
             return Ok(Lsn::default());
         };
         let number = row.as_slice().try_into().map(u64::from_be_bytes);
         number.map(Lsn::new).map_err(|_| {
-            self.unreadable("rows through")(format!("{} bytes are no index", row.len()))
+            self.unreadable("rows through")(format!("{} bytes are not a valid index", row.len()))
         })
     }
 
@@ -260,7 +261,7 @@ impl Rows {
         let place = Place::of(&self.cluster_key, &customer);
         if place.slot != slot {
             let (slot, right) = (slot.get(), place.slot.get());
-            let reason = format!("{customer} lies in slot {slot} and belongs into {right}");
+            let reason = format!("{customer} is stored in slot {slot} but belongs in {right}");
             return Err(self.unreadable("head")(reason));
         }
         Ok(place)

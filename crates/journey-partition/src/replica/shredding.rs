@@ -39,7 +39,7 @@ impl Shredding {
         drop(locked);
         let intent = rows.tree().get(INTENT);
         let was_interrupted = intent
-            .map_err(rows.failed("reading how far it has erased"))?
+            .map_err(rows.failed("reading the erasure progress"))?
             .is_some();
         // A snapshot brings no ids of those whom the rows before it held.
         let lacks_ids = n_shredded == 0 && erasures.n_pseudonymous > erasures.pseudonymized.len();
@@ -96,7 +96,7 @@ impl Replica {
             .rows
             .tree()
             .get(MARK)
-            .map_err(self.rows.failed("reading how far it has erased"))?;
+            .map_err(self.rows.failed("reading the erasure progress"))?;
         Ok(match row.unwrap_or_default().as_chunks() {
             ([n, stamp], _) => (
                 u64::from_be_bytes(*n),

@@ -294,7 +294,7 @@ impl Rows {
         let key = part_key(place, HEAD_PART, row.index.mark);
         let bytes = chunked::read(self.tree(), &key);
         let bytes = bytes.map_err(self.failed("reading a long head"))?;
-        let bytes = bytes.ok_or("its long head is not there");
+        let bytes = bytes.ok_or("its long head is missing");
         bytes.map(Bytes::from).map_err(self.unreadable("head"))
     }
 

@@ -135,7 +135,7 @@ impl HeadRow {
     pub(super) fn parse(row: Vec<u8>) -> Result<Self, String> {
         let mut row = Bytes::from(row);
         if row.len() < HEADER_SIZE_BYTES {
-            return Err(format!("its {} bytes are too few", row.len()));
+            return Err(format!("it is too short ({} bytes)", row.len()));
         }
         let (version, kind) = (row.get_u8(), row.get_u8());
         if version != FORMAT_VERSION {
@@ -150,7 +150,7 @@ impl HeadRow {
         let due_at = instant(row.get_u64())?;
         let filed_at = instant(row.get_u64())?;
         if filed_at.is_some() != due_at.is_some() || filed_at > due_at {
-            return Err("its timer row does not fit its timer".to_owned());
+            return Err("its timer row does not match its timer".to_owned());
         }
         let set_aside_since = instant(row.get_u64())?;
         let first_segment = row.get_u64();
@@ -179,9 +179,9 @@ impl HeadRow {
         let mut parts = Vec::with_capacity(8);
         while !body.is_empty() {
             let name = body.split_first_chunk::<PART_ID_SIZE_BYTES>();
-            let (name, rest) = name.ok_or("a part's name is cut")?;
+            let (name, rest) = name.ok_or("a part's name is truncated")?;
             body = rest;
-            let part = PartId::from_bytes(*name).ok_or("a part has no known name")?;
+            let part = PartId::from_bytes(*name).ok_or("a part has an unknown name")?;
             parts.push((part, take_led_by_length(&mut body)?));
         }
         Ok((head, parts))
@@ -231,7 +231,7 @@ fn instant(ms: u64) -> Result<Option<Timestamp>, String> {
         NEVER => Ok(None),
         ms => timestamp(ms)
             .map(Some)
-            .ok_or_else(|| "an instant of it is out of range".to_owned()),
+            .ok_or_else(|| "one of its timestamps is out of range".to_owned()),
     }
 }
 
@@ -249,11 +249,11 @@ fn push_led_by_length(row: &mut Vec<u8>, bytes: &[u8]) {
 
 fn take_led_by_length<'a>(row: &mut &'a [u8]) -> Result<&'a [u8], String> {
     let length = row.split_first_chunk::<LENGTH_SIZE_BYTES>();
-    let (length, rest) = length.ok_or("a length is cut")?;
+    let (length, rest) = length.ok_or("a length is truncated")?;
     let length = usize::try_from(u32::from_be_bytes(*length)).map_err(|error| error.to_string())?;
     let taken = rest.split_at_checked(length);
     let (taken, rest) =
-        taken.ok_or_else(|| format!("{length} bytes are announced and {} left", rest.len()))?;
+        taken.ok_or_else(|| format!("{length} bytes are expected, but {} remain", rest.len()))?;
     *row = rest;
     Ok(taken)
 }

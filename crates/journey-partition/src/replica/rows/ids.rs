@@ -30,7 +30,7 @@ impl Rows {
             let row = self.tree.get(&segment_key(place, *segment));
             let row = row.map_err(self.failed("reading event ids"))?;
             let customer = &place.customer;
-            let missing = || format!("segment {segment} of {customer} is not there");
+            let missing = || format!("segment {segment} of {customer} is missing");
             let row = row.ok_or_else(missing);
             let ids = row.and_then(|row| decode_id_segment(&row).map_err(|bad| bad.to_string()));
             let ids = ids.map_err(self.unreadable("event ids"))?;
@@ -106,7 +106,7 @@ impl Rows {
         let number = key.strip_prefix(&segments_prefix(place)[..]);
         let number = number.and_then(|number| number.try_into().ok());
         number.map(u64::from_be_bytes).ok_or_else(|| {
-            let reason = format!("a row of {} has no number of a segment", place.customer);
+            let reason = format!("a row of {} has no segment number", place.customer);
             self.unreadable("event ids")(reason)
         })
     }

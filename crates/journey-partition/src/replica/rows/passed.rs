@@ -44,8 +44,8 @@ impl Passed {
 impl Rows {
     pub(in crate::replica) fn read_passed(&self) -> Result<Option<Passed>, PartitionError> {
         let row = self.tree.get(&key());
-        let row = row.map_err(self.failed("reading how far the last pass came"))?;
-        let passed = row.map(|row| Passed::parse(&row).ok_or("it names no entry and slot"));
+        let row = row.map_err(self.failed("reading the progress of the last pass"))?;
+        let passed = row.map(|row| Passed::parse(&row).ok_or("it contains no entry and slot"));
         passed.transpose().map_err(self.unreadable("passed"))
     }
 }

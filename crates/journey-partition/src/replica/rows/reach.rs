@@ -75,8 +75,8 @@ impl Rows {
     /// `None` where no pass has said it.
     pub(in crate::replica) fn read_reach(&self) -> Result<Option<Reach>, PartitionError> {
         let row = self.tree.get(&key());
-        let row = row.map_err(self.failed("reading who may have rows"))?;
-        let reach = row.map(|row| Reach::parse(&row).ok_or("it names no entries and slot"));
+        let row = row.map_err(self.failed("reading which customers may have rows"))?;
+        let reach = row.map(|row| Reach::parse(&row).ok_or("it contains no entries and slot"));
         reach.transpose().map_err(self.unreadable("reach"))
     }
 }

@@ -132,7 +132,7 @@ impl Rows {
         let number = key.strip_prefix(&prefix(place)[..]);
         let number = number.and_then(|number| number.try_into().ok());
         number.map(u64::from_be_bytes).ok_or_else(|| {
-            let reason = format!("a row of {} has no number of a segment", place.customer);
+            let reason = format!("a row of {} has no segment number", place.customer);
             self.unreadable("timeline")(reason)
         })
     }

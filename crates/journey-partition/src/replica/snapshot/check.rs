@@ -55,7 +55,7 @@ impl SnapshotCheck {
             SnapshotRecord::Customer(bytes) => self.take_customer(&bytes),
             SnapshotRecord::Counts(bytes) => {
                 let Record::Counts(key, bytes) = Record::read(Record::COUNTS, bytes)? else {
-                    return Err("counts are another record".to_owned());
+                    return Err("counts are in an unexpected record".to_owned());
                 };
                 let counts = decode_counts(&bytes).map_err(|error| error.to_string())?;
                 self.counts.insert(key, counts);
@@ -92,7 +92,7 @@ impl SnapshotCheck {
         let control = self.control.as_ref().ok_or("it lacks its first record")?;
         if end.n_customers != self.n_customers {
             return Err(format!(
-                "it has {} customers and says {}",
+                "it has {} customers but declares {}",
                 self.n_customers, end.n_customers
             ));
         }
@@ -100,7 +100,7 @@ impl SnapshotCheck {
         let found = self.hashes.finish();
         if end.hash_version == HASH_VERSION && found != end.state_hash {
             return Err(format!(
-                "its state hash is {:032x}, and what is there hashes to {found:032x}",
+                "its state hash is {:032x}, but its content hashes to {found:032x}",
                 end.state_hash
             ));
         }

@@ -36,7 +36,7 @@ impl SnapshotRecord {
     /// Why they do not read.
     pub fn without_examples(bytes: &Bytes) -> Result<Vec<u8>, String> {
         let Record::Counts(_, counts) = Record::read(Record::COUNTS, bytes.clone())? else {
-            return Err("counts are another record".to_owned());
+            return Err("counts are in an unexpected record".to_owned());
         };
         let name = &bytes[..bytes.len() - counts.len()];
         let mut counts = decode_counts(&counts).map_err(|error| error.to_string())?;

@@ -65,7 +65,7 @@ pub(super) fn read(engine: &dyn Engine, partition: PartitionId) -> Result<u32, S
             let generation = generation.try_into().map(u32::from_be_bytes);
             generation.map_err(|_| StorageError::Damaged {
                 tree: GENERATIONS_TREE.to_owned(),
-                reason: format!("{} bytes are no generation", row.len()),
+                reason: format!("{} bytes are not a valid generation", row.len()),
             })
         }
         Some((&found, _)) => Err(StorageError::NewerRow {

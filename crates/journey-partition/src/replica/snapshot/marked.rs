@@ -53,7 +53,7 @@ impl MarkedSnapshot {
             return Err(refused("it has passed that mark already; try again"));
         }
         if !locked.streams.marks.is_empty() {
-            return Err(refused("another backup is being taken of it"));
+            return Err(refused("another backup of it is in progress"));
         }
         locked.streams.marks.insert(mark, MarkState::Awaited);
         Ok(Self {

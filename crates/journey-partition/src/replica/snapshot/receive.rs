@@ -75,7 +75,7 @@ impl SnapshotReceiver {
     pub fn take(&mut self, chunk: &SnapshotChunk) -> Result<(), PartitionError> {
         if chunk.offset != self.n_bytes {
             return Err(self.refused(format!(
-                "its chunk at byte {} came where byte {} was due",
+                "its chunk at byte {} arrived when byte {} was expected",
                 chunk.offset, self.n_bytes
             )));
         }
@@ -100,7 +100,7 @@ impl SnapshotReceiver {
             return Err(self.refused("it ended before its last record".to_owned()));
         };
         if !self.reader.is_empty() {
-            return Err(self.refused("something follows its last record".to_owned()));
+            return Err(self.refused("it has data after its last record".to_owned()));
         }
         let (control, consensus) = journey_codec::decode_checkpoint(&header.checkpoint)
             .map_err(|error| self.refused(error.to_string()))?;
@@ -114,7 +114,7 @@ impl SnapshotReceiver {
         let found = Replica::open(self.options.clone())?.state_hash()?;
         if trailer.hash_version == HASH_VERSION && found != trailer.state_hash {
             return Err(self.refused(format!(
-                "its state hash is {:032x}, and what was received hashes to {found:032x}",
+                "its state hash is {:032x}, but the received data hashes to {found:032x}",
                 trailer.state_hash
             )));
         }
@@ -141,7 +141,7 @@ impl SnapshotReceiver {
             lsn = %at,
             n_customers = self.n_customers,
             n_bytes = self.n_bytes,
-            "installed a snapshot"
+            "snapshot installed"
         );
         Ok(at)
     }
@@ -182,7 +182,7 @@ impl SnapshotReceiver {
             Record::Header(header) => {
                 if header.partition != self.options.partition {
                     let found = header.partition;
-                    return Err(self.refused(format!("it is of partition {found}")));
+                    return Err(self.refused(format!("it belongs to partition {found}")));
                 }
                 self.header = Some(header);
                 Ok(())
@@ -206,7 +206,7 @@ impl SnapshotReceiver {
                     ..trailer
                 };
                 if found != trailer {
-                    return Err(self.refused(format!("{found:?} came of {trailer:?}")));
+                    return Err(self.refused(format!("received {found:?}, expected {trailer:?}")));
                 }
                 self.trailer = Some(trailer);
                 Ok(())
@@ -246,7 +246,7 @@ impl SnapshotReceiver {
     fn refused(&self, reason: String) -> PartitionError {
         PartitionError::SnapshotRefused {
             partition: self.options.partition,
-            reason: format!("a snapshot received: {reason}"),
+            reason: format!("the received snapshot: {reason}"),
         }
     }
 }

@@ -160,7 +160,7 @@ impl SnapshotRecords {
                 Record::Trailer(trailer) => {
                     let (size_bytes, bytes_hash) = self.0.passed();
                     if (size_bytes, bytes_hash) != (trailer.size_bytes, trailer.bytes_hash) {
-                        return Err("its bytes are not those that were sent".to_owned());
+                        return Err("its bytes differ from those that were sent".to_owned());
                     }
                     SnapshotRecord::End(SnapshotEnd {
                         n_customers: trailer.n_customers,
@@ -249,7 +249,7 @@ pub(super) fn header_of(bytes: Bytes) -> Result<Header, String> {
     match Record::read(Record::HEADER, bytes)? {
         Record::Header(header) => Ok(header),
         Record::Customer(_) | Record::Counts(..) | Record::Trailer(_) => {
-            Err("its first record is another one".to_owned())
+            Err("its first record is of the wrong kind".to_owned())
         }
     }
 }

@@ -119,7 +119,9 @@ impl SnapshotSender {
         let streams = locked.streams.open.values();
         let n_for_replicas = streams.filter(|stream| stream.log_behind.is_some()).count();
         if n_for_replicas >= SNAPSHOT_STREAMS_MAX {
-            return Err(refused("enough snapshots of it are being read; try again"));
+            return Err(refused(
+                "too many snapshots of it are being read; try again",
+            ));
         }
         let log_behind = Some(locked.applied);
         let mut start = locked.begin_stream(log_behind, sizes);

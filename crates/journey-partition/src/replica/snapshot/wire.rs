@@ -130,7 +130,7 @@ impl Record {
     }
 
     pub(super) fn read(kind: u8, mut body: Bytes) -> Result<Self, String> {
-        let cut = |_| "a record is cut".to_owned();
+        let cut = |_| "a record is truncated".to_owned();
         match kind {
             Self::HEADER => {
                 let format = body.try_get_u8().map_err(cut)?;
@@ -150,7 +150,7 @@ impl Record {
                 let version = body.try_get_u32().map_err(cut)?;
                 let length = usize::from(body.try_get_u16().map_err(cut)?);
                 if body.len() < length {
-                    return Err("a record is cut".to_owned());
+                    return Err("a record is truncated".to_owned());
                 }
                 let journey = body.split_to(length);
                 let journey = std::str::from_utf8(&journey).map_err(|error| error.to_string())?;
@@ -182,7 +182,7 @@ impl Record {
                 }
                 Ok(Self::Trailer(trailer))
             }
-            kind => Err(format!("it holds a record of the unknown kind {kind}")),
+            kind => Err(format!("it contains a record of the unknown kind {kind}")),
         }
     }
 }
@@ -221,7 +221,8 @@ impl RecordReader {
         let length = u32::from_be_bytes(length) as usize;
         if length > SNAPSHOT_RECORD_SIZE_BYTES_MAX {
             return Err(format!(
-                "it holds a record of {length} bytes, above the limit of {SNAPSHOT_RECORD_SIZE_BYTES_MAX}"
+                "it contains a record of {length} bytes, above the limit of \
+                 {SNAPSHOT_RECORD_SIZE_BYTES_MAX}"
             ));
         }
         let Some(body) = body.get(..length) else {
