@@ -169,7 +169,7 @@ impl Connections {
         tracing::warn!(
             port,
             n_max,
-            "as many connections are open as may be: idle ones are closed"
+            "connection limit reached: closing idle connections"
         );
     }
 }

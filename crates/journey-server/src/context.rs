@@ -23,7 +23,7 @@ pub(crate) async fn set(
     let declared = node.catalog().context.declared.facts.get(name).cloned();
     let Some(fact) = declared else {
         return Err(ServerError::NotFound {
-            kind: "fact of the world",
+            kind: "global variable",
             name: name.to_owned(),
             hint: "`journeyctl context list` lists them; a `context` document declares them",
         }

@@ -62,7 +62,9 @@ impl DiscoveryService for DiscoveryApi {
             .admit(&workspace)?;
         let watching = self.0.watching.lock();
         if watching.is_off {
-            let reason = "this node watches for no changes: its archive.watch-every or archive.retention is 0".to_owned();
+            let reason = "change detection is off on this node: its archive.watch-every or \
+                 archive.retention is 0"
+                .to_owned();
             return Err(ServerError::Precondition { reason }.into());
         }
         let nothing = Watched::default();
@@ -118,7 +120,7 @@ pub async fn watch_changes(node: Arc<Node>, every: Duration) {
             let node = Arc::clone(&node);
             let judged = tokio::task::spawn_blocking(move || judge(&node, answers)).await;
             if let Err(error) = judged {
-                tracing::warn!(%error, "a look for changes broke off");
+                tracing::warn!(%error, "change detection scan failed");
             }
         }
     };

@@ -148,7 +148,8 @@ impl Node {
         if self.metadata().current().stored_format() >= format {
             return Ok(());
         }
-        let reason = "nodes of an earlier release cannot read this: once every node runs this one, end the upgrade with `journeyctl upgrade finalize`";
+        let reason = "nodes of an earlier release cannot read this: once every node runs this one, \
+             finalize the upgrade with `journeyctl upgrade finalize`";
         Err(ServerError::Precondition {
             reason: reason.to_owned(),
         })

@@ -39,7 +39,7 @@ pub(crate) async fn retired_by(
     let unused = match tokio::time::timeout(UNUSED_ASK_MAX, asked).await {
         Ok(Ok(unused)) => unused,
         Ok(Err(status)) => {
-            tracing::debug!(%status, "older versions of journeys stay for now");
+            tracing::debug!(%status, "retirement of old journey versions postponed");
             BTreeSet::new()
         }
         Err(_) => BTreeSet::new(),
@@ -131,7 +131,7 @@ pub(crate) async fn look_on(node: &Node) {
     }
     for handle in node.partitions().values().filter(|handle| handle.leads()) {
         if let Err(error) = look(handle, &catalog, None).await {
-            tracing::debug!(%error, "older versions of journeys stay for now");
+            tracing::debug!(%error, "retirement of old journey versions postponed");
         }
     }
 }

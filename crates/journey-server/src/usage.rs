@@ -39,7 +39,7 @@ pub async fn follow_usage(node: Arc<Node>) {
         if looked_at.is_none_or(|at| at.elapsed() >= QUOTA_LOOK_INTERVAL) {
             // While some partition has no leader, what was found before holds.
             if let Err(error) = look_at_limited(&node).await {
-                tracing::debug!(%error, "quotas are not held against anything now");
+                tracing::debug!(%error, "failed to check quotas");
             }
             let full = node.quotas().full();
             for handle in node.partitions().values().filter(|it| it.leads()) {
@@ -76,7 +76,7 @@ async fn count_on(node: &Node) -> Option<Duration> {
             Ok(true) => *rest.get_or_insert_default() += began.elapsed() * rest_per_count,
             Ok(false) => {}
             // Whoever needs the partition tells of it.
-            Err(error) => tracing::debug!(%error, "the customers of a partition are not counted"),
+            Err(error) => tracing::debug!(%error, "failed to count the customers of a partition"),
         }
         tokio::task::yield_now().await;
     }

@@ -375,7 +375,7 @@ impl WorkerStream {
         let effect = effect_to_wire(&self.node, hand_over);
         let (effect_id, attempt) = (&effect.effect_id, effect.attempt);
         tracing::debug_span!("deliver", effect_id, attempt, worker_id = self.worker.0)
-            .in_scope(|| tracing::debug!(channel = effect.channel, "effect handed over"));
+            .in_scope(|| tracing::debug!(channel = effect.channel, "effect dispatched"));
         Some((effect, unsent))
     }
 

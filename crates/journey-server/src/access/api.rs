@@ -43,7 +43,7 @@ impl AccessService for AccessApi {
         let expires_at = expiry_of(&request, now)?;
         let (token, text) = Token::new(grant_of(request)?, now, expires_at);
         self.node.access().tokens().add(&token).await?;
-        tracing::info!(token_id = token.id, "a token was made");
+        tracing::info!(token_id = token.id, "token created");
         Ok(Response::new(wire::CreateTokenResponse {
             text,
             token: Some(token.to_wire()),
@@ -72,7 +72,7 @@ impl AccessService for AccessApi {
             name: id.to_owned(),
             hint: "`journeyctl token list` lists the tokens",
         })?;
-        tracing::info!(token_id = id, "a token was revoked");
+        tracing::info!(token_id = id, "token revoked");
         Ok(Response::new(wire::RevokeTokenResponse {
             token: Some(revoked.to_wire()),
         }))

@@ -46,7 +46,7 @@ pub async fn fill_aggregates(node: Arc<Node>) {
                     && !paused.contains_key(&partition_id)
                     && let Err(error) = fill_partition(&node, &handle).await
                 {
-                    tracing::debug!(partition_id, %error, "aggregates are filled later");
+                    tracing::debug!(partition_id, %error, "aggregate backfill postponed");
                     if matches!(error, ServerError::Internal { .. }) {
                         paused.insert(partition_id, Instant::now() + UNREADABLE_PAUSE);
                     }

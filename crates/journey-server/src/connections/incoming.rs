@@ -63,7 +63,7 @@ impl Incoming {
                 Err(error) if is_of_one_connection(error.kind()) => {}
                 Err(error) => {
                     let port = self.connections.port;
-                    tracing::debug!(port, %error, "no connection can be accepted");
+                    tracing::debug!(port, %error, "failed to accept a connection");
                     self.connections.close_idlest();
                     sleep(ACCEPT_PAUSE).await;
                 }
@@ -88,7 +88,7 @@ async fn shake_hands(stream: TcpStream, slot: ConnectionSlot) -> Option<Connecti
         Ok(stream) => Some(Connection::new(stream, slot)),
         Err(error) => {
             let port = slot.connections.port;
-            tracing::debug!(port, %error, "a connection was refused");
+            tracing::debug!(port, %error, "connection rejected");
             None
         }
     }
@@ -113,7 +113,7 @@ pub struct Connection {
 impl Connection {
     fn new(stream: NetStream, slot: ConnectionSlot) -> Self {
         if let Err(error) = stream.set_nodelay() {
-            tracing::debug!(%error, "a connection keeps its delay");
+            tracing::debug!(%error, "failed to set TCP_NODELAY");
         }
         Self {
             stream,

@@ -198,7 +198,7 @@ pub async fn erase_from_backups(node: Arc<Node>) {
             if let Err(status) = erase_from_place(&node, None).await {
                 tracing::warn!(
                     reason = status.message(),
-                    "backups may still hold erased customers"
+                    "backups may still contain erased customers"
                 );
             }
         }

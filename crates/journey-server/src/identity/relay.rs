@@ -113,15 +113,18 @@ impl Node {
         let Some(last) = sender.identity.outgoing.back() else {
             return Ok(());
         };
-        until("what this identifier sends to its person", || async {
-            let now = self.identifier(&sender.key).await?.state;
-            Ok(now
-                .identity
-                .outgoing
-                .front()
-                .is_none_or(|it| it.number > last.number)
-                .then_some(()))
-        })
+        until(
+            "the transfer of this identifier's data to its customer",
+            || async {
+                let now = self.identifier(&sender.key).await?.state;
+                Ok(now
+                    .identity
+                    .outgoing
+                    .front()
+                    .is_none_or(|it| it.number > last.number)
+                    .then_some(()))
+            },
+        )
         .await
     }
 

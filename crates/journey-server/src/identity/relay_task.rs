@@ -33,7 +33,7 @@ async fn run_lane(node: &Node, lane: RelayLane) {
             called_again.remove(&sender);
             under_way.push(async move {
                 if let Err(status) = carry(node, &sender).await {
-                    tracing::debug!(%status, "parcels are sent again later");
+                    tracing::debug!(%status, "cross-partition messages will be retried");
                 }
                 sender
             });

@@ -99,13 +99,13 @@ impl Batch {
                 }
             };
             let (partition_id, n_events) = (partition.get(), commands.len());
-            tracing::debug!(partition_id, n_events, "share submitted");
+            tracing::debug!(partition_id, n_events, "events submitted");
             let submitted = node.submit(partition, commands, order);
             under_way.submitted((partition, positions), submitted, guard);
         }
         for (leader, (positions, forwarded)) in sorted.there {
             let (node_id, n_events) = (leader.node.get(), positions.len());
-            tracing::debug!(to = node_id, n_events, "share sent on");
+            tracing::debug!(to = node_id, n_events, "events forwarded");
             let answers = match &mut routing {
                 Routing::Single { in_order, .. } => {
                     forward(Arc::clone(node), leader, forwarded, (mode, *in_order)).boxed()

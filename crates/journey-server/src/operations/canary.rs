@@ -35,7 +35,7 @@ pub async fn guard_canaries(node: Arc<Node>) {
             }
             for (journey, control) in node.catalog().controls.iter() {
                 if let Err(status) = look_after(&node, journey, control).await {
-                    tracing::debug!(%journey, %status, "a canary stays as it is for now");
+                    tracing::debug!(%journey, %status, "failed to evaluate a canary");
                 }
             }
         }
@@ -105,7 +105,7 @@ async fn act(
         documents_of(&draft, metadata)
     });
     if written.await?.1 {
-        tracing::info!(%journey, deed, reason, "the guard of a canary has acted");
+        tracing::info!(%journey, deed, reason, "canary guard triggered");
         node.record(AuditNote {
             at_ms: node.now().unix_ms(),
             caller: GUARD.to_owned(),

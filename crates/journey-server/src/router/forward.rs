@@ -326,7 +326,7 @@ fn named(leader: &Leader, status: Status) -> Status {
     if reason_of(&status).is_some() {
         return status;
     }
-    tracing::debug!(to = leader.node.get(), %status, "a hop failed");
+    tracing::debug!(to = leader.node.get(), %status, "forwarded request failed");
     if was_never_sent(&status) {
         let (node, address) = (leader.node, &leader.address);
         let reason = format!(

@@ -45,7 +45,7 @@ impl Node {
             if scope.is_forwarded || self.routes().is_alone() || is_last {
                 return Err(failed);
             }
-            tracing::debug!(status = %failed, "read again");
+            tracing::debug!(status = %failed, "retrying the read");
             tokio::select! {
                 Ok(()) = table.changed() => {}
                 () = sleep(READ_PAUSE) => {}

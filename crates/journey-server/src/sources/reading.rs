@@ -50,7 +50,7 @@ pub async fn read_sources(node: Arc<Node>, stop: CancellationToken) {
                 continue;
             }
             if let Some(running) = running.remove(&source_idx) {
-                tracing::info!(source = name, "a source is left to another node");
+                tracing::info!(source = name, "source released to another node");
                 running.end().await;
             }
             source.progress.lock().stand_by();

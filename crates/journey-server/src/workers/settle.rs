@@ -331,8 +331,10 @@ fn read(node: &Node, outcome: &wire::Outcome) -> Result<(Attempt, Command), Unus
         },
         OutcomeKind::Unspecified => {
             return Err(
-                "result is not set; say sent, delivered, completed, failed for now, failed for good or returned"
-                    .to_owned().into(),
+                "result is not set; set it to sent, delivered, completed, failed for now, failed \
+                 for good or returned"
+                    .to_owned()
+                    .into(),
             );
         }
     };
