@@ -165,7 +165,7 @@ impl<'p> Pump<'p> {
                 n_records = self.set_aside.len(),
                 first = first.place,
                 reason = first.reason,
-                "records are set aside; `journeyctl source show` lists them"
+                "records dead-lettered; `journeyctl source show` lists them"
             );
         }
         self.progress.lock().n_set_aside += self.set_aside.len() as u64;
@@ -193,7 +193,7 @@ impl<'p> Pump<'p> {
         self.has_carried = true;
         let mut progress = self.progress.lock();
         if progress.state != State::Reading {
-            tracing::info!(source = %self.options.name, "a source is read");
+            tracing::info!(source = %self.options.name, "reading source");
             progress.state = State::Reading;
             progress.problem.clear();
         }
@@ -217,9 +217,9 @@ impl<'p> Pump<'p> {
             progress.last_error.clone_from(&problem);
         }
         if progress.state != state && state == State::Failing {
-            tracing::warn!(%source, problem, "a source fails and is tried again");
+            tracing::warn!(%source, problem, "source failed; retrying");
         } else if progress.state != state {
-            tracing::error!(%source, problem, "a source waits for an operator");
+            tracing::error!(%source, problem, "source stopped until an operator acts");
         }
         progress.state = state;
         progress.problem = problem;

@@ -22,7 +22,8 @@ pub async fn resume(
     (from, anew): (Start, bool),
 ) -> Result<Vec<Watermark>, SourceError> {
     if options.kind.is_local() {
-        let reason = "a folder has no history to go on in; drop a file again to have it read again";
+        let reason = "a directory source has no position to resume from; add a file again to have it read \
+             again";
         return Err(SourceError::Failed(reason.to_owned()));
     }
     let known = known(sink).await?;
@@ -37,7 +38,7 @@ pub async fn resume(
         .map(|bookmark| bookmark.map(|it| Watermark::from(&it)))
         .collect::<Result<_, _>>()?;
     if moved.is_empty() {
-        let reason = "it waits for nothing; `--anew` moves it all the same";
+        let reason = "it is not stopped; use `--anew` to move its position anyway";
         return Err(SourceError::Failed(reason.to_owned()));
     }
     let advanced = sink.advance(moved.clone(), Vec::new()).await;
@@ -89,7 +90,7 @@ fn fault_of(status: &TrackStatus, known: &Bookmark) -> Option<Fault> {
     }
     let (then, now) = (&known.history, &status.history);
     Some(Fault::Replaced(format!(
-        "it has read {then}, and this is {now}"
+        "it was reading {then}, but found {now}"
     )))
 }
 

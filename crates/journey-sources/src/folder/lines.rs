@@ -43,17 +43,14 @@ pub(super) fn send(file: &TakenFile, format: &LineFormat, lines: &mpsc::Sender<L
     let (digest, size_bytes) = digest_of(&file.path).unwrap_or_default();
     let is_repeat = file.was_done(&digest);
     if is_repeat {
-        tracing::info!(
-            file = file.serial,
-            "a file was read before and is not read again"
-        );
+        tracing::info!(file = file.serial, "file already read; skipping it");
     } else {
         let listening = lines.clone();
         let input = InputFile::at(&file.path).read_until(Arc::new(move || listening.is_closed()));
         let remarks = each(&input, format, |line| lines.blocking_send(line).is_ok());
         for remark in remarks {
             let remark = remark.replace(&**input.name(), "the file");
-            tracing::info!(file = file.serial, remark, "how a file was read");
+            tracing::info!(file = file.serial, remark, "file read with a remark");
         }
     }
     drop(lines.blocking_send(Line::End(Ending { digest, size_bytes })));

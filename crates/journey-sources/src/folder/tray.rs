@@ -136,7 +136,8 @@ impl Tray {
         }
         let n_records = self.arrivals.n_files() + n_left_lying;
         self.has_stuck_file &= n_records > 0;
-        let stuck = "a file is not read because the node has no permission to move it; make the node's user the owner of the directory";
+        let stuck = "file not read: no permission to move it; make the node's user the owner of the \
+             directory";
         let held_back = self
             .has_stuck_file
             .then(|| (Duration::ZERO, stuck.to_owned()));
@@ -196,7 +197,7 @@ impl Tray {
         while self.path.join(&name).exists() {
             name.push("+");
         }
-        tracing::warn!("a file has grown after it was read, and is read again");
+        tracing::warn!("file grew after it was read; reading it again");
         fs::rename(&path, self.path.join(name))
     }
 
