@@ -83,8 +83,8 @@ pub fn read(tree: &dyn Tree, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError
         match row.split_first() {
             Some((&MORE, payload)) => value.extend_from_slice(payload),
             Some((&LAST, last)) => {
-                let (stored_chunks, crc, payload) =
-                    parse_last(last).ok_or_else(|| damaged("its last chunk is cut".to_owned()))?;
+                let (stored_chunks, crc, payload) = parse_last(last)
+                    .ok_or_else(|| damaged("its last chunk is truncated".to_owned()))?;
                 value.extend_from_slice(payload);
                 if !is_gapless || stored_chunks != n_chunks {
                     let reason = format!("{n_chunks} of {stored_chunks} chunks were found");
@@ -92,12 +92,12 @@ pub fn read(tree: &dyn Tree, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError
                 }
                 if crc != crc32c::crc32c(&value) {
                     return Err(damaged(format!(
-                        "the CRC of {n_chunks} chunks does not fit"
+                        "the CRC of {n_chunks} chunks does not match"
                     )));
                 }
                 return Ok(Some(value));
             }
-            Some(_) | None => return Err(damaged(format!("chunk {number} has no known form"))),
+            Some(_) | None => return Err(damaged(format!("chunk {number} has an unknown format"))),
         }
     }
     Ok(None)

@@ -244,7 +244,7 @@ fn check_format(folder: &Path) -> Result<Option<u32>, StorageError> {
             let was_begun = folder.join(FORMAT_BEGUN).exists();
             let database = [LOG, STATE].iter().find(|name| folder.join(name).exists());
             return match database.filter(|_| !was_begun) {
-                Some(name) => Err(not_ours(format!("it holds {name} and no FORMAT file"))),
+                Some(name) => Err(not_ours(format!("it contains {name} but no FORMAT file"))),
                 None => Ok(None),
             };
         }
@@ -253,7 +253,7 @@ fn check_format(folder: &Path) -> Result<Option<u32>, StorageError> {
     let version = text.trim_end().strip_prefix(FORMAT_PREFIX);
     let found: u32 = version
         .and_then(|version| version.parse().ok())
-        .ok_or_else(|| not_ours("its FORMAT file names no version".to_owned()))?;
+        .ok_or_else(|| not_ours("its FORMAT file contains no version".to_owned()))?;
     if found > FORMAT_VERSION {
         return Err(StorageError::NewerFormat {
             path: folder.to_owned(),

@@ -25,7 +25,8 @@ pub enum StorageError {
     },
     /// An earlier flush failed: what the disk holds is not known, so nothing more may be promised.
     #[error(
-        "{database} takes no more writes because a flush to disk failed; check the disk, then restart the node"
+        "{database} rejects writes because a flush to disk failed; check the disk, then restart \
+         the node"
     )]
     FlushFailed {
         /// The folder of the database, or `memory`.
@@ -33,7 +34,7 @@ pub enum StorageError {
     },
     /// An earlier write or flush failed, with the same consequence.
     #[error(
-        "{} takes no more writes after a failure: {reason}; check the disk, then restart the node",
+        "{} rejects writes after a failure: {reason}; check the disk, then restart the node",
         path.display()
     )]
     WritesEnded {
@@ -68,7 +69,8 @@ pub enum StorageError {
     },
     /// An atomic batch is larger than may be written without an fsync in between.
     #[error(
-        "atomic batch of {size_bytes} bytes in tree {tree} is above the limit of {size_bytes_max} bytes; write the rows in order, and last the one that makes them count"
+        "atomic batch of {size_bytes} bytes in tree {tree} is above the limit of {size_bytes_max} \
+         bytes; write the rows in order, with the row that commits them last"
     )]
     BatchTooLarge {
         /// The tree.
@@ -90,7 +92,8 @@ pub enum StorageError {
     },
     /// A database's file does not hold what was written to it and synced.
     #[error(
-        "{} is damaged at byte {offset}: {reason}; acknowledged data is lost to this node, so restore its data from another replica or a backup, KEYS, log/ and state/ together",
+        "{} is damaged at byte {offset}: {reason}; this node has lost acknowledged data, so \
+         restore its data from another replica or a backup, KEYS, log/ and state/ together",
         path.display()
     )]
     DamagedFile {
@@ -103,7 +106,8 @@ pub enum StorageError {
     },
     /// A database lacks a file that was written and synced.
     #[error(
-        "{} is missing; acknowledged data is lost to this node, so restore its data from another replica or a backup, KEYS, log/ and state/ together",
+        "{} is missing; this node has lost acknowledged data, so restore its data from another \
+         replica or a backup, KEYS, log/ and state/ together",
         path.display()
     )]
     MissingFile {
@@ -112,7 +116,9 @@ pub enum StorageError {
     },
     /// The file with the keys of everything else does not hold what was written to it.
     #[error(
-        "{} is damaged, and without it nothing else of this node can be read; restore it together with log/ and state/, or start with an empty folder where other nodes have the data",
+        "{} is damaged, and without it no other data of this node can be read; restore it \
+         together with log/ and state/, or start with an empty directory if other nodes have the \
+         data",
         path.display()
     )]
     DamagedKeys {
@@ -121,7 +127,8 @@ pub enum StorageError {
     },
     /// The index that sled made of its log at its last open does not hold what was written to it.
     #[error(
-        "{} does not read: it is an index that sled made of its log beside it; move the file away and start again, sled makes it anew from the log",
+        "{} cannot be read: it is an index that sled builds from its log; move the file away and \
+         restart the node, and sled rebuilds it",
         path.display()
     )]
     DamagedIndex {
@@ -130,7 +137,9 @@ pub enum StorageError {
     },
     /// sled moved values to side files, which it never syncs.
     #[error(
-        "{} holds {n_files} side files that are never synced, so a power cut could lose acknowledged data; restore this node's data from another replica or a backup, and report it",
+        "{} contains {n_files} side files that are never synced, so a power cut could lose \
+         acknowledged data; restore this node's data from another replica or a backup, and report \
+         it",
         path.display()
     )]
     UnsyncedBlobs {
@@ -141,7 +150,7 @@ pub enum StorageError {
     },
     /// The folder is in use by another process.
     #[error(
-        "{} is in use by another process{}; stop that process or use another data folder",
+        "{} is in use by another process{}; stop that process or use another data directory",
         path.display(),
         process_id.map(|id| format!(" (process id {id})")).unwrap_or_default()
     )]
@@ -165,7 +174,7 @@ pub enum StorageError {
         supported: u32,
     },
     /// The folder is not a node's data folder, or its format file is unreadable.
-    #[error("{} is not a data folder: {reason}; use an empty folder, or restore this one", path.display())]
+    #[error("{} is not a data directory: {reason}; use an empty directory, or restore this one", path.display())]
     NotADataFolder {
         /// The folder.
         path: PathBuf,
@@ -173,7 +182,7 @@ pub enum StorageError {
         reason: String,
     },
     /// A restore needs an empty folder.
-    #[error("{} holds {found} already: restore into an empty folder", path.display())]
+    #[error("{} already contains {found}: restore into an empty directory", path.display())]
     NotEmpty {
         /// The folder.
         path: PathBuf,
@@ -181,7 +190,7 @@ pub enum StorageError {
         found: String,
     },
     /// The folder holds half of a restore.
-    #[error("a restore into {} was cut off: empty the folder and restore again", path.display())]
+    #[error("a restore into {} was interrupted: empty the directory and restore again", path.display())]
     HalfRestored {
         /// The folder.
         path: PathBuf,

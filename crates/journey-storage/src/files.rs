@@ -35,7 +35,7 @@ pub fn create_folder(path: &Path) -> Result<(), StorageError> {
     match fs::create_dir(path) {
         Ok(()) => sync_folder(parent),
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists && path.is_dir() => Ok(()),
-        Err(error) => Err(io_error("creating the folder", path)(error)),
+        Err(error) => Err(io_error("creating the directory", path)(error)),
     }
 }
 
@@ -83,7 +83,7 @@ pub(crate) fn replace_secret(path: &Path, bytes: &[u8]) -> Result<(), StorageErr
         old.write_all(&vec![0; size_bytes])?;
         old.sync_data()
     })
-    .map_err(io_error("overwriting what was in", path))
+    .map_err(io_error("overwriting the previous content of", path))
 }
 
 /// Removes a file, durably; one that is not there is removed.

@@ -184,7 +184,7 @@ impl Sealer<'_> {
         value: Option<&[u8]>,
     ) -> Result<Put, StorageError> {
         let row = CustomerRow::read(table, key);
-        let row = row.ok_or_else(|| self.tree.damaged("a customer's row names no customer"))?;
+        let row = row.ok_or_else(|| self.tree.damaged("a customer row has no customer id"))?;
         let hash = self.tree.within.keys.hash(row.address);
         let key = row.stored(&hash);
         let length = u16::try_from(row.address.len()).expect("a key holds the address");
@@ -196,7 +196,7 @@ impl Sealer<'_> {
     /// A row that belongs to no customer.
     fn other_row(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<Put, StorageError> {
         if key.first() > Some(&Table::Timer.byte()) {
-            return Err(self.tree.damaged("a row is of no table"));
+            return Err(self.tree.damaged("a row belongs to no table"));
         }
         let value = match value {
             Some(value) if has_own_key(key) => {
@@ -273,7 +273,7 @@ impl SealedTree {
             .open(key, value.clone())
             .or_else(|| keys.retiring(bucket, hash)?.open(key, value.clone()))
             .or_else(|| keys.customer(hash)?.open(key, value));
-        opened.ok_or_else(|| self.damaged("a row does not open under its key"))
+        opened.ok_or_else(|| self.damaged("a row cannot be decrypted with its key"))
     }
 
     /// The value of a customer's row on disk, and the address that lies behind it.
@@ -285,7 +285,7 @@ impl SealedTree {
     ) -> Result<(Vec<u8>, Vec<u8>), StorageError> {
         let mut value = self.open(hash, key, value)?;
         let address = take_address(&mut value);
-        let address = address.ok_or_else(|| self.damaged("a customer's row names no customer"))?;
+        let address = address.ok_or_else(|| self.damaged("a customer row has no customer id"))?;
         Ok((value, address))
     }
 
@@ -300,7 +300,7 @@ impl SealedTree {
             return Ok(value);
         }
         let address = earlier_address(table, key);
-        let address = address.ok_or_else(|| self.damaged("a customer's row names no customer"))?;
+        let address = address.ok_or_else(|| self.damaged("a customer row has no customer id"))?;
         self.open(&self.within.keys.hash(address), key, value)
     }
 
@@ -335,7 +335,7 @@ impl SealedTree {
         if address == row.address {
             Ok(Some(value))
         } else {
-            Err(self.damaged("a customer's row is that of another"))
+            Err(self.damaged("a customer row belongs to another customer"))
         }
     }
 }

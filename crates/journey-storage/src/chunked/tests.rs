@@ -112,22 +112,22 @@ fn damage_is_told() {
     let changed = told(&|tree| put(tree, Put::set(chunk_key(KEY, 2), [MORE, 1])));
     assert_eq!(
         changed,
-        "stored value in tree p1 is damaged: the CRC of 6 chunks does not fit"
+        "stored value in tree p1 is damaged: the CRC of 6 chunks does not match"
     );
     let strange = told(&|tree| put(tree, Put::set(chunk_key(KEY, 2), [7, 1])));
     assert_eq!(
         strange,
-        "stored value in tree p1 is damaged: chunk 2 has no known form"
+        "stored value in tree p1 is damaged: chunk 2 has an unknown format"
     );
     let empty = told(&|tree| put(tree, Put::set(chunk_key(KEY, 2), [])));
     assert_eq!(
         empty,
-        "stored value in tree p1 is damaged: chunk 2 has no known form"
+        "stored value in tree p1 is damaged: chunk 2 has an unknown format"
     );
     let cut = told(&|tree| put(tree, Put::set(chunk_key(KEY, 2), [LAST, 0, 3, 0])));
     assert_eq!(
         cut,
-        "stored value in tree p1 is damaged: its last chunk is cut"
+        "stored value in tree p1 is damaged: its last chunk is truncated"
     );
 }
 

@@ -90,13 +90,13 @@ fn folder_that_is_not_ours_is_left_alone() {
     fs::create_dir(folder.path().join(LOG)).unwrap();
     let message = open(folder.path()).unwrap_err().to_string();
     assert!(
-        message.contains("it holds log and no FORMAT file"),
+        message.contains("it contains log but no FORMAT file"),
         "{message}"
     );
     fs::write(folder.path().join("FORMAT"), [0xff, 0xfe]).unwrap();
     let message = open(folder.path()).unwrap_err().to_string();
     assert!(
-        message.contains("its FORMAT file names no version"),
+        message.contains("its FORMAT file contains no version"),
         "{message}"
     );
     assert_eq!(fs::read_dir(folder.path().join(LOG)).unwrap().count(), 0);

@@ -313,7 +313,9 @@ fn what_belongs_to_a_customer_is_read_only_through_the_keys() {
     plain.put_ordered(&[Put::set(place(3), moved)]).unwrap();
     let error = tree.get(&key_of_row((0, 3, 0))).unwrap_err();
     assert!(
-        error.to_string().contains("does not open under its key"),
+        error
+            .to_string()
+            .contains("cannot be decrypted with its key"),
         "{error}"
     );
 }

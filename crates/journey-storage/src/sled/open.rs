@@ -107,7 +107,8 @@ fn check_recovered(db: &::sled::Db, data: &Path, witness: &Witness) -> Result<()
             path: data.to_owned(),
             offset: 0,
             reason: format!(
-                "it was synced up to position {synced} of its log and reads only up to {found}"
+                "it was synced up to position {synced} of its log but is readable only up to \
+                 {found}"
             ),
         }),
         Some(_) | None => Ok(()),

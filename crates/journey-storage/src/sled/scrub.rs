@@ -147,7 +147,8 @@ impl Scrub<'_> {
                         return Err(self.damaged(
                             offset + at as u64,
                             format!(
-                                "what was synced at position {message_lsn} of its log does not read"
+                                "the data synced at position {message_lsn} of its log is \
+                                 unreadable"
                             ),
                         ));
                     }
@@ -192,7 +193,7 @@ impl Scrub<'_> {
             lsn >= self.known.segment_of(self.known.index_lsn) && lsn < self.known.synced_lsn;
         if was_synced && !is_known {
             let reason =
-                format!("the header of the segment at position {lsn} of its log does not read");
+                format!("the header of the segment at position {lsn} of its log is unreadable");
             return Err(self.damaged(offset, reason));
         }
         Ok(())

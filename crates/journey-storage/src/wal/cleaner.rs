@@ -21,7 +21,7 @@ pub(super) struct Cleaner {
 impl Cleaner {
     pub(super) fn spawn(store: Arc<Store>) -> Result<Self, StorageError> {
         let is_ending = Arc::new(AtomicBool::new(false));
-        let not_started = io_error("starting the thread that cleans", &store.options.path);
+        let not_started = io_error("starting the log cleaner thread", &store.options.path);
         let ends = Arc::clone(&is_ending);
         let thread = thread::Builder::new().name("log-cleaner".to_owned());
         let thread = thread.spawn(move || run(&store, &ends));
@@ -41,7 +41,7 @@ impl Drop for Cleaner {
         self.is_ending.store(true, Ordering::Release);
         self.wake();
         if self.thread.take().is_some_and(|it| it.join().is_err()) {
-            tracing::error!("the cleaner of the log did not end in order");
+            tracing::error!("log cleaner did not exit cleanly");
         }
     }
 }
@@ -85,7 +85,7 @@ fn move_rows(store: &Store, start: u64) -> Result<(), StorageError> {
         match segment.next_frame()? {
             Some((Frame::Rows { tree, changes }, _)) => move_changes(store, tree, changes)?,
             Some((Frame::TreeRemoved(_) | Frame::BeginsAt(_), _)) => {}
-            None => return Err(segment.damaged("rows that are in use do not read".to_owned())),
+            None => return Err(segment.damaged("live rows are unreadable".to_owned())),
         }
     }
     Ok(())

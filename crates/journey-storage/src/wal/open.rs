@@ -51,7 +51,8 @@ pub(super) fn open(options: WalOptions) -> Result<Store, StorageError> {
         tracing::info!(
             file = %segment::path(folder, last).display(),
             offset = contents.end() - last,
-            "dropped a torn tail of the log: a crash cut its writing off before it was acknowledged"
+            "dropped a torn tail of the log: a crash interrupted the write before it was \
+             acknowledged"
         );
     }
     if starts.is_empty() {

@@ -54,7 +54,7 @@ impl Segment {
             return Ok(None);
         };
         let Some(frame) = frame::read(whole, position) else {
-            return Err(self.damaged("a frame is of no known form".to_owned()));
+            return Err(self.damaged("a frame has an unknown format".to_owned()));
         };
         self.offset += whole.len();
         Ok(Some((frame, position + whole.len() as u64)))

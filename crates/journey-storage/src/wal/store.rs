@@ -53,7 +53,7 @@ impl Store {
 
     pub(super) fn open_tree(&self, name: &str) -> Result<TreeId, StorageError> {
         if name.len() > KEY_SIZE_BYTES_MAX {
-            return Err(self.refused("opening a tree", "its name is longer than a key may be"));
+            return Err(self.refused("opening a tree", "its name exceeds the key size limit"));
         }
         let mut writer = self.writer.lock();
         if self.contents.lock().tree_id(name).is_none() {
