@@ -30,7 +30,7 @@ const FLUSH_MAX: Duration = Duration::from_secs(1);
 #[derive(Debug, thiserror::Error)]
 pub enum ExporterError {
     /// The address is none.
-    #[error("`{address}` is no address of a collector; write one such as http://127.0.0.1:4317")]
+    #[error("`{address}` is not a collector address; use one such as http://127.0.0.1:4317")]
     Address {
         /// What was given.
         address: String,
@@ -235,7 +235,7 @@ impl Sender {
             self.send(spans).await;
             if let Some(done) = flush {
                 let is_awaited = done.send(()).is_ok();
-                tracing::debug!(is_awaited, "traces were sent");
+                tracing::debug!(is_awaited, "traces sent");
             }
         }
     }
@@ -261,7 +261,7 @@ impl Sender {
         let n_refused = match self.collector.export(request).await {
             Ok(answer) => {
                 if std::mem::take(&mut self.is_failing) {
-                    tracing::info!("the collector takes traces again");
+                    tracing::info!("collector accepts traces again");
                 }
                 let partial = answer.into_inner().partial_success;
                 let refused = partial.map_or(0, |partial| partial.rejected_spans);
@@ -281,7 +281,7 @@ impl Sender {
             tracing::warn!(
                 ?code,
                 reason,
-                "the collector takes no traces: they are lost"
+                "collector does not accept traces; dropping them"
             );
         }
     }
