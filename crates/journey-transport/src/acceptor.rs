@@ -68,7 +68,7 @@ impl Acceptor {
                 }
                 // Whether it stays to read that changes nothing.
                 drop(plain_text::refuse(&mut stream, first[0]).await);
-                return Err(io::Error::other("it speaks no TLS"));
+                return Err(io::Error::other("it does not use TLS"));
             }
             let acceptor = TlsAcceptor::from(tls.server_config(*port));
             let stream = acceptor.accept(stream).await?;
@@ -77,13 +77,13 @@ impl Acceptor {
                 let shown = shown.and_then(<[_]>::first);
                 if !shown.is_some_and(|certificate| tls.is_node(certificate)) {
                     return Err(io::Error::other(
-                        "its certificate lacks the name that nodes have (tls.node-name)",
+                        "its certificate lacks the node name (tls.node-name)",
                     ));
                 }
             }
             Ok(NetStream::Tls(Box::new(stream.into())))
         };
-        let late = || io::Error::new(io::ErrorKind::TimedOut, "it did not shake hands in time");
+        let late = || io::Error::new(io::ErrorKind::TimedOut, "the TLS handshake timed out");
         timeout(HANDSHAKE_MAX, shaken)
             .await
             .unwrap_or_else(|_| Err(late()))

@@ -57,15 +57,13 @@ impl Authority {
     /// [`TlsError`] with the file that is to be looked at.
     pub fn open(certificate: &Path, key: &Path) -> Result<Self, TlsError> {
         let text = |path: &Path| {
-            String::from_utf8(pem::read(path)?).map_err(|_| pem::fault(path, "is no PEM"))
+            String::from_utf8(pem::read(path)?)
+                .map_err(|_| pem::fault(path, "is not in PEM format"))
         };
         let key_pair = KeyPair::from_pem(&text(key)?)
-            .map_err(|error| pem::fault(key, &format!("holds no usable key: {error}")))?;
+            .map_err(|error| pem::fault(key, &format!("contains no usable key: {error}")))?;
         let issuer = Issuer::from_ca_cert_pem(&text(certificate)?, key_pair).map_err(|error| {
-            pem::fault(
-                certificate,
-                &format!("is not the certificate of an authority: {error}"),
-            )
+            pem::fault(certificate, &format!("is not a CA certificate: {error}"))
         })?;
         Ok(Self { issuer })
     }
@@ -81,7 +79,7 @@ impl Authority {
         n_days: u32,
     ) -> Result<IssuedCertificate, TlsError> {
         let mut params = CertificateParams::new(names).map_err(|_| TlsError::Unusable {
-            reason: format!("`{}` is no name or address of a node", names.join(",")),
+            reason: format!("`{}` is not a valid node name or address", names.join(",")),
         })?;
         params.distinguished_name = named(names.first().map_or("node", String::as_str));
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
@@ -113,6 +111,6 @@ fn hold_for(params: &mut CertificateParams, now: SystemTime, n_days: u32) {
 
 fn not_made(error: rcgen::Error) -> TlsError {
     TlsError::Unusable {
-        reason: format!("the certificate cannot be made: {error}"),
+        reason: format!("the certificate cannot be created: {error}"),
     }
 }

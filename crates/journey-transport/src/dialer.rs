@@ -79,7 +79,7 @@ impl Dialer {
     pub fn with_token(mut self, token: &str) -> Result<Self, TlsError> {
         let header = HeaderValue::from_str(&format!("Bearer {}", token.trim()));
         let mut header = header.map_err(|_| TlsError::Unusable {
-            reason: "the token has characters that no token has".to_owned(),
+            reason: "the token contains invalid characters".to_owned(),
         })?;
         // Neither printed nor kept by those on the way.
         header.set_sensitive(true);
@@ -207,7 +207,7 @@ pub fn client_tls(
     let chain = pem::certificates(certificate, &pem::read(certificate)?)?;
     config
         .with_client_auth_cert(chain, pem::private_key(key, &pem::read(key)?)?)
-        .map_err(|error| pem::fault(key, &format!("does not go with the certificate: {error}")))
+        .map_err(|error| pem::fault(key, &format!("does not match the certificate: {error}")))
 }
 
 impl ClientTls {
@@ -218,7 +218,7 @@ impl ClientTls {
             Self::Itself(tls) => tls.own_name(),
             Self::Client(_) => None,
         };
-        let no_name = |_| io::Error::other(format!("`{host}` is no name for a certificate"));
+        let no_name = |_| io::Error::other(format!("`{host}` is not a valid certificate name"));
         named.map_or_else(
             || ServerName::try_from(host.to_owned()).map_err(no_name),
             Ok,
@@ -264,23 +264,26 @@ fn in_words(host: &str, error: io::Error) -> io::Error {
     let inner = error.get_ref().and_then(|inner| inner.downcast_ref());
     let reason = match inner {
         Some(rustls::Error::InvalidMessage(_)) => {
-            return io::Error::other("it speaks no TLS there: use http:// in the address");
+            return io::Error::other(
+                "it does not use TLS on that port: use http:// in the address",
+            );
         }
         Some(rustls::Error::InvalidCertificate(reason)) => reason,
         _ => return error,
     };
     let advice = if matches!(reason, Fault::UnknownIssuer | Fault::BadSignature) {
-        "its certificate is of an authority that is not trusted here: name the file of that authority"
+        "its certificate is signed by an untrusted authority: specify the CA file of that \
+         authority"
             .to_owned()
     } else if matches!(
         reason,
         Fault::NotValidForName | Fault::NotValidForNameContext { .. }
     ) {
-        format!("its certificate is not made out to `{host}`")
+        format!("its certificate is not valid for `{host}`")
     } else if matches!(reason, Fault::Expired | Fault::ExpiredContext { .. }) {
         "its certificate has expired".to_owned()
     } else {
-        format!("its certificate is refused: {reason}")
+        format!("its certificate was rejected: {reason}")
     };
     io::Error::other(advice)
 }

@@ -32,7 +32,9 @@ pub async fn fetch(url: &str, authorities: Option<&Path>) -> Result<String, Stri
 }
 
 async fn get(url: &str, authorities: Option<&Path>) -> Result<String, String> {
-    let uri: Uri = url.parse().map_err(|_| format!("`{url}` is no address"))?;
+    let uri: Uri = url
+        .parse()
+        .map_err(|_| format!("`{url}` is not a valid URL"))?;
     let (Some("https"), Some(host)) = (uri.scheme_str(), uri.host()) else {
         return Err(format!("`{url}` does not begin with https://"));
     };
@@ -59,12 +61,12 @@ async fn get(url: &str, authorities: Option<&Path>) -> Result<String, String> {
         let answer = sender.send_request(request).await;
         let answer = answer.map_err(|error| error.to_string())?;
         if answer.status() != StatusCode::OK {
-            return Err(format!("it answers {}", answer.status()));
+            return Err(format!("it returned {}", answer.status()));
         }
         let size_max = usize::try_from(FILE_SIZE_BYTES_MAX).unwrap_or(usize::MAX);
         let body = Limited::new(answer.into_body(), size_max).collect().await;
         let body = body.map_err(|error| error.to_string())?.to_bytes();
-        String::from_utf8(body.to_vec()).map_err(|_| "what lies there is no text".to_owned())
+        String::from_utf8(body.to_vec()).map_err(|_| "the response is not text".to_owned())
     };
     tokio::pin!(answered);
     // The connection carries the answer while it is driven.

@@ -79,7 +79,7 @@ impl NodeTls {
         let node_name = node_name
             .map(|name| {
                 ServerName::try_from(name.to_owned()).map_err(|_| TlsError::Unusable {
-                    reason: format!("`{name}` is no name that a certificate may have"),
+                    reason: format!("`{name}` is not a valid certificate name"),
                 })
             })
             .transpose()?;
@@ -187,10 +187,7 @@ impl Current {
         let unusable = |error: tokio_rustls::rustls::Error| {
             pem::fault(
                 &files.certificate,
-                &format!(
-                    "does not go with the key in {}: {error}",
-                    files.key.display()
-                ),
+                &format!("does not match the key in {}: {error}", files.key.display()),
             )
         };
         let server = |asks_for_node: bool, protocol: &[u8]| {
@@ -232,7 +229,7 @@ fn node_verifier(
     let verifier =
         WebPkiClientVerifier::builder_with_provider(Arc::clone(roots), crypto_provider());
     verifier.build().map_err(|error| TlsError::Unusable {
-        reason: format!("certificates of nodes cannot be checked: {error}"),
+        reason: format!("node certificates cannot be verified: {error}"),
     })
 }
 

@@ -24,7 +24,7 @@ pub(crate) fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
     if bytes.len() as u64 > FILE_SIZE_BYTES_MAX {
         return Err(fault(
             path,
-            "is no file of certificates: it has more than 1 MiB",
+            "is not a certificate file: it is larger than 1 MiB",
         ));
     }
     Ok(bytes)
@@ -45,7 +45,7 @@ pub(crate) fn certificates(
     if found.is_empty() {
         return Err(fault(
             path,
-            "holds no certificate in PEM (`-----BEGIN CERTIFICATE-----`)",
+            "contains no PEM certificate (`-----BEGIN CERTIFICATE-----`)",
         ));
     }
     Ok(found)
@@ -56,7 +56,7 @@ pub(crate) fn private_key(path: &Path, pem: &[u8]) -> Result<PrivateKeyDer<'stat
     PrivateKeyDer::from_pem_slice(pem).map_err(|_| {
         fault(
             path,
-            "holds no private key in PEM that is not locked by a password (`-----BEGIN PRIVATE KEY-----`)",
+            "contains no unencrypted PEM private key (`-----BEGIN PRIVATE KEY-----`)",
         )
     })
 }

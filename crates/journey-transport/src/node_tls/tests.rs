@@ -153,10 +153,7 @@ async fn only_nodes_get_through_the_port_of_nodes() {
     let (accepted, dialed) = exchange(&peers, &other.dialer(), "127.0.0.1").await;
     accepted.unwrap_err();
     let refused = dialed.unwrap_err().to_string();
-    assert!(
-        refused.contains("authority that is not trusted"),
-        "{refused}"
-    );
+    assert!(refused.contains("untrusted authority"), "{refused}");
     // Clients are served at the API.
     let (accepted, dialed) = exchange(&node.acceptor(Port::Api), &client, "127.0.0.1").await;
     dialed.unwrap();
@@ -181,7 +178,12 @@ async fn a_cluster_changes_over_node_by_node() {
         assert_eq!(accepted.unwrap(), has_tls);
     }
     let (accepted, _) = exchange(&changed.acceptor(Port::Peers), &without, "127.0.0.1").await;
-    assert!(accepted.unwrap_err().to_string().contains("no TLS"));
+    assert!(
+        accepted
+            .unwrap_err()
+            .to_string()
+            .contains("does not use TLS")
+    );
 }
 
 /// What a client without TLS reads at a port that has it.
@@ -232,12 +234,12 @@ async fn certificates_are_renewed_and_broken_ones_left() {
         node.reload().unwrap_err().to_string()
     };
     let files = shop.files("one");
-    assert!(broken(&files.certificate, "").contains("no certificate in PEM"));
+    assert!(broken(&files.certificate, "").contains("no PEM certificate"));
     shop.issue("one", &[NODE_NAME], 30);
-    assert!(broken(&files.key, "secret").contains("no private key in PEM"));
+    assert!(broken(&files.key, "secret").contains("no unencrypted PEM private key"));
     shop.issue("two", &[NODE_NAME], 30);
     let other_key = std::fs::read_to_string(shop.files("two").key).unwrap();
     let refused = broken(&files.key, &other_key);
-    assert!(refused.contains("does not go with the key"), "{refused}");
+    assert!(refused.contains("does not match the key"), "{refused}");
     assert_eq!(node.expires_at_s(), renewed);
 }
