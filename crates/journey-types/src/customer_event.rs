@@ -49,17 +49,20 @@ pub enum EventRefused {
     /// Its time was never set: a forgotten field of most languages reads as the first instant of
     /// 1970.
     #[error(
-        "occurred_unset: occurred_at is exactly 1970-01-01T00:00:00Z, as a time reads that was never filled in; say when it happened"
+        "occurred_unset: occurred_at is exactly 1970-01-01T00:00:00Z, the value of an unset \
+         timestamp; set the time of the event"
     )]
     Unset,
     /// It claims to have occurred before 1970.
     #[error(
-        "occurred_before_1970: occurred_at lies before 1970-01-01T00:00:00Z; check its unit (milliseconds, not seconds or days)"
+        "occurred_before_1970: occurred_at is before 1970-01-01T00:00:00Z; check its unit \
+         (milliseconds, not seconds or days)"
     )]
     BeforeEpoch,
     /// Its properties are too large.
     #[error(
-        "properties_too_large: properties take {size_bytes} bytes, at most {PROPERTIES_SIZE_BYTES_MAX} are allowed; send a reference instead of the thing"
+        "properties_too_large: properties take {size_bytes} bytes, at most \
+         {PROPERTIES_SIZE_BYTES_MAX} are allowed; send a reference instead of the data"
     )]
     PropertiesTooLarge {
         /// Their size.

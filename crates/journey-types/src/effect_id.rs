@@ -175,7 +175,8 @@ impl FromStr for EffectId {
         parse().ok_or_else(|| InvalidId::Malformed {
             kind: "effect id",
             text: text.to_owned(),
-            form: "e1~cluster~incarnation~workspace~customer~birth~sequence~ordinal, as handed to the worker",
+            form: "e1~cluster~incarnation~workspace~customer~birth~sequence~ordinal, as dispatched \
+                 to the worker",
         })
     }
 }

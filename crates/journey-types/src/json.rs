@@ -36,7 +36,7 @@ pub fn read_json(text: &str) -> Result<Value, JsonFault> {
     let value = reader.value()?;
     match reader.next_byte() {
         None => Ok(value),
-        Some(_) => Err(reader.fault("something follows the end of the value")),
+        Some(_) => Err(reader.fault("unexpected data after the value")),
     }
 }
 
@@ -143,9 +143,9 @@ impl Reader<'_> {
                 }
                 Some(b'\\') => text.push(self.escaped()?),
                 Some(_) => {
-                    return Err(self.fault("a control character stands unescaped in a text"));
+                    return Err(self.fault("unescaped control character in a string"));
                 }
-                None => return Err(self.expected("the closing quote of a text")),
+                None => return Err(self.expected("the closing quote of a string")),
             }
         }
     }
@@ -161,10 +161,10 @@ impl Reader<'_> {
             Some('r') => '\r',
             Some('t') => '\t',
             Some('u') => return self.unicode(),
-            Some(_) => return Err(self.fault("`\\` escapes nothing that JSON knows")),
+            Some(_) => return Err(self.fault("`\\` starts an invalid escape sequence")),
             None => {
                 self.at = self.text.len();
-                return Err(self.expected("the rest of an escape"));
+                return Err(self.expected("the rest of an escape sequence"));
             }
         };
         self.at += 2;
@@ -186,7 +186,7 @@ impl Reader<'_> {
         let second = is_pair.then(|| unit(self.at + 6)).flatten();
         let mut decoded = char::decode_utf16([first].into_iter().chain(second));
         let Some(Ok(c)) = decoded.next() else {
-            return Err(self.fault("half of a surrogate pair stands alone"));
+            return Err(self.fault("unpaired surrogate"));
         };
         self.at += if is_pair { 12 } else { 6 };
         Ok(c)
@@ -211,9 +211,9 @@ impl Reader<'_> {
         }
         let ends_early = self.at == self.text.len();
         let reason = if is_fine {
-            format!("`{number}` is beyond every number")
+            format!("`{number}` is out of range")
         } else {
-            format!("`{number}` is no number of JSON (an id stands in quotes)")
+            format!("`{number}` is not a JSON number (put an id in quotes)")
         };
         self.at = start;
         Err(JsonFault {

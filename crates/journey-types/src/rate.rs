@@ -39,7 +39,7 @@ impl FromStr for Rate {
         });
         match parsed {
             Some((n, per)) if (1..=N_MAX).contains(&n) => Ok(Self { n, per }),
-            Some(_) | None => Err(format!("`{text}` is no rate; {forms}")),
+            Some(_) | None => Err(format!("`{text}` is not a rate; {forms}")),
         }
     }
 }

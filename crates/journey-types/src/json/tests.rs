@@ -47,22 +47,16 @@ fn faults_name_their_place() {
     refused("[1 2]", "expected `,` or `]`, found `2` at column 4");
     refused("{\"a\":1,\"a\":2}", "`a` is written twice at column 8");
     refused("{a:1}", "expected a name in quotes, found `a` at column 2");
-    refused(
-        "{} {}",
-        "something follows the end of the value at column 4",
-    );
+    refused("{} {}", "unexpected data after the value at column 4");
     refused(
         "[007]",
-        "`007` is no number of JSON (an id stands in quotes) at column 2",
+        "`007` is not a JSON number (put an id in quotes) at column 2",
     );
-    refused("1e999", "`1e999` is beyond every number at column 1");
-    refused(
-        "\"\\ud800\"",
-        "half of a surrogate pair stands alone at column 2",
-    );
+    refused("1e999", "`1e999` is out of range at column 1");
+    refused("\"\\ud800\"", "unpaired surrogate at column 2");
     refused(
         "\"a\nb\"",
-        "a control character stands unescaped in a text at line 1 column 3",
+        "unescaped control character in a string at line 1 column 3",
     );
     refused(
         "{\n  1}",
