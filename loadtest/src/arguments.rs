@@ -8,7 +8,7 @@ use journey_client::Dialer;
 
 use crate::limits::NODES_MAX;
 
-/// Drives a journeyd node, measures it against a floor, and proves its sums.
+/// Load-tests journeyd, compares it with a baseline (the floor), and checks for lost events.
 #[derive(Debug, Parser)]
 #[command(name = "loadtest", version, max_term_width = 110)]
 pub(crate) struct Arguments {
@@ -18,23 +18,23 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Run a scenario: one that comes with the program, or a TOML file.
+    /// Run a built-in scenario or a TOML scenario file.
     Run(RunArguments),
-    /// List the scenarios that come with the program.
+    /// List the built-in scenarios.
     List,
-    /// Print the file of a scenario, to be copied and changed.
+    /// Print the TOML of a scenario, as a starting point for your own.
     Show {
-        /// Its name.
+        /// Name of the scenario.
         scenario: String,
     },
-    /// Measure only the floor: decode, append to one file with group fsync, acknowledge.
+    /// Measure only the baseline: decode, append to one file with group fsync, acknowledge.
     Floor(BaselineArguments),
-    /// Run many scenarios one after the other and write a report of each and one table.
+    /// Run several scenarios in sequence, and write a report for each and a summary table.
     Suite(SuiteArguments),
-    /// Launch a journey to all customers of a node, move their waits beside traffic, move
-    /// appointments and bring them back.
+    /// Measure bulk operations: launch a journey to all customers, reschedule their waits under
+    /// traffic, then move appointments and revert the move.
     Launch(LaunchArguments),
-    /// Ask a node for decisions as fast as it answers, then at half of that, beside running journeys.
+    /// Request decisions at the maximum rate, then at half of it, while journeys run.
     Decide {
         /// Customers.
         #[arg(long, default_value_t = 50_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
@@ -42,15 +42,15 @@ pub(crate) enum Command {
         /// Seconds of each phase.
         #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=600))]
         seconds: u64,
-        /// Events beside it, each of which begins a journey with a timer.
+        /// Background traffic. Each event starts a journey with a timer.
         #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..=100_000))]
         events_per_second: u32,
     },
-    /// Hold two runs against one another.
+    /// Compare the results of two runs.
     Compare {
-        /// What `run -o json` printed.
+        /// File with the output of `run -o json`.
         first: PathBuf,
-        /// The same of another run.
+        /// File with the output of the other run.
         second: PathBuf,
     },
     /// The node under test, as a process of its own.
@@ -60,10 +60,10 @@ pub(crate) enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// The floor's server, as a process of its own.
+    /// The baseline server, as a process of its own.
     #[command(hide = true)]
     FloorServer {
-        /// Folder of its file.
+        /// Directory for its file.
         #[arg(long)]
         data_dir: PathBuf,
     },
@@ -71,35 +71,35 @@ pub(crate) enum Command {
 
 #[derive(Debug, Clone, Args)]
 pub(crate) struct RunArguments {
-    /// A name of `loadtest list`, or a TOML file.
+    /// A name from `loadtest list`, or a TOML file.
     pub(crate) scenario: String,
     #[command(flatten)]
     pub(crate) changes: Changes,
-    /// A node that runs already, again for each other node of its cluster; without it nodes are
-    /// started and ended for the run.
+    /// Address of a running node; repeat it for each node of the cluster. By default, the run
+    /// starts and stops its own nodes.
     #[arg(long, conflicts_with = "nodes")]
     pub(crate) address: Vec<String>,
-    /// File with the authorities of the nodes' certificates, for addresses that begin with https://
-    /// [default: those of the web].
+    /// File with the CAs of the nodes' certificates, for addresses that begin with https://
+    /// [default: the public web CAs].
     #[arg(long, requires = "address")]
     pub(crate) ca_file: Option<PathBuf>,
-    /// File with a token for nodes that ask for one.
+    /// File with a token, for nodes that require authentication.
     #[arg(long, requires = "address")]
     pub(crate) token_file: Option<PathBuf>,
-    /// Where that node tells its metrics, such as 127.0.0.1:7702; in the order of the addresses.
+    /// Metrics address of each node, such as 127.0.0.1:7702, in the order of --address.
     #[arg(long, requires = "address")]
     pub(crate) http: Vec<String>,
-    /// Data folder of the started node, or folder of those of several; a temporary one by default.
+    /// Data directory of the started node, or the parent directory for several; default: temporary.
     #[arg(long, conflicts_with = "address")]
     pub(crate) data_dir: Option<PathBuf>,
-    /// Of several nodes that are started, also measure one node alone first: what replication
-    /// costs.
+    /// When several nodes are started, first measure a single node to show the cost of
+    /// replication.
     #[arg(long, default_value_t = true, action = clap::ArgAction::Set, value_name = "true|false")]
     pub(crate) one_node_first: bool,
-    /// Seconds of measuring the floor before the scenario; 0 leaves it out.
+    /// Seconds to measure the baseline before the scenario; 0 skips it.
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u32).range(0..=600))]
     pub(crate) floor_seconds: u32,
-    /// First have a peer do the same work on this machine, and tell the ratio.
+    /// First run the same workload on another system on this machine, and report the ratio.
     #[arg(long, value_enum, value_name = "PEER")]
     pub(crate) beside: Option<Peer>,
     /// Also write the result as one HTML file with plots.
@@ -110,7 +110,7 @@ pub(crate) struct RunArguments {
     pub(crate) output: OutputFormat,
 }
 
-/// What a team would build instead.
+/// An alternative system to compare with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Peer {
     /// Tables and pollers in a PostgreSQL that is started for the run; it must be installed.
@@ -118,7 +118,7 @@ pub(crate) enum Peer {
 }
 
 impl RunArguments {
-    /// What connects to nodes that run already.
+    /// The connection settings for running nodes.
     pub(crate) fn dialer(&self) -> anyhow::Result<Dialer> {
         let dialer = match &self.ca_file {
             Some(path) => Dialer::of_client(Some(path))?,
@@ -133,7 +133,7 @@ impl RunArguments {
     }
 }
 
-/// What a flag changes in a scenario.
+/// Flags that override the settings of a scenario.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct Changes {
     /// Seconds of each measured phase that is bounded by time.
@@ -157,17 +157,17 @@ pub(crate) struct Changes {
     /// Connections.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=256))]
     pub(crate) connections: Option<u32>,
-    /// Batches or calls unanswered per connection, in a closed loop.
+    /// Batches or calls in flight per connection, in a closed loop.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..=64))]
     pub(crate) in_flight: Option<u32>,
-    /// Events per second of each open phase that gives its rate as a number: times this.
+    /// Multiplier for the rate of each open phase that specifies its rate as a number.
     #[arg(long)]
     pub(crate) rate_factor: Option<f64>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct BaselineArguments {
-    /// The scenarios whose traffic it gets: batches over streams, and single events in calls.
+    /// The scenarios whose traffic is sent: batches over streams, and single events in calls.
     #[arg(default_values = ["advance", "unary"])]
     pub(crate) scenarios: Vec<String>,
     #[command(flatten)]
@@ -182,19 +182,19 @@ pub(crate) struct LaunchArguments {
     /// Customers.
     #[arg(long, default_value_t = 1_400_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
     pub(crate) customers: u64,
-    /// How many of them have an appointment; 0 leaves that part out.
+    /// Number of customers with an appointment; 0 skips that part.
     #[arg(long, default_value_t = 100_000)]
     pub(crate) appointments: u64,
-    /// Traffic while all waits are moved; 0 leaves that part out.
+    /// Traffic while all waits are rescheduled; 0 skips that part.
     #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(0..=100_000))]
     pub(crate) events_per_second: u32,
-    /// Seconds of measuring that traffic alone, after as many of warm-up.
+    /// Seconds to measure that traffic alone, after a warm-up of the same length.
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=600))]
     pub(crate) seconds: u64,
-    /// End the node with SIGKILL when half of them have entered, and start it again.
+    /// Kill the node with SIGKILL when half of the customers have entered, and restart it.
     #[arg(long)]
     pub(crate) kill: bool,
-    /// Keep the data folder here once it is filled; later runs with as many customers and
+    /// Keep the populated data directory here; later runs with the same numbers of customers and
     /// appointments begin with a copy of it.
     #[arg(long, value_name = "FOLDER")]
     pub(crate) keep_filled: Option<PathBuf>,
@@ -202,21 +202,21 @@ pub(crate) struct LaunchArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct SuiteArguments {
-    /// Folder for the reports (JSON and HTML) and the table.
+    /// Directory for the reports (JSON and HTML) and the table.
     #[arg(long, default_value = "loadtest-results")]
     pub(crate) out: PathBuf,
     /// Only these scenarios, each a name, or a name and customers such as `advance:1000000`.
     #[arg(long, value_delimiter = ',')]
     pub(crate) only: Vec<String>,
-    /// Tiny runs of a second or two: to see that everything works.
+    /// Run each scenario for a second or two, as a smoke test.
     #[arg(long)]
     pub(crate) tiny: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum OutputFormat {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// For programs.
+    /// Machine-readable JSON.
     Json,
 }

@@ -73,7 +73,7 @@ fn accepted(n_events: usize) -> Vec<wire::EventResult> {
 async fn on_disk(written: oneshot::Receiver<()>) -> Result<(), Status> {
     written
         .await
-        .map_err(|_| Status::unavailable("the floor's file failed"))
+        .map_err(|_| Status::unavailable("the baseline file failed"))
 }
 
 #[tonic::async_trait]

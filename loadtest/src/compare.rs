@@ -12,8 +12,12 @@ use crate::report::{PhaseReport, Report};
 pub(crate) fn read(path: &Path) -> anyhow::Result<Report> {
     let text =
         std::fs::read_to_string(path).with_context(|| format!("reading {}", path.display()))?;
-    serde_json::from_str(&text)
-        .with_context(|| format!("{} is no report of `loadtest run -o json`", path.display()))
+    serde_json::from_str(&text).with_context(|| {
+        format!(
+            "{} is not a report from `loadtest run -o json`",
+            path.display()
+        )
+    })
 }
 
 /// A table of what both found, with the change from the first to the second.
@@ -38,13 +42,14 @@ pub(crate) fn compare(first: &Report, second: &Report) -> String {
     for (label, report) in [("A", first), ("B", second)] {
         if !report.sums_proven {
             text.push_str(&format!(
-                "{label} could not prove its sums: its figures say nothing\n"
+                "{label} failed its consistency checks: its results are invalid\n"
             ));
         }
     }
     if first.machine.build != second.machine.build || first.customers != second.customers {
         text.push_str(
-            "the runs differ in build or customers: compare shares of the floor, not figures\n",
+            "the runs differ in build or customers: compare shares of the floor, not absolute \
+             results\n",
         );
     }
     text

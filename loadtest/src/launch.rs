@@ -29,7 +29,7 @@ const LATER: TimeSpan = TimeSpan::from_days(60);
 pub(crate) async fn run(prefix: &[OsString], arguments: &LaunchArguments) -> anyhow::Result<()> {
     ensure!(
         arguments.appointments <= arguments.customers,
-        "there are more appointments ({}) than customers: say fewer with --appointments",
+        "there are more appointments ({}) than customers: lower --appointments",
         arguments.appointments
     );
     let mut estate = Estate::filled(prefix, arguments).await?;
@@ -42,7 +42,7 @@ pub(crate) async fn run(prefix: &[OsString], arguments: &LaunchArguments) -> any
         estate.restart(Ending::Stop).await?;
         move_appointments(&estate, arguments).await?;
     }
-    say("all sums hold")
+    say("all consistency checks passed")
 }
 
 async fn launch(estate: &mut Estate, arguments: &LaunchArguments) -> anyhow::Result<()> {
@@ -72,7 +72,7 @@ async fn launch(estate: &mut Estate, arguments: &LaunchArguments) -> anyhow::Res
     holds("people inside", counts.people, n_customers)?;
     holds("messages", counts.messages.values().sum(), n_customers)?;
     let n_waiting = counts.steps.get("rest").map_or(0, |step| step.now);
-    holds("people who wait", n_waiting, n_customers)
+    holds("waiting customers", n_waiting, n_customers)
 }
 
 async fn move_all(estate: &Estate, arguments: &LaunchArguments) -> anyhow::Result<()> {
@@ -89,14 +89,14 @@ async fn move_all(estate: &Estate, arguments: &LaunchArguments) -> anyhow::Resul
         estate.wait(number).await?;
         let (pace, resident) = (pace(arguments.customers, began), estate.resident());
         say(&format!(
-            "reschedule: in force after {in_force_ms} ms, {pace}, {resident}"
+            "reschedule: in effect after {in_force_ms} ms, {pace}, {resident}"
         ))?;
         anyhow::Ok(number)
     };
     let (beside, number) = ingest_beside(&estate.client, arguments, "beside", sweep).await?;
     let times = beside.p99 / alone.p99;
     say(&format!(
-        "acks of ingest beside it: {beside}; p99 is {times:.1} times as long"
+        "acks of ingest during it: {beside}; p99 is {times:.1} times as long"
     ))?;
     let revert = directive(AFFORDABILITY, Verb::Revert(number?));
     let n_moved = estate.preview(&revert).await?;

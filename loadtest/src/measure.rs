@@ -199,7 +199,7 @@ async fn play(
     // What comes now belongs to no phase.
     last_phase.store(scenario.phases.len(), Ordering::Relaxed);
     let (resident_after, disk_bytes) = (nodes.resident_bytes(), nodes.disk_bytes());
-    progress.say("proving the sums");
+    progress.say("running the consistency checks");
     let prover = Prover {
         scenario,
         run: &run,

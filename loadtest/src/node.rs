@@ -83,7 +83,7 @@ impl NodeUnderTest {
         let (data_dir, folder) = match &launch.data_dir {
             Some(data_dir) => (data_dir.clone(), None),
             None => {
-                let folder = tempfile::tempdir().context("making a temporary data folder")?;
+                let folder = tempfile::tempdir().context("creating a temporary data directory")?;
                 (folder.path().join("data"), Some(folder))
             }
         };
@@ -106,17 +106,20 @@ impl NodeUnderTest {
         let process = self
             .process
             .as_mut()
-            .context("only a node that the run started can be ended; leave --address out")?;
+            .context("only a node that the run started can be stopped; omit --address")?;
         match how {
             Ending::Kill => process.child.kill().context("killing the node")?,
             Ending::Stop => {
                 let id = process.child.id().to_string();
                 let status = Command::new("kill").args(["-TERM", &id]).status();
                 let is_sent = status.context("sending SIGTERM")?.success();
-                anyhow::ensure!(is_sent, "the node could not be told to stop");
+                anyhow::ensure!(is_sent, "the stop signal could not be sent to the node");
             }
         }
-        process.child.wait().context("waiting for the node's end")?;
+        process
+            .child
+            .wait()
+            .context("waiting for the node to exit")?;
         Ok(())
     }
 
@@ -165,7 +168,7 @@ impl Drop for NodeUnderTest {
 }
 
 fn spawn(launch: &Launch, data_dir: &Path, listen: (&str, &str)) -> anyhow::Result<ServerProcess> {
-    let program = std::env::current_exe().context("finding this program's own file")?;
+    let program = std::env::current_exe().context("locating this executable")?;
     let mut command = Command::new(program);
     command.args(&launch.program_prefix);
     match launch.what {

@@ -41,7 +41,7 @@ impl NodesUnderTest {
     ) -> anyhow::Result<Self> {
         anyhow::ensure!(
             https.is_empty() || https.len() == addresses.len(),
-            "{} --address and {} --http: name the metrics of each node or of none",
+            "{} --address and {} --http: give --http for every node or for none",
             addresses.len(),
             https.len()
         );
@@ -120,7 +120,8 @@ impl NodesUnderTest {
             }
             anyhow::ensure!(
                 Instant::now() < until,
-                "the cluster is not whole after {} s: {n_led} partitions with a leader, {n_voting} voting replicas",
+                "the cluster is not healthy after {} s: {n_led} partitions with a leader, \
+                 {n_voting} voting replicas",
                 CLUSTER_WAIT_MAX.as_secs()
             );
             tokio::time::sleep(LOOK_PAUSE).await;
@@ -191,7 +192,7 @@ impl NodesUnderTest {
         match &mut self.nodes[..] {
             [node] => Ok(node),
             _ => anyhow::bail!(
-                "a restart phase ends the one node of a run; there are {n_nodes}: leave --nodes out"
+                "a restart phase requires a single node, but there are {n_nodes}: omit --nodes"
             ),
         }
     }

@@ -42,8 +42,8 @@ impl fmt::Display for PeerFigures {
 pub(crate) fn measure(scenario: &Scenario) -> anyhow::Result<PeerFigures> {
     let work = scenario.peer_work.with_context(|| {
         format!(
-            "scenario {} names no `peer-work`, so PostgreSQL has nothing to do beside it; \
-             advance, unary and timers do",
+            "scenario {} has no `peer-work`, so PostgreSQL has no equivalent workload; use \
+             advance, unary or timers",
             scenario.name
         )
     })?;
@@ -130,7 +130,7 @@ fn prove(postgres: &Postgres, sum: &str, expected: u64) -> anyhow::Result<()> {
     let found = postgres.ask(&format!("select {sum}"))?;
     anyhow::ensure!(
         found == expected.to_string(),
-        "the sums of PostgreSQL do not hold: {sum} is {found}, not {expected}"
+        "a consistency check of PostgreSQL failed: {sum} is {found}, not {expected}"
     );
     Ok(())
 }

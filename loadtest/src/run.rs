@@ -81,7 +81,7 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
             let (table, is_proven) =
                 runtime()?.block_on(suite::suite(program_prefix, &arguments))?;
             say(&table)?;
-            anyhow::ensure!(is_proven, "not every scenario proved its sums");
+            anyhow::ensure!(is_proven, "some scenarios failed their consistency checks");
             Ok(())
         }
     }
@@ -109,7 +109,7 @@ async fn run_scenario(program_prefix: &[OsString], arguments: &RunArguments) -> 
     let missing: Vec<String> = found.missing().map(|proof| format!("  {proof}")).collect();
     anyhow::ensure!(
         missing.is_empty(),
-        "the sums of {} do not hold:\n{}",
+        "the consistency checks of {} failed:\n{}",
         found.scenario,
         missing.join("\n")
     );
@@ -149,7 +149,7 @@ async fn run_baseline(
 pub(crate) fn unknown(name: &str) -> String {
     let names: Vec<_> = scenario::names().collect();
     format!(
-        "there is no scenario `{name}`; there are {}, or give a TOML file",
+        "there is no scenario `{name}`; use one of {}, or a TOML file",
         names.join(", ")
     )
 }

@@ -66,7 +66,7 @@ pub(crate) async fn suite(
     }
     let mut text = markdown_table(&reports);
     for failed in &failed {
-        text.push_str(&format!("\n{failed} did not prove its sums\n"));
+        text.push_str(&format!("\n{failed} failed its consistency checks\n"));
     }
     Ok((text, failed.is_empty()))
 }

@@ -63,7 +63,7 @@ impl Sum {
                 let (left, right) = text.split_once(sign)?;
                 Some((left, *relation, right))
             })
-            .ok_or("holds neither `=`, `<=` nor `>=`")?;
+            .ok_or("contains none of `=`, `<=` and `>=`")?;
         Ok(Self {
             text: text.to_owned(),
             left: terms(left)?,
@@ -117,7 +117,7 @@ fn terms(text: &str) -> Result<Vec<Term>, String> {
         match (word, sign) {
             ("+", None) => sign = Some(1),
             ("-", None) => sign = Some(-1),
-            ("+" | "-", Some(_)) => return Err(format!("a figure is missing before `{word}`")),
+            ("+" | "-", Some(_)) => return Err(format!("a value is missing before `{word}`")),
             (word, Some(given)) => {
                 let value = match word.parse() {
                     Ok(number) => TermValue::Number(number),
@@ -130,7 +130,7 @@ fn terms(text: &str) -> Result<Vec<Term>, String> {
         }
     }
     if sign.is_some() {
-        return Err("a side ends without a figure".to_owned());
+        return Err("a side ends without a value".to_owned());
     }
     Ok(terms)
 }
@@ -149,7 +149,7 @@ impl fmt::Display for Proof {
             write!(formatter, ", {missing} apart")?;
         }
         if !self.unknown.is_empty() {
-            write!(formatter, "; no figure {}", self.unknown.join(", "))?;
+            write!(formatter, "; no value {}", self.unknown.join(", "))?;
         }
         Ok(())
     }

@@ -30,7 +30,7 @@ impl BaselineFile {
         std::thread::Builder::new()
             .name("floor-file".to_owned())
             .spawn(move || write_all(file, waiting))
-            .context("starting the floor's writer")?;
+            .context("starting the baseline writer")?;
         Ok(Self { queue })
     }
 
@@ -40,7 +40,7 @@ impl BaselineFile {
         self.queue
             .send((bytes, done))
             .await
-            .map_err(|_| Status::unavailable("the floor's file failed"))?;
+            .map_err(|_| Status::unavailable("the baseline file failed"))?;
         Ok(on_disk)
     }
 }

@@ -120,7 +120,7 @@ impl Connection {
             again.from = Some(now + AGAIN_PAUSE);
             anyhow::ensure!(
                 again.events.len() <= AGAIN_MAX,
-                "more than {AGAIN_MAX} refused events wait to be sent again"
+                "more than {AGAIN_MAX} rejected events are waiting for a retry"
             );
         }
         Ok(())

@@ -31,7 +31,7 @@ impl Estate {
         prefix: &[OsString],
         arguments: &LaunchArguments,
     ) -> anyhow::Result<Self> {
-        let folder = tempfile::tempdir().context("making a temporary data folder")?;
+        let folder = tempfile::tempdir().context("creating a temporary data directory")?;
         let data_dir = folder.path().join("data");
         let launch = Launch {
             program_prefix: prefix.to_vec(),

@@ -64,11 +64,12 @@ impl Postgres {
     pub(super) fn start() -> anyhow::Result<Self> {
         let programs = find_programs().with_context(|| {
             format!(
-                "PostgreSQL is not installed: no folder of the path or below {VERSIONS_FOLDER} has {}",
+                "PostgreSQL is not installed: no directory in PATH or below {VERSIONS_FOLDER} has \
+                 {}",
                 PROGRAMS.join(", ")
             )
         })?;
-        let folder = tempfile::tempdir().context("making a folder for PostgreSQL")?;
+        let folder = tempfile::tempdir().context("creating a directory for PostgreSQL")?;
         let runs_as_nobody = folder.path().metadata()?.uid() == 0;
         if runs_as_nobody {
             std::os::unix::fs::chown(folder.path(), Some(NOBODY), Some(NOBODY))?;
@@ -141,7 +142,7 @@ impl Postgres {
         pgbench.args(["--no-vacuum", "--protocol=prepared", "--file=script.sql"]);
         let said =
             output(pgbench.args([format!("--client={n_clients}"), format!("{flag}={extent}")]))?;
-        read_driven(&said).with_context(|| format!("pgbench told no rate: {said}"))
+        read_driven(&said).with_context(|| format!("pgbench reported no rate: {said}"))
     }
 
     fn path(&self, name: &str) -> PathBuf {

@@ -15,9 +15,9 @@ pre { background: #f5f5f5; padding: 1em; overflow-x: auto } h2 { margin: 1.4em 0
 pub(crate) fn html(report: &Report) -> String {
     let title = escape(&report.scenario);
     let verdict = if report.sums_proven {
-        "<p>Every sum holds: what was acknowledged was found again.</p>".to_owned()
+        "<p>All consistency checks passed: every acknowledged event was found.</p>".to_owned()
     } else {
-        "<p class=\"bad\">The sums are NOT proven.</p>".to_owned()
+        "<p class=\"bad\">The consistency checks FAILED.</p>".to_owned()
     };
     let sums: String = report
         .sums
@@ -31,7 +31,7 @@ pub(crate) fn html(report: &Report) -> String {
     format!(
         "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><title>loadtest {title}</title>\n\
          <style>\n{STYLE}\n</style></head><body>\n<h1>{title}</h1>\n<p>{}</p>\n{verdict}\n\
-         <pre>{}</pre>\n{}\n<h2>Sums</h2>\n<table>\n{sums}</table>\n\
+         <pre>{}</pre>\n{}\n<h2>Consistency checks</h2>\n<table>\n{sums}</table>\n\
          <h2>As a row of the README</h2>\n<pre>{}</pre>\n</body></html>\n",
         escape(&report.about),
         escape(&report.to_string()),
@@ -95,12 +95,12 @@ fn charts(report: &Report) -> String {
         ),
         chart(
             "Disk bytes per event",
-            "bytes that the folder grew by, for each acknowledged event",
+            "growth of the data directory per acknowledged event, in bytes",
             &[line("growth", &|s| s.disk_bytes_per_event)],
         ),
         chart(
             "Backlog",
-            "commands in mailboxes and requests at the door",
+            "commands in mailboxes and queued requests",
             &[line("waiting", &|s| s.backlog)],
         ),
         chart(

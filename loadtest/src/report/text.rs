@@ -51,14 +51,14 @@ impl fmt::Display for PhaseReport {
             let (all, part) = (self.refused, self.refused_in_part);
             write!(
                 formatter,
-                "; {all} refused, {part} of them beside accepted ones"
+                "; {all} rejected, {part} of them in partly accepted batches"
             )?;
         }
         if let Some(latency) = &self.refusal_latency_ms {
             write!(formatter, ", the others in {latency}")?;
         }
         if let Some(latency) = &self.refusal_answer_ms {
-            write!(formatter, " ({latency} from when they left)")?;
+            write!(formatter, " ({latency} from the actual send time)")?;
         }
         for stretch in &self.stretches {
             write!(formatter, "\n    {stretch}")?;
@@ -117,7 +117,7 @@ impl fmt::Display for Report {
                 .iter()
                 .map(|(reason, n)| format!("{n} {reason}"))
                 .collect();
-            writeln!(formatter, "  refused for now: {}", refused.join(", "))?;
+            writeln!(formatter, "  rejected temporarily: {}", refused.join(", "))?;
         }
         self.write_sums(formatter)
     }
@@ -170,9 +170,13 @@ impl Report {
 
     fn write_sums(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.sums_proven {
-            return write!(formatter, "  sums proven: all {} hold", self.sums.len());
+            return write!(
+                formatter,
+                "  consistency checks: all {} passed",
+                self.sums.len()
+            );
         }
-        write!(formatter, "  sums NOT proven:")?;
+        write!(formatter, "  consistency checks FAILED:")?;
         for proof in self.missing() {
             write!(formatter, "\n    {proof}")?;
         }

@@ -72,7 +72,7 @@ impl<'a> Fields<'a> {
         let found = words.iter().find(|(word, _)| *word == text);
         if found.is_none() && !text.is_empty() {
             let all: Vec<_> = words.iter().map(|(word, _)| format!("`{word}`")).collect();
-            let said = format!("`{text}` is none of {}", all.join(", "));
+            let said = format!("`{text}` is not one of {}", all.join(", "));
             self.problem(key, &said);
         }
         found.map(|(_, value)| *value)
@@ -155,7 +155,7 @@ impl<'a> Fields<'a> {
             None => return Vec::new(),
             Some(Value::Array(values)) => values,
             Some(_) => {
-                self.problem(key, "must be a list of texts");
+                self.problem(key, "must be a list of strings");
                 return Vec::new();
             }
         };
@@ -164,7 +164,7 @@ impl<'a> Fields<'a> {
             if let Value::String(text) = value {
                 texts.push(text);
             } else {
-                self.problem(key, &format!("holds {value}, which is no text"));
+                self.problem(key, &format!("contains {value}, which is not a string"));
             }
         }
         texts
@@ -197,7 +197,7 @@ impl<'a> Fields<'a> {
             if let Value::Table(table) = value {
                 tables.push(table);
             } else {
-                self.problem(key, &format!("holds {value}, which is no table"));
+                self.problem(key, &format!("contains {value}, which is not a table"));
             }
         }
         tables
@@ -219,8 +219,8 @@ impl<'a> Fields<'a> {
                 .filter(|(likeness, _)| *likeness >= LIKENESS_MIN)
                 .max_by(|a, b| a.0.total_cmp(&b.0));
             let text = match alike {
-                Some((_, known)) => format!("is no key here; did you mean `{known}`?"),
-                None => format!("is no key here; there are {}", self.known.join(", ")),
+                Some((_, known)) => format!("is not a known key; did you mean `{known}`?"),
+                None => format!("is not a known key; the keys are {}", self.known.join(", ")),
             };
             self.problem(&key, &text);
         }

@@ -21,7 +21,7 @@ use crate::sums::Sum;
 pub(crate) fn parse(name: &str, text: &str) -> anyhow::Result<Scenario> {
     let table: Table = text
         .parse()
-        .map_err(|error| anyhow::anyhow!("scenario {name} is no TOML: {error}"))?;
+        .map_err(|error| anyhow::anyhow!("scenario {name} is not valid TOML: {error}"))?;
     let mut problems = Vec::new();
     let scenario = read(name, table, &mut problems);
     anyhow::ensure!(
@@ -111,7 +111,7 @@ fn relations(scenario: &Scenario, fields: &mut Fields<'_>) {
             PhaseKind::Restart { .. } if scenario.node.count > 1 => {
                 fields.problem(
                     &at,
-                    "a restart phase ends the one node of a run; leave node.count out",
+                    "a restart phase requires a single node; omit node.count",
                 );
             }
             PhaseKind::Storm | PhaseKind::Restart { .. } => {}
@@ -137,7 +137,8 @@ fn relations(scenario: &Scenario, fields: &mut Fields<'_>) {
     if scenario.traffic.refusals_allowed && scenario.traffic.form == Transport::Stream {
         fields.problem(
             "traffic.refusals-allowed",
-            "needs form = \"calls\": on a stream what was refused is sent again, or nothing gets past it",
+            "needs form = \"calls\": on a stream, rejected events must be retried before later \
+             events are accepted",
         );
     }
     let shares = scenario.traffic.duplicates + scenario.traffic.bad;
@@ -301,7 +302,7 @@ fn read_phase(fields: &mut Fields<'_>) -> Phase {
                 (true, true) | (false, false) => {
                     fields.problem(
                         "",
-                        "an open phase needs `rate` or `of-maximum`, one of them",
+                        "an open phase needs exactly one of `rate` and `of-maximum`",
                     );
                     Rate::PerSecond(1.0)
                 }

@@ -31,12 +31,12 @@ fn everything_wrong_is_reported_at_once() {
 scenario wrong has 10 problem(s):
   about: is missing
   sums: `a b = c`: `+` or `-` is missing before `b`
-  customers.cuont: is no key here; did you mean `count`?
-  traffic.form: `pigeon` is none of `stream`, `calls`
+  customers.cuont: is not a known key; did you mean `count`?
+  traffic.form: `pigeon` is not one of `stream`, `calls`
   traffic.events[0].weight: must be a whole number from 1 to 1000000, not 0
   traffic.events[0].properties: `p` must be text, a number, true or false, `{sent}`, `{number}` or `{due}`
   traffic.batch: must be a whole number from 1 to 1000, not 5000
-  phases[0]: an open phase needs `rate` or `of-maximum`, one of them
+  phases[0]: an open phase needs exactly one of `rate` and `of-maximum`
   phases[1].name: is missing
   phases[1]: a start phase needs [customers.start], the event sent";
     assert_eq!(error, expected);

@@ -29,7 +29,7 @@ fn sums_that_do_not_hold_say_what_is_missing() {
     );
     assert_eq!(
         said("lost = 0"),
-        "lost = 0: 0 on the left, 0 on the right; no figure lost"
+        "lost = 0: 0 on the left, 0 on the right; no value lost"
     );
 }
 
@@ -37,9 +37,9 @@ fn sums_that_do_not_hold_say_what_is_missing() {
 fn equations_that_are_none_are_refused() {
     for (text, reason) in [
         ("a b = c", "`+` or `-` is missing before `b`"),
-        ("a + = c", "a side ends without a figure"),
-        ("a", "holds neither `=`, `<=` nor `>=`"),
-        ("+ a = b", "a figure is missing before `+`"),
+        ("a + = c", "a side ends without a value"),
+        ("a", "contains none of `=`, `<=` and `>=`"),
+        ("+ a = b", "a value is missing before `+`"),
     ] {
         assert_eq!(Sum::parse(text).unwrap_err(), reason, "{text}");
     }
