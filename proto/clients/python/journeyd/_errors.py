@@ -127,17 +127,17 @@ def of_call(failure: AioRpcError, address: str, was_answered: bool) -> JourneydE
     if code == StatusCode.UNIMPLEMENTED:
         return JourneydError(f"{address} does not support this call: it runs a different release", code.name)
     if "speaks TLS" in message:
-        return UnauthenticatedError(f"{address} speaks TLS: begin the address with https://", "TLS_REQUIRED")
+        return UnauthenticatedError(f"{address} uses TLS: begin the address with https://", "TLS_REQUIRED")
     if code not in _BROKEN:
         return _BY_CODE.get(code, JourneydError)(f"{message}; is {address} the API of a node?", code.name)
     if not was_answered and any(words in message for words in _NOT_TRUSTED):
-        advice = "give its authority as `ca_file`, and call it by a name that it has"
+        advice = "set `ca_file` to its CA, and use a host name from the certificate"
         return UnauthenticatedError(f"the certificate of {address} is not trusted; {advice}: {message}", "CERTIFICATE")
     if any(words in message for words in _NOT_SENT):
-        advice = "does it run, and with TLS if the address says so?"
+        advice = "is it running, and with TLS if the address requires it?"
         return UnavailableError(f"no journeyd answers at {address}; {advice} {message}", "UNREACHABLE")
     return UnavailableError(
-        f"no answer from {address}, so it may have taken effect or not: {message}", "OUTCOME_UNKNOWN"
+        f"no answer from {address}, so it may or may not have taken effect: {message}", "OUTCOME_UNKNOWN"
     )
 
 

@@ -73,7 +73,7 @@ def to_wire(event: Event, workspace: str, source: str) -> api.CustomerEvent:
             properties_json=properties,
         )
     except (TypeError, ValueError) as error:
-        raise invalid("event", f"has a name or an id that is no text: {error}") from None
+        raise invalid("event", f"has a name or an id that is not text: {error}") from None
     if event.occurred_at is not None:
         wire.occurred_at.FromDatetime(in_utc(event.occurred_at, "occurred_at"))
     return wire

@@ -106,7 +106,7 @@ class Nodes:
         if token is None:
             return ()
         if not re.fullmatch(r"[!-~]+", token.strip()):
-            raise invalid("token", "is empty, or has characters that no token has")
+            raise invalid("token", "is empty, or contains invalid characters")
         return (("authorization", f"Bearer {token.strip()}"),)
 
     def failed(self, node: Node, failure: grpc.aio.AioRpcError) -> JourneydError:
@@ -189,5 +189,5 @@ def _read_addresses(addresses: str | Sequence[str], has_authority: bool) -> tupl
     if not seeds:
         raise invalid("address", "is empty; write it as 127.0.0.1:7701")
     if len(schemes) > 1:
-        raise invalid("address", "begins with http://, beside https:// or an authority; all have TLS, or none")
+        raise invalid("address", "mixes http:// with https:// or a CA; use TLS for all addresses or for none")
     return seeds, "https" in schemes

@@ -36,7 +36,7 @@ class Outcomes:
     def returned(self, effect: api.Effect, value: object) -> None:
         """A handler has returned."""
         if value is not None and inspect.isawaitable(value):
-            self.raised(effect, TypeError("the handler has returned something to await; that takes an AsyncClient"))
+            self.raised(effect, TypeError("the handler returned an awaitable, which requires an AsyncClient"))
             return
         outcome = api.Outcome(effect_id=effect.effect_id, attempt=effect.attempt)
         if effect.kind == "message":
@@ -60,7 +60,7 @@ class Outcomes:
             outcome.retry_after.FromTimedelta(error.retry_after)
         else:
             log.error(
-                "the handler of %s.%s failed; the effect comes again", effect.journey, effect.step, exc_info=error
+                "the handler of %s.%s failed; the effect is retried", effect.journey, effect.step, exc_info=error
             )
             outcome.reason = _shortened(f"{type(error).__name__}: {error}")
         self._add(outcome)
@@ -126,13 +126,13 @@ def _rejects_answer(result: api.OutcomeResult) -> bool:
 def _answer(value: object) -> str:
     text = to_json(value, "answer")
     if len(text) > limits.BATCH_SIZE_BYTES_MAX:
-        raise invalid("answer", f"takes {len(text)} bytes, which no node keeps; answer less")
+        raise invalid("answer", f"takes {len(text)} bytes, above the size limit; return less")
     return text
 
 
 def _unusable(outcome: api.Outcome, reason: str) -> api.Outcome:
     """The work is done, and doing it again would give the same answer: the step fails, and says why."""
-    log.error("a handler's answer cannot be taken, so its step fails: %s", reason)
+    log.error("a handler's answer is invalid, so its step fails: %s", reason)
     result = api.Outcome.RESULT_FAILED_FOR_GOOD
     return api.Outcome(effect_id=outcome.effect_id, attempt=outcome.attempt, result=result, reason=_shortened(reason))
 

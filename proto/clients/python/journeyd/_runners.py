@@ -96,7 +96,7 @@ class Runners(ABC):
         is_over = until.seconds + until.nanos / 1e9 < now
         if is_over and now - self._warned_at > limits.GRACE_DEFAULT:
             self._warned_at = now
-            log.warning("claims run out before their handlers begin: lower `credit`, or set this machine's clock")
+            log.warning("claims expire before their handlers start: lower `credit`, or fix this machine's clock")
         return is_over
 
 

@@ -65,7 +65,7 @@ def revived(value: Value) -> Value:
 
 def _plain(value: object, field: str, depth: int) -> object:
     if depth > VALUE_DEPTH_MAX:
-        raise invalid(field, f"nests deeper than {VALUE_DEPTH_MAX} levels, or holds itself")
+        raise invalid(field, f"nests deeper than {VALUE_DEPTH_MAX} levels, or is circular")
     if isinstance(value, Enum):
         return _plain(value.value, field, depth)
     if value is None or isinstance(value, str | int):
@@ -83,12 +83,12 @@ def _plain(value: object, field: str, depth: int) -> object:
         value = {part.name: getattr(value, part.name) for part in dataclasses.fields(value)}
     if isinstance(value, Mapping):
         return _object(value, field, depth)
-    raise invalid(field, f"is a {type(value).__name__}, which JSON has no form for; give a dict, list, text or number")
+    raise invalid(field, f"is a {type(value).__name__}, which JSON does not allow; give a dict, list, text or number")
 
 
 def _number(value: float | Decimal, field: str) -> object:
     if not math.isfinite(value):
-        raise invalid(field, f"is {value}, which JSON has no form for")
+        raise invalid(field, f"is {value}, which JSON does not allow")
     if isinstance(value, float):
         return value
     if value == value.to_integral_value():

@@ -52,7 +52,7 @@ def verify_webhook(
     if not key:
         raise invalid("secret", "is empty, so anybody could sign")
     if not isinstance(body, bytes | bytearray):
-        raise invalid("body", "must be the bytes of the request, not what was read out of them")
+        raise invalid("body", "must be the bytes of the request, not the parsed body")
     parts = [part.strip() for part in (signature or "").split(",")]
     stamps = [part[2:] for part in parts if re.fullmatch(r"t=[0-9]{1,15}", part)]
     digests = [part[3:] for part in parts if re.fullmatch(r"v1=[0-9a-f]{64}", part)]
@@ -60,7 +60,7 @@ def verify_webhook(
         raise SignatureError("there is no header Journeyd-Signature of the form t=…,v1=…", "SIGNATURE_MISSING")
     expected = hmac.digest(key, stamps[0].encode() + b"." + body, "sha256").hex()
     if not any(hmac.compare_digest(expected, digest) for digest in digests):
-        raise SignatureError("the signature is of another body, or by another secret", "SIGNATURE_WRONG")
+        raise SignatureError("the signature does not match the body and the secret", "SIGNATURE_WRONG")
     if not abs(time.time() - int(stamps[0])) <= tolerance:
         raise SignatureError(
             f"it was signed more than {tolerance:g} s from now: a replay, or a wrong clock", "SIGNATURE_EXPIRED"

@@ -78,7 +78,7 @@ class Work:
                 if self._is_subscribed:
                     backoff, is_told = Backoff(math.inf), False
                 if not is_told:
-                    log.warning("the worker has no stream, and goes on at whichever node answers: %s", error)
+                    log.warning("the worker has no stream, and reconnects to any available node: %s", error)
                     is_told = True
                 await backoff.wait(error)
 
@@ -138,4 +138,4 @@ class Work:
         finally:
             self._runners.abandon()
         if self._outcomes or not self._runners.is_idle:
-            log.warning("the worker ends with effects in hand; they come again when their claims have run out")
+            log.warning("the worker stops with unfinished effects; they are retried when their claims expire")

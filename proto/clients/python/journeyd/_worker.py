@@ -71,7 +71,7 @@ class _Handlers:
         if not self._handlers:
             raise invalid("handlers", 'there is none; decorate one, as with @worker.message("email")')
         if self._stop_run:
-            raise invalid("worker", "runs once; make another")
+            raise invalid("worker", "can run only once; create a new one")
         options = self._options
         subscribe = api.Subscribe(
             workspace=options.workspace,
@@ -109,7 +109,7 @@ class Worker(_Handlers):
         In the main thread, the first SIGINT or SIGTERM stops it.
         """
         if any(map(inspect.iscoroutinefunction, self._handlers.values())):
-            raise invalid("handlers", "`async def` takes the worker of an AsyncClient")
+            raise invalid("handlers", "`async def` requires the worker of an AsyncClient")
         is_main = threading.current_thread() is threading.main_thread()
         before = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM) if is_main}
 

@@ -105,22 +105,22 @@ export function ofCall(
   if (code === status.UNIMPLEMENTED)
     return new Kind(`${address} does not support this call: it runs a different release`, status[code]);
   if (message.includes('not secure enough')) {
-    return new UnauthenticatedError(`${address} speaks TLS: begin the address with https://`, 'TLS_REQUIRED');
+    return new UnauthenticatedError(`${address} uses TLS: begin the address with https://`, 'TLS_REQUIRED');
   }
   if (!BROKEN.includes(code)) return new Kind(`${message}; is ${address} the API of a node?`, status[code]);
   if (!wasAnswered && NOT_TRUSTED.test(message)) {
-    const advice = 'give its authority as `caFile`, and call it by a name that it has';
+    const advice = 'set `caFile` to its CA, and use a host name from the certificate';
     return new UnauthenticatedError(
       `the certificate of ${address} is not trusted; ${advice}: ${message}`,
       'CERTIFICATE',
     );
   }
   if (NOT_SENT.test(message)) {
-    const advice = 'does it run, and with TLS if the address says so?';
+    const advice = 'is it running, and with TLS if the address requires it?';
     return new UnavailableError(`no journeyd answers at ${address}; ${advice} ${message}`, 'UNREACHABLE');
   }
   return new UnavailableError(
-    `no answer from ${address}, so it may have taken effect or not: ${message}`,
+    `no answer from ${address}, so it may or may not have taken effect: ${message}`,
     'OUTCOME_UNKNOWN',
   );
 }

@@ -65,7 +65,7 @@ export function idText(id: Id | undefined, field: string): string {
 export function toWire(event: Event, defaults: Pick<Event, 'workspace' | 'source'>): CustomerEvent {
   // Without a compiler, `occurred_at` would be dropped and the event would happen now.
   const unknown = Object.keys(event).find((field) => !FIELDS.includes(field));
-  if (unknown) throw invalid(unknown, `is no field of an event; those are ${FIELDS.join(', ')}`);
+  if (unknown) throw invalid(unknown, `is not a field of an event; use ${FIELDS.join(', ')}`);
   return create(CustomerEventSchema, {
     workspace: text(event.workspace ?? defaults.workspace, 'workspace'),
     customerId: idText(event.customerId, 'customerId'),

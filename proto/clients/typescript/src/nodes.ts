@@ -100,7 +100,7 @@ export class Nodes {
     const metadata = grpc.Metadata.fromHttp2Headers(more);
     const token = typeof this.#token === 'function' ? await this.#token() : this.#token;
     if (token === undefined) return metadata;
-    if (!/^[!-~]+$/.test(token.trim())) throw invalid('token', 'is empty, or has characters that no token has');
+    if (!/^[!-~]+$/.test(token.trim())) throw invalid('token', 'is empty, or contains invalid characters');
     metadata.set('authorization', `Bearer ${token.trim()}`);
     return metadata;
   }
@@ -231,6 +231,6 @@ function readAddresses(
   });
   if (!first) throw invalid('address', 'is empty; write it as 127.0.0.1:7701');
   if (schemes.size > 1)
-    throw invalid('address', 'begins with http://, beside https:// or an authority; all have TLS, or none');
+    throw invalid('address', 'mixes http:// with https:// or a CA; use TLS for all addresses or for none');
   return { seeds: [first, ...new Set(others.filter((seed) => seed !== first))], hasTls: schemes.has('https') };
 }

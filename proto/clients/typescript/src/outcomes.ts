@@ -49,7 +49,7 @@ export class Outcomes {
     try {
       outcome.answerJson = toJson(value, 'answer');
       if (sizeOfTexts(outcome) > limits.BATCH_SIZE_BYTES_MAX)
-        throw invalid('answer', 'is larger than any node keeps; answer less');
+        throw invalid('answer', 'is above the size limit; return less');
       this.#add(outcome);
     } catch (error) {
       this.#addUnusable(outcome, error instanceof Error ? error.message : String(error));
@@ -61,7 +61,7 @@ export class Outcomes {
     if (error instanceof GiveBack) return this.giveBack(effect);
     const outcome = outcomeOf(effect, error instanceof FailForGood ? Result.FAILED_FOR_GOOD : Result.FAILED_FOR_NOW);
     const isMeant = error instanceof FailForGood || error instanceof FailForNow;
-    if (!isMeant) this.warn(`the handler of ${effect.journey}.${effect.step} failed; the effect comes again`, error);
+    if (!isMeant) this.warn(`the handler of ${effect.journey}.${effect.step} failed; the effect is retried`, error);
     outcome.reason = shortened(isMeant ? error.message : error instanceof Error ? String(error) : inspect(error));
     // Such as `Number()` makes of a `Retry-After` that is a date.
     if (error instanceof FailForNow && Number.isSafeInteger(Math.ceil(error.retryAfterMs))) {
@@ -112,7 +112,7 @@ export class Outcomes {
 
   /** The work is done, and doing it again would give the same answer: the step fails, and says why. */
   #addUnusable(outcome: Outcome, reason: string): void {
-    this.warn(`a handler's answer cannot be taken, so its step fails: ${reason}`);
+    this.warn(`a handler's answer is invalid, so its step fails: ${reason}`);
     this.#add({ ...outcome, result: Result.FAILED_FOR_GOOD, answerJson: '', reason: shortened(reason) });
   }
 

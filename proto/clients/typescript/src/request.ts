@@ -15,7 +15,7 @@ export function checkRequest(schema: DescMessage, message: unknown, place = 'req
     if (!member)
       throw invalid(
         `${place}.${name}`,
-        `is no field of a ${schema.name}; those are ${schema.members.map(({ localName }) => localName).join(', ')}`,
+        `is not a field of ${schema.name}; use ${schema.members.map(({ localName }) => localName).join(', ')}`,
       );
     if (member.kind === 'field') checkField(member, value, `${place}.${name}`);
     else if (schema.field[value.case]) checkField(schema.field[value.case]!, value.value, `${place}.${name}`);

@@ -60,12 +60,12 @@ export function revived(value: Value): Value {
 export function checkedDate(date: unknown, field: string): Date {
   if (!isDate(date)) throw invalid(field, `is a ${typeof date}, and must be a Date`);
   if (!(date.getUTCFullYear() >= 1 && date.getUTCFullYear() <= 9999))
-    throw invalid(field, 'is a Date that names no time of the years 1 to 9999');
+    throw invalid(field, 'is a Date outside the years 1 to 9999');
   return date;
 }
 
 export function checkedNumber(value: number, field: string): number {
-  if (!Number.isFinite(value)) throw invalid(field, `is ${value}, which JSON has no form for`);
+  if (!Number.isFinite(value)) throw invalid(field, `is ${value}, which JSON does not allow`);
   if (Math.abs(value) > Number.MAX_SAFE_INTEGER && Math.abs(value) <= 2 ** 63) {
     throw invalid(field, 'is a number above 2^53, whose last digits may be lost already; give a bigint');
   }
@@ -73,7 +73,7 @@ export function checkedNumber(value: number, field: string): number {
 }
 
 function written(value: unknown, field: string, depth: number): string {
-  if (depth > VALUE_DEPTH_MAX) throw invalid(field, `nests deeper than ${VALUE_DEPTH_MAX} levels, or holds itself`);
+  if (depth > VALUE_DEPTH_MAX) throw invalid(field, `nests deeper than ${VALUE_DEPTH_MAX} levels, or is circular`);
   if (value === null || value === undefined) return 'null';
   if (typeof value === 'string' || typeof value === 'boolean') return JSON.stringify(value);
   if (typeof value === 'bigint') return String(value);
@@ -89,7 +89,7 @@ function written(value: unknown, field: string, depth: number): string {
   // Of a Set, a Promise or an Error, `JSON.stringify` would make `{}` without a word.
   const kind = Object.prototype.toString.call(value).slice('[object '.length, -1);
   if (isObject && kind === 'Object') return writtenFields(Object.entries(value), field, depth);
-  throw invalid(field, `is a ${kind}, which JSON has no form for; give an object, array, text or number`);
+  throw invalid(field, `is a ${kind}, which JSON does not allow; give an object, array, text or number`);
 }
 
 function writtenFields(entries: [unknown, unknown][], field: string, depth: number): string {

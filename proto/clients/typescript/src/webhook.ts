@@ -52,7 +52,7 @@ export function verifyWebhook(
   );
   if (key.length === 0) throw invalid('secret', 'is empty, so anybody could sign');
   if (typeof body !== 'string' && !ArrayBuffer.isView(body)) {
-    throw invalid('body', 'must be the bytes of the request, not what was read out of them');
+    throw invalid('body', 'must be the bytes of the request, not the parsed body');
   }
   const parts = String(signature ?? '').split(',');
   const matches = (form: RegExp) => parts.flatMap((part) => form.exec(part.trim())?.[1] ?? []);
@@ -62,7 +62,7 @@ export function verifyWebhook(
   }
   const expected = createHmac('sha256', key).update(`${stamps[0]}.`).update(body).digest();
   if (!digests.some((digest) => timingSafeEqual(expected, Buffer.from(digest, 'hex')))) {
-    throw new SignatureError('the signature is of another body, or by another secret', 'SIGNATURE_WRONG');
+    throw new SignatureError('the signature does not match the body and the secret', 'SIGNATURE_WRONG');
   }
   if (!(Math.abs(Date.now() - Number(stamps[0]) * 1_000) <= toleranceMs)) {
     throw new SignatureError(

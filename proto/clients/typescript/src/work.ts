@@ -77,7 +77,7 @@ export class Work {
         if (!mayPass(error)) throw error;
         if (this.#isSubscribed) [backoff, isTold] = [new Backoff(Infinity), false];
         if (!isTold)
-          this.plan.warn(`the worker has no stream, and goes on at whichever node answers: ${error.message}`);
+          this.plan.warn(`the worker has no stream, and reconnects to any available node: ${error.message}`);
         isTold = true;
         await backoff.wait(error);
       }
@@ -153,7 +153,7 @@ export class Work {
     const isOver = until.getTime() < now;
     if (isOver && now - this.#warnedAt > limits.GRACE_DEFAULT_MS) {
       this.#warnedAt = now;
-      this.plan.warn("claims run out before their handlers begin: lower `credit`, or set this machine's clock");
+      this.plan.warn("claims expire before their handlers start: lower `credit`, or fix this machine's clock");
     }
     return isOver;
   }
@@ -176,7 +176,7 @@ export class Work {
       this.plan.warn('outcomes cannot be recorded', error);
     }
     if (!this.#outcomes.isEmpty || this.#nRunning > 0) {
-      this.plan.warn('the worker ends with effects in hand; they come again when their claims have run out');
+      this.plan.warn('the worker stops with unfinished effects; they are retried when their claims expire');
     }
   }
 }

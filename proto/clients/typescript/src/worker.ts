@@ -51,7 +51,7 @@ export class Worker {
   async run(): Promise<void> {
     if (this.#channels.size + this.#queues.size === 0)
       throw invalid('handlers', "there is none; name one, as with worker.message('email', send)");
-    if (this.#work) throw invalid('worker', 'runs once; make another');
+    if (this.#work) throw invalid('worker', 'can run only once; create a new one');
     const { name = 'typescript', credit = limits.CREDIT_DEFAULT, concurrency, graceMs, warn } = this.options;
     const [channels, queues] = [[...this.#channels.keys()], [...this.#queues.keys()]];
     this.#work = new Work(this.nodes, {
