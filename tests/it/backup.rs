@@ -267,7 +267,7 @@ async fn what_is_no_whole_backup_is_refused_by_name() -> anyhow::Result<()> {
     );
     let refused = restore(&place, &key, &data)?;
     assert!(
-        refused.stderr.contains("restore into an empty folder"),
+        refused.stderr.contains("restore into an empty directory"),
         "{refused:?}"
     );
 
@@ -289,7 +289,7 @@ async fn what_is_no_whole_backup_is_refused_by_name() -> anyhow::Result<()> {
     let started = tests::NodeProcess::start(&programs, &half, &[]);
     let refused = format!("{:#}", started.unwrap_err());
     assert!(
-        refused.contains("was cut off: empty the folder"),
+        refused.contains("was interrupted: empty the directory"),
         "{refused}"
     );
     std::fs::write(&partition, whole)?;

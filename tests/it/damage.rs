@@ -206,7 +206,7 @@ async fn folder_in_use_is_refused_with_the_process_that_uses_it() -> anyhow::Res
     );
     assert!(refusal.contains(&user), "{refusal}");
     assert!(
-        refusal.contains("stop that process or use another data folder"),
+        refusal.contains("stop that process or use another data directory"),
         "{refusal}"
     );
     Ok(())

@@ -57,6 +57,9 @@ async fn a_replica_with_another_state_is_found() -> anyhow::Result<()> {
     })
     .await?;
     let log = cluster.logs();
-    assert!(log.contains("has another state than the leader's"), "{log}");
+    assert!(
+        log.contains("replica state differs from the leader's"),
+        "{log}"
+    );
     Ok(())
 }

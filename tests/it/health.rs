@@ -264,7 +264,7 @@ async fn a_wedge_is_flagged_with_its_reason_and_cleared_when_it_moves() -> anyho
     let took = begun.elapsed();
     eprintln!("wedge flagged after {} ms: {reasons}", took.as_millis());
     assert!(
-        reasons.contains("a flush of the log does not end"),
+        reasons.contains("a log flush is not completing"),
         "{reasons}"
     );
     if slow_tests_wanted() {
@@ -294,7 +294,7 @@ async fn a_wedge_is_flagged_with_its_reason_and_cleared_when_it_moves() -> anyho
     assert_eq!(healthy.code, 0, "{healthy:?}");
     let log = hanging.node.log_lines().join("\n");
     assert!(
-        log.contains("wedged") && log.contains("moves again"),
+        log.contains("wedged") && log.contains("component recovered"),
         "{log}"
     );
     Ok(())

@@ -83,7 +83,12 @@ fn advance_proves_its_sums_against_a_floor() -> anyhow::Result<()> {
     assert!(half["offered_per_second"].as_f64().unwrap() > 0.0, "{half}");
     assert!(!report["samples"].as_array().unwrap().is_empty());
     let html = std::fs::read_to_string(html)?;
-    for part in ["<svg", "Throughput", "Timer lateness", "Every sum holds"] {
+    for part in [
+        "<svg",
+        "Throughput",
+        "Timer lateness",
+        "All consistency checks passed",
+    ] {
         assert!(html.contains(part), "no {part} in the report");
     }
     assert!(
@@ -139,7 +144,7 @@ fn postgres_does_the_same_work_beside_the_node() -> anyhow::Result<()> {
     let beside = ["--beside", "postgres"];
     let refused = run(&[&["run", "hot"], &beside[..]].concat())?;
     let said = String::from_utf8_lossy(&refused.stderr).into_owned();
-    assert!(said.contains("names no `peer-work`"), "{said}");
+    assert!(said.contains("has no `peer-work`"), "{said}");
     if !Path::new("/usr/lib/postgresql").exists() {
         eprintln!("skipped: no PostgreSQL; install postgresql to run this test");
         return Ok(());
@@ -365,6 +370,9 @@ fn a_launch_proves_its_sums_though_the_node_is_killed() -> anyhow::Result<()> {
     let words =
         "launch --customers 600 --appointments 50 --events-per-second 50 --seconds 1 --kill";
     let output = run(&words.split(' ').collect::<Vec<_>>())?;
-    assert!(output.stdout.ends_with(b"all sums hold\n"), "{output:?}");
+    assert!(
+        output.stdout.ends_with(b"all consistency checks passed\n"),
+        "{output:?}"
+    );
     Ok(())
 }

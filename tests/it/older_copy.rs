@@ -48,7 +48,10 @@ async fn a_restored_folder_catches_up_and_the_cluster_stands_the_loss_of_another
     // Nothing more is sent: it catches up by itself, and the log says what was wrong.
     groups_at_rest(&cluster).await?;
     let log = cluster.nodes()[2].log_lines().join("\n");
-    assert!(log.contains("came back with less than it had"), "{log}");
+    assert!(
+        log.contains("restarted without entries that it had acknowledged"),
+        "{log}"
+    );
     let ctl = Ctl::new(&programs(), cluster.nodes()[0].address());
     let healthy = ctl.run(&["cluster", "health", "--exit-when-healthy"])?;
     assert_eq!(healthy.code, 0, "{healthy:?}");

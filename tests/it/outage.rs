@@ -343,7 +343,7 @@ async fn replicas_of_a_node_that_is_lost_with_its_disk_are_rebuilt_and_it_return
     let told = wait_until("somebody to tell that the node is down", || async {
         let others = &cluster.nodes()[..lost];
         let lines = others.iter().flat_map(tests::NodeProcess::log_lines);
-        let mut lines = lines.filter(|line| line.contains("node changes its state"));
+        let mut lines = lines.filter(|line| line.contains("node state changing"));
         lines.find(|line| line.contains("down"))
     });
     let told = told

@@ -113,7 +113,7 @@ async fn a_fact_of_the_world_is_set_and_moves_whoever_waits() -> anyhow::Result<
     let wrong = world
         .ctl
         .run(&["context", "set", "call_centre_weight", "1"])?;
-    let told = "there is no fact of the world `call_centre_weight`";
+    let told = "there is no global variable `call_centre_weight`";
     assert!(wrong.stderr.contains(told), "{}", wrong.stderr);
     world.expect_no_warnings();
     Ok(())

@@ -127,7 +127,10 @@ async fn a_storage_engine_that_panicked_while_it_wrote_ends_the_node_with_its_re
     assert_eq!(status.code(), Some(1));
     assert!(unanswered.await?);
     let log = hanging.node.log_lines().join("\n");
-    assert!(log.contains("the storage engine has panicked"), "{log}");
+    assert!(
+        log.contains("storage engine panicked during a write"),
+        "{log}"
+    );
     // What is there is whole.
     hanging.go_on()?;
     hanging.node.restart()?;

@@ -166,7 +166,7 @@ async fn a_collector_that_refuses_costs_spans_and_one_line() -> anyhow::Result<(
     let warnings = world.node.warnings();
     assert_eq!(warnings.len(), 1, "{warnings:#?}");
     assert!(
-        warnings[0].contains("the collector takes no traces"),
+        warnings[0].contains("collector does not accept traces"),
         "{warnings:#?}"
     );
     Ok(())

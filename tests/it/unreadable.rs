@@ -63,7 +63,7 @@ const FORBIDDEN: &[Case] = &[
             "--data-dir",
             "{}/shut/data",
         ],
-        &["creating the folder {}/shut/data: Permission denied"],
+        &["creating the directory {}/shut/data: Permission denied"],
     ),
     (
         &[
@@ -110,7 +110,7 @@ const IMPOSSIBLE: &[Case] = &[
     ),
     (
         &["journeyd", "start", "--data-dir", "{}/open.toml"],
-        &["creating the folder {}/open.toml: File exists"],
+        &["creating the directory {}/open.toml: File exists"],
     ),
     (
         &["journeyd", "start", "--listen", "localhost"],

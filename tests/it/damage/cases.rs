@@ -72,7 +72,7 @@ pub(super) const REFUSED: &[Case] = &[
         Left::Stopped,
         |folder| fs::remove_dir_all(folder.join("log")).unwrap(),
         &[
-            "is not a data folder",
+            "is not a data directory",
             "log/wal/synced is missing",
             "restore this one",
         ],
@@ -177,7 +177,7 @@ pub(super) const REFUSED: &[Case] = &[
                 entry[1..5].copy_from_slice(&checksum);
             });
         },
-        &["partition 0", "does not decode", "version 9", "reads 1"],
+        &["partition 0", "cannot be decoded", "version 9", "reads 1"],
     ),
     (
         "newer-folder",
@@ -209,7 +209,7 @@ pub(super) const REFUSED: &[Case] = &[
         "not-ours",
         Left::Stopped,
         |folder| fs::remove_file(folder.join("FORMAT")).unwrap(),
-        &["is not a data folder", "no FORMAT file"],
+        &["is not a data directory", "no FORMAT file"],
     ),
     (
         "file-of-the-log-lost",
@@ -259,7 +259,7 @@ pub(super) const REFUSED: &[Case] = &[
         "index-of-sled",
         Left::Stopped,
         |folder| damage_index(&folder.join("state")),
-        &["/state/snap.", "does not read", "move the file away"],
+        &["/state/snap.", "cannot be read", "move the file away"],
     ),
 ];
 

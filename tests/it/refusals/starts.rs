@@ -81,7 +81,7 @@ async fn every_start_that_fails_has_its_answer_in_the_table() -> anyhow::Result<
     let output = start(stopped.path(), &tied, &[])?;
     let log = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{log}");
-    assert!(log.contains("standard input has closed"), "{log}");
+    assert!(log.contains("standard input closed"), "{log}");
     table.hold()
 }
 

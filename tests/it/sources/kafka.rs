@@ -106,7 +106,7 @@ async fn a_topic_that_was_made_anew_or_cut_says_so_and_waits() -> anyhow::Result
         3
     );
     wait_until_read(&world.client, &mut second, 6).await?;
-    assert!(resume(&world.ctl, "earliest")?.contains("it waits for nothing"));
+    assert!(resume(&world.ctl, "earliest")?.contains("it is not stopped"));
 
     // The mock keeps 5 MiB of a partition.
     world.node.kill()?;
