@@ -16,7 +16,7 @@ async function main() {
   const properties_json = '{"order_id": 1795292668348461056}';
   const event = { customer_id: 'ann', id: 'order-1', name: 'ordered', properties_json };
   const answer = await new Promise((resolve, reject) =>
-    ingest.ingest({ events: [event] }, (error, answer) => (error ? reject(error) : resolve(answer))));
+    ingest.ingest({ events: [event] }, (error, response) => (error ? reject(error) : resolve(response))));
   const [result] = answer.results;
   console.log(result.status);
   if (result.status !== 'STATUS_ACCEPTED') return;

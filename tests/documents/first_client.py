@@ -1,5 +1,8 @@
 """Sends an event, takes the message that a journey answers it with, and says that it was sent."""
-import json, queue, sys
+import json
+import queue
+import sys
+
 import grpc
 from google.protobuf import descriptor_pool, message_factory
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
@@ -11,7 +14,8 @@ def method(service, name, kind="unary_unary"):
     """The class of its request, and the call itself."""
     found = pool.FindServiceByName("journey.v1." + service).FindMethodByName(name)
     request, answer = map(message_factory.GetMessageClass, (found.input_type, found.output_type))
-    return request, getattr(channel, kind)(f"/journey.v1.{service}/{name}", request.SerializeToString, answer.FromString)
+    path = f"/journey.v1.{service}/{name}"
+    return request, getattr(channel, kind)(path, request.SerializeToString, answer.FromString)
 
 Ingest, ingest = method("IngestService", "Ingest")
 properties = json.dumps({"order_id": 1795292668348461056})
@@ -22,7 +26,7 @@ if result.Status.Name(result.status) != "STATUS_ACCEPTED":
     sys.exit(result.message)
 
 Work, work = method("WorkerService", "Work", "stream_stream")
-requests = queue.SimpleQueue()
+requests: queue.SimpleQueue = queue.SimpleQueue()
 requests.put(Work(subscribe={"channels": ["push"], "worker": "first client"}))
 for response in work(iter(requests.get, None), timeout=30):
     if response.HasField("effect"):

@@ -36,7 +36,7 @@ def build(language):
     elif (CLIENTS / "typescript/node_modules").exists():
         run("npm", "run", "programs", cwd=CLIENTS / "typescript")
     else:
-        pytest.skip("the tools of TypeScript; run `proto/clients/install`")
+        pytest.skip("proto/clients/typescript/node_modules")
 
 
 @pytest.fixture(scope="session")
@@ -50,7 +50,7 @@ def programs(pytestconfig):
 @pytest.fixture(scope="session")
 def webhooks():
     """The port of a receiver, and the signatures and bodies that it gets."""
-    received = queue.SimpleQueue()
+    received: queue.SimpleQueue[tuple[str, str]] = queue.SimpleQueue()
 
     class Receiver(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
@@ -94,7 +94,7 @@ def language(request):
 
 @pytest.fixture(scope="session")
 def drivers():
-    started = {}
+    started: dict[str, Library] = {}
     yield started
     for driver in started.values():
         driver.close()

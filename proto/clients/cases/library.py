@@ -45,9 +45,11 @@ def native(value):
 class Library:
     def __init__(self, line, environment):
         self._process = subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment)
+        assert self._process.stdin and self._process.stdout
+        self._stdin, self._stdout = self._process.stdin, self._process.stdout
         self._numbers = itertools.count()
         self._open = {}
-        self.effects = queue.SimpleQueue()
+        self.effects: queue.SimpleQueue[dict] = queue.SimpleQueue()
         threading.Thread(target=self._read, daemon=True).start()
 
     def close(self):
@@ -57,8 +59,8 @@ class Library:
     def begin(self, do, **arguments):
         number = next(self._numbers)
         future = self._open[number] = Future()
-        self._process.stdin.write(json.dumps({"n": number, "do": do, **marked(arguments)}).encode() + b"\n")
-        self._process.stdin.flush()
+        self._stdin.write(json.dumps({"n": number, "do": do, **marked(arguments)}).encode() + b"\n")
+        self._stdin.flush()
         return future
 
     def do(self, do, **arguments):
@@ -82,7 +84,7 @@ class Library:
         working.result(PATIENCE)
 
     def _read(self):
-        for line in self._process.stdout:
+        for line in self._stdout:
             told = json.loads(line, object_hook=native)
             if "effect" in told:
                 self.effects.put(told["effect"])

@@ -51,7 +51,8 @@ def measure(line, folder, options):
         node.ctl("ingest", folder / "events.jsonl")
         before = processor_seconds(node)
         seconds = float(run(*line, node.address, str(options.effects), str(options.credit), env=PYTHON_ENVIRONMENT))
-        micros = [(now - then) / options.effects * 1e6 for now, then in zip(processor_seconds(node), before)]
+        after = processor_seconds(node)
+        micros = [(now - then) / options.effects * 1e6 for now, then in zip(after, before, strict=True)]
         left = node.run("worker", "--limit", "1", "--wait", "200ms").stdout
         assert not left, f"an effect was left: {left}"
     shutil.rmtree(folder / "node")
@@ -80,12 +81,12 @@ def main():
         (folder / "news.yaml").write_text(JOURNEY)
         write_events(folder / "events.jsonl", options.effects)
         rounds = [[measure(line, folder, options) for line, _ in workers.values()] for _ in range(options.rounds)]
-    means = [[statistics.mean(figures) for figures in zip(*runs)] for runs in zip(*rounds)]
+    means = [[statistics.mean(figures) for figures in zip(*runs, strict=True)] for runs in zip(*rounds, strict=True)]
     print(f"{options.effects} effects, credit {options.credit}, mean of {options.rounds} rounds")
     print(f"{'WORKER':16} {'EFFECTS/S':>9} {'OF RUST':>8} {'AIM':>5} {'WORKER µs':>10} {'NODE µs':>8}")
-    for (name, (_, aim)), (rate, worker, node) in zip(workers.items(), means):
+    for (name, (_, aim)), (rate, worker, node) in zip(workers.items(), means, strict=True):
         print(f"{name:16} {rate:9.0f} {rate / means[0][0]:8.2f} {aim:5.2f} {worker:10.1f} {node:8.1f}")
-    return any(rate / means[0][0] < aim for (_, aim), (rate, *_) in zip(workers.values(), means))
+    return any(rate / means[0][0] < aim for (_, aim), (rate, *_) in zip(workers.values(), means, strict=True))
 
 
 if __name__ == "__main__":

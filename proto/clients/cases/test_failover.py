@@ -44,7 +44,7 @@ def test_events_and_workers_go_on_over_the_loss_of_their_node(driver, cluster, w
         lost.process.wait()
     lost.kill()
 
-    seen = {}
+    seen: dict[str, dict] = {}
     while len(seen) < N_CUSTOMERS * N_EACH:
         effect = in_hand.pop(0) if in_hand else driver.effect()
         assert effect["id"] not in seen, "an outcome was lost"

@@ -9,7 +9,8 @@ UNCHECKED = """
 import { Client } from 'journeyd';
 import { IngestService } from 'journeyd/api';
 const client = new Client(process.argv[1]);
-const raw = (event) => client.call(IngestService.method.ingest, { events: [{ customerId: 'a', id: '1', name: 'x', ...event }] });
+const raw = (event) =>
+  client.call(IngestService.method.ingest, { events: [{ customerId: 'a', id: '1', name: 'x', ...event }] });
 for (const mistake of [
   () => client.track('ann', 'seen', { id: 1795292668348461056 }),
   () => client.track('ann', 'seen', {}, { occurred_at: new Date() }),

@@ -10,8 +10,14 @@ from conftest import PYTHON_ENVIRONMENT, build, run
 from nodes import CLIENTS, PATIENCE, Node
 
 
+def first_group(pattern, text):
+    found = re.search(pattern, text)
+    assert found, f"no match for {pattern}"
+    return found[1]
+
+
 def block(page, language):
-    return re.search(rf"(?ms)^```{language}\n(.*?)^```", page)[1]
+    return first_group(rf"(?ms)^```{language}\n(.*?)^```", page)
 
 
 def project(language, packages, folder):
@@ -47,4 +53,4 @@ def test_the_first_screen_prints_what_it_says(language, programs, pytestconfig, 
 def test_a_library_has_the_release_of_the_nodes(language):
     release = tomllib.loads((CLIENTS / "../../Cargo.toml").read_text())["workspace"]["package"]["version"]
     manifest = CLIENTS / language / ("pyproject.toml" if language == "python" else "package.json")
-    assert re.search(r'version"?(?: =|:) "(.*?)"', manifest.read_text())[1] == release
+    assert first_group(r'version"?(?: =|:) "(.*?)"', manifest.read_text()) == release

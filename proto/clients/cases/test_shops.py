@@ -5,11 +5,12 @@ import subprocess
 import sys
 import urllib.error
 import urllib.request
+from pathlib import Path
 
 from conftest import PYTHON_ENVIRONMENT, build
 from nodes import CLIENTS, PATIENCE, Node, free_address, wait_until
 
-SHOPS = {
+SHOPS: dict[str, tuple[str, list[str | Path]]] = {
     "python": ("python/examples/shop.py", [sys.executable, CLIENTS / "python/examples/shop.py"]),
     "typescript": ("typescript/examples/shop.ts", ["node", CLIENTS / "typescript/build/examples/shop.js"]),
 }

@@ -32,20 +32,25 @@ class Handler:
             "content": envelope.content.decode("utf-8"),
             "is_encrypted": session.ssl is not None,
         }
+        self.record(mail)
+        return "250 OK"
+
+    def record(self, mail):
         with open(self.path, "a") as file:
             file.write(json.dumps(mail) + "\n")
-        return "250 OK"
 
 
 async def main(path, *certificate):
-    options = {"enable_SMTPUTF8": True}
+    context = None
     if certificate:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(*certificate)
-        options |= {"tls_context": context, "require_starttls": True}
     handler = Handler(path)
-    loop = asyncio.get_running_loop()
-    server = await loop.create_server(lambda: SMTP(handler, **options), "127.0.0.1", 0)
+
+    def session():
+        return SMTP(handler, enable_SMTPUTF8=True, tls_context=context, require_starttls=bool(certificate))
+
+    server = await asyncio.get_running_loop().create_server(session, "127.0.0.1", 0)
     print(server.sockets[0].getsockname()[1], flush=True)
     await server.serve_forever()
 

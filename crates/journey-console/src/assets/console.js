@@ -3,10 +3,11 @@
 const main = document.getElementById("main");
 const connection = document.getElementById("connection");
 
+// On a form, `node.id` returns the field named "id" instead of the attribute.
+const idOf = (node) => node.getAttribute?.("id");
+
 /** Makes `now` like `next` and keeps what the reader has: focus, selections, opened parts, typed text. */
 export function morph(now, next) {
-  // Not `now.id`: that of a form is its field of this name.
-  const idOf = (node) => node.getAttribute?.("id");
   if (now.nodeType !== next.nodeType || now.nodeName !== next.nodeName || idOf(now) !== idOf(next)) {
     now.replaceWith(next);
     return;
@@ -16,7 +17,7 @@ export function morph(now, next) {
     return;
   }
   if (now.hasAttribute("data-keep")) return;
-  for (const { name } of [...now.attributes]) {
+  for (const name of now.getAttributeNames()) {
     if (!next.hasAttribute(name) && name !== "open") now.removeAttribute(name);
   }
   for (const { name, value } of next.attributes) {
@@ -74,7 +75,7 @@ function follow() {
     const stop = () => { stream.close(); end(); };
     stream.addEventListener("page", (event) => { told(""); show(main, event.data); });
     stream.addEventListener("trouble", (event) => told(event.data));
-    stream.onerror = () => { told("The node is not responding. Reconnecting…"); stop(); };
+    stream.addEventListener("error", () => { told("The node is not responding. Reconnecting…"); stop(); });
     document.addEventListener("visibilitychange", stop, { once: true });
   });
 }
@@ -97,10 +98,11 @@ async function keepUp() {
   for (;;) {
     if (!document.hidden) {
       let followed = false;
-      for (let i = 0; i < STREAMS_MAX && !followed && navigator.locks; i++) {
+      for (let i = 0; i < STREAMS_MAX && navigator.locks; i++) {
         await navigator.locks.request(`stream-${i}`, { ifAvailable: true }, async (lock) => {
           if (lock) { followed = true; await follow(); }
         });
+        if (followed) break;
       }
       if (!followed) await look();
     }

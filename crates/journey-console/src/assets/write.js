@@ -22,7 +22,7 @@ function colourful() {
   if (!CSS.highlights) return null;
   const label = area.labels[0];
   label.id = "text-label";
-  label.onclick = () => editor.focus();
+  label.addEventListener("click", () => editor.focus());
   Object.assign(editor, { className: "editor", role: "textbox", ariaMultiLine: "true", spellcheck: false, textContent: area.value });
   editor.setAttribute("aria-labelledby", label.id);
   editor.setAttribute("aria-describedby", "keys");
@@ -53,10 +53,10 @@ function place(at) {
 }
 
 function range(from, to) {
-  const range = new Range();
-  range.setStart(...place(from));
-  range.setEnd(...place(to));
-  return range;
+  const result = new Range();
+  result.setStart(...place(from));
+  result.setEnd(...place(to));
+  return result;
 }
 
 const mark = (name, spans) => CSS.highlights.set(name, new Highlight(...spans.map(([from, to]) => range(from, to))));
@@ -68,7 +68,7 @@ function colour() {
   for (const { 0: { length }, index, groups } of found) {
     spans[Object.keys(spans).find((kind) => groups[kind] !== undefined)].push([index, index + length]);
   }
-  Object.entries(spans).forEach(([kind, spans]) => mark(kind, spans));
+  Object.entries(spans).forEach(([kind, ofKind]) => mark(kind, ofKind));
 }
 
 function underline() {
@@ -126,12 +126,12 @@ function tell(text, isTrouble = false) {
   state.textContent = text;
   if (!isChanged()) return;
   const button = Object.assign(document.createElement("button"), { type: "button", textContent: "Discard changes" });
-  button.onclick = () => {
+  button.addEventListener("click", () => {
     seen.value = published.seen;
     if (editor) { select(0, editor.textContent.length); return insert(published.text); }
     area.value = published.text;
     change();
-  };
+  });
   state.append(" ", button);
 }
 
@@ -196,7 +196,7 @@ async function ask(button) {
     const parts = [...page.querySelectorAll("[data-part]")];
     parts.filter(({ id }) => !isOld || id === "said" || id === "simulated").forEach(renew);
     if (!isOld) underline();
-  } catch (error) {
+  } catch {
     if (signal?.aborted) return;
     fail(address, "The node is not responding. Your draft is saved in this browser.");
     if (!address) typing = setTimeout(ask, PAUSE_MS);

@@ -166,12 +166,12 @@ class Nodes:
             await channel.close()
 
     async def _ask(
-        self, method: Method[Request, Response], request: Request, metadata: Metadata, timeout: float
+        self, method: Method[Request, Response], request: Request, metadata: Metadata, timeout_s: float
     ) -> Response:
         node = self.current
         call = self.channel(node).unary_unary(method.path, method.request.SerializeToString, method.response.FromString)
         try:
-            response: Response = await call(request, timeout=timeout, metadata=self.metadata() + metadata)
+            response: Response = await call(request, timeout=timeout_s, metadata=self.metadata() + metadata)
         except grpc.aio.AioRpcError as failure:
             raise self.failed(node, failure) from None
         return response

@@ -15,7 +15,7 @@ from journeyd._errors import invalid
 from journeyd._limits import VALUE_DEPTH_MAX
 
 #: What comes out of a node.
-Value: TypeAlias = "None | bool | int | float | str | datetime | list[Value] | dict[str, Value]"
+Value: TypeAlias = "bool | int | float | str | datetime | list[Value] | dict[str, Value] | None"
 
 # How nodes and these libraries write an instant. JSON has no other mark for one.
 _INSTANT = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,6})?Z", re.ASCII)

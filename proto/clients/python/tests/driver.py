@@ -18,8 +18,9 @@ from journeyd import api
 
 IS_ASYNC = sys.argv[1] == "async"
 EFFECT_FIELDS = (
-    "id attempt kind customer_id journey step channel queue rendered traits input until send_by message_token"
-).split()
+    "id", "attempt", "kind", "customer_id", "journey", "step", "channel", "queue", "rendered", "traits", "input",
+    "until", "send_by", "message_token",
+)
 
 
 @dataclasses.dataclass

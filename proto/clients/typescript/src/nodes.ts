@@ -79,7 +79,6 @@ export class Nodes {
     this.#token = token;
     this.#all = this.#seeds = seeds;
     this.current = seeds[0];
-    const hostOf = (address: string) => address.replace(/^\[|\]?:\d+$/g, '');
     // Behind a service, the nodes that it tells of may be certified by its name alone.
     const isCertified = (host: string, certificate: PeerCertificate) =>
       checkServerIdentity(host, certificate) &&
@@ -233,4 +232,8 @@ function readAddresses(
   if (schemes.size > 1)
     throw invalid('address', 'mixes http:// with https:// or a CA; use TLS for all addresses or for none');
   return { seeds: [first, ...new Set(others.filter((seed) => seed !== first))], hasTls: schemes.has('https') };
+}
+
+function hostOf(address: string): string {
+  return address.replace(/^\[|\]?:\d+$/g, '');
 }

@@ -35,10 +35,11 @@ export function valuesFromJson(text: string): Values {
   return text ? (fromJson(text) as Values) : {};
 }
 
+const isLong = (token: string) => /^-?\d{16,19}$/.test(token) && !Number.isSafeInteger(Number(token));
+
 /** As `JSON.parse`, without rounding whole numbers of 64 bits. */
 export function readExact(text: string): Value {
   if (!/\d{16}/.test(text)) return JSON.parse(text);
-  const isLong = (token: string) => /^-?\d{16,19}$/.test(token) && !Number.isSafeInteger(Number(token));
   const marked = text.replace(TEXT_OR_NUMBER, (token) => (isLong(token) ? `"${LONG}${token}"` : token));
   return JSON.parse(marked, (_, item) =>
     typeof item === 'string' && item.startsWith(LONG) ? BigInt(item.slice(LONG.length)) : item,

@@ -82,8 +82,8 @@ const steps: Record<string, (it: any) => unknown> = {
   track: (it) =>
     client.track(it.customer_id, it.name, it.properties, { id: it.id, occurredAt: it.occurred_at }).then(told),
   async ingest({ events, history }) {
-    const native = events.map(({ customer_id, ...event }: any) => ({ customerId: customer_id, ...event }));
-    return (await client.ingest(native, { history })).map(told);
+    const renamed = events.map(({ customer_id, ...event }: any) => ({ customerId: customer_id, ...event }));
+    return (await client.ingest(renamed, { history })).map(told);
   },
   enroll: async (it) =>
     toJson(api.EnrollResultSchema, await client.enroll(it.customer_id, it.journey, it.input, { id: it.id })),
