@@ -1,8 +1,8 @@
-//! Backups in a bucket of a server that others wrote: `moto`, where Python has it.
+//! Backups in an S3 bucket of a third-party server, `moto`.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 
 use journey_backup::{
     BackupKey, BackupName, BackupReader, BackupWriter, ClusterRecords, ClusterState, Document,
@@ -10,7 +10,7 @@ use journey_backup::{
 };
 use journey_client::Client;
 use journey_types::{BackupMark, Timestamp};
-use tests::{Ctl, NodeProcess, Programs, free_address, wait_until};
+use tests::{Ctl, NodeProcess, Programs, free_address, has_tool, tool, wait_until};
 
 use crate::world::{accept, event, programs};
 
@@ -31,16 +31,12 @@ impl Drop for BucketServer {
 impl BucketServer {
     /// `None` where the package is missing.
     async fn start() -> anyhow::Result<Option<Self>> {
-        let probed = Command::new("python3")
-            .args(["-c", "import moto.server"])
-            .output();
-        if !probed.is_ok_and(|probed| probed.status.success()) {
-            eprintln!("skipped: there is no python3 with moto[server]");
+        if !has_tool("moto", "python3", &["-c", "import moto.server"]) {
             return Ok(None);
         }
         let address = free_address()?;
         let (host, port) = address.split_once(':').unwrap();
-        let child = Command::new("python3")
+        let child = tool("python3")
             .args(["-m", "moto.server", "-H", host, "-p", port])
             .stdout(Stdio::null())
             .stderr(Stdio::null())

@@ -69,6 +69,7 @@ fn purchases() -> anyhow::Result<String> {
             }
         }
         Some(path) => {
+            let is_whole = slow_tests_wanted();
             let wanted = |line: &&str| {
                 let customer: u32 = line
                     .split_whitespace()
@@ -76,7 +77,7 @@ fn purchases() -> anyhow::Result<String> {
                     .unwrap_or("0")
                     .parse()
                     .unwrap_or(0);
-                slow_tests_wanted() || customer.is_multiple_of(SAMPLE_EVERY)
+                is_whole || customer.is_multiple_of(SAMPLE_EVERY)
             };
             for line in std::fs::read_to_string(path)?
                 .lines()

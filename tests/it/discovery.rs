@@ -75,7 +75,8 @@ fn loan_applications_follow_one_another_as_counted_by_hand() -> anyhow::Result<(
     let text = read_to_string(GzDecoder::new(std::fs::File::open(path)?))?;
     let (header, lines) = text.split_once('\n').unwrap();
     // The whole file takes long without optimisation.
-    let is_taken = |line: &&str| tests::slow_tests_wanted() || line[4..].starts_with("00,");
+    let is_whole = tests::slow_tests_wanted();
+    let is_taken = |line: &&str| is_whole || line[4..].starts_with("00,");
     let lines: Vec<&str> = lines.lines().filter(is_taken).collect();
     let rows: Vec<Vec<&str>> = lines.iter().map(|it| it.split(',').collect()).collect();
     let completed: Vec<_> = rows

@@ -132,7 +132,7 @@ fn promtool(text: &str) -> anyhow::Result<()> {
         .stderr(Stdio::piped())
         .spawn();
     let Ok(mut checking) = started else {
-        eprintln!("promtool is not on PATH: checked by the test's own rules alone");
+        tests::missing_tool("promtool");
         return Ok(());
     };
     let mut input = checking.stdin.take().unwrap();

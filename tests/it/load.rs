@@ -146,7 +146,7 @@ fn postgres_does_the_same_work_beside_the_node() -> anyhow::Result<()> {
     let said = String::from_utf8_lossy(&refused.stderr).into_owned();
     assert!(said.contains("has no `peer-work`"), "{said}");
     if !Path::new("/usr/lib/postgresql").exists() {
-        eprintln!("skipped: no PostgreSQL; install postgresql to run this test");
+        tests::missing_tool("postgresql");
         return Ok(());
     }
     for (scenario, method) in [

@@ -279,7 +279,7 @@ fn the_commands_of_the_runbooks_exist() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What `promtool` says, where it is installed.
+/// Runs `promtool`. Returns `None` if it is not installed.
 fn promtool(arguments: &[&str], folder: &Path) -> anyhow::Result<Option<Output>> {
     match Command::new("promtool")
         .args(arguments)
@@ -288,7 +288,7 @@ fn promtool(arguments: &[&str], folder: &Path) -> anyhow::Result<Option<Output>>
     {
         Ok(output) => Ok(Some(output)),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            eprintln!("skipped: promtool is not on PATH (Debian's package prometheus has it)");
+            tests::missing_tool("promtool");
             Ok(None)
         }
         Err(error) => Err(error.into()),

@@ -193,6 +193,9 @@ async fn clients_notice_nothing_when_all_nodes_get_another_release_and_go_back()
         release("JOURNEY_UPGRADE_FROM"),
         release("JOURNEY_UPGRADE_TO"),
     );
+    if from.is_none() && to.is_none() {
+        tests::skip("mixed releases need JOURNEY_UPGRADE_FROM, the path of an older journeyd");
+    }
     let first = match &from {
         Some(journeyd) => programs().with_release(journeyd),
         None => programs(),

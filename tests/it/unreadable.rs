@@ -168,7 +168,7 @@ fn run(folder: &Path, arguments: &[&str], as_another: bool) -> anyhow::Result<Op
     }
     match command.output() {
         Err(error) if as_another && error.kind() == std::io::ErrorKind::PermissionDenied => {
-            eprintln!("skipped: another user may not run the programs under test ({error})");
+            tests::skip("the user `nobody` cannot run the programs; run the tests without root");
             Ok(None)
         }
         output => Ok(Some(output?)),

@@ -33,15 +33,15 @@ pub struct Browser {
 }
 
 impl Browser {
-    /// Starts one; `None` with a line `skipped: no browser` where none is installed.
+    /// Starts a browser. If none is installed, reports a missing tool and returns `None`.
     ///
     /// # Panics
-    /// When one is installed and does not start.
+    /// If the browser is installed and does not start, or is missing with `CI=true`.
     #[must_use]
     pub fn start() -> Option<Self> {
         let browser = Self::try_start().expect("an installed browser starts");
         if browser.is_none() {
-            eprintln!("skipped: no browser; install {PROGRAM} to run this test");
+            crate::missing_tool(PROGRAM);
         }
         browser
     }

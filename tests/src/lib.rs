@@ -38,19 +38,21 @@ mod node_report;
 mod receiver;
 mod refusals;
 mod release;
+mod tools;
 mod wait;
 
 pub use browser::{Browser, Tab};
 pub use cluster_process::{ClusterPlan, ClusterProcess, metric};
 pub use cluster_stop::{ClusterStop, End};
 pub use command::{Ctl, CtlOutput};
-pub use data::{bpic2012, cdnow, real_data, slow_tests_wanted, test_seed};
+pub use data::{bpic2012, cdnow, test_seed};
 pub use fault_network::{Cut, FaultNetwork, LinkFigures};
 pub use faults::{Fault, FaultPair, OpenFault, Way};
 pub use free_address::free_address;
 pub use hanging_engine::{HangingEngine, hang_file, held_file};
 pub use history::{History, JOURNEYS, LoadPlan, Nth, Trial, state_hashes};
 pub use http::{HttpAnswer, http_get, http_post};
+pub use journey_test_env::{missing_tool, real_data, skip, slow_tests_wanted};
 pub use mail_server::{MailServer, ReceivedMail};
 pub use node_process::{NodeProcess, Programs};
 pub use node_report::{GroupNodes, groups_at_rest, node_report};
@@ -60,4 +62,5 @@ pub use release::{
     BUSY, IDS_REMEMBERED, LAPS, LAPS_AT_ONCE, ReleaseFolder, WAITING, differences, record_release,
     replay, report,
 };
+pub use tools::{has_tool, tool};
 pub use wait::{wait_until, wait_while_it_moves};

@@ -11,7 +11,7 @@ use crate::{corpus, targets};
 
 /// Short in an ordinary run, ten minutes a target in a long one.
 fn limits() -> Limits {
-    if std::env::var_os("RUN_SLOW_TESTS").is_some() {
+    if journey_test_env::slow_tests_wanted() {
         Limits {
             time_max: Duration::from_secs(600),
             n_runs_max: u64::MAX,

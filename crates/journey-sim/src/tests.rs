@@ -12,18 +12,26 @@ fn run(options: &SimOptions) -> Summary {
     simulate(options).unwrap_or_else(|violation| panic!("{violation}"))
 }
 
-/// Half of them on each of two threads, so that no core is idle when this test is the last.
+/// `cargo xtask ci` derives the first seed from the commit, so that each commit tries new runs.
+fn first_seed() -> u64 {
+    journey_test_env::configured_seed().unwrap_or(0)
+}
+
+/// Runs half of the seeds on each of two threads, so that no core is idle if this test is the last.
 fn run_all_seeds() -> Vec<Summary> {
-    let is_slow = std::env::var_os("RUN_SLOW_TESTS").is_some();
+    let is_slow = journey_test_env::slow_tests_wanted();
     let n_seeds = if is_slow { N_SEEDS_SLOW } else { N_SEEDS };
+    let first = first_seed();
+    let (middle, end) = (first + n_seeds / 2, first + n_seeds);
+    println!("JOURNEY_TEST_SEED={first}: seeds {first}..{end}");
     let half = |seeds: Range<u64>| {
         let summaries = seeds.map(|seed| run(&SimOptions::of_seed(seed)));
         summaries.collect::<Vec<_>>()
     };
     std::thread::scope(|scope| {
-        let later = scope.spawn(|| half(n_seeds / 2..n_seeds));
-        let mut summaries = half(0..n_seeds / 2);
-        summaries.extend(later.join().expect("a seed is broken, as told above"));
+        let later = scope.spawn(|| half(middle..end));
+        let mut summaries = half(first..middle);
+        summaries.extend(later.join().expect("a seed failed; see the panic above"));
         summaries
     })
 }

@@ -1,7 +1,8 @@
 //! Development tasks, run as `cargo xtask <task>`. This crate is not part of the product.
 //!
 //! ```text
-//!   ci          formatting, clippy, tidy and the README's test command
+//!   ci          formatting, linters, tidy and the README's test command
+//!   lint        the linters for Python, TypeScript and JavaScript
 //!   tidy        crate layers, forbidden dependencies, file layout and the manual's index
 //!   sim         the deterministic simulator, with one seed or many
 //!   fuzz        one fuzz target, for a given time
@@ -14,6 +15,7 @@ mod absences;
 mod ci;
 mod guided;
 mod layers;
+mod lint;
 mod manual;
 mod package;
 mod screenshots;
@@ -35,6 +37,8 @@ struct Arguments {
 enum Chore {
     /// Formatting, lints, tidy, then the README's test command.
     Ci,
+    /// Runs the linters for Python, TypeScript and JavaScript, which `.ci/install` installs.
+    Lint,
     /// Checks crate layers, forbidden dependencies, file layout and the manual's index.
     Tidy,
     /// Runs the deterministic simulator; arguments are passed on, such as `--seed 7` or `--seeds
@@ -81,6 +85,7 @@ fn main() -> ExitCode {
     let arguments = Arguments::parse();
     let result = match arguments.chore {
         Chore::Ci => ci::run(&root()),
+        Chore::Lint => lint::run(&root()).map(drop),
         Chore::Tidy => tidy(&root()),
         Chore::Sim { arguments } => ci::sim(&root(), &arguments),
         Chore::Fuzz { arguments } => ci::fuzz(&root(), &arguments),

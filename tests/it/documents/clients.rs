@@ -1,7 +1,7 @@
 //! The programs in the gRPC client guide equal the files in `tests/documents`, and they run if their
 //! packages are installed.
 
-use std::process::Command;
+use tests::{has_tool, tool};
 
 use super::{Block, blocks, page};
 use crate::world::World;
@@ -35,7 +35,7 @@ const CLIENTS: [Client; 2] = [
             "-e",
             "require('@grpc/grpc-js'); require('grpc-js-reflection-client')",
         ],
-        needs: "node with @grpc/grpc-js, @grpc/proto-loader and grpc-js-reflection-client (NODE_PATH names their folder)",
+        needs: "node with @grpc/grpc-js, @grpc/proto-loader and grpc-js-reflection-client",
     },
 ];
 
@@ -63,14 +63,12 @@ async fn the_first_clients_print_what_the_page_says() -> anyhow::Result<()> {
             page(&path)?,
             "{PAGE} shows {path}"
         );
-        let probed = Command::new(program).args(probe).output();
-        if !probed.is_ok_and(|probed| probed.status.success()) {
-            eprintln!("{path} is not run: there is no {needs}");
+        if !has_tool(needs, program, &probe) {
             continue;
         }
         let world = World::with_journeys(block(&blocks, "yaml")).await?;
         let address = world.node.address().trim_start_matches("http://");
-        let output = Command::new("timeout")
+        let output = tool("timeout")
             .args(["60", program])
             .arg(super::root().join(&path))
             .arg(address)

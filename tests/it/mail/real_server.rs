@@ -1,12 +1,12 @@
-//! The same against a mail server that others wrote: `aiosmtpd`, where Python has it.
+//! Email delivery to a third-party SMTP server, `aiosmtpd`.
 
 use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 
 use anyhow::Context as _;
 use serde_json::Value;
-use tests::wait_until;
+use tests::{has_tool, tool, wait_until};
 
 use super::{sign_up, wait_shown, world};
 use crate::world::write_file;
@@ -21,16 +21,12 @@ struct RealServer {
 impl RealServer {
     /// `None` where the package is missing; with a certificate it takes mail only after STARTTLS.
     fn start(folder: &Path, certificate: &[&str]) -> anyhow::Result<Option<Self>> {
-        let probed = Command::new("python3")
-            .args(["-c", "import aiosmtpd"])
-            .output();
-        if !probed.is_ok_and(|probed| probed.status.success()) {
-            eprintln!("skipped: there is no python3 with aiosmtpd");
+        if !has_tool("aiosmtpd", "python3", &["-c", "import aiosmtpd"]) {
             return Ok(None);
         }
         let received = folder.join("received.jsonl");
         std::fs::write(&received, "")?;
-        let mut child = Command::new("python3")
+        let mut child = tool("python3")
             .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("it/mail/server.py"))
             .arg(&received)
             .args(certificate)

@@ -3,11 +3,12 @@
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
-use std::process::{ChildStdout, Command, Stdio};
+use std::process::{ChildStdout, Stdio};
 
 use anyhow::Context as _;
 use journey_client::wire::SourceState::{Failing, Waiting};
 use serde_json::json;
+use tests::{has_tool, tool};
 
 use super::{
     Feed, Server, config_of, expect_record_shown, expect_taken, reconfigure, records, resume,
@@ -23,20 +24,12 @@ struct Kafka {
 
 impl Kafka {
     fn start() -> anyhow::Result<Option<Self>> {
-        let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let python = || {
-            let mut python = Command::new("python3");
-            python.env("PYTHONPATH", tests.join("../target/kafka"));
-            python
-        };
-        let probed = python().args(["-c", "import confluent_kafka"]).output();
-        if !probed.is_ok_and(|probed| probed.status.success()) {
-            eprintln!("skipped: there is no python3 with confluent-kafka");
+        let probe = ["-c", "import confluent_kafka"];
+        if !has_tool("confluent-kafka", "python3", &probe) {
             return Ok(None);
         }
-        let mut command = python();
-        command.arg(tests.join("it/sources/kafka.py"));
-        let mut child = command
+        let mut child = tool("python3")
+            .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("it/sources/kafka.py"))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;

@@ -35,7 +35,7 @@ impl Nats {
             .into_iter()
             .find(is_there)
         else {
-            eprintln!("skipped: there is no nats-server");
+            tests::missing_tool("nats-server");
             return Ok(None);
         };
         let folder = tempfile::tempdir()?;

@@ -36,7 +36,7 @@ impl Postgres {
         let releases = fs::read_dir("/usr/lib/postgresql").into_iter().flatten();
         let mut programs = releases.filter_map(|it| Some(it.ok()?.path().join("bin")));
         let Some(programs) = programs.find(|it| it.join("initdb").exists()) else {
-            eprintln!("skipped: there is no server of Postgres");
+            tests::missing_tool("postgresql");
             return Ok(None);
         };
         let folder = tempfile::tempdir()?;

@@ -42,7 +42,7 @@ fn recovered_log_is_what_was_written_or_is_refused_with_odd_seeds() {
 }
 
 fn try_every_other_seed(first: u64) {
-    let is_slow = std::env::var_os("RUN_SLOW_TESTS").is_some();
+    let is_slow = journey_test_env::slow_tests_wanted();
     let started = now();
     let mut sum = TrialOutcome::default();
     let mut n_trials = 0;

@@ -94,12 +94,8 @@ fn what_is_planted_is_told_within_fifteen_minutes() {
 }
 
 #[test]
-#[expect(
-    clippy::disallowed_methods,
-    reason = "tests are configured by the environment"
-)]
 fn four_quiet_weeks_raise_at_most_one_alarm() {
-    let n_shops = if std::env::var("RUN_SLOW_TESTS").is_ok_and(|it| it == "1") {
+    let n_shops = if journey_test_env::slow_tests_wanted() {
         10
     } else {
         1

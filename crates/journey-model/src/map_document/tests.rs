@@ -167,24 +167,11 @@ fn the_cdnow_file_is_read_whole() {
     assert_eq!((n_events, quantity, cents), expected);
 }
 
-#[expect(
-    clippy::disallowed_methods,
-    reason = "tests on real data are told where it lies by $JOURNEYD_DATA"
-)]
-/// The file where it is at hand, else a few lines of its shape.
+/// The CDNOW dataset, or generated lines of the same format if it is absent.
 fn cdnow_text() -> String {
-    let file = "cdnow/CDNOW_master.txt";
-    let folders = [
-        std::env::var("JOURNEYD_DATA").ok(),
-        Some(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../shared/data").to_owned()),
-        Some(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../../shared/data").to_owned()),
-    ];
-    for folder in folders.into_iter().flatten() {
-        if let Ok(text) = std::fs::read_to_string(format!("{folder}/{file}")) {
-            return text;
-        }
+    if let Some(path) = journey_test_env::real_data("cdnow/CDNOW_master.txt") {
+        return std::fs::read_to_string(path).unwrap();
     }
-    println!("skipped: {file} is not at hand; a generated sample is read instead");
     let line = |n: u32| {
         format!(
             " {n:05} 1997{:02}{:02}  {}   {}.77\r\n",

@@ -108,7 +108,7 @@ fn killed_process_leaves_every_acknowledged_round_in_the_wal() {
 }
 
 fn kill_often(kind: Kind) {
-    let n_kills = if env::var_os("RUN_SLOW_TESTS").is_some() {
+    let n_kills = if journey_test_env::slow_tests_wanted() {
         200
     } else {
         12

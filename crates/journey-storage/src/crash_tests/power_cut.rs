@@ -191,8 +191,8 @@ fn xorshift(mut state: u64) -> u64 {
     state ^ (state >> 31)
 }
 
-/// Runs the child under the recorder, or says why that cannot be.
-fn record(kind: Kind, folder: &Path) -> Result<Vec<u8>, String> {
+/// Runs the child process under the recorder and returns the recording.
+fn record(kind: Kind, folder: &Path) -> Vec<u8> {
     let (library, source) = (folder.join("recorder.so"), folder.join("recorder.c"));
     fs::write(&source, include_str!("power_cut/recorder.c")).unwrap();
     let compiled = Command::new("cc")
@@ -200,7 +200,7 @@ fn record(kind: Kind, folder: &Path) -> Result<Vec<u8>, String> {
         .args([&library, &source])
         .args(["-ldl", "-lpthread"])
         .output()
-        .map_err(|error| format!("no C compiler: {error}"))?;
+        .expect("`cc` is installed, because the build needs it too");
     assert!(
         compiled.status.success(),
         "{}",
@@ -221,7 +221,7 @@ fn record(kind: Kind, folder: &Path) -> Result<Vec<u8>, String> {
         "{}",
         String::from_utf8_lossy(&ran.stderr)
     );
-    Ok(fs::read(recording).unwrap())
+    fs::read(recording).unwrap()
 }
 
 /// Copies what lies in a database's folder, also sled's index, which is written at open only.
@@ -263,7 +263,7 @@ fn power_cut_leaves_every_acknowledged_round_in_the_wal() {
 
 fn cut_often(kind: Kind) {
     // Places of the recording, and how many kinds of cuts at each.
-    let (n_places, n_kinds) = if env::var_os("RUN_SLOW_TESTS").is_some() {
+    let (n_places, n_kinds) = if journey_test_env::slow_tests_wanted() {
         (700, 3)
     } else {
         (15, 1)
@@ -280,10 +280,7 @@ fn cut_often(kind: Kind) {
         synced: fs::read(database.join(data_file(kind))).unwrap(),
         ..Disk::default()
     };
-    let recording = match record(kind, &folder) {
-        Ok(recording) => recording,
-        Err(reason) => return println!("skipped: {reason}"),
-    };
+    let recording = record(kind, &folder);
     let records = parse(&recording);
     let mut most_unsynced = 0;
     let mut seed = 0;

@@ -1,5 +1,5 @@
-//! Checks what was made with the tools that others read it by; one that is not installed is skipped,
-//! and said to be.
+//! Checks the packages with the tools that users open them with. A check whose tool is missing is
+//! reported as skipped, or fails with `CI=true`.
 
 use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
@@ -204,7 +204,7 @@ pub(super) fn run(tool: &str, arguments: &[&Path]) -> anyhow::Result<bool> {
         }
         Ok(status) => anyhow::bail!("`{line}` failed ({status})"),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            eprintln!("skipped: {tool} is not installed, which `{line}` needs");
+            journey_test_env::missing_tool(tool);
             Ok(false)
         }
         Err(error) => Err(error).with_context(|| format!("starting `{line}`")),

@@ -3,17 +3,23 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use journey_test_env::missing_tool;
+
 use super::check::run;
 
 /// Makes each whose tools are installed, and says which are not.
 pub(super) fn make(root: &Path, to: &Path) -> anyhow::Result<()> {
     let clients = root.join("proto/clients");
-    if has("python3", &["-m", "pip", "--version"], "the wheel") {
+    if has(
+        "python3",
+        &["-m", "pip", "--version"],
+        "pip (for the wheel)",
+    ) {
         let wheel = ["-m", "pip", "wheel", "--quiet", "--no-deps", "--wheel-dir"];
         let library = clients.join("python");
         run("python3", &line(&wheel, &[to, &library]))?;
     }
-    if has("npm", &["--version"], "the npm package") {
+    if has("npm", &["--version"], "npm (for the npm package)") {
         let library = clients.join("typescript");
         run("npm", &line(&["ci", "--silent", "--prefix"], &[&library]))?;
         let pack = ["pack", "--silent", "--pack-destination"];
@@ -28,7 +34,7 @@ pub(super) fn check(root: &Path, made: &Path, programs: &Path) -> anyhow::Result
     let clients = root.join("proto/clients");
     let pytest = clients.join(".venv/bin/pytest");
     if !pytest.exists() || !programs.exists() {
-        eprintln!("skipped: the client libraries need `proto/clients/install` and dpkg-deb");
+        missing_tool("proto/clients/.venv or dpkg-deb");
         return Ok(());
     }
     let option = |name: &str, path: &Path| PathBuf::from(format!("--{name}={}", path.display()));
@@ -38,12 +44,11 @@ pub(super) fn check(root: &Path, made: &Path, programs: &Path) -> anyhow::Result
     Ok(())
 }
 
-fn has(tool: &str, probe: &[&str], what: &str) -> bool {
+fn has(tool: &str, probe: &[&str], name: &str) -> bool {
     let probed = Command::new(tool).args(probe).output();
     let is_there = probed.is_ok_and(|probed| probed.status.success());
     if !is_there {
-        let probe = probe.join(" ");
-        eprintln!("skipped: {what} is not made, since `{tool} {probe}` fails here");
+        missing_tool(name);
     }
     is_there
 }

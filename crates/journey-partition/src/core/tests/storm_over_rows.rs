@@ -317,7 +317,7 @@ fn report(line: &Line, armed: Duration, weathered: Duration) {
 #[test]
 fn a_storm_larger_than_the_heap_is_weathered_over_rows() {
     storm(SMALL);
-    if std::env::var_os("RUN_SLOW_TESTS").is_some() {
+    if journey_test_env::slow_tests_wanted() {
         storm(MILLION);
     }
 }

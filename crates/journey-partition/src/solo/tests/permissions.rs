@@ -511,7 +511,7 @@ fn customers_get_exactly_the_messages_that_the_model_allows() {
     let catalog = shop();
     let mut violations: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     let (mut logs, mut n_digests) = (String::new(), 0);
-    let is_slow = std::env::var_os("RUN_SLOW_TESTS").is_some();
+    let is_slow = journey_test_env::slow_tests_wanted();
     let n_seeds = if is_slow { N_SEEDS_SLOW } else { N_SEEDS };
     let bursts = FIRST_BURST_SEED..FIRST_BURST_SEED + n_seeds / 2;
     for seed in (0..n_seeds).chain(bursts) {

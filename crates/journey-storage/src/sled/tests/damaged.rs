@@ -1,7 +1,6 @@
 //! Flips bits in a real database, cuts it off, and zeroes parts of it: what was acknowledged is
 //! read whole, or refused.
 
-use std::env;
 use std::fs;
 use std::path::Path;
 
@@ -80,7 +79,7 @@ pub(super) fn read_and_go_on(path: &Path, acknowledged: u64) -> Result<(), Stora
 
 #[test]
 fn damaged_file_is_refused_or_reads_whole() {
-    let n_cases = if env::var_os("RUN_SLOW_TESTS").is_some() {
+    let n_cases = if journey_test_env::slow_tests_wanted() {
         2_000
     } else {
         60
