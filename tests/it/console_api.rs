@@ -1,5 +1,5 @@
-//! What a console asks for: documents, graphs, obstacles of all journeys, who is where, caps. Every
-//! node answers for the whole cluster.
+//! What a console asks for: documents, graphs, skip reasons of all journeys, who is where, caps.
+//! Every node answers for the whole cluster.
 
 use std::collections::BTreeSet;
 
@@ -136,16 +136,16 @@ async fn expect_graphs(client: &Client) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn expect_obstacles(client: &Client) -> anyhow::Result<()> {
+async fn expect_skip_reasons(client: &Client) -> anyhow::Result<()> {
     let ask = |codes: &[&str]| {
         let codes = codes.iter().map(|code| (*code).to_owned()).collect();
         client.list_obstacles(wire::ListObstaclesRequest { codes })
     };
     let found = ask(&[]).await?.obstacles.into_iter().map(|found| {
-        let obstacle = found.obstacle.unwrap();
+        let skip_reason = found.obstacle.unwrap();
         // It may be midnight meanwhile.
-        assert!(obstacle.today <= obstacle.count);
-        (found.journey, obstacle.code, obstacle.count)
+        assert!(skip_reason.today <= skip_reason.count);
+        (found.journey, skip_reason.code, skip_reason.count)
     });
     let found: Vec<_> = found.collect();
     let said = |journey: &str, code: &str, n| (journey.to_owned(), code.to_owned(), n);
@@ -219,7 +219,7 @@ async fn expect_caps(client: &Client) -> anyhow::Result<()> {
 async fn expect_all(client: &Client) -> anyhow::Result<()> {
     expect_documents(client).await?;
     expect_graphs(client).await?;
-    expect_obstacles(client).await?;
+    expect_skip_reasons(client).await?;
     expect_inside(client).await?;
     expect_caps(client).await
 }

@@ -5,9 +5,9 @@ mod counts;
 mod edit;
 mod enroll;
 mod launch;
-mod obstacles;
 mod preview;
 mod results;
+mod skip_reasons;
 mod verdicts;
 
 use std::path::PathBuf;
@@ -96,7 +96,7 @@ pub(crate) async fn run(
             operation::carry_out(&[promote], &care, nodes, output).await
         }
         JourneyCommand::Counts { id, version } => counts::run(id, version, nodes, output).await,
-        JourneyCommand::Obstacles { all } => obstacles::run(all, nodes, output).await,
+        JourneyCommand::Obstacles { all } => skip_reasons::run(all, nodes, output).await,
         JourneyCommand::Results { id } => results::run(id, nodes, output).await,
     }
 }

@@ -38,13 +38,13 @@ mod mail;
 mod message_text;
 mod node;
 mod nodes;
-mod obstacles;
 mod operation;
 mod output;
 mod partition;
 mod quarantine;
 mod run;
 mod segment;
+mod skip_reasons;
 
 mod schema;
 

@@ -292,7 +292,7 @@ impl Client {
         get_document, journey_service, GetDocumentRequest => GetDocumentResponse
     );
     unary!(
-        /// Lists what stood in the way of customers, over all journeys.
+        /// Lists skip reasons, over all journeys.
         list_obstacles, journey_service, ListObstaclesRequest => ListObstaclesResponse
     );
     unary!(

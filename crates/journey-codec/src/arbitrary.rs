@@ -5,10 +5,10 @@ pub(crate) mod entrance;
 pub(crate) mod experiments;
 mod held_back;
 mod journal;
-pub(crate) mod obstacles;
 pub(crate) mod pausing;
 mod places;
 mod set_aside;
+pub(crate) mod skip_reasons;
 mod standing;
 pub(crate) mod state;
 mod steering;
@@ -411,7 +411,7 @@ fn profile_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
 fn entry_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
     prop_oneof![
         entrance::instance_entered(key.clone()),
-        obstacles::entry_refused(),
+        skip_reasons::entry_refused(),
         (id::<JourneyId>(), of(text()), entrance(key), any::<u32>(),).prop_map(
             |(journey, key, entry, n_dropped)| FactBody::Entry(EntryFact::Queued {
                 journey,
@@ -495,7 +495,7 @@ fn ending_fact() -> BoxedStrategy<FactBody> {
         (instance_ref(), text()).prop_map(|(instance, goal)| FactBody::Instance(
             InstanceFact::GoalReached { instance, goal }
         )),
-        obstacles::parked(),
+        skip_reasons::parked(),
         (
             instance_ref(),
             timestamp(),
@@ -531,7 +531,7 @@ fn effect_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
             })
         }),
         set_aside::claimed(),
-        obstacles::withdrawn(),
+        skip_reasons::withdrawn(),
         (effect(), any::<u32>(), outcome()).prop_map(|(effect, attempt, outcome)| {
             FactBody::Effect(EffectFact::Settled {
                 effect,
@@ -554,7 +554,7 @@ pub(crate) fn body(key: &CustomerKey) -> BoxedStrategy<FactBody> {
         set_aside::fact(key.clone()),
         held_back::fact(key.clone()),
         pausing::fact(key.clone()),
-        obstacles::conditions_unmet(),
+        skip_reasons::conditions_unmet(),
         contact::fact(),
         standing::reviewed(),
         standing::operations(),

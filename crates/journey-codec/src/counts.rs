@@ -1,7 +1,7 @@
 //! Counts of one version of a journey as a row.
 
 use bytes::Bytes;
-use journey_customer::{Durations, JourneyCounts, ObstacleCount, Obstacles, StatusKey, StepCounts};
+use journey_customer::{Durations, JourneyCounts, SkipCount, SkipReasons, StatusKey, StepCounts};
 
 use crate::error::CodecError;
 use crate::stored;
@@ -43,7 +43,7 @@ message! {
         18 => events_not_kept,
         19 => withdrawn,
         20 => entered_by,
-        21 => obstacles,
+        21 => skip_reasons,
         22 => arms,
         23 => n_held_out_ended,
         24 => n_moved_in,
@@ -64,14 +64,14 @@ message! {
 }
 
 message! {
-    Obstacles as "Obstacles" {
+    SkipReasons as "SkipReasons" {
         1 => kept,
         2 => n_others,
     }
 }
 
 message! {
-    ObstacleCount as "ObstacleCount" {
+    SkipCount as "SkipCount" {
         1 => last_at,
         2 => customer,
         3 => n,

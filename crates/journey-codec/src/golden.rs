@@ -15,10 +15,10 @@ mod identity;
 mod learning;
 mod merges;
 mod messaging;
-mod obstacles;
 mod pauses;
 mod producers;
 mod rows;
+mod skip_reasons;
 mod steering;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,8 +51,8 @@ const PAUSES: &str = include_str!("golden/pauses_2.txt");
 const CONTACT: &str = include_str!("golden/contact_2.txt");
 /// What experiments and holdouts have added since.
 const EXPERIMENTS: &str = include_str!("golden/experiments_2.txt");
-/// What is told since of what stands in the way.
-const OBSTACLES: &str = include_str!("golden/obstacles_2.txt");
+/// What is told since of the skip reasons.
+const SKIP_REASONS: &str = include_str!("golden/skip_reasons_2.txt");
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::new(), |mut text, byte| {
@@ -242,7 +242,9 @@ fn every_kind_of_fact_has_its_golden_bytes() {
         T::kinds().into_iter().collect()
     }
     let facts = facts::facts().into_iter().chain(pauses::facts());
-    let facts = facts.chain(obstacles::facts()).chain(experiments::facts());
+    let facts = facts
+        .chain(skip_reasons::facts())
+        .chain(experiments::facts());
     let facts = facts.map(|(_, body)| body);
     let facts: Vec<FactBody> = facts
         .chain(added::dated_traits())
@@ -297,13 +299,13 @@ fn what_pauses_add_is_written_and_read_as_it_was() {
 }
 
 #[test]
-fn what_tells_of_obstacles_is_written_and_read_as_it_was() {
-    let written = table(obstacles::all());
+fn skip_reasons_keep_their_stored_form() {
+    let written = table(skip_reasons::all());
     assert!(
-        written == OBSTACLES,
-        "the durable form of obstacles has changed:\n{written}"
+        written == SKIP_REASONS,
+        "the stored form of skip reasons has changed:\n{written}"
     );
-    obstacles::check(&lines(OBSTACLES));
+    skip_reasons::check(&lines(SKIP_REASONS));
 }
 
 #[test]

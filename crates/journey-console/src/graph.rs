@@ -27,9 +27,9 @@ use self::sketch::Sketch;
 /// that holds nobody up, or draw by [`Layouts::draw`].
 pub(crate) fn draw(graph: &JourneyGraph, marks: &Marks) -> Markup {
     let sketch = Sketch::of(graph, marks.has_counts());
-    let picture = match sketch.obstacle() {
+    let picture = match sketch.failure_reason() {
         None => picture::svg(&sketch, &Layout::of(&sketch.shape()), marks),
-        Some(obstacle) => no_picture(obstacle),
+        Some(failure_reason) => no_picture(failure_reason),
     };
     with_table(graph, marks, &picture)
 }

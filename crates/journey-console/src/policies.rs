@@ -37,7 +37,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         h1 { "Policies" }
         h2 { "Held messages" }
         @match &held_back {
-            Ok(obstacles) => (held_back::section(obstacles)),
+            Ok(skip_reasons) => (held_back::section(skip_reasons)),
             Err(error) => p.trouble { (error) }
         }
         h2 { "Global variables" }

@@ -6,7 +6,7 @@
 mod count;
 mod durations;
 mod lines;
-mod obstacles;
+mod skip_reasons;
 mod statuses;
 
 use std::borrow::Borrow;
@@ -16,14 +16,14 @@ use journey_types::{ContentId, CustomerKey, EventName, StepId, StoredFormat, Tim
 
 pub use self::count::{Count, TransferCount};
 pub use self::durations::Durations;
-pub use self::lines::{OTHER_OBSTACLES, ObstacleLine, obstacle_order};
-pub use self::obstacles::{ObstacleCount, Obstacles};
+pub use self::lines::{OTHER_SKIP_REASONS, SkipReasonLine, skip_reason_order};
+pub use self::skip_reasons::{SkipCount, SkipReasons};
 pub use self::statuses::{StatusCounts, StatusKey};
 use crate::entry::EntrySource;
 use crate::experiment::{ArmRef, ArmResults};
 use crate::frozen::OPERATIONS_COUNTED_MAX;
 use crate::instance::Ending;
-use crate::obstacle::JourneyPlace;
+use crate::skip_reason::JourneyPlace;
 use crate::steering::OperationCounts;
 
 /// Raised by the engine itself, so it is no journey's `emit`.
@@ -74,8 +74,8 @@ pub struct JourneyCounts {
     pub events_not_kept: u64,
     /// Instances by where they entered.
     pub entered_by: BTreeMap<JourneyPlace, u64>,
-    /// What stood in the way, by where.
-    pub obstacles: BTreeMap<JourneyPlace, Obstacles>,
+    /// The skip reasons, by where.
+    pub skip_reasons: BTreeMap<JourneyPlace, SkipReasons>,
     /// What came of the arms of experiments and of the holdout.
     pub arms: BTreeMap<ArmRef, ArmResults>,
     /// Instances held out that are over.
@@ -147,7 +147,11 @@ impl JourneyCounts {
     #[must_use]
     pub fn came_to(&self, entry: &JourneyPlace) -> u64 {
         let entered = self.entered_by.get(entry).copied().unwrap_or(0);
-        entered + self.obstacles.get(entry).map_or(0, Obstacles::n_kept_out)
+        entered
+            + self
+                .skip_reasons
+                .get(entry)
+                .map_or(0, SkipReasons::n_kept_out)
     }
 
     /// Customers with an instance that has not ended. Only over all versions: some have instances
@@ -183,7 +187,7 @@ impl JourneyCounts {
             withdrawn,
             statuses,
             entered_by,
-            obstacles,
+            skip_reasons,
             arms,
             n_held_out_ended,
             n_moved_in,
@@ -226,15 +230,15 @@ impl JourneyCounts {
         for (key, n) in statuses {
             statuses::add(&mut self.statuses, key.clone(), *n);
         }
-        self.add_obstacles(obstacles);
+        self.add_skip_reasons(skip_reasons);
         self.add_results(arms);
         self.completed_durations.add(completed_durations);
     }
 
     /// Adds what stood in the way elsewhere.
-    pub fn add_obstacles(&mut self, others: &BTreeMap<JourneyPlace, Obstacles>) {
-        for (place, obstacles) in others {
-            self.obstacles_at(place).add(obstacles);
+    pub fn add_skip_reasons(&mut self, others: &BTreeMap<JourneyPlace, SkipReasons>) {
+        for (place, skip_reasons) in others {
+            self.skip_reasons_at(place).add(skip_reasons);
         }
     }
 
@@ -246,7 +250,7 @@ impl JourneyCounts {
         stamp: Timestamp,
         format: StoredFormat,
     ) {
-        self.record_obstacle(count, (customer, stamp), format);
+        self.record_skip_reason(count, (customer, stamp), format);
         match count {
             Count::Entered {
                 step,
@@ -333,9 +337,9 @@ impl JourneyCounts {
 
     /// Takes erased customers out of the examples; answers whether there was one.
     pub fn forget(&mut self, is_erased: impl Fn(&CustomerKey) -> bool) -> bool {
-        let places = self.obstacles.values_mut();
-        places.fold(false, |was_one, obstacles| {
-            obstacles.forget(&is_erased) | was_one
+        let places = self.skip_reasons.values_mut();
+        places.fold(false, |was_one, skip_reasons| {
+            skip_reasons.forget(&is_erased) | was_one
         })
     }
 
@@ -388,14 +392,14 @@ impl JourneyCounts {
     }
 
     /// Counts what stood in the way, if that is what the count tells.
-    fn record_obstacle(
+    fn record_skip_reason(
         &mut self,
         count: Count<'_>,
         (customer, stamp): (&CustomerKey, Timestamp),
         format: StoredFormat,
     ) {
-        let tells_day = format >= StoredFormat::OBSTACLES_OF_DAY;
-        let met = |n| ObstacleCount {
+        let tells_day = format >= StoredFormat::SKIP_REASONS_OF_DAY;
+        let met = |n| SkipCount {
             last_at: stamp,
             customer: customer.clone(),
             n,
@@ -403,18 +407,19 @@ impl JourneyCounts {
         };
         if let Count::Unmet(unmet) = count {
             let n = u64::from(unmet.n_more) + 1;
-            self.obstacles_at(&unmet.place)
-                .count(&unmet.obstacle, met(n));
-        } else if let Some((place, obstacle)) = obstacles::told_by(count) {
-            self.obstacles_at(&place).count(&obstacle, met(1));
+            self.skip_reasons_at(&unmet.place)
+                .count(&unmet.skip_reason, met(n));
+        } else if let Some((place, skip_reason)) = skip_reasons::told_by(count) {
+            self.skip_reasons_at(&place).count(&skip_reason, met(1));
         }
     }
 
-    fn obstacles_at(&mut self, place: &JourneyPlace) -> &mut Obstacles {
-        if !self.obstacles.contains_key(place) {
-            self.obstacles.insert(place.clone(), Obstacles::default());
+    fn skip_reasons_at(&mut self, place: &JourneyPlace) -> &mut SkipReasons {
+        if !self.skip_reasons.contains_key(place) {
+            self.skip_reasons
+                .insert(place.clone(), SkipReasons::default());
         }
-        self.obstacles.get_mut(place).expect("just inserted")
+        self.skip_reasons.get_mut(place).expect("just inserted")
     }
 
     fn add_results(&mut self, results: &BTreeMap<ArmRef, ArmResults>) {

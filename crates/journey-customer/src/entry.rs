@@ -11,9 +11,9 @@ pub use self::source::{EndedJourney, Enrollment, EntrySource};
 use crate::counts::Count;
 use crate::experiment::Participation;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
-use crate::obstacle::JourneyPlace;
 use crate::packed_map::PackedMap;
 use crate::part::{Empty, MeasureInMemory};
+use crate::skip_reason::JourneyPlace;
 use crate::state::CustomerState;
 use crate::traces::Traces;
 

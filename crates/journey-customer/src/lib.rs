@@ -54,7 +54,7 @@ mod counts;
 mod dedupe;
 mod delivery;
 mod needed_versions;
-mod obstacle;
+mod skip_reason;
 mod timeline;
 mod traces;
 
@@ -95,8 +95,8 @@ pub use contact::{
     ContactFact, CountedMessage, Digest, DigestItems, GatheredMessage, Suppression, TrackedMessage,
 };
 pub use counts::{
-    Count, Durations, JourneyCounts, OTHER_OBSTACLES, ObstacleCount, ObstacleLine, Obstacles,
-    StatusCounts, StatusKey, StepCounts, TransferCount, obstacle_order,
+    Count, Durations, JourneyCounts, OTHER_SKIP_REASONS, SkipCount, SkipReasonLine, SkipReasons,
+    StatusCounts, StatusKey, StepCounts, TransferCount, skip_reason_order,
 };
 pub use decide::{DecideContext, Decision, Wave, decide, look_up_id};
 pub use dedupe::{Dedupe, DedupeChunk, IdPlace, IdSegment, Lookup, RowsOfIds};
@@ -127,13 +127,13 @@ pub use learning::{
     ArmStanding, Choice, FATES, Habit, Learned, Learning, LearningFact, Model, ModelKey, Question,
     RankedArm, Sums, Trial, half_width,
 };
-pub use obstacle::{
-    JourneyPlace, Obstacle, UnmetCondition, absent_path, words_of_cause, words_of_refusal,
-};
 pub use packed_map::PackedMap;
 pub use part::{Empty, Part};
 pub use paused_turn::{PausedTurn, RaisedEvent, TurnFact, Usage};
 pub use profile::{Deletion, Interest, Profile, ProfileFact};
+pub use skip_reason::{
+    JourneyPlace, SkipReason, UnmetCondition, absent_path, words_of_cause, words_of_refusal,
+};
 pub use standing::{Standing, StandingFact};
 pub use state::CustomerState;
 pub use steering::{

@@ -25,9 +25,9 @@ pub const UNMET_CONDITIONS_MAX: usize = 1_000;
 /// Maximum number of distinct skip reasons that are counted at one place in a journey. A journey
 /// has few mistakes at one place, but external text can produce unlimited variants. Further reasons
 /// share one counter.
-pub const OBSTACLES_OF_PLACE_MAX: usize = 8;
+pub const SKIP_REASONS_OF_PLACE_MAX: usize = 8;
 /// Maximum size of a skip reason's detail text: one line on a screen. A longer text is truncated.
-pub const OBSTACLE_DETAIL_SIZE_BYTES_MAX: usize = 160;
+pub const SKIP_REASON_DETAIL_SIZE_BYTES_MAX: usize = 160;
 /// Maximum number of queued journey entries per key, which are stored in the customer's state. The
 /// oldest entry is dropped first.
 pub const QUEUED_ENTRIES_MAX: usize = 10;

@@ -9,7 +9,7 @@ use journey_types::{CustomerEvent, InstanceNumber, StepId, Timestamp};
 use crate::fact::InstanceRef;
 use crate::instance::PositionRef;
 use crate::measure::{EVENT_MEMORY_SIZE_BYTES, Measure, RECORD_SIZE_BYTES};
-use crate::obstacle::UnmetCondition;
+use crate::skip_reason::UnmetCondition;
 use crate::state::CustomerState;
 use crate::traces::Traces;
 

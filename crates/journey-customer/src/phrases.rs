@@ -369,7 +369,7 @@ struct Piece {
 
 impl Piece {
     fn fields(self) -> Vec<(String, String)> {
-        const OBSTACLES: [(Phrase, &str); 5] = [
+        const SKIP_REASONS: [(Phrase, &str); 5] = [
             (Phrase::ConditionFalse, "condition_false"),
             (Phrase::EventTooOld, "event_too_old"),
             (Phrase::HistorySaturated, "history_saturated"),
@@ -382,9 +382,9 @@ impl Piece {
             };
             return vec![(format!("properties.{name}"), value.clone())];
         }
-        let obstacle = OBSTACLES.iter().find(|(it, _)| *it as u8 == self.phrase);
-        let obstacle = obstacle.map(|(_, code)| ("obstacle", (*code).to_owned()));
-        let parts = self.parts.into_iter().chain(obstacle);
+        let skip_reason = SKIP_REASONS.iter().find(|(it, _)| *it as u8 == self.phrase);
+        let skip_reason = skip_reason.map(|(_, code)| ("obstacle", (*code).to_owned()));
+        let parts = self.parts.into_iter().chain(skip_reason);
         parts.map(|(name, part)| (name.to_owned(), part)).collect()
     }
 }

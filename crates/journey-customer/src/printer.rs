@@ -24,10 +24,10 @@ use crate::incident::{IncidentFact, SetAside};
 use crate::instance::{
     ArmedTimer, Departure, Ending, InstanceEntered, InstanceFact, TimerKind, WaitState,
 };
-use crate::obstacle::{JourneyPlace, Obstacle, UnmetCondition};
 use crate::paused_turn::TurnFact;
 use crate::phrases::{self, Phrase, PhraseValue, Phrases};
 use crate::profile::ProfileFact;
+use crate::skip_reason::{JourneyPlace, SkipReason, UnmetCondition};
 
 /// One line: sequence, stamp, fact.
 #[must_use]
@@ -505,7 +505,7 @@ fn turn(fact: &TurnFact, out: &mut Phrases) {
 fn unmet(condition: &UnmetCondition, out: &mut Phrases) {
     let journey = condition.journey.as_str().into();
     let version = PhraseValue::Number(condition.version.get().into());
-    let is_no_entry = condition.obstacle.keeps_out();
+    let is_no_entry = condition.skip_reason.keeps_out();
     match &condition.place {
         JourneyPlace::Event(event) if is_no_entry => {
             out.say(
@@ -536,18 +536,18 @@ fn unmet(condition: &UnmetCondition, out: &mut Phrases) {
             out.say(Phrase::Unmet, &[place.as_str().into(), journey, version]);
         }
     }
-    match &condition.obstacle {
-        Obstacle::ConditionFalse => out.say(Phrase::ConditionFalse, &[]),
-        Obstacle::EventTooOld => out.say(Phrase::EventTooOld, &[]),
-        Obstacle::HistorySaturated => out.say(Phrase::HistorySaturated, &[]),
-        Obstacle::ZoneUnknown(text) => out.say(Phrase::ZoneUnknown, &[text.as_str().into()]),
-        Obstacle::NotEvaluated(reason)
-        | Obstacle::EntryRefused(reason)
-        | Obstacle::MessageRefused(reason)
-        | Obstacle::StepFailed(reason)
-        | Obstacle::MessageLost(reason)
-        | Obstacle::Parked(reason)
-        | Obstacle::MessageDeferred(reason) => {
+    match &condition.skip_reason {
+        SkipReason::ConditionFalse => out.say(Phrase::ConditionFalse, &[]),
+        SkipReason::EventTooOld => out.say(Phrase::EventTooOld, &[]),
+        SkipReason::HistorySaturated => out.say(Phrase::HistorySaturated, &[]),
+        SkipReason::ZoneUnknown(text) => out.say(Phrase::ZoneUnknown, &[text.as_str().into()]),
+        SkipReason::NotEvaluated(reason)
+        | SkipReason::EntryRefused(reason)
+        | SkipReason::MessageRefused(reason)
+        | SkipReason::StepFailed(reason)
+        | SkipReason::MessageLost(reason)
+        | SkipReason::Parked(reason)
+        | SkipReason::MessageDeferred(reason) => {
             out.say(Phrase::NotEvaluated, &[reason.as_str().into()])
         }
     }

@@ -6,7 +6,7 @@ use crate::counts::Count;
 use crate::fact::InstanceRef;
 use crate::history::Feed;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
-use crate::obstacle::UnmetCondition;
+use crate::skip_reason::UnmetCondition;
 
 /// The one description of a fact beside the change that it makes.
 #[derive(Clone, Copy)]

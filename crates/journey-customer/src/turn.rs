@@ -61,7 +61,7 @@ use crate::fact::{FactBody, InstanceRef};
 use crate::identity::{IdentityFact, Remains};
 use crate::instance::{Departure, Ending, Instance, InstanceFact, PositionRef};
 use crate::limits::ANSWER_WAIT_MIN;
-use crate::obstacle::UnmetCondition;
+use crate::skip_reason::UnmetCondition;
 use crate::state::CustomerState;
 use crate::step::{message, work};
 use crate::traces::Change;

@@ -4,13 +4,13 @@ use journey_customer::{JourneyCounts, JourneyPlace};
 use journey_model::Plan;
 use serde::Serialize;
 
-/// Who came to the entries of a journey, and what stood in the way there and elsewhere.
+/// Who came to the entries of a journey, and the skip reasons there and elsewhere.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Findings {
     /// Every entry of the journey.
     pub entries: Vec<Entry>,
     /// By place, the most frequent first.
-    pub obstacles: Vec<Obstacle>,
+    pub obstacles: Vec<SkipReason>,
 }
 
 /// Those who came to one entry.
@@ -26,9 +26,9 @@ pub struct Entry {
     pub entered: u64,
 }
 
-/// Something that stood in the way.
+/// A skip reason.
 #[derive(Debug, Clone, Serialize)]
-pub struct Obstacle {
+pub struct SkipReason {
     /// Where: a kind of entry, `exit`, `goal` or `step`.
     pub place: String,
     /// The name of the event, the reason of the exit, the id of the goal or step.
@@ -60,19 +60,22 @@ impl Findings {
                 });
             }
         }
-        let obstacles = counts.obstacle_lines().into_iter().map(|line| Obstacle {
-            place: line.place.kind().to_owned(),
-            name: line.place.name().to_owned(),
-            code: line.code.to_owned(),
-            text: line.text,
-            count: line.n,
-            customer_id: line
-                .met
-                .map_or_else(String::new, |met| met.customer.customer.to_string()),
-        });
+        let skip_reasons = counts
+            .skip_reason_lines()
+            .into_iter()
+            .map(|line| SkipReason {
+                place: line.place.kind().to_owned(),
+                name: line.place.name().to_owned(),
+                code: line.code.to_owned(),
+                text: line.text,
+                count: line.n,
+                customer_id: line
+                    .met
+                    .map_or_else(String::new, |met| met.customer.customer.to_string()),
+            });
         Self {
             entries,
-            obstacles: obstacles.collect(),
+            obstacles: skip_reasons.collect(),
         }
     }
 

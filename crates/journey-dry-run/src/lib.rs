@@ -30,7 +30,7 @@ use std::sync::Arc;
 pub use compile::{CompileError, Compiled, compile};
 pub use embedded_tests::{Verdict, run_tests};
 pub use error::DryRunError;
-pub use findings::{Entry, Findings, Obstacle};
+pub use findings::{Entry, Findings, SkipReason};
 pub use journey_partition::IsOver;
 pub use off_policy::{Estimate, Evaluation, OffPolicy};
 pub use preview::{Preview, PreviewReader, previews};

@@ -1,6 +1,6 @@
 //! Adds up what the partitions count.
 
-mod obstacles;
+mod skip_reasons;
 mod statuses;
 
 use crate::care::emotion_to_wire;
@@ -15,8 +15,8 @@ use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, Timestamp};
 
-pub(crate) use self::obstacles::{
-    add_entries_of, merge as merge_obstacles, to_wire as obstacles_to_wire,
+pub(crate) use self::skip_reasons::{
+    add_entries_of, merge as merge_skip_reasons, to_wire as skip_reasons_to_wire,
 };
 pub(crate) use self::statuses::total as total_statuses;
 
@@ -67,8 +67,8 @@ pub(crate) fn merge_counts(sum: &mut wire::JourneyCounts, other: wire::JourneyCo
     sum.tasks_overdue += other.tasks_overdue;
     sum.people += other.people;
     sum.events_not_kept += other.events_not_kept;
-    obstacles::merge_entries(&mut sum.entries, other.entries);
-    obstacles::merge(&mut sum.obstacles, other.obstacles);
+    skip_reasons::merge_entries(&mut sum.entries, other.entries);
+    skip_reasons::merge(&mut sum.obstacles, other.obstacles);
     sum.message_statuses.extend(other.message_statuses);
     let maps = [
         (&mut sum.exited, other.exited),
@@ -176,8 +176,8 @@ pub(crate) fn counts_to_wire(sum: &JourneyCounts, now: Timestamp) -> wire::Journ
             .collect(),
         withdrawn: by_name(&sum.withdrawn),
         message_statuses: statuses::to_wire(&sum.statuses),
-        entries: obstacles::entries_to_wire(sum),
-        obstacles: obstacles::to_wire(sum, now),
+        entries: skip_reasons::entries_to_wire(sum),
+        obstacles: skip_reasons::to_wire(sum, now),
         refused,
         emitted: by_name(&sum.emitted),
         goals: sum.goals.clone(),

@@ -29,13 +29,13 @@ use crate::enroll;
 use crate::error::ServerError;
 use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use crate::node::Node;
-use crate::obstacles;
 use crate::operations::Asker;
 use crate::results;
 use crate::retirement;
 use crate::router::RequestScope;
 use crate::segments;
 use crate::shared_audiences;
+use crate::skip_reasons;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -168,7 +168,7 @@ impl JourneyService for JourneyApi {
         let request = request.into_inner();
         let read = self
             .node
-            .read(&scope, || obstacles::list(&self.node, &scope, &request));
+            .read(&scope, || skip_reasons::list(&self.node, &scope, &request));
         read.await.map(Response::new)
     }
 

@@ -32,10 +32,10 @@ pub const PAGE_SIZE_BYTES_MAX: usize = 3 * 1024 * 1024;
 pub const GRAPHS_SIZE_BYTES_MAX: usize = 512 * 1024;
 /// Maximum number of skip reasons in one response, across all journeys: more than a user reads.
 /// Only the most frequent are returned.
-pub const OBSTACLES_SHOWN_MAX: usize = 1_000;
+pub const SKIP_REASONS_SHOWN_MAX: usize = 1_000;
 /// The same limit for a response to another node. It is higher because a reason that is rare on
 /// each node can be frequent in total.
-pub const OBSTACLES_PER_FORWARD_MAX: usize = 10 * OBSTACLES_SHOWN_MAX;
+pub const SKIP_REASONS_PER_FORWARD_MAX: usize = 10 * SKIP_REASONS_SHOWN_MAX;
 /// Maximum total size of the violations in one error. The response metadata carries them three
 /// times, as text and in details that encoding enlarges by a third, and clients accept 8 KiB of
 /// metadata. Further violations are only counted.

@@ -132,8 +132,9 @@ impl SourceService for SourceApi {
             let node = on.node;
             format!("node {node} has it configured; remove it from the configuration first")
         });
-        if let Some(obstacle) = has_it.or_else(|| gaps.into_iter().next()) {
-            let reason = format!("`{name}` would be read from its beginning again: {obstacle}");
+        if let Some(failure_reason) = has_it.or_else(|| gaps.into_iter().next()) {
+            let reason =
+                format!("`{name}` would be read from its beginning again: {failure_reason}");
             return Err(ServerError::Precondition { reason }.into());
         }
         let request = wire::AdvanceRequest {

@@ -16,7 +16,7 @@ impl StoredFormat {
     /// release.
     pub const BASE: Self = Self(2);
     /// From here on counts tell how often something stood in the way on the last day of it.
-    pub const OBSTACLES_OF_DAY: Self = Self(3);
+    pub const SKIP_REASONS_OF_DAY: Self = Self(3);
     /// From here on the metadata hold tokens, approvals, and who asked for a change.
     pub const CALLERS: Self = Self(3);
     /// From here on journals hold the places of backups.

@@ -159,8 +159,8 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
     let theirs = ["shop/hello", "shop/house", "shop/people"];
     tried.names("JourneyService/ListDocuments", ids, &theirs);
     let request = wire::ListObstaclesRequest::default();
-    let obstacles = shop.list_obstacles(request).await?.obstacles;
-    let ids = obstacles.into_iter().map(|it| it.journey).collect();
+    let skip_reasons = shop.list_obstacles(request).await?.obstacles;
+    let ids = skip_reasons.into_iter().map(|it| it.journey).collect();
     tried.names("JourneyService/ListObstacles", ids, &[]);
 
     for id in ["theirs", "everybody", "no_such_journey"] {

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_customer::Obstacle;
+use journey_customer::SkipReason;
 use journey_partition::InstanceFigures;
 use journey_server::metric_names::MetricSink as _;
 use journey_types::{JourneyId, MessageStatus, Timestamp};
@@ -47,10 +47,13 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode) {
             let labels = [("definition", definition.as_str()), ("state", state)];
             text.value(&names::INSTANCES, &labels, as_f64(n));
         }
-        let codes = Obstacle::CODES.into_iter().zip(figures.obstacles);
-        let codes = codes.chain([("others", figures.other_obstacles)]);
-        for (obstacle, n) in codes.filter(|(_, n)| *n > 0) {
-            let labels = [("definition", definition.as_str()), ("obstacle", obstacle)];
+        let codes = SkipReason::CODES.into_iter().zip(figures.skip_reasons);
+        let codes = codes.chain([("others", figures.other_skip_reasons)]);
+        for (skip_reason, n) in codes.filter(|(_, n)| *n > 0) {
+            let labels = [
+                ("definition", definition.as_str()),
+                ("obstacle", skip_reason),
+            ];
             text.value(&names::OBSTACLES, &labels, as_f64(n));
         }
     }

@@ -1,4 +1,4 @@
-//! `journeyctl journey counts`: how many came, how far they got, and what stood in the way.
+//! `journeyctl journey counts`: how many came, how far they got, and the skip reasons.
 
 use std::process::ExitCode;
 
@@ -8,8 +8,8 @@ use journey_model::EMOTIONS;
 
 use super::control;
 use crate::nodes::Nodes;
-use crate::obstacles::{findings_of_node, findings_text};
 use crate::output::{Output, share};
+use crate::skip_reasons::{findings_of_node, findings_text};
 
 pub(super) async fn run(
     id: String,

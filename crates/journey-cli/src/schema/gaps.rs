@@ -43,18 +43,22 @@ pub(super) async fn run(
     output: Output,
 ) -> anyhow::Result<()> {
     let catalog = live(nodes).await?.catalog.serving(&workspace.parse()?);
-    let obstacles = nodes
+    let skip_reasons = nodes
         .connect()
         .await?
         .list_obstacles(wire::ListObstaclesRequest::default())
         .await?
         .obstacles;
     let mut gaps: Vec<Gap> = Vec::new();
-    for wire::JourneyObstacle { journey, obstacle } in obstacles {
-        let obstacle = obstacle.unwrap_or_default();
+    for wire::JourneyObstacle {
+        journey,
+        obstacle: skip_reason,
+    } in skip_reasons
+    {
+        let skip_reason = skip_reason.unwrap_or_default();
         // Nodes up to version 0.2.0 send the cause only as a part of the text.
-        let cause = match obstacle.detail.as_str() {
-            "" => &obstacle.text,
+        let cause = match skip_reason.detail.as_str() {
+            "" => &skip_reason.text,
             detail => detail,
         };
         let Some(path) =
@@ -62,16 +66,16 @@ pub(super) async fn run(
         else {
             continue;
         };
-        let event = (obstacle.place == "event").then_some(obstacle.name.as_str());
+        let event = (skip_reason.place == "event").then_some(skip_reason.name.as_str());
         match gaps
             .iter_mut()
             .find(|it| it.journey == journey && it.lacks == path)
         {
-            Some(known) => *known.stopped.get_or_insert_default() += obstacle.count,
+            Some(known) => *known.stopped.get_or_insert_default() += skip_reason.count,
             None => gaps.push(Gap {
                 journey,
 
-                stopped: Some(obstacle.count),
+                stopped: Some(skip_reason.count),
                 sources: senders(inventory, &path, event),
                 lacks: path,
             }),

@@ -9,8 +9,8 @@ use serde::Serialize;
 
 use crate::arguments::SimulateArguments;
 use crate::message_text::{fields_text, sent_text};
-use crate::obstacles::findings_text;
 use crate::output::{self, Output, counted};
+use crate::skip_reasons::findings_text;
 
 /// The report, and what was sent where it is asked for.
 #[derive(Debug, Serialize)]

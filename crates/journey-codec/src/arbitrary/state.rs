@@ -23,7 +23,7 @@ use super::{
     entrance, fallback, fingerprint, id, instance_number, instance_ref, nanos, position, rest,
     revision, sequence, session, span, text, timestamp, value, values, work_kind,
 };
-use super::{experiments, obstacles};
+use super::{experiments, skip_reasons};
 use crate::{Control, Held};
 use journey_customer::{Durations, JourneyCounts, StepCounts};
 
@@ -513,8 +513,8 @@ pub(crate) fn counts() -> BoxedStrategy<JourneyCounts> {
             (n(), n(), n()),
             (
                 btree_map(id::<ContentId>(), n(), 0..3),
-                btree_map(obstacles::place(), n(), 0..3),
-                btree_map(obstacles::place(), obstacles::obstacles(), 0..3),
+                btree_map(skip_reasons::place(), n(), 0..3),
+                btree_map(skip_reasons::place(), skip_reasons::skip_reasons(), 0..3),
                 experiments::results(),
                 n(),
             ),
@@ -554,7 +554,7 @@ pub(crate) fn counts() -> BoxedStrategy<JourneyCounts> {
                     events_not_kept: people.2,
                     withdrawn: others_still.0,
                     entered_by: others_still.1,
-                    obstacles: others_still.2,
+                    skip_reasons: others_still.2,
                     arms: others_still.3,
                     n_held_out_ended: others_still.4,
                     n_moved_in: others_still.4 / 2,

@@ -30,8 +30,8 @@ impl Layouts {
     /// is its table alone.
     pub(crate) async fn draw(&self, graph: &JourneyGraph, marks: &Marks) -> Markup {
         let sketch = Sketch::of(graph, marks.has_counts());
-        let picture = match sketch.obstacle() {
-            Some(obstacle) => no_picture(obstacle),
+        let picture = match sketch.failure_reason() {
+            Some(failure_reason) => no_picture(failure_reason),
             None => match timeout(LAYOUT_WAIT_MAX, self.layout_of(sketch.shape())).await {
                 Ok(Some(layout)) => picture::svg(&sketch, &layout, marks),
                 Ok(None) => no_picture("The diagram cannot be drawn. The table lists the steps."),

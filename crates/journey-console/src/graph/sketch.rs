@@ -79,7 +79,7 @@ impl<'g> Sketch<'g> {
     }
 
     /// Why there can be no picture of it, for people.
-    pub(super) fn obstacle(&self) -> Option<&'static str> {
+    pub(super) fn failure_reason(&self) -> Option<&'static str> {
         let steps = self.places.iter().filter(|it| matches!(it, Place::Step(_)));
         let labels = self.ways.iter().filter(|way| !way.label().is_empty());
         if self.places.is_empty() {

@@ -1,4 +1,4 @@
-//! What was counted of a journey, beside its picture: who came in, what stood in the way, goals,
+//! What was counted of a journey, beside its picture: who came in, the skip reasons, goals,
 //! messages and ends.
 
 use std::collections::BTreeSet;
@@ -36,7 +36,7 @@ pub(super) fn cards(counts: &JourneyCounts) -> Markup {
 pub(super) fn details(counts: &JourneyCounts) -> Markup {
     html! {
         section { h2 { "Triggers" } (entries(&counts.entries)) }
-        section { h2 { "Skip reasons" } (obstacles(&counts.obstacles)) }
+        section { h2 { "Skip reasons" } (skip_reasons(&counts.obstacles)) }
         section { h2 { "Goals" } (goals(counts)) }
         section { h2 { "Messages" } (messages(counts)) }
         @if !counts.exited.is_empty() {
@@ -76,13 +76,13 @@ fn entry_name(kind: &str, name: &str) -> String {
     }
 }
 
-fn obstacles(obstacles: &[ObstacleCount]) -> Markup {
-    let met = obstacles.iter().filter(|met| !is_of_messages(met));
+fn skip_reasons(skip_reasons: &[ObstacleCount]) -> Markup {
+    let met = skip_reasons.iter().filter(|met| !is_of_messages(met));
     html! {
         @if met.clone().next().is_none() {
             p.quiet { "No skips or failures yet." }
         } @else {
-            ul.plain { @for met in met { li { (obstacle(met)) } } }
+            ul.plain { @for met in met { li { (skip_reason(met)) } } }
         }
     }
 }
@@ -92,7 +92,7 @@ fn is_of_messages(met: &ObstacleCount) -> bool {
     matches!(&*met.code, "message_refused" | "message_deferred")
 }
 
-fn obstacle(met: &ObstacleCount) -> Markup {
+fn skip_reason(met: &ObstacleCount) -> Markup {
     let place = match &*met.place {
         "step" | "exit" | "goal" => format!("{} {}", met.place, met.name),
         kind => entry_name(kind, &met.name),
@@ -165,7 +165,7 @@ fn messages(counts: &JourneyCounts) -> Markup {
         }
         @if kept_back.clone().next().is_some() {
             h3 { "Skipped or deferred" }
-            ul.plain { @for met in kept_back { li { (obstacle(met)) } } }
+            ul.plain { @for met in kept_back { li { (skip_reason(met)) } } }
         }
     }
 }

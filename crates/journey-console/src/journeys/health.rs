@@ -51,9 +51,9 @@ impl Condition {
 
 impl Health {
     /// Of a journey that so many entered and where so many are parked.
-    pub(super) fn of(entered: u64, parked: u64, obstacles: &[ObstacleCount]) -> Self {
+    pub(super) fn of(entered: u64, parked: u64, skip_reasons: &[ObstacleCount]) -> Self {
         let worst = |is_meant: fn(&ObstacleCount) -> bool| {
-            let meant = obstacles.iter().filter(|it| is_meant(it));
+            let meant = skip_reasons.iter().filter(|it| is_meant(it));
             meant.max_by_key(|it| (it.today, it.count))
         };
         let at = |met: &ObstacleCount| {

@@ -31,20 +31,20 @@ pub(super) struct Row {
     pub(super) health: Health,
 }
 
-/// What stood in the way, by journey.
-type Obstacles = BTreeMap<String, Vec<wire::ObstacleCount>>;
+/// The skip reasons, by journey.
+type SkipReasons = BTreeMap<String, Vec<wire::ObstacleCount>>;
 
 pub(super) async fn list(app: App, visit: Visit) -> Result<Page, Fault> {
     let find = visit.asked("find").trim();
-    let (journeys, obstacles) = try_join!(journeys(&app.client), obstacles(&app.client))?;
+    let (journeys, skip_reasons) = try_join!(journeys(&app.client), skip_reasons(&app.client))?;
     let is_empty = journeys.is_empty();
-    let rows = in_order(journeys, find, &obstacles);
+    let rows = in_order(journeys, find, &skip_reasons);
     let n_found = rows.len();
     let n_pages = n_found.div_ceil(JOURNEYS_PER_PAGE).max(1);
     let page = visit.asked("page").parse().unwrap_or(1).clamp(1, n_pages);
     let before = (page - 1) * JOURNEYS_PER_PAGE;
     let shown = rows.into_iter().skip(before).take(JOURNEYS_PER_PAGE);
-    let counted = shown.map(|row| counted(&app.client, row, &obstacles));
+    let counted = shown.map(|row| counted(&app.client, row, &skip_reasons));
     let mut rows = try_join_all(counted).await?;
     rows.sort_by(Row::order);
     let main = html! {
@@ -86,11 +86,15 @@ async fn journeys(client: &Client) -> Result<Vec<wire::Journey>, ClientError> {
     Ok(journeys)
 }
 
-async fn obstacles(client: &Client) -> Result<Obstacles, ClientError> {
+async fn skip_reasons(client: &Client) -> Result<SkipReasons, ClientError> {
     let answer = client.list_obstacles(wire::ListObstaclesRequest::default());
-    let mut by_journey = Obstacles::new();
-    for wire::JourneyObstacle { journey, obstacle } in answer.await?.obstacles {
-        by_journey.entry(journey).or_default().extend(obstacle);
+    let mut by_journey = SkipReasons::new();
+    for wire::JourneyObstacle {
+        journey,
+        obstacle: skip_reason,
+    } in answer.await?.obstacles
+    {
+        by_journey.entry(journey).or_default().extend(skip_reason);
     }
     Ok(by_journey)
 }
@@ -100,7 +104,7 @@ async fn obstacles(client: &Client) -> Result<Obstacles, ClientError> {
 pub(super) fn in_order(
     journeys: Vec<wire::Journey>,
     find: &str,
-    obstacles: &Obstacles,
+    skip_reasons: &SkipReasons,
 ) -> Vec<Row> {
     let find = find.to_lowercase();
     let is_meant = |journey: &wire::Journey| {
@@ -109,7 +113,7 @@ pub(super) fn in_order(
     };
     let meant = journeys.into_iter().filter(is_meant);
     let likely = meant.map(|journey| {
-        let met = met_in(&journey.id, obstacles);
+        let met = met_in(&journey.id, skip_reasons);
         let parked = met.iter().filter(|it| it.code == PARKED).map(|it| it.count);
         let health = Health::of(journey.entered, parked.sum(), met);
         Row {
@@ -123,11 +127,15 @@ pub(super) fn in_order(
     rows
 }
 
-fn met_in<'o>(journey: &str, obstacles: &'o Obstacles) -> &'o [wire::ObstacleCount] {
-    obstacles.get(journey).map_or(&[], Vec::as_slice)
+fn met_in<'o>(journey: &str, skip_reasons: &'o SkipReasons) -> &'o [wire::ObstacleCount] {
+    skip_reasons.get(journey).map_or(&[], Vec::as_slice)
 }
 
-async fn counted(client: &Client, row: Row, obstacles: &Obstacles) -> Result<Row, ClientError> {
+async fn counted(
+    client: &Client,
+    row: Row,
+    skip_reasons: &SkipReasons,
+) -> Result<Row, ClientError> {
     // Of whom nobody entered there is nothing to count.
     if row.journey.entered == 0 {
         return Ok(row);
@@ -138,7 +146,7 @@ async fn counted(client: &Client, row: Row, obstacles: &Obstacles) -> Result<Row
     };
     let counts = client.get_journey_counts(request).await?.counts;
     let counts = counts.unwrap_or_default();
-    let met = met_in(&row.journey.id, obstacles);
+    let met = met_in(&row.journey.id, skip_reasons);
     Ok(Row {
         people: counts.people,
         parked: counts.parked,

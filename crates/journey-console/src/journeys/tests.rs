@@ -20,7 +20,7 @@ fn journey_of(id: &str, entered: u64) -> wire::Journey {
     }
 }
 
-fn obstacle(place: &str, name: &str, code: &str, today: u64) -> wire::ObstacleCount {
+fn skip_reason(place: &str, name: &str, code: &str, today: u64) -> wire::ObstacleCount {
     wire::ObstacleCount {
         place: place.to_owned(),
         name: name.to_owned(),
@@ -43,25 +43,25 @@ fn what_needs_a_look_comes_first_and_then_who_reaches_most() {
         ("failing", 40),
     ];
     let journeys = ids.map(|(id, entered)| journey_of(id, entered));
-    let obstacles = BTreeMap::from([
+    let skip_reasons = BTreeMap::from([
         (
             "stuck".to_owned(),
-            vec![obstacle("step", "call", "parked", 0)],
+            vec![skip_reason("step", "call", "parked", 0)],
         ),
         (
             "failing".to_owned(),
-            vec![obstacle("step", "tell", "message_lost", 2)],
+            vec![skip_reason("step", "tell", "message_lost", 2)],
         ),
         (
             "small".to_owned(),
-            vec![obstacle("step", "tell", "step_failed", 0)],
+            vec![skip_reason("step", "tell", "step_failed", 0)],
         ),
         (
             "shut".to_owned(),
-            vec![obstacle("event", "bought", "condition_false", 7)],
+            vec![skip_reason("event", "bought", "condition_false", 7)],
         ),
     ]);
-    let rows = list::in_order(journeys.to_vec(), "", &obstacles);
+    let rows = list::in_order(journeys.to_vec(), "", &skip_reasons);
     let order: Vec<&str> = rows.iter().map(|row| &*row.journey.id).collect();
     assert_eq!(
         order,
@@ -81,7 +81,7 @@ fn a_filter_finds_titles_ids_and_owners_in_any_case() {
 
 #[test]
 fn health_says_its_reason() {
-    let met = [obstacle("step", "tell", "message_lost", 2)];
+    let met = [skip_reason("step", "tell", "message_lost", 2)];
     let health = Health::of(10, 0, &met);
     assert_eq!(health.condition, Condition::Failing);
     assert_eq!(health.reason, "2 today at tell: it was message_lost");
@@ -137,7 +137,7 @@ fn a_share_is_known_where_one_way_leads_to_a_step() {
 fn a_step_is_marked_while_people_are_stuck_there() {
     let mut counts = wire::JourneyCounts {
         parked: 1,
-        obstacles: vec![obstacle("step", "b", "parked", 0)],
+        obstacles: vec![skip_reason("step", "b", "parked", 0)],
         ..Default::default()
     };
     let trouble = |counts: &wire::JourneyCounts| {
@@ -193,7 +193,7 @@ fn what_stood_in_the_way_names_a_customer() {
     let met = wire::ObstacleCount {
         workspace: "default".to_owned(),
         customer_id: "ann/1".to_owned(),
-        ..obstacle("event", "bought", "condition_false", 3)
+        ..skip_reason("event", "bought", "condition_false", 3)
     };
     let counts = wire::JourneyCounts {
         obstacles: vec![met],

@@ -26,9 +26,9 @@ pub(super) async fn today(client: &Client) -> Result<Vec<JourneyObstacle>, Clien
     Ok(client.list_obstacles(request).await?.obstacles)
 }
 
-pub(super) fn section(obstacles: &[JourneyObstacle]) -> Markup {
+pub(super) fn section(skip_reasons: &[JourneyObstacle]) -> Markup {
     let is_of_today = |it: &&JourneyObstacle| of(it).today > 0;
-    let (today, earlier): (Vec<_>, Vec<_>) = obstacles.iter().partition(is_of_today);
+    let (today, earlier): (Vec<_>, Vec<_>) = skip_reasons.iter().partition(is_of_today);
     let sum = |code: &str| {
         let such = today.iter().map(|it| of(it)).filter(|it| it.code == code);
         count(such.map(|it| it.today).sum())
@@ -50,38 +50,38 @@ pub(super) fn section(obstacles: &[JourneyObstacle]) -> Markup {
         @if !earlier.is_empty() {
             details { summary { "Before today" } (table(&earlier)) }
         }
-        @if !obstacles.is_empty() { (download::links(HELD_BACK)) }
+        @if !skip_reasons.is_empty() { (download::links(HELD_BACK)) }
     }
 }
 
-fn of(obstacle: &JourneyObstacle) -> ObstacleCount {
-    obstacle.obstacle.clone().unwrap_or_default()
+fn of(skip_reason: &JourneyObstacle) -> ObstacleCount {
+    skip_reason.obstacle.clone().unwrap_or_default()
 }
 
-fn table(obstacles: &[&JourneyObstacle]) -> Markup {
+fn table(skip_reasons: &[&JourneyObstacle]) -> Markup {
     html! {
         div.scroll { table.stacked {
             thead { tr {
                 th { "Journey" } th { "Step" } th { "Reason" } th.n { "Today" } th.n { "Total" }
                 th { "Latest" }
             } }
-            tbody { @for obstacle in obstacles { (row(&obstacle.journey, &of(obstacle))) } }
+            tbody { @for skip_reason in skip_reasons { (row(&skip_reason.journey, &of(skip_reason))) } }
         } }
     }
 }
 
-fn row(journey: &str, obstacle: &ObstacleCount) -> Markup {
+fn row(journey: &str, skip_reason: &ObstacleCount) -> Markup {
     html! { tr {
         th scope="row" { (links::journey(journey)) }
-        td data-label="Step" { (links::step(journey, &obstacle.name)) }
-        td { (prose(&obstacle.text)) }
-        td.n data-label="Today" { (count(obstacle.today)) }
-        td.n data-label="Total" { (count(obstacle.count)) }
+        td data-label="Step" { (links::step(journey, &skip_reason.name)) }
+        td { (prose(&skip_reason.text)) }
+        td.n data-label="Today" { (count(skip_reason.today)) }
+        td.n data-label="Total" { (count(skip_reason.count)) }
         td data-label="Latest" {
-            @if !obstacle.customer_id.is_empty() {
-                (links::customer(&obstacle.workspace, &obstacle.customer_id)) br;
+            @if !skip_reason.customer_id.is_empty() {
+                (links::customer(&skip_reason.workspace, &skip_reason.customer_id)) br;
             }
-            span.quiet { (instant(obstacle.last_at.as_ref())) }
+            span.quiet { (instant(skip_reason.last_at.as_ref())) }
         }
     } }
 }
@@ -92,24 +92,26 @@ pub(super) async fn download(
     _: Visit,
     mut download: Download,
 ) -> Result<Download, Fault> {
-    let obstacles = today(&app.client).await?;
-    obstacles.iter().all(|obstacle| download.push(obstacle));
+    let skip_reasons = today(&app.client).await?;
+    skip_reasons
+        .iter()
+        .all(|skip_reason| download.push(skip_reason));
     Ok(download.named("held back by policies"))
 }
 
 impl Row for JourneyObstacle {
     fn cells(&self) -> Vec<(String, Cell)> {
-        let obstacle = of(self);
-        let last_at = obstacle.last_at.as_ref().map(wire_to_timestamp);
+        let skip_reason = of(self);
+        let last_at = skip_reason.last_at.as_ref().map(wire_to_timestamp);
         let cells = [
             ("journey", (&*self.journey).into()),
-            ("step", obstacle.name.into()),
-            ("code", obstacle.code.into()),
-            ("why", obstacle.text.into()),
-            ("today", Cell::Count(obstacle.today)),
-            ("in all", Cell::Count(obstacle.count)),
-            ("last customer", obstacle.customer_id.into()),
-            ("workspace", obstacle.workspace.into()),
+            ("step", skip_reason.name.into()),
+            ("code", skip_reason.code.into()),
+            ("why", skip_reason.text.into()),
+            ("today", Cell::Count(skip_reason.today)),
+            ("in all", Cell::Count(skip_reason.count)),
+            ("last customer", skip_reason.customer_id.into()),
+            ("workspace", skip_reason.workspace.into()),
             (
                 "last",
                 last_at.map_or_else(String::new, |at| at.to_string()).into(),

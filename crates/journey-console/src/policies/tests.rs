@@ -54,7 +54,7 @@ fn rules_that_cannot_be_read_are_shown_as_written() {
     assert!(html.contains("nobody: knows &lt;script&gt;"), "{html}");
 }
 
-fn obstacle(code: &str, today: u64) -> JourneyObstacle {
+fn skip_reason(code: &str, today: u64) -> JourneyObstacle {
     JourneyObstacle {
         journey: "promo/spring".to_owned(),
         obstacle: Some(ObstacleCount {
@@ -74,11 +74,11 @@ fn obstacle(code: &str, today: u64) -> JourneyObstacle {
 
 #[test]
 fn what_was_held_back_leads_to_those_who_wait() {
-    let obstacles = [
-        obstacle("message_deferred", 20),
-        obstacle("message_refused", 0),
+    let skip_reasons = [
+        skip_reason("message_deferred", 20),
+        skip_reason("message_refused", 0),
     ];
-    let html = held_back::section(&obstacles).into_string();
+    let html = held_back::section(&skip_reasons).into_string();
     assert!(html.contains("<b>20</b>deferred today"), "{html}");
     assert!(
         html.contains("/console/journeys/promo%2Fspring/steps/offer"),
@@ -88,7 +88,7 @@ fn what_was_held_back_leads_to_those_who_wait() {
     assert!(today.contains("message_deferred") && !today.contains("message_refused"));
     assert!(earlier.contains("message_refused"));
     assert!(!html.contains("<script"), "{html}");
-    let cells = obstacles[0].cells();
+    let cells = skip_reasons[0].cells();
     assert!(
         cells.contains(&("last customer".to_owned(), TYPED.into())),
         "{cells:?}"

@@ -8,7 +8,7 @@ use crate::contact::TrackedMessage;
 use crate::entry::EntrySource;
 use crate::experiment::{ArmRef, ArmResults};
 use crate::instance::{Departure, Ending};
-use crate::obstacle::{JourneyPlace, UnmetCondition};
+use crate::skip_reason::{JourneyPlace, UnmetCondition};
 use crate::steering::InstanceChange;
 
 /// What a fact counts as, for the version of the journey that it names.

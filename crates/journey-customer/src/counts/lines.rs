@@ -3,32 +3,32 @@
 use std::cmp::Reverse;
 
 use super::JourneyCounts;
-use super::obstacles::ObstacleCount;
-use crate::obstacle::JourneyPlace;
+use super::skip_reasons::SkipCount;
+use crate::skip_reason::JourneyPlace;
 
 /// The code of what is not counted one by one.
-pub const OTHER_OBSTACLES: &str = "others";
+pub const OTHER_SKIP_REASONS: &str = "others";
 
-/// Something that stood in the way at a place.
+/// A skip reason at a place.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ObstacleLine<'c> {
+pub struct SkipReasonLine<'c> {
     /// Where.
     pub place: &'c JourneyPlace,
     /// What, for programs.
     pub code: &'static str,
     /// The same for people.
     pub text: String,
-    /// The recorded cause; see [`crate::Obstacle::detail`].
+    /// The recorded cause; see [`crate::SkipReason::detail`].
     pub detail: &'c str,
     /// How often.
     pub n: u64,
-    /// When last and whom; not known of [`OTHER_OBSTACLES`].
-    pub met: Option<&'c ObstacleCount>,
+    /// When last and whom; not known of [`OTHER_SKIP_REASONS`].
+    pub met: Option<&'c SkipCount>,
 }
 
 /// The place of a line among others: place by place, and there the most frequent first.
 #[must_use]
-pub fn obstacle_order<'t>(
+pub fn skip_reason_order<'t>(
     (kind, name): (&'t str, &'t str),
     n: u64,
     text: &'t str,
@@ -37,34 +37,34 @@ pub fn obstacle_order<'t>(
 }
 
 impl JourneyCounts {
-    /// What stood in the way, in order.
+    /// The skip reasons, in order.
     #[must_use]
-    pub fn obstacle_lines(&self) -> Vec<ObstacleLine<'_>> {
+    pub fn skip_reason_lines(&self) -> Vec<SkipReasonLine<'_>> {
         let mut lines = Vec::new();
-        for (place, obstacles) in &self.obstacles {
-            let kept = obstacles.kept.iter();
-            lines.extend(kept.map(|(obstacle, met)| ObstacleLine {
+        for (place, skip_reasons) in &self.skip_reasons {
+            let kept = skip_reasons.kept.iter();
+            lines.extend(kept.map(|(skip_reason, met)| SkipReasonLine {
                 place,
-                code: obstacle.code(),
-                text: obstacle.to_string(),
-                detail: obstacle.detail().unwrap_or_default(),
+                code: skip_reason.code(),
+                text: skip_reason.to_string(),
+                detail: skip_reason.detail().unwrap_or_default(),
                 n: met.n,
                 met: Some(met),
             }));
-            if obstacles.n_others > 0 {
-                lines.push(ObstacleLine {
+            if skip_reasons.n_others > 0 {
+                lines.push(SkipReasonLine {
                     place,
-                    code: OTHER_OBSTACLES,
+                    code: OTHER_SKIP_REASONS,
                     text: "other reasons".to_owned(),
                     detail: "",
-                    n: obstacles.n_others,
+                    n: skip_reasons.n_others,
                     met: None,
                 });
             }
         }
-        fn order<'l>(line: &'l ObstacleLine<'_>) -> impl Ord + use<'l> {
+        fn order<'l>(line: &'l SkipReasonLine<'_>) -> impl Ord + use<'l> {
             let place = (line.place.kind(), line.place.name());
-            obstacle_order(place, line.n, &line.text)
+            skip_reason_order(place, line.n, &line.text)
         }
         lines.sort_by(|one, other| order(one).cmp(&order(other)));
         lines

@@ -4,7 +4,7 @@ use journey_model::SplitArm;
 
 use super::StepFailure;
 use crate::instance::Departure;
-use crate::obstacle::Obstacle;
+use crate::skip_reason::SkipReason;
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 
 /// Takes the first arm that holds; where none does and there is no `else`, goes to `next`.
@@ -28,7 +28,7 @@ pub(super) fn run<'a>(
             Ok(true) => {
                 for failure in failures {
                     let place = ConditionPlace::Step(&position.step.id);
-                    turn.tell(subject, place, Obstacle::NotEvaluated(failure));
+                    turn.tell(subject, place, SkipReason::NotEvaluated(failure));
                 }
                 turn.go(position, Departure::Branch(arm_idx), arm.next);
                 return Ok(());

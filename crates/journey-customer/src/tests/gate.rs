@@ -295,16 +295,16 @@ fn a_replayed_dead_letter_passes_the_gate() {
         next(&mut after(&format!("{dead}; replay"))).as_deref(),
         Some("email: looked")
     );
-    for obstacle in [
+    for skip_reason in [
         "event unsubscribed",
         "event bought",
         "pause offer",
         "event published; claim; ack",
     ] {
         assert_eq!(
-            next(&mut after(&format!("{dead}; {obstacle}; replay"))),
+            next(&mut after(&format!("{dead}; {skip_reason}; replay"))),
             None,
-            "{obstacle}"
+            "{skip_reason}"
         );
     }
 }
@@ -315,19 +315,19 @@ fn a_digest_is_rendered_from_the_items_that_still_pass() {
         next(&mut after(DIGEST)).as_deref(),
         Some("email: looked,published,published,")
     );
-    for obstacle in [
+    for skip_reason in [
         "event bought",
         "event unsubscribed purpose=offers",
         "event unsubscribed purpose=offers channel=email",
         "pause offer",
         "ask { pause: offer, where: 'true' }; visit",
     ] {
-        let before_render = DIGEST.replace("advance 25h", &format!("{obstacle}; advance 25h"));
-        let after_attempt = format!("{DIGEST}; claim; {obstacle}; nack 1m; advance 2m");
-        let after_replay = format!("{DIGEST}; budget 1; claim; nack 1m; {obstacle}; replay");
+        let before_render = DIGEST.replace("advance 25h", &format!("{skip_reason}; advance 25h"));
+        let after_attempt = format!("{DIGEST}; claim; {skip_reason}; nack 1m; advance 2m");
+        let after_replay = format!("{DIGEST}; budget 1; claim; nack 1m; {skip_reason}; replay");
         for script in [
             before_render,
-            format!("{DIGEST}; {obstacle}"),
+            format!("{DIGEST}; {skip_reason}"),
             after_attempt,
             after_replay,
         ] {

@@ -2,7 +2,7 @@
 
 use super::script::World;
 use crate::{
-    Ending, Obstacle, Timeline, TimelineForm, TimelineItem, absent_path, is_effect_withdrawal,
+    Ending, SkipReason, Timeline, TimelineForm, TimelineItem, absent_path, is_effect_withdrawal,
     timeline_kinds,
 };
 
@@ -47,11 +47,14 @@ fn an_event_that_let_nobody_in_says_why() {
     let mut world = World::new(OFFER);
     world.script("event asked plan=silver \n event asked");
     let items = world.state.timeline_items(&[]);
-    let missed: Vec<_> = items.iter().filter_map(TimelineItem::obstacle).collect();
+    let missed: Vec<_> = items.iter().filter_map(TimelineItem::skip_reason).collect();
     let missing = "no field `plan` in `event.properties`".to_owned();
     assert_eq!(
         missed,
-        [Obstacle::ConditionFalse, Obstacle::NotEvaluated(missing)]
+        [
+            SkipReason::ConditionFalse,
+            SkipReason::NotEvaluated(missing)
+        ]
     );
     assert_eq!(items[1].field("event"), "asked");
     assert!(timeline_kinds().contains(&items[1].kind));
@@ -98,8 +101,8 @@ fn the_evaluators_error_names_the_absent_path() {
     let mut world = World::new(OFFER);
     world.script("event asked");
     let items = world.state.timeline_items(&[]);
-    let obstacle = items.iter().find_map(TimelineItem::obstacle).unwrap();
-    let path = absent_path(obstacle.detail().unwrap());
+    let skip_reason = items.iter().find_map(TimelineItem::skip_reason).unwrap();
+    let path = absent_path(skip_reason.detail().unwrap());
     assert_eq!(path.as_deref(), Some("event.properties.plan"));
 }
 

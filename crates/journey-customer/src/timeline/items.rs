@@ -7,8 +7,8 @@ use journey_types::{InstanceNumber, Sequence, Timestamp};
 
 use super::{Line, Timeline};
 use crate::arbiter::purpose_of_grant;
-use crate::obstacle::Obstacle;
 use crate::phrases::{self, Phrase};
+use crate::skip_reason::SkipReason;
 use crate::state::CustomerState;
 
 /// Something that happened.
@@ -71,23 +71,23 @@ impl TimelineItem {
 
     /// What stood in the way, if that is what it tells.
     #[must_use]
-    pub fn obstacle(&self) -> Option<Obstacle> {
+    pub fn skip_reason(&self) -> Option<SkipReason> {
         let reason = match (self.field("reason"), self.field("detail")) {
             (reason, "") => reason.to_owned(),
             (reason, detail) => format!("{reason}: {detail}"),
         };
         match self.kind {
             "refused" if self.fields.contains_key("content") => {
-                Some(Obstacle::MessageRefused(reason))
+                Some(SkipReason::MessageRefused(reason))
             }
-            "refused" => Some(Obstacle::EntryRefused(reason)),
-            "parked" if !reason.is_empty() => Some(Obstacle::Parked(reason)),
+            "refused" => Some(SkipReason::EntryRefused(reason)),
+            "parked" if !reason.is_empty() => Some(SkipReason::Parked(reason)),
             _ => match self.field("obstacle") {
-                "condition_false" => Some(Obstacle::ConditionFalse),
-                "event_too_old" => Some(Obstacle::EventTooOld),
-                "history_saturated" => Some(Obstacle::HistorySaturated),
-                "not_evaluated" => Some(Obstacle::NotEvaluated(reason)),
-                "zone_unknown" => Some(Obstacle::ZoneUnknown(reason)),
+                "condition_false" => Some(SkipReason::ConditionFalse),
+                "event_too_old" => Some(SkipReason::EventTooOld),
+                "history_saturated" => Some(SkipReason::HistorySaturated),
+                "not_evaluated" => Some(SkipReason::NotEvaluated(reason)),
+                "zone_unknown" => Some(SkipReason::ZoneUnknown(reason)),
                 _ => None,
             },
         }

@@ -7,7 +7,7 @@ use crate::entry::{EntryFact, EntrySource};
 use crate::instance::Ending;
 use crate::key;
 use crate::limits::KEY_SIZE_BYTES_MAX;
-use crate::obstacle::{JourneyPlace, Obstacle};
+use crate::skip_reason::{JourneyPlace, SkipReason};
 
 /// Why an entry is refused whose event or call gives no key.
 pub(super) const KEY_INVALID: &str = "key_invalid";
@@ -17,27 +17,27 @@ impl Turn<'_> {
     /// is told.
     pub(super) fn rule_matches(&self, plan: &Plan, entry: &EntrySource) -> bool {
         let subject = EvaluationSubject::outside(plan).entering_by(entry);
-        let mut obstacle = None;
+        let mut skip_reason = None;
         for rule in plan.entry.iter().filter(|rule| listens(rule, entry)) {
-            let found = self.obstacle_of(rule, subject, entry);
+            let found = self.skip_reason_of(rule, subject, entry);
             if found.is_none() {
                 return true;
             }
-            obstacle = obstacle.max(found);
+            skip_reason = skip_reason.max(found);
         }
-        if let Some(obstacle) = obstacle {
-            self.tell(subject, ConditionPlace::Entry(entry), obstacle);
+        if let Some(skip_reason) = skip_reason {
+            self.tell(subject, ConditionPlace::Entry(entry), skip_reason);
         }
         false
     }
 
     /// What keeps an entry rule from letting somebody in, if anything does.
-    fn obstacle_of(
+    fn skip_reason_of(
         &self,
         rule: &EntryRule,
         subject: EvaluationSubject<'_>,
         entry: &EntrySource,
-    ) -> Option<Obstacle> {
+    ) -> Option<SkipReason> {
         if let EntryTrigger::Event {
             max_age: Some(max_age),
             ..
@@ -45,14 +45,14 @@ impl Turn<'_> {
             && let EntrySource::Event(event) = entry
             && self.stamp.since(event.occurred_at) > *max_age
         {
-            return Some(Obstacle::EventTooOld);
+            return Some(SkipReason::EventTooOld);
         }
         let condition = rule.condition.as_ref()?;
         let place = ConditionPlace::Entry(entry);
         match self.look_at(condition, subject, place).0 {
             Ok(true) => None,
-            Ok(false) => Some(Obstacle::ConditionFalse),
-            Err(error) => Some(Obstacle::NotEvaluated(error.reason)),
+            Ok(false) => Some(SkipReason::ConditionFalse),
+            Err(error) => Some(SkipReason::NotEvaluated(error.reason)),
         }
     }
 

@@ -18,8 +18,8 @@ use crate::frozen::WINDOW_EVENTS_MAX;
 use crate::history::{self, WindowEvents};
 use crate::instance::Instance;
 use crate::limits::UNMET_CONDITIONS_MAX;
-use crate::obstacle::{JourneyPlace, Obstacle, UnmetCondition};
 use crate::paused_turn::TurnFact;
+use crate::skip_reason::{JourneyPlace, SkipReason, UnmetCondition};
 use crate::state::CustomerState;
 
 /// What an expression is about, beside the customer.
@@ -151,7 +151,7 @@ impl Turn<'_> {
     ) -> ConditionResult {
         let (value, changes_at) = self.look_at(condition, subject, place);
         let holds = value.unwrap_or_else(|error| {
-            self.tell(subject, place, Obstacle::NotEvaluated(error.reason));
+            self.tell(subject, place, SkipReason::NotEvaluated(error.reason));
             false
         });
         ConditionResult { holds, changes_at }
@@ -166,7 +166,7 @@ impl Turn<'_> {
     ) -> (Result<bool, EvaluationError>, Option<Timestamp>) {
         let (value, windows) = self.read(subject, |scope| condition.holds(scope));
         if windows.is_saturated {
-            self.tell(subject, place, Obstacle::HistorySaturated);
+            self.tell(subject, place, SkipReason::HistorySaturated);
         }
         if condition.dependencies().zone {
             self.tell_unknown_zone(subject, place);
@@ -248,14 +248,14 @@ impl Turn<'_> {
         let Some(text) = unknown_zone_of_traits(&self.state.profile.traits) else {
             return;
         };
-        let obstacle = Obstacle::ZoneUnknown(text);
+        let skip_reason = SkipReason::ZoneUnknown(text);
         let is_told = |it: &UnmetCondition| {
-            it.obstacle == obstacle
+            it.skip_reason == skip_reason
                 && it.place == place.to_owned()
                 && subject.plan.is_some_and(|plan| plan.journey == it.journey)
         };
         if !self.unmet.borrow().iter().any(is_told) {
-            self.tell(subject, place, obstacle);
+            self.tell(subject, place, skip_reason);
         }
     }
 
@@ -264,7 +264,7 @@ impl Turn<'_> {
         &self,
         subject: EvaluationSubject<'_>,
         place: ConditionPlace<'_>,
-        obstacle: Obstacle,
+        skip_reason: SkipReason,
     ) {
         let mut unmet = self.unmet.borrow_mut();
         if let Some(plan) = subject.plan
@@ -274,7 +274,7 @@ impl Turn<'_> {
                 journey: plan.journey.clone(),
                 version: plan.version,
                 place: place.to_owned(),
-                obstacle,
+                skip_reason,
                 n_more: 0,
             });
         }

@@ -19,7 +19,7 @@ use crate::identity::RecentEvent;
 use crate::instance::{Departure, Ending, Instance, InstanceFact};
 use crate::key;
 use crate::limits::GOALS_COUNT_FOR;
-use crate::obstacle::Obstacle;
+use crate::skip_reason::SkipReason;
 use crate::step::{message, wait_until};
 
 impl<'a> Turn<'a> {
@@ -386,7 +386,7 @@ impl<'a> Turn<'a> {
             Ok(value) => key.is_some() && key::of_value(value).as_deref() == key,
             Err(error) => {
                 let reason = format!("the key of the event: {}", error.reason);
-                self.tell(subject, place, Obstacle::NotEvaluated(reason));
+                self.tell(subject, place, SkipReason::NotEvaluated(reason));
                 false
             }
         }

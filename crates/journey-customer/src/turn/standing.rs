@@ -14,7 +14,7 @@ use super::queue::Raising;
 use super::{Changes, ConditionPlace, EvaluationSubject, Turn};
 use crate::entry::EntrySource;
 use crate::limits::QUALIFIED_AGAIN_AFTER;
-use crate::obstacle::Obstacle;
+use crate::skip_reason::SkipReason;
 use crate::standing::StandingFact;
 
 /// Raised when a customer comes into a segment, and when they leave it: `{ segment }`.
@@ -241,7 +241,7 @@ impl<'a> Turn<'a> {
         let (value, changes_at) = self.look_at(&asked.condition, subject, place);
         let holds = value.unwrap_or_else(|error| {
             if is_told {
-                self.tell(subject, place, Obstacle::NotEvaluated(error.reason));
+                self.tell(subject, place, SkipReason::NotEvaluated(error.reason));
             }
             false
         });

@@ -114,7 +114,7 @@ pub struct JourneyReport {
     pub care: BTreeMap<String, BTreeMap<&'static str, f64>>,
     /// How long instances took.
     pub duration_s: Durations,
-    /// Why somebody did not enter, and what stood in the way, where there is anything to tell.
+    /// Why somebody did not enter, and the skip reasons, where there is anything to tell.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<Findings>,
 }

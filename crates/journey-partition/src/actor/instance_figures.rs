@@ -1,6 +1,6 @@
-//! Instances of one journey by what became of them, and what stood in the way.
+//! Instances of one journey by what became of them, and the skip reasons.
 
-use journey_customer::{JourneyCounts, Obstacle};
+use journey_customer::{JourneyCounts, SkipReason};
 
 /// What became of the instances of a journey.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -15,27 +15,27 @@ pub struct InstanceFigures {
     pub exited: u64,
     /// That were held out.
     pub held_out: u64,
-    /// How often each kind of obstacle stood in the way, in the order of [`Obstacle::CODES`].
-    pub obstacles: [u64; Obstacle::CODES.len()],
+    /// How often each skip reason occurred, in the order of [`SkipReason::CODES`].
+    pub skip_reasons: [u64; SkipReason::CODES.len()],
     /// How often something did that is not counted one by one.
-    pub other_obstacles: u64,
+    pub other_skip_reasons: u64,
 }
 
 impl InstanceFigures {
     pub(super) fn of(counts: &JourneyCounts) -> Self {
-        let mut obstacles = [0; Obstacle::CODES.len()];
-        for (obstacle, met) in counts.obstacles.values().flat_map(|it| &it.kept) {
-            obstacles[obstacle.code_idx()] += met.n;
+        let mut skip_reasons = [0; SkipReason::CODES.len()];
+        for (skip_reason, met) in counts.skip_reasons.values().flat_map(|it| &it.kept) {
+            skip_reasons[skip_reason.code_idx()] += met.n;
         }
-        let others = counts.obstacles.values().map(|it| it.n_others);
+        let others = counts.skip_reasons.values().map(|it| it.n_others);
         Self {
             active: counts.active(),
             parked: counts.parked(),
             completed: counts.completed,
             exited: counts.exited.values().sum(),
             held_out: counts.held_out,
-            obstacles,
-            other_obstacles: others.sum(),
+            skip_reasons,
+            other_skip_reasons: others.sum(),
         }
     }
 
@@ -46,8 +46,8 @@ impl InstanceFigures {
         self.completed += others.completed;
         self.exited += others.exited;
         self.held_out += others.held_out;
-        self.other_obstacles += others.other_obstacles;
-        for (n, more) in self.obstacles.iter_mut().zip(others.obstacles) {
+        self.other_skip_reasons += others.other_skip_reasons;
+        for (n, more) in self.skip_reasons.iter_mut().zip(others.skip_reasons) {
             *n += more;
         }
     }

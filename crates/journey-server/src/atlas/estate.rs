@@ -21,7 +21,7 @@ use crate::node::Node;
 use crate::router::RequestScope;
 use crate::{results, segments};
 
-/// Codes of obstacles: a step did not do what it is for.
+/// Codes of skip reasons: a step did not do what it is for.
 pub(super) const FAILURES: [&str; 2] = ["step_failed", "message_lost"];
 /// The code of what parked somebody.
 pub(super) const PARKED: &str = "parked";
@@ -118,7 +118,8 @@ pub(super) async fn counts(
         let mut sum = counts_to_wire(&sum_here(&scatter.here, id, 0), node.now());
         // The others would be most of what nodes send one another.
         let is_ranked = |code: &str| code == PARKED || FAILURES.contains(&code);
-        sum.obstacles.retain(|obstacle| is_ranked(&obstacle.code));
+        sum.obstacles
+            .retain(|skip_reason| is_ranked(&skip_reason.code));
         sums.insert(id.to_string(), sum);
         tokio::task::consume_budget().await;
     }

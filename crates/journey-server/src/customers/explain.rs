@@ -191,8 +191,8 @@ fn sentence_of(item: &TimelineItem) -> Option<String> {
                 },
                 _ => String::new(),
             };
-            let obstacle = item.obstacle()?;
-            Some(format!("On {when} {place}{obstacle}."))
+            let skip_reason = item.skip_reason()?;
+            Some(format!("On {when} {place}{skip_reason}."))
         }
         "deferred" if !field("struggle").is_empty() => Some(format!(
             "On {when} it paused, because help with another problem took priority: {}.",

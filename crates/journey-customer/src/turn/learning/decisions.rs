@@ -9,7 +9,7 @@ use super::amount;
 use crate::arbiter::rule_on_inbound;
 use crate::learning::rank;
 use crate::turn::{ConditionPlace, EvaluationSubject, Turn};
-use crate::{Choice, ContactFact, Obstacle, Question, Rejection, Trial, words_of_refusal};
+use crate::{Choice, ContactFact, Question, Rejection, SkipReason, Trial, words_of_refusal};
 
 impl Turn<'_> {
     /// Ranks the arms that may be offered, and gives the features that it went by. Changes nothing.
@@ -24,7 +24,7 @@ impl Turn<'_> {
                 self.tell(
                     subject,
                     ConditionPlace::Step(instance.step),
-                    Obstacle::NotEvaluated(reason.clone()),
+                    SkipReason::NotEvaluated(reason.clone()),
                 );
             }
             reason

@@ -7,7 +7,7 @@ use journey_types::{StepId, Value};
 
 use crate::limits::OPEN_TRIALS_MAX;
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
-use crate::{FATES, Model, Obstacle, Trial};
+use crate::{FATES, Model, SkipReason, Trial};
 
 impl<'a> Turn<'a> {
     fn models_at(&self, (plan, rule): (&Plan, &PredictionRule), step: &StepId) -> [&'a Model; 3] {
@@ -71,7 +71,7 @@ impl<'a> Turn<'a> {
             self.tell(
                 subject,
                 ConditionPlace::Step(&step.id),
-                Obstacle::NotEvaluated(reason),
+                SkipReason::NotEvaluated(reason),
             )
         });
         let trial = Trial {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_customer::{
-    JourneyCounts, JourneyPlace, Learned, ModelKey, Obstacles, OperationCounts, Sums,
+    JourneyCounts, JourneyPlace, Learned, ModelKey, OperationCounts, SkipReasons, Sums,
 };
 use journey_types::{DefinitionVersion, JourneyId};
 
@@ -47,15 +47,15 @@ impl PartitionHandle {
         sum
     }
 
-    /// What stood in the way in a journey, over all versions.
+    /// The skip reasons in a journey, over all versions.
     #[must_use]
-    pub fn obstacles(&self, journey: &JourneyId) -> BTreeMap<JourneyPlace, Obstacles> {
+    pub fn skip_reasons(&self, journey: &JourneyId) -> BTreeMap<JourneyPlace, SkipReasons> {
         let mut sum = JourneyCounts::default();
         let replica = self.shared.options.replica.lock();
         for (_, counts) in versions_of(replica.counts(), journey) {
-            sum.add_obstacles(&counts.obstacles);
+            sum.add_skip_reasons(&counts.skip_reasons);
         }
-        sum.obstacles
+        sum.skip_reasons
     }
 
     /// What became of the instances of each journey, all versions together; `None` while the

@@ -236,7 +236,7 @@ impl Run {
                 }
             }
         }
-        self.model.note_obstacles();
+        self.model.note_skip_reasons();
         Ok(())
     }
 
@@ -468,14 +468,14 @@ impl Run {
         for _ in 0..N_BURST_REQUESTS {
             self.advance(TimeSpan::from_secs(5));
             self.ask(IDS[0]);
-            self.model.note_obstacles();
+            self.model.note_skip_reasons();
             while self.dispatch()? {
                 let (taken, dispatch) = self.in_flight.pop().unwrap();
                 self.settle(taken, dispatch, Outcome::Sent);
             }
         }
         self.advance(TimeSpan::from_secs(59 * 60 + 15));
-        self.model.note_obstacles();
+        self.model.note_skip_reasons();
         Ok(())
     }
 

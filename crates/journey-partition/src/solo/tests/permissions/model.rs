@@ -188,7 +188,7 @@ impl Model {
     }
 
     /// A request is obstructed if a channel lacks consent, or if its last channel is unusable.
-    pub(super) fn note_obstacles(&mut self) {
+    pub(super) fn note_skip_reasons(&mut self) {
         for number in 0..self.requests.len() {
             let request = &self.requests[number];
             let person = self.person(request.id);

@@ -20,8 +20,8 @@ fn words_above(field: &str) -> Vec<&'static str> {
 
 #[test]
 fn the_contract_names_every_code() {
-    let mut codes = Obstacle::CODES.to_vec();
-    codes.push(OTHER_OBSTACLES);
+    let mut codes = SkipReason::CODES.to_vec();
+    codes.push(OTHER_SKIP_REASONS);
     assert_eq!(words_above("  string code = 3;"), codes);
 }
 

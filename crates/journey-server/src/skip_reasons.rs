@@ -1,16 +1,16 @@
-//! What stood in the way of customers, over all journeys.
+//! Skip reasons, over all journeys.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use journey_customer::{JourneyCounts, OTHER_OBSTACLES, Obstacle};
+use journey_customer::{JourneyCounts, OTHER_SKIP_REASONS, SkipReason};
 use journey_proto::v1 as wire;
 use tonic::Status;
 
-use crate::counts::{merge_obstacles, obstacles_to_wire};
+use crate::counts::{merge_skip_reasons, skip_reasons_to_wire};
 use crate::error::{ServerError, Violation};
 use crate::journeys::service;
-use crate::limits::{OBSTACLES_PER_FORWARD_MAX, OBSTACLES_SHOWN_MAX};
+use crate::limits::{SKIP_REASONS_PER_FORWARD_MAX, SKIP_REASONS_SHOWN_MAX};
 use crate::node::Node;
 use crate::router::RequestScope;
 
@@ -30,13 +30,13 @@ pub(crate) async fn list(
     for id in node.catalog_for(&scope.workspaces).journeys.keys() {
         let mut sum = JourneyCounts::default();
         for partition in &scatter.here {
-            sum.add_obstacles(&partition.obstacles(id));
+            sum.add_skip_reasons(&partition.skip_reasons(id));
         }
-        let mut obstacles = obstacles_to_wire(&sum, now);
+        let mut skip_reasons = skip_reasons_to_wire(&sum, now);
         if !request.codes.is_empty() {
-            obstacles.retain(|obstacle| request.codes.contains(&obstacle.code));
+            skip_reasons.retain(|skip_reason| request.codes.contains(&skip_reason.code));
         }
-        found.insert(id.to_string(), obstacles);
+        found.insert(id.to_string(), skip_reasons);
     }
     let call = |channel, request| async move { service(channel).list_obstacles(request).await };
     let elsewhere: Vec<wire::ListObstaclesResponse> = scatter.ask(node, request, call).await?;
@@ -46,13 +46,13 @@ pub(crate) async fn list(
             let of_journey = others.entry(other.journey).or_default();
             of_journey.extend(other.obstacle);
         }
-        for (journey, obstacles) in others {
-            merge_obstacles(found.entry(journey).or_default(), obstacles);
+        for (journey, skip_reasons) in others {
+            merge_skip_reasons(found.entry(journey).or_default(), skip_reasons);
         }
     }
     let n_max = match scope.is_forwarded {
-        true => OBSTACLES_PER_FORWARD_MAX,
-        false => OBSTACLES_SHOWN_MAX,
+        true => SKIP_REASONS_PER_FORWARD_MAX,
+        false => SKIP_REASONS_SHOWN_MAX,
     };
     Ok(wire::ListObstaclesResponse {
         obstacles: most_frequent(found, n_max),
@@ -61,23 +61,23 @@ pub(crate) async fn list(
 
 fn most_frequent(found: Found, n_max: usize) -> Vec<wire::JourneyObstacle> {
     let mut all: Vec<(String, wire::ObstacleCount)> = Vec::new();
-    for (journey, obstacles) in found {
-        all.extend(obstacles.into_iter().map(|it| (journey.clone(), it)));
+    for (journey, skip_reasons) in found {
+        all.extend(skip_reasons.into_iter().map(|it| (journey.clone(), it)));
     }
     // Stable: what is equally frequent stays in the order of journeys and places.
-    all.sort_by_key(|(_, obstacle)| Reverse((obstacle.today, obstacle.count)));
+    all.sort_by_key(|(_, skip_reason)| Reverse((skip_reason.today, skip_reason.count)));
     all.truncate(n_max);
     let all = all.into_iter();
-    all.map(|(journey, obstacle)| wire::JourneyObstacle {
+    all.map(|(journey, skip_reason)| wire::JourneyObstacle {
         journey,
-        obstacle: Some(obstacle),
+        obstacle: Some(skip_reason),
     })
     .collect()
 }
 
 /// Refuses codes that there are not.
 fn check_codes(codes: &[String]) -> Result<(), ServerError> {
-    let known = || Obstacle::CODES.into_iter().chain([OTHER_OBSTACLES]);
+    let known = || SkipReason::CODES.into_iter().chain([OTHER_SKIP_REASONS]);
     let unknown = codes.iter().enumerate();
     let unknown = unknown.filter(|(_, code)| !known().any(|known| known == code.as_str()));
     let violations: Vec<Violation> = unknown

@@ -1,8 +1,8 @@
-//! Who came to the entries of a journey, and what stood in the way there and elsewhere.
+//! Who came to the entries of a journey, and the skip reasons there and elsewhere.
 
 use std::collections::BTreeSet;
 
-use journey_customer::{JourneyCounts, JourneyPlace, ObstacleLine, obstacle_order};
+use journey_customer::{JourneyCounts, JourneyPlace, SkipReasonLine, skip_reason_order};
 use journey_model::Plan;
 use journey_proto::v1 as wire;
 use journey_types::Timestamp;
@@ -11,7 +11,7 @@ use crate::convert::timestamp_to_wire;
 
 /// Every entry that somebody came to.
 pub(super) fn entries_to_wire(counts: &JourneyCounts) -> Vec<wire::EntryCounts> {
-    let places = counts.entered_by.keys().chain(counts.obstacles.keys());
+    let places = counts.entered_by.keys().chain(counts.skip_reasons.keys());
     let places: BTreeSet<&JourneyPlace> = places.filter(|place| place.is_entry()).collect();
     let entry = |place: &JourneyPlace| wire::EntryCounts {
         kind: place.kind().to_owned(),
@@ -37,13 +37,13 @@ pub(crate) fn add_entries_of(plan: &Plan, entries: &mut Vec<wire::EntryCounts>) 
     }
 }
 
-/// What stood in the way, as of now.
+/// The skip reasons, as of now.
 pub(crate) fn to_wire(counts: &JourneyCounts, now: Timestamp) -> Vec<wire::ObstacleCount> {
-    let lines = counts.obstacle_lines().into_iter();
+    let lines = counts.skip_reason_lines().into_iter();
     lines.map(|line| line_to_wire(line, now)).collect()
 }
 
-fn line_to_wire(line: ObstacleLine<'_>, now: Timestamp) -> wire::ObstacleCount {
+fn line_to_wire(line: SkipReasonLine<'_>, now: Timestamp) -> wire::ObstacleCount {
     let count = wire::ObstacleCount {
         place: line.place.kind().to_owned(),
         name: line.place.name().to_owned(),
@@ -104,7 +104,7 @@ pub(crate) fn merge(sum: &mut Vec<wire::ObstacleCount>, others: Vec<wire::Obstac
         }
     }
     fn order(met: &wire::ObstacleCount) -> impl Ord + use<'_> {
-        obstacle_order((&met.place, &met.name), met.count, &met.text)
+        skip_reason_order((&met.place, &met.name), met.count, &met.text)
     }
     sum.sort_by(|one, other| order(one).cmp(&order(other)));
 }

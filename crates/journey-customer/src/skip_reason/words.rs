@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{JourneyPlace, Obstacle};
+use super::{JourneyPlace, SkipReason};
 use crate::frozen::WINDOW_EVENTS_MAX;
 
 /// The description of each reason code.
@@ -97,14 +97,14 @@ pub fn words_of_refusal(reason: &str) -> String {
 /// `text` is the full description, and `detail` is empty if the node runs version 0.2.0.
 #[must_use]
 pub fn words_of_cause(code: &str, detail: &str, text: &str) -> String {
-    if code == Obstacle::Parked(String::new()).code() && !detail.is_empty() {
+    if code == SkipReason::Parked(String::new()).code() && !detail.is_empty() {
         words_of_refusal(detail)
     } else {
         text.to_owned()
     }
 }
 
-impl Obstacle {
+impl SkipReason {
     /// Every code, in the order of the kinds.
     pub const CODES: [&str; 11] = [
         "condition_false",
@@ -162,7 +162,7 @@ impl Obstacle {
 }
 
 /// For people.
-impl fmt::Display for Obstacle {
+impl fmt::Display for SkipReason {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::ConditionFalse => formatter.write_str("the condition was false"),

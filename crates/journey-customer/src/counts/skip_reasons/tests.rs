@@ -6,8 +6,8 @@ use super::*;
 
 const DAY_MS: i64 = 86_400_000;
 
-fn met(at_ms: i64, n: u64) -> ObstacleCount {
-    ObstacleCount {
+fn met(at_ms: i64, n: u64) -> SkipCount {
+    SkipCount {
         last_at: Timestamp::from_unix_ms(at_ms),
         customer: CustomerKey {
             workspace: "shop".parse().unwrap(),
@@ -18,7 +18,7 @@ fn met(at_ms: i64, n: u64) -> ObstacleCount {
     }
 }
 
-fn summed(parts: &[ObstacleCount]) -> ObstacleCount {
+fn summed(parts: &[SkipCount]) -> SkipCount {
     let mut sum = parts[0].clone();
     for part in &parts[1..] {
         sum.add(part.clone());
@@ -56,7 +56,7 @@ fn a_day_that_is_over_counts_for_no_other() {
 
 #[test]
 fn what_an_earlier_release_counted_is_of_no_day() {
-    let mut stored = ObstacleCount {
+    let mut stored = SkipCount {
         n_on_last_day: 0,
         ..met(5, 7)
     };

@@ -2,7 +2,7 @@
 //! and of what a simulation found.
 
 use journey_client::wire;
-use journey_dry_run::{Entry, Findings, Obstacle};
+use journey_dry_run::{Entry, Findings, SkipReason};
 
 use crate::output::counted;
 
@@ -14,7 +14,7 @@ pub(crate) fn findings_of_node(counts: &wire::JourneyCounts) -> Findings {
         came: entry.came,
         entered: entry.entered,
     });
-    let obstacles = counts.obstacles.iter().map(|met| Obstacle {
+    let skip_reasons = counts.obstacles.iter().map(|met| SkipReason {
         place: met.place.clone(),
         name: met.name.clone(),
         code: met.code.clone(),
@@ -24,11 +24,11 @@ pub(crate) fn findings_of_node(counts: &wire::JourneyCounts) -> Findings {
     });
     Findings {
         entries: entries.collect(),
-        obstacles: obstacles.collect(),
+        obstacles: skip_reasons.collect(),
     }
 }
 
-/// A line for each place, and below it what stood in the way there.
+/// A line for each place, and below it the skip reasons there.
 pub(crate) fn findings_text(findings: &Findings) -> String {
     let mut text = String::new();
     for entry in &findings.entries {
@@ -47,8 +47,8 @@ pub(crate) fn findings_text(findings: &Findings) -> String {
         tell_of(place, findings, &mut text);
     }
     let mut last = None;
-    for obstacle in &findings.obstacles {
-        let place = (obstacle.place.as_str(), obstacle.name.as_str());
+    for skip_reason in &findings.obstacles {
+        let place = (skip_reason.place.as_str(), skip_reason.name.as_str());
         let is_told = findings.entries.iter().any(|entry| {
             place_of(entry) == place && (entry.came != entry.entered || entry.came == 0)
         });

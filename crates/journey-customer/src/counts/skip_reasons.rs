@@ -1,4 +1,4 @@
-//! What stood in the way at one place of a journey, with how often and whom it met last.
+//! The skip reasons at one place of a journey, with how often and whom it met last.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -8,26 +8,26 @@ use journey_types::{CustomerKey, StepId, TimeSpan, Timestamp, Value};
 
 use super::{Count, MESSAGE_FAILED};
 use crate::instance::Departure;
-use crate::limits::{OBSTACLE_DETAIL_SIZE_BYTES_MAX, OBSTACLES_OF_PLACE_MAX};
-use crate::obstacle::{JourneyPlace, Obstacle};
+use crate::limits::{SKIP_REASON_DETAIL_SIZE_BYTES_MAX, SKIP_REASONS_OF_PLACE_MAX};
+use crate::skip_reason::{JourneyPlace, SkipReason};
 
-/// What stood in the way at one place.
+/// The skip reasons at one place.
 ///
 /// # Invariants
-/// `kept` holds the first [`crate::limits::OBSTACLES_OF_PLACE_MAX`] of all in their order, each
+/// `kept` holds the first [`crate::limits::SKIP_REASONS_OF_PLACE_MAX`] of all in their order, each
 /// with its whole number: so it is the same in whatever order they came, and in whatever parts they
 /// were counted.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Obstacles {
+pub struct SkipReasons {
     /// A few of them.
-    pub kept: BTreeMap<Obstacle, ObstacleCount>,
+    pub kept: BTreeMap<SkipReason, SkipCount>,
     /// How often it was one of all the others.
     pub n_others: u64,
 }
 
 /// How often something stood in the way.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ObstacleCount {
+pub struct SkipCount {
     /// When last.
     pub last_at: Timestamp,
     /// Whom it met then: an example to look at.
@@ -42,7 +42,7 @@ pub struct ObstacleCount {
 /// Stands for an example that was erased.
 const ERASED: &str = "(erased)";
 
-impl Obstacles {
+impl SkipReasons {
     /// Takes out her name, and the reasons that may quote her data; answers whether there was any.
     pub(super) fn forget(&mut self, is_erased: impl Fn(&CustomerKey) -> bool) -> bool {
         let hers: Vec<_> = self
@@ -50,29 +50,29 @@ impl Obstacles {
             .extract_if(.., |_, met| is_erased(&met.customer))
             .collect();
         let was_one = !hers.is_empty();
-        for (mut obstacle, mut met) in hers {
-            if let Obstacle::NotEvaluated(detail)
-            | Obstacle::StepFailed(detail)
-            | Obstacle::MessageLost(detail)
-            | Obstacle::Parked(detail)
-            | Obstacle::ZoneUnknown(detail) = &mut obstacle
+        for (mut skip_reason, mut met) in hers {
+            if let SkipReason::NotEvaluated(detail)
+            | SkipReason::StepFailed(detail)
+            | SkipReason::MessageLost(detail)
+            | SkipReason::Parked(detail)
+            | SkipReason::ZoneUnknown(detail) = &mut skip_reason
             {
                 ERASED.clone_into(detail);
             }
             met.customer.customer = ERASED.parse().expect("a short text is an id");
-            self.count(&obstacle, met);
+            self.count(&skip_reason, met);
         }
         was_one
     }
 
     /// Counts one.
-    pub(super) fn count(&mut self, obstacle: &Obstacle, met: ObstacleCount) {
+    pub(super) fn count(&mut self, skip_reason: &SkipReason, met: SkipCount) {
         // It is there all but the first time: look before cloning it.
-        if let Some(known) = self.kept.get_mut(obstacle) {
+        if let Some(known) = self.kept.get_mut(skip_reason) {
             known.add(met);
             return;
         }
-        match self.kept.entry(shortened(obstacle)) {
+        match self.kept.entry(shortened(skip_reason)) {
             Entry::Occupied(known) => known.into_mut().add(met),
             Entry::Vacant(place) => {
                 place.insert(met);
@@ -84,13 +84,13 @@ impl Obstacles {
     /// Adds those of another partition.
     pub(super) fn add(&mut self, others: &Self) {
         self.n_others += others.n_others;
-        for (obstacle, met) in &others.kept {
-            self.count(obstacle, met.clone());
+        for (skip_reason, met) in &others.kept {
+            self.count(skip_reason, met.clone());
         }
     }
 
     fn keep_few(&mut self) {
-        while self.kept.len() > OBSTACLES_OF_PLACE_MAX {
+        while self.kept.len() > SKIP_REASONS_OF_PLACE_MAX {
             let last = self.kept.pop_last();
             self.n_others += last.map_or(0, |(_, met)| met.n);
         }
@@ -99,12 +99,12 @@ impl Obstacles {
     /// How often one of them kept somebody out.
     pub(super) fn n_kept_out(&self) -> u64 {
         let kept = self.kept.iter();
-        let kept = kept.filter(|(obstacle, _)| obstacle.keeps_out());
+        let kept = kept.filter(|(skip_reason, _)| skip_reason.keeps_out());
         self.n_others + kept.map(|(_, met)| met.n).sum::<u64>()
     }
 }
 
-impl ObstacleCount {
+impl SkipCount {
     /// How often it was on that day, in UTC. A clock that is behind by a little takes what comes
     /// from the next day for today's.
     #[must_use]
@@ -134,8 +134,8 @@ fn day_of(at: Timestamp) -> i64 {
     at.unix_ms().div_euclid(TimeSpan::from_days(1).ms())
 }
 
-/// What stood in the way, and where, of counts that tell it beside other things.
-pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, Obstacle)> {
+/// The skip reasons, and where, of counts that tell it beside other things.
+pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, SkipReason)> {
     let at = |step: &StepId| JourneyPlace::Step(step.clone());
     match count {
         Count::EntryRefused {
@@ -147,11 +147,11 @@ pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, Obstacle)> {
                 "" => reason.to_owned(),
                 detail => format!("{reason}: {detail}"),
             };
-            Some((place?.clone(), Obstacle::EntryRefused(reason)))
+            Some((place?.clone(), SkipReason::EntryRefused(reason)))
         }
         Count::StepMoved { from, how, .. } => match how {
-            Departure::Failed(reason) => Some((at(from), Obstacle::StepFailed(reason.clone()))),
-            Departure::Refused(code) => Some((at(from), Obstacle::MessageRefused(code.clone()))),
+            Departure::Failed(reason) => Some((at(from), SkipReason::StepFailed(reason.clone()))),
+            Departure::Refused(code) => Some((at(from), SkipReason::MessageRefused(code.clone()))),
             Departure::Done
             | Departure::Skipped
             | Departure::TimedOut
@@ -159,14 +159,14 @@ pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, Obstacle)> {
             | Departure::AlreadyDue { .. } => None,
         },
         Count::MessageDeferred { step, reason } => {
-            Some((at(step), Obstacle::MessageDeferred(reason.to_owned())))
+            Some((at(step), SkipReason::MessageDeferred(reason.to_owned())))
         }
-        Count::Parked { step, reason } => Some((at(step?), Obstacle::Parked(reason.to_owned()))),
+        Count::Parked { step, reason } => Some((at(step?), SkipReason::Parked(reason.to_owned()))),
         Count::Raised(event) if event.name.as_str() == MESSAGE_FAILED => {
             let said = |name: &str| event.properties.get(name).and_then(Value::as_text);
             let step = StepId::new(said("step")?).ok()?;
             let reason = said("reason").unwrap_or_default().to_owned();
-            Some((JourneyPlace::Step(step), Obstacle::MessageLost(reason)))
+            Some((JourneyPlace::Step(step), SkipReason::MessageLost(reason)))
         }
         Count::Entered { .. }
         | Count::Unmet(_)
@@ -197,22 +197,22 @@ pub(super) fn told_by(count: Count<'_>) -> Option<(JourneyPlace, Obstacle)> {
 }
 
 /// The same with no more text than is kept.
-fn shortened(obstacle: &Obstacle) -> Obstacle {
-    let mut obstacle = obstacle.clone();
-    match &mut obstacle {
-        Obstacle::ConditionFalse | Obstacle::EventTooOld | Obstacle::HistorySaturated => {}
-        Obstacle::EntryRefused(detail)
-        | Obstacle::MessageRefused(detail)
-        | Obstacle::NotEvaluated(detail)
-        | Obstacle::StepFailed(detail)
-        | Obstacle::MessageLost(detail)
-        | Obstacle::Parked(detail)
-        | Obstacle::MessageDeferred(detail)
-        | Obstacle::ZoneUnknown(detail) => {
-            detail.truncate(detail.floor_char_boundary(OBSTACLE_DETAIL_SIZE_BYTES_MAX));
+fn shortened(skip_reason: &SkipReason) -> SkipReason {
+    let mut skip_reason = skip_reason.clone();
+    match &mut skip_reason {
+        SkipReason::ConditionFalse | SkipReason::EventTooOld | SkipReason::HistorySaturated => {}
+        SkipReason::EntryRefused(detail)
+        | SkipReason::MessageRefused(detail)
+        | SkipReason::NotEvaluated(detail)
+        | SkipReason::StepFailed(detail)
+        | SkipReason::MessageLost(detail)
+        | SkipReason::Parked(detail)
+        | SkipReason::MessageDeferred(detail)
+        | SkipReason::ZoneUnknown(detail) => {
+            detail.truncate(detail.floor_char_boundary(SKIP_REASON_DETAIL_SIZE_BYTES_MAX));
         }
     }
-    obstacle
+    skip_reason
 }
 
 #[cfg(test)]

@@ -2,12 +2,12 @@
 
 use super::*;
 
-fn unmet(event: &str, obstacle: Obstacle) -> UnmetCondition {
+fn unmet(event: &str, skip_reason: SkipReason) -> UnmetCondition {
     UnmetCondition {
         journey: "cart".parse().unwrap(),
         version: DefinitionVersion::new(1),
         place: JourneyPlace::Event(event.parse().unwrap()),
-        obstacle,
+        skip_reason,
         n_more: 0,
     }
 }
@@ -15,7 +15,7 @@ fn unmet(event: &str, obstacle: Obstacle) -> UnmetCondition {
 #[test]
 fn refusals_have_words_and_keep_what_is_known_beyond_their_code() {
     assert_eq!(words_of_refusal("paused"), "the journey was paused");
-    let refused = Obstacle::EntryRefused("key_invalid: no field `id`".to_owned());
+    let refused = SkipReason::EntryRefused("key_invalid: no field `id`".to_owned());
     let words = "`key` is not an int, a boolean or a text of 1 to 256 bytes: no field `id`";
     assert_eq!(refused.to_string(), words);
     assert_eq!(refused.code(), "entry_refused");
@@ -24,17 +24,17 @@ fn refusals_have_words_and_keep_what_is_known_beyond_their_code() {
 
 #[test]
 fn what_repeats_is_summed_and_nothing_else_is() {
-    let missing = || Obstacle::NotEvaluated("no field `plan`".to_owned());
+    let missing = || SkipReason::NotEvaluated("no field `plan`".to_owned());
     let summed = UnmetCondition::summed(vec![
         unmet("paid", missing()),
-        unmet("asked", Obstacle::ConditionFalse),
+        unmet("asked", SkipReason::ConditionFalse),
         unmet("paid", missing()),
-        unmet("paid", Obstacle::ConditionFalse),
+        unmet("paid", SkipReason::ConditionFalse),
         unmet("paid", missing()),
     ]);
     let numbers: Vec<_> = summed
         .iter()
-        .map(|it| (it.place.name(), it.obstacle.code(), it.n_more))
+        .map(|it| (it.place.name(), it.skip_reason.code(), it.n_more))
         .collect();
     assert_eq!(
         numbers,
@@ -48,13 +48,13 @@ fn what_repeats_is_summed_and_nothing_else_is() {
 
 #[test]
 fn the_cause_of_parking_is_described_without_the_word_parked() {
-    let cause = |it: Obstacle| words_of_cause(it.code(), it.detail().unwrap(), &it.to_string());
+    let cause = |it: SkipReason| words_of_cause(it.code(), it.detail().unwrap(), &it.to_string());
     assert_eq!(
-        cause(Obstacle::Parked("parked: a car".to_owned())),
+        cause(SkipReason::Parked("parked: a car".to_owned())),
         "parked: a car"
     );
     assert_eq!(
-        cause(Obstacle::StepFailed("x".to_owned())),
+        cause(SkipReason::StepFailed("x".to_owned())),
         "the step failed: x"
     );
     assert_eq!(words_of_cause("parked", "", "parked: x"), "parked: x");

@@ -1,6 +1,6 @@
-//! What stands in the way, and where.
+//! The skip reasons, and where.
 
-use journey_customer::{JourneyPlace, MessageRef, Obstacle, UnmetCondition};
+use journey_customer::{JourneyPlace, MessageRef, SkipReason, UnmetCondition};
 
 use crate::wire::message::{kinds, message};
 
@@ -9,7 +9,7 @@ message! {
         1 => journey,
         2 => version,
         3 => place,
-        4 => obstacle,
+        4 => skip_reason,
         5 => n_more,
     }
 }
@@ -32,7 +32,7 @@ kinds! {
 }
 
 kinds! {
-    Obstacle as "Obstacle" {
+    SkipReason as "SkipReason" {
         units {
             1 => ConditionFalse,
             2 => EventTooOld,

@@ -1,4 +1,4 @@
-//! What stands in the way of customers, and where in a journey: conditions that do not hold or
+//! Skip reasons, and where in a journey they occur: conditions that do not hold or
 //! cannot be evaluated, entries and messages that are refused, steps that fail.
 //!
 //! The words are here once, for counts, timelines and simulations alike.
@@ -13,7 +13,7 @@ use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
 pub use self::words::{words_of_cause, words_of_refusal};
 
-/// Where in a journey something stands in the way.
+/// The place in a journey where a skip reason occurs.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum JourneyPlace {
     /// The entry by an event of this name.
@@ -34,10 +34,10 @@ pub enum JourneyPlace {
     Step(StepId),
 }
 
-/// What stands in the way. In the order in which it is kept where there is too much of it: what has
-/// few forms first.
+/// Why an entry, a step or a message did not proceed. When a place has too many reasons, they are
+/// kept in this order: variants with few distinct values come first.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Obstacle {
+pub enum SkipReason {
     /// A condition was false.
     ConditionFalse,
     /// The event was older than the `max_age` of its entry.
@@ -62,7 +62,7 @@ pub enum Obstacle {
     ZoneUnknown(String),
 }
 
-impl Obstacle {
+impl SkipReason {
     /// Whether nobody enters whom it meets. The others let a condition be evaluated all the same.
     pub(crate) const fn keeps_out(&self) -> bool {
         !matches!(self, Self::HistorySaturated | Self::ZoneUnknown(_))
@@ -79,12 +79,12 @@ pub struct UnmetCondition {
     /// Where it stands.
     pub place: JourneyPlace,
     /// What was the matter with it.
-    pub obstacle: Obstacle,
+    pub skip_reason: SkipReason,
     /// How many times more than once.
     pub n_more: u32,
 }
 
-/// Returns the path of the missing field, if a recorded cause ([`Obstacle::detail`]) reports one.
+/// Returns the path of the missing field, if a recorded cause ([`SkipReason::detail`]) reports one.
 ///
 /// Facts and counts store the errors of expressions and templates as text. This is the only place
 /// that parses them.
@@ -138,7 +138,7 @@ impl JourneyPlace {
 impl UnmetCondition {
     /// Whether it is the same thing once more.
     fn repeats(&self, other: &Self) -> bool {
-        self.obstacle == other.obstacle
+        self.skip_reason == other.skip_reason
             && self.place == other.place
             && self.version == other.version
             && self.journey == other.journey
@@ -158,7 +158,7 @@ impl UnmetCondition {
 
 impl Measure for UnmetCondition {
     fn size_bytes(&self) -> usize {
-        RECORD_SIZE_BYTES + self.obstacle.detail().map_or(0, str::len)
+        RECORD_SIZE_BYTES + self.skip_reason.detail().map_or(0, str::len)
     }
 }
 

@@ -1,8 +1,8 @@
-//! Strategies for what stands in the way, and where.
+//! Strategies for the skip reasons, and where.
 
 use journey_customer::{
-    EffectFact, EntryFact, FactBody, InstanceFact, JourneyPlace, MessageRef, Obstacle,
-    ObstacleCount, Obstacles, TurnFact, UnmetCondition,
+    EffectFact, EntryFact, FactBody, InstanceFact, JourneyPlace, MessageRef, SkipCount, SkipReason,
+    SkipReasons, TurnFact, UnmetCondition,
 };
 use journey_types::{ContentId, EventName, JourneyId, StepId};
 use proptest::collection::{btree_map, vec};
@@ -25,18 +25,18 @@ pub(crate) fn place() -> BoxedStrategy<JourneyPlace> {
     .boxed()
 }
 
-fn obstacle() -> BoxedStrategy<Obstacle> {
+fn skip_reason() -> BoxedStrategy<SkipReason> {
     prop_oneof![
-        Just(Obstacle::ConditionFalse),
-        Just(Obstacle::EventTooOld),
-        Just(Obstacle::HistorySaturated),
-        text().prop_map(Obstacle::EntryRefused),
-        text().prop_map(Obstacle::MessageRefused),
-        text().prop_map(Obstacle::NotEvaluated),
-        text().prop_map(Obstacle::StepFailed),
-        text().prop_map(Obstacle::MessageLost),
-        text().prop_map(Obstacle::Parked),
-        text().prop_map(Obstacle::ZoneUnknown),
+        Just(SkipReason::ConditionFalse),
+        Just(SkipReason::EventTooOld),
+        Just(SkipReason::HistorySaturated),
+        text().prop_map(SkipReason::EntryRefused),
+        text().prop_map(SkipReason::MessageRefused),
+        text().prop_map(SkipReason::NotEvaluated),
+        text().prop_map(SkipReason::StepFailed),
+        text().prop_map(SkipReason::MessageLost),
+        text().prop_map(SkipReason::Parked),
+        text().prop_map(SkipReason::ZoneUnknown),
     ]
     .boxed()
 }
@@ -91,16 +91,16 @@ pub(super) fn conditions_unmet() -> BoxedStrategy<FactBody> {
         id::<JourneyId>(),
         version(),
         place(),
-        obstacle(),
+        skip_reason(),
         0_u32..1_000,
     );
     let condition =
         condition.prop_map(
-            |(journey, version, place, obstacle, n_more)| UnmetCondition {
+            |(journey, version, place, skip_reason, n_more)| UnmetCondition {
                 journey,
                 version,
                 place,
-                obstacle,
+                skip_reason,
                 n_more,
             },
         );
@@ -110,16 +110,16 @@ pub(super) fn conditions_unmet() -> BoxedStrategy<FactBody> {
 }
 
 /// What was counted at a place, small enough to be added up.
-pub(super) fn obstacles() -> BoxedStrategy<Obstacles> {
+pub(super) fn skip_reasons() -> BoxedStrategy<SkipReasons> {
     let n = || 0_u64..1_000_000;
     let count = (timestamp(), customer_key(), n(), n());
-    let count = count.prop_map(|(last_at, customer, n, n_on_last_day)| ObstacleCount {
+    let count = count.prop_map(|(last_at, customer, n, n_on_last_day)| SkipCount {
         last_at,
         customer,
         n,
         n_on_last_day,
     });
-    (btree_map(obstacle(), count, 0..4), 0_u64..1_000)
-        .prop_map(|(kept, n_others)| Obstacles { kept, n_others })
+    (btree_map(skip_reason(), count, 0..4), 0_u64..1_000)
+        .prop_map(|(kept, n_others)| SkipReasons { kept, n_others })
         .boxed()
 }

@@ -1,4 +1,4 @@
-//! `journeyctl journey obstacles`: what stood in the way of customers, over all journeys.
+//! `journeyctl journey obstacles`: skip reasons, over all journeys.
 
 use std::process::ExitCode;
 

@@ -2,8 +2,8 @@
 
 use super::*;
 
-fn met(place: &str, name: &str, count: u64, text: &str) -> Obstacle {
-    Obstacle {
+fn met(place: &str, name: &str, count: u64, text: &str) -> SkipReason {
+    SkipReason {
         place: place.to_owned(),
         name: name.to_owned(),
         code: String::new(),

@@ -1,11 +1,11 @@
-//! What facts and counts have added to tell what stands in the way.
+//! What facts and counts have added to tell the skip reasons.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use journey_customer::{
     EffectFact, EntryFact, FactBody, InstanceFact, JourneyCounts, JourneyPlace, MessageRef,
-    Obstacle, ObstacleCount, Obstacles, TurnFact, UnmetCondition,
+    SkipCount, SkipReason, SkipReasons, TurnFact, UnmetCondition,
 };
 use journey_types::{DefinitionVersion, EffectKey};
 
@@ -22,30 +22,30 @@ fn every_place() -> [JourneyPlace; 5] {
     ]
 }
 
-fn every_obstacle() -> [Obstacle; 9] {
+fn every_skip_reason() -> [SkipReason; 9] {
     [
-        Obstacle::ConditionFalse,
-        Obstacle::EventTooOld,
-        Obstacle::HistorySaturated,
-        Obstacle::EntryRefused("min_gap".to_owned()),
-        Obstacle::MessageRefused("unreachable".to_owned()),
-        Obstacle::NotEvaluated("no `plan`".to_owned()),
-        Obstacle::StepFailed("busy".to_owned()),
-        Obstacle::MessageLost("busy".to_owned()),
-        Obstacle::Parked("busy".to_owned()),
+        SkipReason::ConditionFalse,
+        SkipReason::EventTooOld,
+        SkipReason::HistorySaturated,
+        SkipReason::EntryRefused("min_gap".to_owned()),
+        SkipReason::MessageRefused("unreachable".to_owned()),
+        SkipReason::NotEvaluated("no `plan`".to_owned()),
+        SkipReason::StepFailed("busy".to_owned()),
+        SkipReason::MessageLost("busy".to_owned()),
+        SkipReason::Parked("busy".to_owned()),
     ]
 }
 
 /// One fact of every kind that was added, by name.
 pub(super) fn facts() -> Vec<(&'static str, FactBody)> {
     let places = every_place().into_iter().cycle();
-    let conditions = every_obstacle().into_iter().zip(places);
-    let conditions = conditions.map(|(obstacle, place)| UnmetCondition {
+    let conditions = every_skip_reason().into_iter().zip(places);
+    let conditions = conditions.map(|(skip_reason, place)| UnmetCondition {
         journey: id("cart"),
         version: DefinitionVersion::new(2),
         place,
-        n_more: u32::from(obstacle == Obstacle::ConditionFalse),
-        obstacle,
+        n_more: u32::from(skip_reason == SkipReason::ConditionFalse),
+        skip_reason,
     });
     let unmet = FactBody::Turn(TurnFact::ConditionsUnmet {
         conditions: conditions.collect(),
@@ -77,7 +77,7 @@ pub(super) fn facts() -> Vec<(&'static str, FactBody)> {
             journey: id("cart"),
             version: DefinitionVersion::new(2),
             place: JourneyPlace::Step(id("wait")),
-            obstacle: Obstacle::ZoneUnknown("Mars/Base".to_owned()),
+            skip_reason: SkipReason::ZoneUnknown("Mars/Base".to_owned()),
             n_more: 0,
         }],
     });
@@ -91,14 +91,14 @@ pub(super) fn facts() -> Vec<(&'static str, FactBody)> {
 }
 
 fn counts(n_on_last_day: u64) -> JourneyCounts {
-    let count = |n| ObstacleCount {
+    let count = |n| SkipCount {
         last_at: at(90),
         customer: key(),
         n,
         n_on_last_day,
     };
-    let kept = every_obstacle().into_iter().zip((1..).map(count));
-    let obstacles = Obstacles {
+    let kept = every_skip_reason().into_iter().zip((1..).map(count));
+    let skip_reasons = SkipReasons {
         kept: kept.collect(),
         n_others: 4,
     };
@@ -106,7 +106,7 @@ fn counts(n_on_last_day: u64) -> JourneyCounts {
     JourneyCounts {
         withdrawn: BTreeMap::from([(id("cart/reminder"), 2)]),
         entered_by: entered_by.collect(),
-        obstacles: BTreeMap::from([(JourneyPlace::Step(id("wait")), obstacles)]),
+        skip_reasons: BTreeMap::from([(JourneyPlace::Step(id("wait")), skip_reasons)]),
         ..rows::counts()
     }
 }
