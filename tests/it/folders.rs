@@ -176,7 +176,7 @@ async fn expect_to_go_on(folder: &ReleaseFolder, node: &NodeProcess) -> anyhow::
 const NAMED: [&str; 4] = ["texted0", "poisoned", "panicking", LAPS];
 
 /// What the release stored as it was names nobody after a while, in both databases.
-async fn expect_sealed(node: &mut NodeProcess, data: &Path) -> anyhow::Result<()> {
+async fn expect_encrypted(node: &mut NodeProcess, data: &Path) -> anyhow::Result<()> {
     let client = Client::connect(node.address()).await?;
     wait_until("everything to be sealed", || async {
         let upgrade = client.get_upgrade(wire::GetUpgradeRequest {}).await.ok()?;
@@ -216,7 +216,7 @@ async fn folders_of_released_binaries_open_whole_and_go_on() -> anyhow::Result<(
         let later = folder.programs(&programs(), LATER)?;
         let mut node = ReleaseFolder::start(&later, data.path())?;
         expect_to_go_on(&folder, &node).await?;
-        expect_sealed(&mut node, &data.path().join("data")).await?;
+        expect_encrypted(&mut node, &data.path().join("data")).await?;
     }
     Ok(())
 }

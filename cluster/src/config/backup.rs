@@ -27,8 +27,8 @@ pub struct BackupConfig {
     /// Where backups go unless whoever takes one says otherwise: the whole path of a folder, or
     /// `s3://bucket/folder`. Every node that may take one must reach the same. Default none.
     pub to: Option<String>,
-    /// The key that backups are sealed with, as `journeyctl backup new-key` makes it; without it no
-    /// backup is taken. Keep a copy elsewhere: without it no backup reads. Default none.
+    /// The key that backups are encrypted with, as `journeyctl backup new-key` makes it; without it
+    /// no backup is taken. Keep a copy elsewhere: without it no backup reads. Default none.
     pub key_file: Option<PathBuf>,
     /// Takes a backup by itself so long after the last one, 1m to 365d. Default none: only when
     /// somebody asks.

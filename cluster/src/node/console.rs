@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_console::{Console, ConsoleOptions};
 use journey_server::ConsoleLinks;
-use journey_storage::SealingKeys;
+use journey_storage::EncryptionKeys;
 use journey_transport::Dialer;
 
 use crate::node::error::NodeError;
@@ -15,7 +15,7 @@ use crate::node::observer::Observer;
 pub(super) fn start(
     observer: &Observer,
     (api, dialer, asks_for_token): (SocketAddr, Dialer, bool),
-    keys: &SealingKeys,
+    keys: &EncryptionKeys,
 ) -> Result<Option<Arc<dyn ConsoleLinks>>, NodeError> {
     let Some(http) = observer.address() else {
         return Ok(None);

@@ -110,7 +110,7 @@ impl NodeContext {
             partitions: OnceLock::new(),
             clock: Arc::clone(&clock),
             newest_format: test_hooks.newest_format.unwrap_or(StoredFormat::NEWEST),
-            holds_unsealed: AtomicBool::new(false),
+            holds_unencrypted: AtomicBool::new(false),
             drains_leaders: watch::Sender::new(false),
             started: monotonic_now(),
         });

@@ -54,8 +54,8 @@ pub(crate) struct LocalMember {
     pub(crate) clock: Arc<ClusterClock>,
     /// The newest stored format that this release reads.
     pub(crate) newest_format: StoredFormat,
-    /// Whether rows are left that an earlier release did not seal.
-    pub(crate) holds_unsealed: AtomicBool,
+    /// Whether rows are left that an earlier release did not encrypt.
+    pub(crate) holds_unencrypted: AtomicBool,
     /// Whether it was told to lead nothing: see [`crate::node::leadership_drain`].
     pub(crate) drains_leaders: watch::Sender<bool>,
     /// When this process began.
@@ -351,7 +351,7 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         })
         .collect();
     let mut groups = own.consensus.groups();
-    let log_holds_unsealed = groups.iter().any(|group| group.metrics().holds_unsealed);
+    let log_holds_unencrypted = groups.iter().any(|group| group.metrics().holds_unencrypted);
     if !with_replicas {
         groups.clear();
     }
@@ -380,7 +380,7 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         clock_unix_ms: own.clock.own_now().unix_ms(),
         clock_skew_ms: own.health.clock_skew_ms(),
         newest_format: own.newest_format.get(),
-        holds_unsealed: log_holds_unsealed || own.holds_unsealed.load(Ordering::Acquire),
+        holds_unencrypted: log_holds_unencrypted || own.holds_unencrypted.load(Ordering::Acquire),
         // Offers exist only for destinations that have a worker.
         effects_waiting: sum(|status| status.n_effects_offered).max(n_ready),
         timers_due: sum(|status| status.n_timers_overdue),

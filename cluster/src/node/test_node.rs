@@ -11,7 +11,7 @@ use journey_consensus::{
     NodePlace, ReplicaId,
 };
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_storage::{MemoryEngine, SealingKeys};
+use journey_storage::{EncryptionKeys, MemoryEngine};
 use journey_types::{ClusterKey, EffectOrigin, Incarnation, StoredFormat};
 use tokio::sync::watch;
 
@@ -50,7 +50,7 @@ impl TestNode {
             worker_threads: 1,
         };
         let log = Arc::new(MemoryEngine::new(LOG_VALUE_SIZE_BYTES_MAX));
-        let storage = LogStorage::open(log, SealingKeys::for_memory()).unwrap();
+        let storage = LogStorage::open(log, EncryptionKeys::for_memory()).unwrap();
         let directory = Arc::new(NodeDirectory::default());
         let consensus =
             Consensus::start_among(&options, storage, Arc::clone(&directory) as Arc<_>).unwrap();
@@ -82,7 +82,7 @@ impl TestNode {
             partitions: OnceLock::new(),
             clock: Arc::default(),
             newest_format: StoredFormat::NEWEST,
-            holds_unsealed: AtomicBool::new(false),
+            holds_unencrypted: AtomicBool::new(false),
             drains_leaders: watch::Sender::new(false),
             started: monotonic_now(),
         });

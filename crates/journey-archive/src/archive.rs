@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use journey_codec::Batch;
 use journey_partition::{ArchiveSink, JournalPosition};
-use journey_storage::{SealingKey, create_folder, sync_folder};
+use journey_storage::{EncryptionKey, create_folder, sync_folder};
 use journey_types::{Lsn, with_sources};
 use parking_lot::Mutex;
 
@@ -32,7 +32,7 @@ use crate::segment::{Phase, Segment, shred};
 #[derive(Debug)]
 pub struct Archive {
     folder: PathBuf,
-    key: Arc<SealingKey>,
+    key: Arc<EncryptionKey>,
     retention: Retention,
     contents: Mutex<Contents>,
     /// Held while files are synced, renamed or removed: the applier never waits for that.
@@ -60,7 +60,7 @@ impl Archive {
     /// Opens that of a replica which goes on behind `checkpoint`.
     pub(crate) fn open(
         folder: PathBuf,
-        key: Arc<SealingKey>,
+        key: Arc<EncryptionKey>,
         retention: Retention,
         checkpoint: JournalPosition,
     ) -> Result<Self, ArchiveError> {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use journey_partition::JournalPosition;
-use journey_storage::{SealingKey, SealingKeys};
+use journey_storage::{EncryptionKey, EncryptionKeys};
 use journey_types::{PartitionId, Timestamp};
 use parking_lot::Mutex;
 
@@ -18,7 +18,7 @@ use crate::segment::shred;
 #[derive(Debug)]
 pub struct Archives {
     folder: PathBuf,
-    key: Arc<SealingKey>,
+    key: Arc<EncryptionKey>,
     retention: Option<Retention>,
     open: Mutex<BTreeMap<PartitionId, Arc<Archive>>>,
     size_bytes: AtomicU64,
@@ -27,13 +27,13 @@ pub struct Archives {
 impl Archives {
     /// Those of a data folder; without a retention nothing is kept.
     #[must_use]
-    pub fn new(data_folder: &Path, keys: &SealingKeys, retention: Option<Retention>) -> Self {
+    pub fn new(data_folder: &Path, keys: &EncryptionKeys, retention: Option<Retention>) -> Self {
         let mut secret = [0; 32];
         secret[..16].copy_from_slice(&keys.secret_for("archive 1"));
         secret[16..].copy_from_slice(&keys.secret_for("archive 2"));
         Self {
             folder: data_folder.join("archive"),
-            key: Arc::new(SealingKey::new(secret)),
+            key: Arc::new(EncryptionKey::new(secret)),
             retention,
             open: Mutex::default(),
             size_bytes: AtomicU64::new(0),

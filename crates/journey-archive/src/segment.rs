@@ -12,7 +12,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use journey_partition::JournalPosition;
-use journey_storage::SealingKey;
+use journey_storage::EncryptionKey;
 use journey_types::{Lsn, Timestamp};
 
 pub(crate) use self::file::{Block, SegmentFile, replace, shred};
@@ -45,7 +45,7 @@ impl Segment {
     pub(crate) fn create(
         folder: &Path,
         first: &Page,
-        key: &SealingKey,
+        key: &EncryptionKey,
     ) -> Result<Self, ArchiveError> {
         let path = folder.join(format!("{}.open", name_of(first.from)));
         Self::create_at(path, (first.from, first.to.stamp), key)
@@ -55,7 +55,7 @@ impl Segment {
     pub(crate) fn create_at(
         path: PathBuf,
         (from, since): (JournalPosition, Timestamp),
-        key: &SealingKey,
+        key: &EncryptionKey,
     ) -> Result<Self, ArchiveError> {
         Ok(Self {
             size_bytes: SegmentFile::create(&path, key)?,
@@ -94,7 +94,7 @@ impl Segment {
     }
 
     /// Finds the end of one that was not closed, and cuts off what is torn.
-    pub(crate) fn recover(&mut self, key: &SealingKey) -> Result<(), ArchiveError> {
+    pub(crate) fn recover(&mut self, key: &EncryptionKey) -> Result<(), ArchiveError> {
         let file = match SegmentFile::open(self, key) {
             Err(ArchiveError::Damaged { .. }) => return Ok(()),
             opened => opened?,
@@ -107,7 +107,7 @@ impl Segment {
         Ok(())
     }
 
-    pub(crate) fn append(&mut self, page: &Page, key: &SealingKey) -> Result<(), ArchiveError> {
+    pub(crate) fn append(&mut self, page: &Page, key: &EncryptionKey) -> Result<(), ArchiveError> {
         assert!(self.to.lsn == page.from.lsn, "a segment has no gap");
         self.size_bytes = SegmentFile::open(self, key)?.append(page)?;
         self.to = page.to;

@@ -66,7 +66,7 @@ pub async fn erase_from(
     }
     if !Arc::ptr_eq(&keys, &backup.keys) {
         store
-            .publish(&manifest.name, KEYS, keys.seal(key.secret()))
+            .publish(&manifest.name, KEYS, keys.encrypt(key.secret()))
             .await?;
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! One sealed file of a backup, frame by frame: whatever is not as it was written is refused.
+//! One encrypted file of a backup, frame by frame: whatever is not as it was written is refused.
 
 use std::sync::Arc;
 

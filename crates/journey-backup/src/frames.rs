@@ -1,18 +1,18 @@
-//! The bytes of a sealed file: one frame behind the other.
+//! The bytes of an encrypted file: one frame behind the other.
 //!
 //! ```text
 //!   frame      kind (1), length (4), body
-//!   customer   what stands for her pseudonym (8), her record sealed under her own key
+//!   customer   what stands for her pseudonym (8), her record encrypted under her own key
 //!   examples   the same for counts with their examples, under one key of the file; the counts without them follow
-//!   others     sealed under the backup's key
+//!   others     encrypted under the backup's key
 //! ```
 //!
-//! Each is sealed for its file, its number and its kind, and the last one says that it is the last:
-//! what was cut, moved or doubled does not open.
+//! Each is encrypted for its file, its number and its kind, and the last one says that it is the
+//! last: what was cut, moved or doubled does not open.
 
 use std::sync::Arc;
 
-use journey_storage::{BACKUP_ADDRESS_SIZE_BYTES, BackupAddress, BackupKeys, SealingKey};
+use journey_storage::{BACKUP_ADDRESS_SIZE_BYTES, BackupAddress, BackupKeys, EncryptionKey};
 
 use crate::limits::FRAME_SIZE_BYTES_MAX;
 
@@ -49,7 +49,7 @@ impl FrameKind {
 /// Writes the frames of one file.
 pub(crate) struct FrameWriter {
     keys: Arc<BackupKeys>,
-    rest: SealingKey,
+    rest: EncryptionKey,
     file: String,
     n_frames: u64,
 }
@@ -67,9 +67,9 @@ impl FrameWriter {
     /// Adds a frame that is nobody's.
     pub(crate) fn write(&mut self, kind: FrameKind, value: &[u8], out: &mut Vec<u8>) {
         let place = self.next_place(kind);
-        let sealed = self.rest.seal(&place, value);
-        lead(kind, sealed.len(), out);
-        out.extend(sealed);
+        let encrypted = self.rest.encrypt(&place, value);
+        lead(kind, encrypted.len(), out);
+        out.extend(encrypted);
     }
 
     /// Adds a customer's frame.
@@ -98,10 +98,10 @@ impl FrameWriter {
         let place = self.next_place(kind);
         let key = self.keys.customer(&address);
         let key = key.expect("a backup that is being written has forgotten nobody");
-        let sealed = key.seal(&place, value);
-        lead(kind, address.len() + sealed.len(), out);
+        let encrypted = key.encrypt(&place, value);
+        lead(kind, address.len() + encrypted.len(), out);
         out.extend(address);
-        out.extend(sealed);
+        out.extend(encrypted);
     }
 
     fn next_place(&mut self, kind: FrameKind) -> Vec<u8> {
@@ -129,7 +129,7 @@ fn lead(kind: FrameKind, length: usize, out: &mut Vec<u8>) {
 /// Reads the frames of one file, however its bytes come.
 pub(crate) struct FrameReader {
     keys: Arc<BackupKeys>,
-    rest: SealingKey,
+    rest: EncryptionKey,
     file: String,
     n_frames: u64,
     buffer: Vec<u8>,
@@ -181,12 +181,12 @@ impl FrameReader {
         };
         let place = place(&self.file, number, kind);
         let opened = if matches!(kind, FrameKind::Customer | FrameKind::Examples) {
-            let (address, sealed) = body
+            let (address, encrypted) = body
                 .split_first_chunk::<BACKUP_ADDRESS_SIZE_BYTES>()
                 .ok_or_else(|| format!("contains a truncated customer at number {number}"))?;
             let address: &BackupAddress = address;
             match self.keys.customer(address) {
-                Some(key) => key.open(&place, sealed.to_vec()),
+                Some(key) => key.decrypt(&place, encrypted.to_vec()),
                 None => {
                     if kind == FrameKind::Customer {
                         kind = FrameKind::Replaced;
@@ -195,7 +195,7 @@ impl FrameReader {
                 }
             }
         } else {
-            self.rest.open(&place, body.to_vec())
+            self.rest.decrypt(&place, body.to_vec())
         };
         let value = opened.ok_or_else(|| {
             format!("has a record at number {number} that differs from the one written")

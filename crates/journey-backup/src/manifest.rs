@@ -79,7 +79,7 @@ pub struct Manifest {
     pub release: String,
     /// The stored format in force: no older release can serve it.
     pub stored_format: u32,
-    /// Names the key that it was sealed with.
+    /// Names the key that it was encrypted with.
     pub key: String,
     /// Each partition, in order.
     pub partitions: Vec<MarkedPartition>,

@@ -155,8 +155,8 @@ impl OpenBackup {
         };
         let keys = store.read_small(&manifest.name, KEYS).await?;
         let keys = keys.ok_or_else(|| damaged("is missing"))?;
-        let keys =
-            BackupKeys::open(key.secret(), keys).ok_or_else(|| damaged("cannot be decrypted"))?;
+        let keys = BackupKeys::decrypt(key.secret(), keys)
+            .ok_or_else(|| damaged("cannot be decrypted"))?;
         let keys = Arc::new(keys);
         Ok(Self { manifest, keys })
     }

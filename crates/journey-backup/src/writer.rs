@@ -43,7 +43,7 @@ impl BackupWriter {
     ) -> Result<Self, BackupError> {
         let keys = BackupKeys::draw();
         let mut upload = store.create(&name, KEYS).await?;
-        upload.write(keys.seal(key.secret())).await?;
+        upload.write(keys.encrypt(key.secret())).await?;
         upload.finish().await?;
         Ok(Self {
             store,
@@ -117,8 +117,8 @@ impl BackupWriter {
         self.store.publish(&self.name, MANIFEST, text).await
     }
 
-    async fn create(&self, file: &str) -> Result<SealedFile, BackupError> {
-        Ok(SealedFile {
+    async fn create(&self, file: &str) -> Result<EncryptedFile, BackupError> {
+        Ok(EncryptedFile {
             name: file.to_owned(),
             upload: self.store.create(&self.name, file).await?,
             frames: FrameWriter::new(Arc::clone(&self.keys), file),
@@ -138,7 +138,7 @@ pub struct PartitionWriter {
     name: BackupName,
     partition: PartitionId,
     cluster_key: ClusterKey,
-    file: SealedFile,
+    file: EncryptedFile,
     records: SnapshotRecords,
     start: Option<SnapshotStart>,
     end: Option<SnapshotEnd>,
@@ -245,7 +245,7 @@ pub(crate) fn end_of(bytes: &[u8]) -> Option<SnapshotEnd> {
 }
 
 /// A file of frames on its way to the place.
-struct SealedFile {
+struct EncryptedFile {
     name: String,
     upload: Upload,
     frames: FrameWriter,
@@ -254,7 +254,7 @@ struct SealedFile {
     size_bytes: u64,
 }
 
-impl SealedFile {
+impl EncryptedFile {
     fn write(&mut self, kind: FrameKind, value: &[u8]) {
         self.frames.write(kind, value, &mut self.buffer);
     }

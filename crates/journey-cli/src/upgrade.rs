@@ -37,8 +37,8 @@ async fn status(nodes: &Nodes) -> anyhow::Result<wire::Upgrade> {
     asked.await
 }
 
-/// Returns when every partition writes what is in force, and every node has sealed what an earlier
-/// release stored.
+/// Returns when every partition writes what is in force, and every node has encrypted what an
+/// earlier release stored.
 async fn finalize(nodes: &Nodes) -> anyhow::Result<wire::Upgrade> {
     let finalized = ask(nodes, CHANGE_MAX, |client| async move {
         client
@@ -63,10 +63,10 @@ fn what_is_left(upgrade: &wire::Upgrade) -> Option<String> {
         let partitions = counted(upgrade.partitions_behind, "partition");
         return Some(format!("not yet adopted by {partitions}"));
     }
-    let sealing = upgrade.nodes.iter().find(|node| node.holds_unsealed)?;
+    let encrypting = upgrade.nodes.iter().find(|node| node.holds_unsealed)?;
     Some(format!(
         "node {} is still encrypting data that an earlier release stored",
-        sealing.node
+        encrypting.node
     ))
 }
 
@@ -76,12 +76,12 @@ fn upgrade_text(upgrade: &wire::Upgrade) -> String {
             0 => ("silent".to_owned(), "-".to_owned()),
             format => (node.release.clone(), format.to_string()),
         };
-        let sealed = match (node.newest_format, node.holds_unsealed) {
+        let encrypted = match (node.newest_format, node.holds_unsealed) {
             (0, _) => "-",
             (_, true) => "not yet",
             (_, false) => "yes",
         };
-        vec![node.node.to_string(), release, format, sealed.to_owned()]
+        vec![node.node.to_string(), release, format, encrypted.to_owned()]
     };
     let headings = ["node", "release", "reads format", "data encrypted"];
     let nodes = table_text(&headings, upgrade.nodes.iter().map(row).collect());

@@ -19,7 +19,7 @@ use journey_consensus::{
     GroupStart, LogStorage, OpenSnapshot, Payload, PeerAddress, ProposeOutcome, ReplicaDirectory,
     ReplicaId, SnapshotSink, StateMachine,
 };
-use journey_storage::{SealingKeys, WalEngine, WalOptions};
+use journey_storage::{EncryptionKeys, WalEngine, WalOptions};
 use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
 
@@ -175,7 +175,7 @@ impl ReplicaDirectory for Directory {
 async fn start_node(number: u64, directory: &Arc<Directory>) -> anyhow::Result<Node> {
     let folder = tempfile::tempdir_in(".")?;
     let engine = WalEngine::open(WalOptions::of_log(folder.path().to_owned()))?;
-    let storage = LogStorage::open(Arc::new(engine), SealingKeys::for_memory())?;
+    let storage = LogStorage::open(Arc::new(engine), EncryptionKeys::for_memory())?;
     let options = ConsensusOptions {
         heartbeat: Duration::from_millis(50),
         election_min: Duration::from_millis(200),

@@ -100,8 +100,8 @@ pub struct GroupMetrics {
     pub log_bytes: u64,
     /// Proposals of this replica without an outcome.
     pub n_proposals_in_flight: usize,
-    /// Whether the log still holds entries that an earlier release did not seal.
-    pub holds_unsealed: bool,
+    /// Whether the log still holds entries that an earlier release did not encrypt.
+    pub holds_unencrypted: bool,
 }
 
 /// What a call to [`GroupHandle::purge_if_above`] did.

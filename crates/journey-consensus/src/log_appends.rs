@@ -6,7 +6,7 @@ use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use journey_storage::{Engine, SealingKeys};
+use journey_storage::{EncryptionKeys, Engine};
 use openraft::EntryPayload;
 use openraft::storage::{IOFlushed, RaftLogStorage as _};
 use openraft::type_config::TypeConfigExt as _;
@@ -42,7 +42,7 @@ impl LogAppends {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .build()
             .expect("a runtime of one thread needs nothing of the system");
-        let storage = LogStorage::open(engine, SealingKeys::for_memory())?;
+        let storage = LogStorage::open(engine, EncryptionKeys::for_memory())?;
         let log = runtime.block_on(storage.open_group(GROUP, REPLICA))?;
         Ok(Self {
             runtime,

@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 
-use journey_storage::{Engine, SealingKeys, Tree};
+use journey_storage::{EncryptionKeys, Engine, Tree};
 use journey_types::{COUNT_BOUNDS, DURATION_BOUNDS_US, Histogram, HistogramCounts};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -59,7 +59,7 @@ struct Inner {
     /// Where the database lies.
     location: Arc<str>,
     tree: SharedTree,
-    keys: Arc<SealingKeys>,
+    keys: Arc<EncryptionKeys>,
     queue: mpsc::Sender<LogWrite>,
     counters: Arc<Counters>,
     failure: watch::Receiver<Option<Arc<str>>>,
@@ -106,11 +106,14 @@ pub struct LogMetrics {
 }
 
 impl LogStorage {
-    /// Opens the logs in that database, sealed under these keys, and starts the commit thread.
+    /// Opens the logs in that database, encrypted under these keys, and starts the commit thread.
     ///
     /// # Errors
     /// The engine's own failure, or that the system gave no thread.
-    pub fn open(engine: Arc<dyn Engine>, keys: Arc<SealingKeys>) -> Result<Self, ConsensusError> {
+    pub fn open(
+        engine: Arc<dyn Engine>,
+        keys: Arc<EncryptionKeys>,
+    ) -> Result<Self, ConsensusError> {
         let storage_error = |attempt: &str| {
             let attempt = attempt.to_owned();
             move |source| ConsensusError::Storage { attempt, source }

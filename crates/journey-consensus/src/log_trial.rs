@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
-use journey_storage::{CrashPoint, Engine, MemoryEngine, Put, SealingKeys, StorageError, Tree};
+use journey_storage::{CrashPoint, EncryptionKeys, Engine, MemoryEngine, Put, StorageError, Tree};
 use openraft::EntryPayload;
 use openraft::storage::IOFlushed;
 use openraft::type_config::TypeConfigExt as _;
@@ -480,7 +480,7 @@ fn found(log: &Arc<GroupLog>) -> Model {
 }
 
 async fn open(engine: &CutEngine) -> Result<(LogStorage, Arc<GroupLog>), ConsensusError> {
-    let storage = LogStorage::open(Arc::new(engine.clone()), SealingKeys::for_memory())?;
+    let storage = LogStorage::open(Arc::new(engine.clone()), EncryptionKeys::for_memory())?;
     match storage.open_group(GROUP, REPLICA).await {
         Ok(log) => Ok((storage, log)),
         Err(error) => {

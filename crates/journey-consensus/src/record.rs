@@ -154,7 +154,7 @@ pub(crate) fn encode_entry(entry: &Entry) -> Vec<u8> {
     encode_entry_with(entry, |bytes| PayloadRecord::Normal(bytes.clone()))
 }
 
-/// An entry as it is stored. Its turns repeat the same names and instants, and once it is sealed
+/// An entry as it is stored. Its turns repeat the same names and instants, and once it is encrypted
 /// nothing compresses it any more.
 pub(crate) fn encode_entry_compressed(entry: &Entry) -> Vec<u8> {
     encode_entry_with(entry, |bytes| {

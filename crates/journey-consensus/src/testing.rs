@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use journey_storage::{Engine, MemoryEngine, SealingKeys, StorageError, Tree};
+use journey_storage::{EncryptionKeys, Engine, MemoryEngine, StorageError, Tree};
 use parking_lot::{Condvar, Mutex};
 use tokio::sync::oneshot;
 
@@ -34,7 +34,7 @@ pub(crate) fn options() -> ConsensusOptions {
 
 /// Consensus over that engine.
 pub(crate) fn consensus_on(engine: Arc<dyn Engine>) -> (Consensus, LogStorage) {
-    let storage = LogStorage::open(engine, SealingKeys::for_memory()).unwrap();
+    let storage = LogStorage::open(engine, EncryptionKeys::for_memory()).unwrap();
     let consensus = Consensus::start(&options(), storage.clone()).unwrap();
     (consensus, storage)
 }

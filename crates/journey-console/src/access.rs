@@ -1,8 +1,8 @@
 //! Who may change things, and as whom they call the node: whoever opened an address with a token, or
 //! showed a token of their own, until the session ends.
 //!
-//! A session is sealed and lies with the browser, so it outlives a restart of the node and takes no
-//! memory.
+//! A session is encrypted and lies with the browser, so it outlives a restart of the node and takes
+//! no memory.
 
 use std::collections::VecDeque;
 
@@ -82,24 +82,24 @@ impl Access {
 
     fn session_until(&self, until: i64, caller: Option<&str>) -> String {
         let nonce = random::<NONCE_LEN>();
-        let mut sealed = format!("{until} {}", caller.unwrap_or_default()).into_bytes();
-        let seal = self.session_key.seal_in_place_append_tag(
+        let mut encrypted = format!("{until} {}", caller.unwrap_or_default()).into_bytes();
+        let result = self.session_key.seal_in_place_append_tag(
             Nonce::assume_unique_for_key(nonce),
             Aad::empty(),
-            &mut sealed,
+            &mut encrypted,
         );
-        seal.expect("a token is shorter than what can be sealed");
-        HEXLOWER.encode(&[&nonce, sealed.as_slice()].concat())
+        result.expect("a token is shorter than what can be sealed");
+        HEXLOWER.encode(&[&nonce, encrypted.as_slice()].concat())
     }
 
     /// Whose session this is; `None` when it is none, or has ended.
     pub(crate) fn session(&self, text: &str) -> Option<Session> {
         let mut read = HEXLOWER.decode(text.as_bytes()).ok()?;
-        let (nonce, sealed) = read.split_at_mut_checked(NONCE_LEN)?;
+        let (nonce, encrypted) = read.split_at_mut_checked(NONCE_LEN)?;
         let nonce = Nonce::try_assume_unique_for_key(nonce).ok()?;
         let opened = self
             .session_key
-            .open_in_place(nonce, Aad::empty(), sealed)
+            .open_in_place(nonce, Aad::empty(), encrypted)
             .ok()?;
         let (until, caller) = std::str::from_utf8(opened).ok()?.split_once(' ')?;
         let until: i64 = until.parse().ok()?;

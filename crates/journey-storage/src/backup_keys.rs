@@ -6,19 +6,20 @@
 //!   keys of a backup   address key (16), secret of the rest (32), keys of customers, tombstones
 //! ```
 //!
-//! That file is sealed in turn, under a key that never lies beside it: see [`BackupKeys::seal`].
+//! That file is encrypted in turn, under a key that never lies beside it: see
+//! [`BackupKeys::encrypt`].
 
 use std::collections::BTreeMap;
 use std::hash::Hasher as _;
 
 use siphasher::sip::SipHasher24;
 
+use crate::encryption_key::EncryptionKey;
 use crate::key_tree::KeyTree;
-use crate::sealing_key::SealingKey;
 
 /// Bytes of what stands for a customer's address in a backup.
 pub const BACKUP_ADDRESS_SIZE_BYTES: usize = 8;
-/// What a sealed file of keys is good for.
+/// What an encrypted file of keys is good for.
 const PLACE: &[u8] = b"journeyd backup keys 1";
 
 /// The keys of one backup.
@@ -48,7 +49,7 @@ impl BackupKeys {
 
     /// The keys as a file that reads only with that secret.
     #[must_use]
-    pub fn seal(&self, secret: &[u8; 32]) -> Vec<u8> {
+    pub fn encrypt(&self, secret: &[u8; 32]) -> Vec<u8> {
         let mut bytes = [&self.address_key[..], &self.rest].concat();
         self.customers.write(&mut bytes);
         for (address, tombstone) in &self.tombstones {
@@ -56,13 +57,13 @@ impl BackupKeys {
             bytes.extend((tombstone.len() as u64).to_be_bytes());
             bytes.extend(tombstone);
         }
-        SealingKey::new(*secret).seal(PLACE, &bytes)
+        EncryptionKey::new(*secret).encrypt(PLACE, &bytes)
     }
 
-    /// Reads what [`Self::seal`] gave; `None` with another secret, or where it is damaged.
+    /// Reads what [`Self::encrypt`] gave; `None` with another secret, or where it is damaged.
     #[must_use]
-    pub fn open(secret: &[u8; 32], sealed: Vec<u8>) -> Option<Self> {
-        let bytes = SealingKey::new(*secret).open(PLACE, sealed)?;
+    pub fn decrypt(secret: &[u8; 32], encrypted: Vec<u8>) -> Option<Self> {
+        let bytes = EncryptionKey::new(*secret).decrypt(PLACE, encrypted)?;
         let (address_key, rest) = bytes.split_first_chunk()?;
         let (own, mut rest) = rest.split_first_chunk()?;
         let customers = KeyTree::read(&mut rest)?;
@@ -94,9 +95,9 @@ impl BackupKeys {
 
     /// The key of the customer with that address; `None` once it is forgotten.
     #[must_use]
-    pub fn customer(&self, address: &BackupAddress) -> Option<SealingKey> {
+    pub fn customer(&self, address: &BackupAddress) -> Option<EncryptionKey> {
         let key = self.customers.key(u64::from_be_bytes(*address));
-        key.map(SealingKey::new)
+        key.map(EncryptionKey::new)
     }
 
     /// What stands for a customer who is forgotten.
@@ -107,8 +108,8 @@ impl BackupKeys {
 
     /// The key of what is nobody's.
     #[must_use]
-    pub fn rest(&self) -> SealingKey {
-        SealingKey::new(self.rest)
+    pub fn rest(&self) -> EncryptionKey {
+        EncryptionKey::new(self.rest)
     }
 
     /// Makes sure that what belongs to that address can never be read again, once the file of these
@@ -136,19 +137,19 @@ mod tests {
         let (ann, bob) = (keys.address("shop", "ann"), keys.address("shop", "bob"));
         assert_ne!(ann, bob);
         assert_ne!(keys.address("shopa", "nn"), ann);
-        let seal = |address| keys.customer(address).unwrap().seal(b"1", b"payload");
-        let (of_ann, of_bob) = (seal(&ann), seal(&bob));
+        let encrypt = |address| keys.customer(address).unwrap().encrypt(b"1", b"payload");
+        let (of_ann, of_bob) = (encrypt(&ann), encrypt(&bob));
         keys.forget(&ann, b"erased".to_vec());
 
         let secret = [7; 32];
-        let file = keys.seal(&secret);
-        assert_eq!(BackupKeys::open(&[8; 32], file.clone()), None);
-        assert_eq!(BackupKeys::open(&secret, file[1..].to_vec()), None);
-        let read = BackupKeys::open(&secret, file).unwrap();
+        let file = keys.encrypt(&secret);
+        assert_eq!(BackupKeys::decrypt(&[8; 32], file.clone()), None);
+        assert_eq!(BackupKeys::decrypt(&secret, file[1..].to_vec()), None);
+        let read = BackupKeys::decrypt(&secret, file).unwrap();
         assert_eq!(read, keys);
         assert!(read.customer(&ann).is_none());
-        let opened = read.customer(&bob).unwrap().open(b"1", of_bob);
+        let opened = read.customer(&bob).unwrap().decrypt(b"1", of_bob);
         assert_eq!(opened.as_deref(), Some(&b"payload"[..]));
-        assert_eq!(read.rest().open(b"1", of_ann), None);
+        assert_eq!(read.rest().decrypt(b"1", of_ann), None);
     }
 }

@@ -11,8 +11,8 @@
 
 use std::ops::Bound;
 
+use crate::encryption_keys::{ADDRESS_HASH_SIZE_BYTES, AddressHash};
 use crate::keys::{TEXT_END, prefix_bounds};
-use crate::sealing_keys::{ADDRESS_HASH_SIZE_BYTES, AddressHash};
 use crate::tables::Table;
 
 /// Set in the first byte of stored keys that hold a hash; no table has it.

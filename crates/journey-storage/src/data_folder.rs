@@ -5,7 +5,7 @@
 //!   <data>/FORMAT   `journeyd data format 4`
 //!   <data>/KEYS     the keys under which everything of a customer lies in both databases
 //!   <data>/RESTORING there until a restore from backup is whole
-//!   <data>/UNSEALED there while rows of earlier formats wait to be sealed and moved
+//!   <data>/UNSEALED there while rows of earlier formats wait to be encrypted and moved
 //!   <data>/log/wal/ Raft log and votes of all groups: flushed before anything is acknowledged
 //!   <data>/state/   one tree per partition: written behind, flushed with the floor
 //!   <data>/archive/ accepted events, kept by `journey-archive`
@@ -24,22 +24,22 @@ use std::sync::Arc;
 
 use journey_types::ClusterKey;
 
+use crate::encrypted::{EncryptedEngine, EncryptionPass};
+use crate::encryption_keys::EncryptionKeys;
 use crate::engine::Engine;
 use crate::error::StorageError;
 use crate::files::{create_folder, io_error, lock_folder, remove_file, sync_folder};
 use crate::limits::{
-    SEALED_ROW_OVERHEAD_BYTES, STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX,
+    ENCRYPTED_ROW_OVERHEAD_BYTES, STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX,
 };
-use crate::sealed::{SealedEngine, SealingPass};
-use crate::sealing_keys::SealingKeys;
 use crate::sled::{SledEngine, SledOptions};
 use crate::wal::{WalEngine, WalOptions};
 
 /// The format that this release writes, and the latest that it reads. In format 1 nothing was
-/// sealed, in format 2 the keys of rows named customers, up to format 3 the log lay in sled.
+/// encrypted, in format 2 the keys of rows named customers, up to format 3 the log lay in sled.
 pub const FORMAT_VERSION: u32 = 4;
 /// The first format with keys.
-const SEALED_SINCE: u32 = 2;
+const ENCRYPTED_SINCE: u32 = 2;
 /// The first whose rows name no customer.
 const HASHED_SINCE: u32 = 3;
 /// The first with a write-ahead log.
@@ -70,9 +70,9 @@ pub struct DataFolderOptions {
 #[derive(Debug)]
 pub struct DataFolder {
     path: PathBuf,
-    keys: Arc<SealingKeys>,
+    keys: Arc<EncryptionKeys>,
     log: Arc<dyn Engine>,
-    state: SealedEngine,
+    state: EncryptedEngine,
     _lock: File,
 }
 
@@ -106,14 +106,14 @@ impl DataFolder {
         let state = SledEngine::open(SledOptions {
             path: path.join(STATE),
             segment_size_bytes: STATE_SEGMENT_SIZE_BYTES,
-            value_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX + SEALED_ROW_OVERHEAD_BYTES,
+            value_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX + ENCRYPTED_ROW_OVERHEAD_BYTES,
             cache_capacity_bytes: options.state_cache_bytes,
         })?;
         if found != Some(FORMAT_VERSION) {
             finish_format(&path)?;
         }
         sled_log::remove(&path.join(LOG))?;
-        let state = SealedEngine::new(
+        let state = EncryptedEngine::new(
             Arc::new(state),
             Arc::clone(&keys),
             STATE_VALUE_SIZE_BYTES_MAX,
@@ -159,17 +159,17 @@ impl DataFolder {
 
     /// The keys under which everything of a customer is stored here.
     #[must_use]
-    pub fn keys(&self) -> Arc<SealingKeys> {
+    pub fn keys(&self) -> Arc<EncryptionKeys> {
         Arc::clone(&self.keys)
     }
 
-    /// What is left to seal and to move of what earlier formats stored; `None` when there is
+    /// What is left to encrypt and to move of what earlier formats stored; `None` when there is
     /// nothing. The cluster's key tells the slots of customers.
     #[must_use]
-    pub fn sealing_pass(&self, cluster_key: ClusterKey) -> Option<SealingPass> {
+    pub fn encryption_pass(&self, cluster_key: ClusterKey) -> Option<EncryptionPass> {
         let mark = self.path.join(UNSEALED);
         let is_left = mark.exists();
-        is_left.then(|| SealingPass::new(self.state.clone(), cluster_key, mark))
+        is_left.then(|| EncryptionPass::new(self.state.clone(), cluster_key, mark))
     }
 
     /// The database of the Raft log: rows of up to [`crate::limits::LOG_VALUE_SIZE_BYTES_MAX`].
@@ -179,7 +179,7 @@ impl DataFolder {
     }
 
     /// The database of the partitions: rows of up to [`STATE_VALUE_SIZE_BYTES_MAX`], those of
-    /// customers sealed.
+    /// customers encrypted.
     #[must_use]
     pub fn state(&self) -> Arc<dyn Engine> {
         Arc::new(self.state.clone())
@@ -197,16 +197,16 @@ impl DataFolder {
 
 /// The keys of a folder, which is new, or had none in format 1. What lies in a folder of an earlier
 /// format is marked as such before anything is written.
-fn open_keys(folder: &Path, found: Option<u32>) -> Result<SealingKeys, StorageError> {
+fn open_keys(folder: &Path, found: Option<u32>) -> Result<EncryptionKeys, StorageError> {
     let path = folder.join(KEYS);
     if found.is_some_and(|found| found < HASHED_SINCE) {
         let mark = folder.join(UNSEALED);
         File::create(&mark).map_err(io_error("creating", &mark))?;
     }
-    if found.is_some_and(|found| found >= SEALED_SINCE) {
-        return SealingKeys::open(&path)?.ok_or_else(|| missing(folder, KEYS));
+    if found.is_some_and(|found| found >= ENCRYPTED_SINCE) {
+        return EncryptionKeys::open(&path)?.ok_or_else(|| missing(folder, KEYS));
     }
-    SealingKeys::open_or_create(&path)
+    EncryptionKeys::open_or_create(&path)
 }
 
 /// Checks that nothing lies in a folder but what file systems put into their own.

@@ -90,8 +90,9 @@ pub trait Engine: Send + Sync + std::fmt::Debug + 'static {
     /// [`StorageError::UnsyncedBlobs`] naming the folder and how many files lie in it.
     fn verify(&self) -> Result<(), StorageError>;
 
-    /// Makes unreadable what a partition's rows held earlier: its counts, and the customers with these head
-    /// rows, or all. Reads the whole partition. Does nothing where rows are not sealed.
+    /// Makes unreadable what a partition's rows held earlier: its counts, and the customers with
+    /// these head rows, or all. Reads the whole partition. Does nothing where rows are not
+    /// encrypted.
     ///
     /// # Errors
     /// When the disk fails; it goes on with the next call.

@@ -29,7 +29,7 @@
 //! # Encryption
 //!
 //! Customer data, including the customer ID, is encrypted before it is written. The keys are stored
-//! in a separate file ([`SealingKeys`]). Once a customer's key is gone from that file, no other
+//! in a separate file ([`EncryptionKeys`]). Once a customer's key is gone from that file, no other
 //! file reveals the customer's data or ID.
 
 mod engine;
@@ -46,10 +46,10 @@ mod witness;
 mod backup_keys;
 mod customer_row;
 mod earlier_row;
+mod encrypted;
+mod encryption_key;
+mod encryption_keys;
 mod key_tree;
-mod sealed;
-mod sealing_key;
-mod sealing_keys;
 
 pub mod keys;
 pub mod tables;
@@ -64,15 +64,15 @@ mod crash_tests;
 
 pub use backup_keys::{BACKUP_ADDRESS_SIZE_BYTES, BackupAddress, BackupKeys};
 pub use data_folder::{DataFolder, DataFolderOptions, FORMAT_VERSION};
+pub use encrypted::{EncryptedEngine, EncryptionPass};
+pub use encryption_key::{ENCRYPTED, ENCRYPTION_OVERHEAD_BYTES, EncryptionKey};
+pub use encryption_keys::EncryptionKeys;
 pub use engine::{Engine, Put, Row, Tree};
 pub use error::StorageError;
 pub use files::{create_folder, sync_folder};
 pub use keys::{KeyReader, KeyWriter, MalformedKey};
 pub use memory::{CrashPoint, Fault, MemoryEngine};
 pub use scan::Scan;
-pub use sealed::{SealedEngine, SealingPass};
-pub use sealing_key::{SEAL_SIZE_BYTES, SEALED, SealingKey};
-pub use sealing_keys::SealingKeys;
 pub use sled::{
     SledEngine, SledOptions, is_engine_thread, panic_is_contained, panic_stops_flushes,
 };

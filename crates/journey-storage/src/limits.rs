@@ -13,12 +13,12 @@ pub const LOG_VALUE_SIZE_BYTES_MAX: usize = 64 * 1024;
 pub const STATE_VALUE_SIZE_BYTES_MAX: usize = 4 * 1024;
 
 /// Bytes that encryption adds to a value.
-pub use crate::sealing_key::SEAL_SIZE_BYTES;
+pub use crate::encryption_key::ENCRYPTION_OVERHEAD_BYTES;
 
 /// Maximum bytes added to a value in the state database before it is written. The customer's
 /// address (at most the size of a key) and its length are stored with the value, and all of it is
 /// encrypted.
-pub const SEALED_ROW_OVERHEAD_BYTES: usize = SEAL_SIZE_BYTES + KEY_SIZE_BYTES_MAX + 2;
+pub const ENCRYPTED_ROW_OVERHEAD_BYTES: usize = ENCRYPTION_OVERHEAD_BYTES + KEY_SIZE_BYTES_MAX + 2;
 
 /// Maximum number of trees that keep the rows read beyond the end of a page. Rarely do more readers
 /// scan customers at once. Each tree keeps at most one slot, which takes a few MiB with ten million
@@ -27,7 +27,7 @@ pub(crate) const TREES_READ_AHEAD_MAX: usize = 16;
 
 /// Number of rows per step when rows from an earlier release are migrated, or rows are
 /// re-encrypted. Writers wait during a step, for about 60 µs per row.
-pub(crate) const SEALING_ROWS_PER_STEP: usize = 64;
+pub(crate) const ENCRYPTION_ROWS_PER_STEP: usize = 64;
 
 /// Size at which the write-ahead log starts a new segment file. Space is reclaimed in whole
 /// segments, and one segment is held in memory while the log is opened or compacted.
@@ -111,7 +111,7 @@ pub const fn leaf_fits(segment_size_bytes: usize, value_size_bytes_max: usize) -
 const _: () = assert!(
     leaf_fits(
         STATE_SEGMENT_SIZE_BYTES,
-        STATE_VALUE_SIZE_BYTES_MAX + SEALED_ROW_OVERHEAD_BYTES
+        STATE_VALUE_SIZE_BYTES_MAX + ENCRYPTED_ROW_OVERHEAD_BYTES
     ),
     "a leaf of the state database would be written to a side file that is never synced"
 );

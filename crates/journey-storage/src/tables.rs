@@ -15,7 +15,8 @@
 //! ```
 //!
 //! What follows a table's own parts, and every value, is up to who writes it. On their way to the
-//! disk customers' addresses are replaced by hashes, and values that tell of customers are sealed.
+//! disk customers' addresses are replaced by hashes, and values that tell of customers are
+//! encrypted.
 
 use journey_types::{ClusterKey, CustomerId, CustomerKey, Slot, Timestamp, WorkspaceId, slot_of};
 

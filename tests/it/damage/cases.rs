@@ -58,7 +58,7 @@ fn change_entry(folder: &Path, index: Option<u64>, change: impl FnOnce(&mut Vec<
     let (key, row) = (key.unwrap(), tree.get(&row_key).unwrap().unwrap());
     let mut entry = key.open(&row_key, row).unwrap();
     change(&mut entry);
-    let row = key.seal(&row_key, &entry);
+    let row = key.encrypt(&row_key, &entry);
     tree.put_ordered(&[Put::set(row_key, row)]).unwrap();
     data.log().flush_durable().unwrap();
 }

@@ -7,7 +7,7 @@ use journey_types::with_sources;
 
 use crate::config::BackupConfig;
 
-/// A place with the key that backups there are sealed with.
+/// A place with the key that backups there are encrypted with.
 pub(super) struct BackupPlace {
     pub(super) store: Store,
     pub(super) key: BackupKey,

@@ -26,7 +26,7 @@ fn position(index: u64) -> JournalPosition {
 }
 
 fn open_with(folder: &TempDir, checkpoint: u64, retention: Retention) -> Archive {
-    let key = Arc::new(SealingKey::new([7; 32]));
+    let key = Arc::new(EncryptionKey::new([7; 32]));
     Archive::open(
         folder.path().to_owned(),
         key,
@@ -223,7 +223,7 @@ fn damage_to_a_closed_segment_is_named_and_so_is_another_key() {
         matches!(read, Err(ArchiveError::Damaged { path }) if path == file)
     };
     assert!(!is_refused(open(&folder, 2)));
-    let key = Arc::new(SealingKey::new([8; 32]));
+    let key = Arc::new(EncryptionKey::new([8; 32]));
     assert!(is_refused(Archive { key, ..archive }));
     let whole = fs::read(&file).unwrap();
     for at in 0..whole.len() {

@@ -1,8 +1,8 @@
 //! The bytes of a segment.
 //!
 //! ```text
-//!   file    format line, the segment's secret sealed under the node's key, blocks
-//!   block   sealed size (4), plain size (4), last index (8), its stamp (8), events: deflated, then sealed
+//!   file    format line, the segment's secret encrypted under the node's key, blocks
+//!   block   encrypted size (4), plain size (4), last index (8), its stamp (8), events: deflated, then encrypted
 //! ```
 //!
 //! Events of many customers share a block, or there would be nothing to compress. So the key is the
@@ -19,7 +19,7 @@ use bytes::{Buf as _, BufMut as _};
 use flate2::Compression;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use journey_partition::JournalPosition;
-use journey_storage::{SEAL_SIZE_BYTES, SealingKey, sync_folder};
+use journey_storage::{ENCRYPTION_OVERHEAD_BYTES, EncryptionKey, sync_folder};
 use journey_types::{Lsn, Timestamp};
 
 use super::Segment;
@@ -27,7 +27,7 @@ use crate::error::{ArchiveError, failed};
 use crate::page::Page;
 
 const FORMAT: &[u8] = b"journeyd archive 1\n";
-const HEADER_SIZE_BYTES: usize = FORMAT.len() + SEAL_SIZE_BYTES + 32;
+const HEADER_SIZE_BYTES: usize = FORMAT.len() + ENCRYPTION_OVERHEAD_BYTES + 32;
 const BLOCK_HEAD_SIZE_BYTES: usize = 24;
 
 /// A segment as it was when it was opened, whatever is appended, renamed or removed meanwhile.
@@ -35,14 +35,14 @@ const BLOCK_HEAD_SIZE_BYTES: usize = 24;
 pub(crate) struct SegmentFile {
     segment: Segment,
     file: File,
-    key: SealingKey,
+    key: EncryptionKey,
 }
 
 /// Where a block lies, and what its head says.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Block {
     offset: u64,
-    sealed_size_bytes: u32,
+    encrypted_size_bytes: u32,
     pub(crate) plain_size_bytes: u32,
     pub(crate) from: JournalPosition,
     pub(crate) to: JournalPosition,
@@ -50,19 +50,19 @@ pub(crate) struct Block {
 
 impl Block {
     pub(super) fn end(&self) -> u64 {
-        self.offset + BLOCK_HEAD_SIZE_BYTES as u64 + u64::from(self.sealed_size_bytes)
+        self.offset + BLOCK_HEAD_SIZE_BYTES as u64 + u64::from(self.encrypted_size_bytes)
     }
 
     fn head(&self) -> Vec<u8> {
         let mut head = Vec::with_capacity(BLOCK_HEAD_SIZE_BYTES);
-        head.put_u32(self.sealed_size_bytes);
+        head.put_u32(self.encrypted_size_bytes);
         head.put_u32(self.plain_size_bytes);
         head.put_u64(self.to.lsn.get());
         head.put_i64(self.to.stamp.unix_ms());
         head
     }
 
-    /// What its seal vouches for beside the events: its head, and the block before it.
+    /// The data that is authenticated beside the events: its head, and the block before it.
     fn place(&self) -> Vec<u8> {
         let mut place = self.head();
         place.put_u64(self.from.lsn.get());
@@ -72,21 +72,21 @@ impl Block {
 
 impl SegmentFile {
     /// Writes a file without blocks, and gives its size.
-    pub(super) fn create(path: &Path, node_key: &SealingKey) -> Result<u64, ArchiveError> {
+    pub(super) fn create(path: &Path, node_key: &EncryptionKey) -> Result<u64, ArchiveError> {
         let secret: [u8; 32] = rand::random();
-        let header = [FORMAT, &node_key.seal(FORMAT, &secret)].concat();
+        let header = [FORMAT, &node_key.encrypt(FORMAT, &secret)].concat();
         fs::write(path, header).map_err(failed("creating", path))?;
         Ok(HEADER_SIZE_BYTES as u64)
     }
 
-    pub(crate) fn open(segment: &Segment, node_key: &SealingKey) -> Result<Self, ArchiveError> {
+    pub(crate) fn open(segment: &Segment, node_key: &EncryptionKey) -> Result<Self, ArchiveError> {
         let file = open(&segment.path)?;
         let header = read_at(&file, segment, 0, HEADER_SIZE_BYTES)?;
-        let sealed = header.strip_prefix(FORMAT);
-        let secret = sealed.and_then(|sealed| node_key.open(FORMAT, sealed.to_vec()));
+        let encrypted = header.strip_prefix(FORMAT);
+        let secret = encrypted.and_then(|encrypted| node_key.decrypt(FORMAT, encrypted.to_vec()));
         let secret = secret.and_then(|secret| secret.try_into().ok());
         Ok(Self {
-            key: SealingKey::new(secret.ok_or_else(|| damaged(segment))?),
+            key: EncryptionKey::new(secret.ok_or_else(|| damaged(segment))?),
             segment: segment.clone(),
             file,
         })
@@ -101,12 +101,12 @@ impl SegmentFile {
         let size = |size_bytes| u32::try_from(size_bytes).expect("entries are far below 4 GiB");
         let block = Block {
             offset: self.segment.size_bytes,
-            sealed_size_bytes: size(deflated.len() + SEAL_SIZE_BYTES),
+            encrypted_size_bytes: size(deflated.len() + ENCRYPTION_OVERHEAD_BYTES),
             plain_size_bytes: size(page.records.len()),
             from: page.from,
             to: page.to,
         };
-        let bytes = [block.head(), self.key.seal(&block.place(), &deflated)].concat();
+        let bytes = [block.head(), self.key.encrypt(&block.place(), &deflated)].concat();
         self.file
             .write_all_at(&bytes, block.offset)
             .map_err(failed)?;
@@ -127,7 +127,7 @@ impl SegmentFile {
         let first = blocks.first().ok_or_else(|| damaged(&self.segment))?;
         let mut page = Page::empty_at(first.from);
         for block in blocks {
-            let deflated = self.unseal(block)?;
+            let deflated = self.decrypt(block)?;
             let read = DeflateDecoder::new(deflated.as_slice()).read_to_end(&mut page.records);
             read.map_err(|_| damaged(&self.segment))?;
             page.to = block.to;
@@ -139,7 +139,7 @@ impl SegmentFile {
     pub(super) fn cut_torn_tail(self) -> Result<Vec<Block>, ArchiveError> {
         let mut whole = Vec::new();
         for block in self.heads()? {
-            match self.unseal(&block) {
+            match self.decrypt(&block) {
                 Ok(_) => whole.push(block),
                 Err(ArchiveError::Damaged { .. }) => break,
                 Err(error) => return Err(error),
@@ -160,7 +160,7 @@ impl SegmentFile {
             let mut head = head.as_slice();
             let block = Block {
                 offset,
-                sealed_size_bytes: head.get_u32(),
+                encrypted_size_bytes: head.get_u32(),
                 plain_size_bytes: head.get_u32(),
                 from,
                 to: JournalPosition {
@@ -177,11 +177,11 @@ impl SegmentFile {
         Ok(blocks)
     }
 
-    fn unseal(&self, block: &Block) -> Result<Vec<u8>, ArchiveError> {
+    fn decrypt(&self, block: &Block) -> Result<Vec<u8>, ArchiveError> {
         let offset = block.offset + BLOCK_HEAD_SIZE_BYTES as u64;
-        let size_bytes = block.sealed_size_bytes as usize;
-        let sealed = read_at(&self.file, &self.segment, offset, size_bytes)?;
-        let opened = self.key.open(&block.place(), sealed);
+        let size_bytes = block.encrypted_size_bytes as usize;
+        let encrypted = read_at(&self.file, &self.segment, offset, size_bytes)?;
+        let opened = self.key.decrypt(&block.place(), encrypted);
         opened.ok_or_else(|| damaged(&self.segment))
     }
 }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use futures::{FutureExt as _, stream};
-use journey_storage::{Engine, Fault, SealingKeys};
+use journey_storage::{EncryptionKeys, Engine, Fault};
 use openraft::EntryPayload;
 use openraft::storage::{IOFlushed, RaftLogStorage as _, RaftStateMachine as _};
 
@@ -33,7 +33,7 @@ fn entry(index: u64) -> Entry {
 async fn ahead_of_the_log(engine: &GatedEngine, machine: &TestMachine) -> (Adapter, Arc<GroupLog>) {
     let storage = LogStorage::open(
         Arc::new(engine.clone()) as Arc<dyn Engine>,
-        SealingKeys::for_memory(),
+        EncryptionKeys::for_memory(),
     )
     .unwrap();
     let log = storage.open_group(GROUP, ReplicaId::new(1)).await.unwrap();

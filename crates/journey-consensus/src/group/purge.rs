@@ -44,9 +44,9 @@ impl Purge {
 
     async fn purge(&self, goal: PurgeGoal) -> Result<PurgeOutcome, ConsensusError> {
         let log_bytes_before = self.log.size_bytes();
-        // What an earlier release left unsealed goes as soon as it can.
+        // What an earlier release left unencrypted goes as soon as it can.
         let log_bytes_max = match goal {
-            PurgeGoal::Size(bytes) if !self.log.holds_unsealed() => bytes,
+            PurgeGoal::Size(bytes) if !self.log.holds_unencrypted() => bytes,
             PurgeGoal::Through(index) if self.log.purged().index() >= Some(index) => u64::MAX,
             PurgeGoal::Size(_) | PurgeGoal::Through(_) => 0,
         };

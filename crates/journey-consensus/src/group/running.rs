@@ -169,7 +169,7 @@ impl GroupCore for Running {
             purged_index: self.log.purged().index().unwrap_or(0),
             log_bytes: self.log.size_bytes(),
             n_proposals_in_flight: self.in_flight.n_proposals(),
-            holds_unsealed: self.log.holds_unsealed(),
+            holds_unencrypted: self.log.holds_unencrypted(),
         }
     }
 

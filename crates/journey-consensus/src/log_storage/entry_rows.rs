@@ -3,10 +3,10 @@
 //! Chunks are written before their head and removed after it, so that over any crash a head that is
 //! there has all its chunks. Chunks without a head are leftovers that nobody reads.
 //!
-//! An entry is compressed, and sealed under a key of its own, which goes when it is purged.
+//! An entry is compressed, and encrypted under a key of its own, which goes when it is purged.
 
 use bytes::Bytes;
-use journey_storage::{Put, Row, SEALED, SealingKeys};
+use journey_storage::{ENCRYPTED, EncryptionKeys, Put, Row};
 use openraft::EntryPayload;
 
 use super::keys::{self, EntryKey};
@@ -20,7 +20,7 @@ const CHUNKED: u8 = 2;
 /// What a head may make its reader reserve, whatever it says.
 const ENTRY_ROWS_SIZE_BYTES_MAX: usize = ENTRY_SIZE_BYTES_MAX + 1_024;
 const _: () = assert!(
-    CHUNKED != FORMAT && CHUNKED != SEALED && FORMAT != SEALED,
+    CHUNKED != FORMAT && CHUNKED != ENCRYPTED && FORMAT != ENCRYPTED,
     "a head must tell the forms apart"
 );
 
@@ -62,13 +62,13 @@ impl EntrySize {
 pub(super) fn encode(
     group: GroupId,
     entry: &Entry,
-    keys: &SealingKeys,
+    keys: &EncryptionKeys,
     puts: &mut Vec<Put>,
 ) -> Option<EntrySize> {
     let index = entry.log_id.index();
     let key = keys.log_entry(group.get(), index)?;
     let record = record::encode_entry_compressed(entry);
-    let value = key.seal(&keys::entry(group, index), &record);
+    let value = key.encrypt(&keys::entry(group, index), &record);
     let size = EntrySize::of(entry, value.len());
     if size.n_chunks == 0 {
         puts.push(Put {
@@ -98,7 +98,7 @@ pub(super) fn encode(
 #[derive(Debug)]
 pub(super) struct Assembler<'a> {
     group: GroupId,
-    keys: &'a SealingKeys,
+    keys: &'a EncryptionKeys,
     open: Option<OpenEntry>,
 }
 
@@ -122,7 +122,7 @@ pub(super) enum RowMeaning {
         entry: Entry,
         size: EntrySize,
         /// Not so where an earlier release wrote it.
-        is_sealed: bool,
+        is_encrypted: bool,
     },
     /// A row of an entry whose last row comes later.
     Part,
@@ -132,7 +132,7 @@ pub(super) enum RowMeaning {
 }
 
 impl<'a> Assembler<'a> {
-    pub(super) const fn new(group: GroupId, keys: &'a SealingKeys) -> Self {
+    pub(super) const fn new(group: GroupId, keys: &'a EncryptionKeys) -> Self {
         Self {
             group,
             keys,
@@ -207,12 +207,12 @@ impl<'a> Assembler<'a> {
 
     fn decode(&self, index: u64, value: Vec<u8>) -> Result<RowMeaning, Fault> {
         let stored_size_bytes = value.len();
-        let is_sealed = value.first() == Some(&SEALED);
-        let value = if is_sealed {
+        let is_encrypted = value.first() == Some(&ENCRYPTED);
+        let value = if is_encrypted {
             let Some(key) = self.keys.log_entry(self.group.get(), index) else {
                 return Ok(RowMeaning::Leftover { index });
             };
-            let opened = key.open(&keys::entry(self.group, index), value);
+            let opened = key.decrypt(&keys::entry(self.group, index), value);
             opened.ok_or_else(|| damaged(index, "its checksum does not match"))?
         } else {
             value
@@ -225,7 +225,7 @@ impl<'a> Assembler<'a> {
         Ok(RowMeaning::Entry {
             size: EntrySize::of(&entry, stored_size_bytes),
             entry,
-            is_sealed,
+            is_encrypted,
         })
     }
 }

@@ -7,7 +7,7 @@ use std::ops::{Bound, Range};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use journey_storage::{Put, SealingKeys};
+use journey_storage::{EncryptionKeys, Put};
 use openraft::storage::IOFlushed;
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -28,7 +28,7 @@ use crate::record::{self, RecordFault};
 /// Only the group's own core changes it; readers may run beside.
 pub(crate) struct GroupLog {
     place: LogPlace,
-    keys: Arc<SealingKeys>,
+    keys: Arc<EncryptionKeys>,
     tree: SharedTree,
     queue: mpsc::Sender<LogWrite>,
     failure: watch::Receiver<Option<Arc<str>>>,
@@ -39,8 +39,8 @@ pub(crate) struct GroupLog {
     recovered_lacking: Option<LogId>,
     /// Who votes, as the entries say that were there when it was opened: while that changes, two sets.
     recovered_voters: Option<Vec<BTreeSet<u64>>>,
-    /// The last entry that an earlier release wrote, and did not seal.
-    recovered_unsealed: Option<u64>,
+    /// The last entry that an earlier release wrote, and did not encrypt.
+    recovered_unencrypted: Option<u64>,
     /// One more than the highest index that is durable in this replica's log.
     durable_end: watch::Sender<u64>,
     /// One more than the last index whose key this process has forgotten.
@@ -55,7 +55,7 @@ impl std::fmt::Debug for GroupLog {
 
 impl GroupLog {
     pub(super) fn new(
-        (place, keys): (LogPlace, Arc<SealingKeys>),
+        (place, keys): (LogPlace, Arc<EncryptionKeys>),
         tree: SharedTree,
         queue: mpsc::Sender<LogWrite>,
         failure: watch::Receiver<Option<Arc<str>>>,
@@ -71,7 +71,7 @@ impl GroupLog {
             recovered_installing: recovered.installing,
             recovered_lacking: recovered.lacking,
             recovered_voters: recovered.voters.take(),
-            recovered_unsealed: recovered.unsealed,
+            recovered_unencrypted: recovered.unencrypted,
             state: Mutex::new(State::new(recovered)),
             durable_end: watch::Sender::new(durable_end),
             forgotten_end: AtomicU64::new(0),
@@ -291,10 +291,10 @@ impl GroupLog {
         self.send(LogWrite::Remove(removal)).await
     }
 
-    /// Whether entries are left that an earlier release did not seal.
-    pub(crate) fn holds_unsealed(&self) -> bool {
+    /// Whether entries are left that an earlier release did not encrypt.
+    pub(crate) fn holds_unencrypted(&self) -> bool {
         let purged = self.purged().map(|purged| purged.index());
-        self.recovered_unsealed > purged
+        self.recovered_unencrypted > purged
     }
 
     /// Makes sure that purged entries can never be read again, not even from what the disk still

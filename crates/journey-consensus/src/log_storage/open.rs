@@ -10,7 +10,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::ops::Bound;
 
 use bytes::Bytes;
-use journey_storage::{Put, SealingKeys, StorageError, Tree};
+use journey_storage::{EncryptionKeys, Put, StorageError, Tree};
 use openraft::EntryPayload;
 
 use super::LogPlace;
@@ -37,14 +37,14 @@ pub(super) struct Recovered {
     pub(super) sizes: VecDeque<EntrySize>,
     /// Who votes as of the last entry that says so, if one of those that are there does.
     pub(super) voters: Option<Vec<BTreeSet<u64>>>,
-    /// The last entry that is not sealed.
-    pub(super) unsealed: Option<u64>,
+    /// The last entry that is not encrypted.
+    pub(super) unencrypted: Option<u64>,
 }
 
 /// Reads the whole log of the group once: its rows are checked and counted, none is kept.
 pub(super) fn recover(
     tree: &dyn Tree,
-    (place, sealing): (&LogPlace, &SealingKeys),
+    (place, encryption_keys): (&LogPlace, &EncryptionKeys),
     replica: ReplicaId,
 ) -> Result<Recovered, ConsensusError> {
     let found = owner(tree, place)?;
@@ -73,12 +73,12 @@ pub(super) fn recover(
         removals: Vec::new(),
         torn: Vec::new(),
         voters: None,
-        unsealed: None,
+        unencrypted: None,
     };
-    scan.rows(tree, sealing)?;
+    scan.rows(tree, encryption_keys)?;
     scan.remove_leftovers(tree)?;
     if found.is_none() {
-        let begun = sealing.begin_log(group.get());
+        let begun = encryption_keys.begin_log(group.get());
         begun.map_err(|source| ConsensusError::Storage {
             attempt: format!("creating keys for the log of {}", group.described()),
             source,
@@ -95,7 +95,7 @@ pub(super) fn recover(
         first: scan.first,
         sizes: scan.sizes,
         voters: scan.voters,
-        unsealed: scan.unsealed,
+        unencrypted: scan.unencrypted,
     })
 }
 
@@ -112,15 +112,19 @@ struct Scan<'a> {
     /// Chunks without a head behind the last entry, with the entry they were to belong to.
     torn: Vec<(u64, Put)>,
     voters: Option<Vec<BTreeSet<u64>>>,
-    unsealed: Option<u64>,
+    unencrypted: Option<u64>,
 }
 
 impl Scan<'_> {
-    fn rows(&mut self, tree: &dyn Tree, sealing: &SealingKeys) -> Result<(), ConsensusError> {
+    fn rows(
+        &mut self,
+        tree: &dyn Tree,
+        encryption_keys: &EncryptionKeys,
+    ) -> Result<(), ConsensusError> {
         let to = keys::after_entries(self.place.group);
         let mut from = keys::entry(self.place.group, 0);
         let mut is_start = true;
-        let mut assembler = Assembler::new(self.place.group, sealing);
+        let mut assembler = Assembler::new(self.place.group, encryption_keys);
         loop {
             let lower = if is_start {
                 Bound::Included(from.as_slice())
@@ -146,11 +150,11 @@ impl Scan<'_> {
                     Ok(RowMeaning::Entry {
                         entry,
                         size,
-                        is_sealed,
+                        is_encrypted,
                     }) => {
                         self.entry(entry.log_id, size)?;
-                        if !is_sealed {
-                            self.unsealed = Some(entry.log_id.index());
+                        if !is_encrypted {
+                            self.unencrypted = Some(entry.log_id.index());
                         }
                         if let EntryPayload::Membership(membership) = entry.payload {
                             self.voters = Some(membership.get_joint_config().clone());

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use bytes::Bytes;
 use futures::{Stream, TryStreamExt as _};
-use journey_storage::{CrashPoint, Engine, MemoryEngine, Put, SealingKeys};
+use journey_storage::{CrashPoint, EncryptionKeys, Engine, MemoryEngine, Put};
 use openraft::storage::{IOFlushed, RaftLogStorage as _, RaftStateMachine};
 use openraft::testing::log::{StoreBuilder, Suite};
 use openraft::type_config::TypeConfigExt as _;
@@ -119,7 +119,7 @@ impl RaftSnapshotBuilder<Types> for SuiteSnapshots {
 #[tokio::test]
 async fn log_passes_openrafts_own_suite() {
     let groups = Groups {
-        storage: LogStorage::open(Arc::new(memory()), SealingKeys::for_memory()).unwrap(),
+        storage: LogStorage::open(Arc::new(memory()), EncryptionKeys::for_memory()).unwrap(),
         next: AtomicU32::new(1),
     };
     Box::pin(Suite::test_all(groups)).await.unwrap();
@@ -155,7 +155,7 @@ async fn append_first(log: &Arc<GroupLog>) {
 }
 
 async fn open(engine: &Arc<dyn Engine>) -> (LogStorage, Arc<GroupLog>) {
-    let storage = LogStorage::open(Arc::clone(engine), SealingKeys::for_memory()).unwrap();
+    let storage = LogStorage::open(Arc::clone(engine), EncryptionKeys::for_memory()).unwrap();
     let log = storage.open_group(GROUP, REPLICA).await.unwrap();
     (storage, log)
 }
@@ -442,7 +442,7 @@ async fn damage_is_named_with_group_and_index() {
     let mut value = tree.get(&key).unwrap().unwrap();
     value[0] ^= 1;
     tree.put_ordered(&[Put::set(key, value)]).unwrap();
-    let storage = LogStorage::open(Arc::clone(&engine), SealingKeys::for_memory()).unwrap();
+    let storage = LogStorage::open(Arc::clone(&engine), EncryptionKeys::for_memory()).unwrap();
     let damaged = storage.open_group(GROUP, REPLICA).await;
     assert!(
         matches!(&damaged, Err(ConsensusError::Damaged { group, index: 3, reason, .. }) if *group == GROUP && reason.contains("checksum")),
@@ -464,7 +464,7 @@ async fn damage_is_named_with_group_and_index() {
 #[tokio::test]
 async fn groups_of_one_tree_do_not_see_each_other() {
     let engine = engine_of(&memory());
-    let storage = LogStorage::open(engine, SealingKeys::for_memory()).unwrap();
+    let storage = LogStorage::open(engine, EncryptionKeys::for_memory()).unwrap();
     let mut logs = Vec::new();
     for number in [0, 1, 255, 256, (1 << 24) - 1] {
         logs.push(
@@ -507,7 +507,7 @@ async fn written() -> Arc<dyn Engine> {
 }
 
 async fn refusal(engine: &Arc<dyn Engine>) -> String {
-    let storage = LogStorage::open(Arc::clone(engine), SealingKeys::for_memory()).unwrap();
+    let storage = LogStorage::open(Arc::clone(engine), EncryptionKeys::for_memory()).unwrap();
     let opened = storage.open_group(GROUP, REPLICA).await;
     opened.unwrap_err().to_string()
 }

@@ -231,7 +231,7 @@ async fn lost_disk_does_not_come_back_under_its_id() {
     cluster.kill(lost);
     let storage = crate::LogStorage::open(
         std::sync::Arc::new(memory()),
-        journey_storage::SealingKeys::for_memory(),
+        journey_storage::EncryptionKeys::for_memory(),
     )
     .unwrap();
     let consensus = crate::Consensus::start(&timings(), storage).unwrap();

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use journey_storage::{CrashPoint, MemoryEngine, SealingKeys};
+use journey_storage::{CrashPoint, EncryptionKeys, MemoryEngine};
 use parking_lot::Mutex;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::Server;
@@ -127,7 +127,7 @@ impl TestCluster {
             cluster,
         };
         let storage =
-            LogStorage::open(Arc::new(engine.clone()), SealingKeys::for_memory()).unwrap();
+            LogStorage::open(Arc::new(engine.clone()), EncryptionKeys::for_memory()).unwrap();
         let consensus = Consensus::start_among(&timings(), storage, Arc::new(view)).unwrap();
         let service = consensus.peer_service();
         let (tell, address) = tokio::sync::oneshot::channel();

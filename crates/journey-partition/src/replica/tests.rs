@@ -14,7 +14,7 @@ use bytes::Bytes;
 use journey_codec::{Batch, JournalEntry, Record};
 use journey_customer::{EffectFact, Fact, FactBody, ProfileFact};
 use journey_storage::limits::{
-    SEALED_ROW_OVERHEAD_BYTES, STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX,
+    ENCRYPTED_ROW_OVERHEAD_BYTES, STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX,
 };
 use journey_storage::tables::{outbox_key, timer_key};
 use journey_storage::{
@@ -152,7 +152,7 @@ fn sled_options(path: &Path) -> SledOptions {
     SledOptions {
         path: path.to_owned(),
         segment_size_bytes: STATE_SEGMENT_SIZE_BYTES,
-        value_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX + SEALED_ROW_OVERHEAD_BYTES,
+        value_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX + ENCRYPTED_ROW_OVERHEAD_BYTES,
         cache_capacity_bytes: 8 * 1024 * 1024,
     }
 }

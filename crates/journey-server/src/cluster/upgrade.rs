@@ -34,7 +34,7 @@ pub(super) fn status(poll: &StatusPoll, in_force: StoredFormat) -> wire::Upgrade
                 newest_format: report.map_or(0, |report| {
                     report.newest_format.max(StoredFormat::FIRST.get())
                 }),
-                holds_unsealed: report.is_some_and(|report| report.holds_unsealed),
+                holds_unsealed: report.is_some_and(|report| report.holds_unencrypted),
             }
         })
         .collect();

@@ -1,8 +1,9 @@
-//! What the cluster signs exports and seals links with: drawn when it is first needed, kept in the metadata.
+//! What the cluster signs exports and encrypts links with: drawn when it is first needed, kept in
+//! the metadata.
 
 use data_encoding::HEXLOWER;
 use journey_consensus::{MetadataState, SettingKind};
-use journey_storage::SealingKey;
+use journey_storage::EncryptionKey;
 use ring::signature::Ed25519KeyPair;
 use sha2::{Digest, Sha256};
 
@@ -44,8 +45,8 @@ impl Secret {
         }
     }
 
-    pub(super) fn of_links(&self) -> SealingKey {
-        SealingKey::new(self.derive("links"))
+    pub(super) fn of_links(&self) -> EncryptionKey {
+        EncryptionKey::new(self.derive("links"))
     }
 
     pub(super) fn of_exports(&self) -> Result<Ed25519KeyPair, ServerError> {

@@ -144,35 +144,35 @@ fn crash_while_the_databases_are_made_does_not_block_the_folder() {
 }
 
 #[test]
-fn folder_of_an_earlier_format_knows_what_is_to_be_sealed_and_moved() {
+fn folder_of_an_earlier_format_knows_what_is_to_be_encrypted_and_moved() {
     const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
     for earlier in 1..HASHED_SINCE {
         let folder = tempfile::tempdir().unwrap();
         let (keys, format) = (folder.path().join(KEYS), folder.path().join(FORMAT));
         let data = open(folder.path()).unwrap();
-        assert!(data.sealing_pass(CLUSTER_KEY).is_none());
+        assert!(data.encryption_pass(CLUSTER_KEY).is_none());
         drop(data);
         let made = fs::read(&keys).unwrap();
         fs::remove_file(&keys).unwrap();
         let message = open(folder.path()).unwrap_err().to_string();
         assert!(message.contains("and KEYS is missing"), "{message}");
         make_earlier(folder.path(), earlier, &[]);
-        if earlier >= SEALED_SINCE {
+        if earlier >= ENCRYPTED_SINCE {
             assert!(open(folder.path()).is_err(), "its keys are gone");
             fs::write(&keys, made).unwrap();
         }
         for _ in 0..2 {
             let data = open(folder.path()).unwrap();
-            assert!(data.sealing_pass(CLUSTER_KEY).is_some() && keys.exists());
+            assert!(data.encryption_pass(CLUSTER_KEY).is_some() && keys.exists());
             assert_eq!(
                 fs::read_to_string(&format).unwrap(),
                 "journeyd data format 4\n"
             );
         }
         let data = open(folder.path()).unwrap();
-        let mut pass = data.sealing_pass(CLUSTER_KEY).unwrap();
+        let mut pass = data.encryption_pass(CLUSTER_KEY).unwrap();
         while pass.step().unwrap() {}
-        assert!(data.sealing_pass(CLUSTER_KEY).is_none());
+        assert!(data.encryption_pass(CLUSTER_KEY).is_none());
     }
 }
 
@@ -211,7 +211,7 @@ fn log_in_sled_is_taken_over_whole_wherever_an_earlier_try_was_cut_off() {
                     .map(|(key, value)| Put::set(key, value))
                     .eq(rows.clone())
             );
-            assert!(data.sealing_pass(ClusterKey::new([7; 16])).is_none());
+            assert!(data.encryption_pass(ClusterKey::new([7; 16])).is_none());
         }
         let left = fs::read_dir(folder.path().join(LOG)).unwrap();
         let mut left: Vec<_> = left.map(|entry| entry.unwrap().file_name()).collect();

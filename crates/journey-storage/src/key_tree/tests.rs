@@ -16,7 +16,7 @@ fn each_number_has_a_key_of_its_own_that_stays() {
         assert!(!keys[..idx].contains(key));
         assert_eq!(tree().key(numbers[idx]), Some(*key));
     }
-    // Stored data is sealed with them: they must never be made in another way.
+    // Stored data is encrypted with them: they must never be made in another way.
     assert_eq!(keys[0][..4], [30, 80, 188, 86]);
 }
 

@@ -14,7 +14,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use journey_storage::{
-    Engine, KeyWriter, Put, SEAL_SIZE_BYTES, Scan, SealingKey, StorageError, Table, Tree,
+    ENCRYPTION_OVERHEAD_BYTES, Engine, KeyWriter, Put, Scan, SealingKey, StorageError, Table, Tree,
 };
 use journey_types::Lsn;
 
@@ -44,7 +44,7 @@ impl Spill {
             tree: options.engine.tree(&name)?,
             engine: options.engine,
             key: Arc::new(SealingKey::ephemeral()),
-            piece_size_bytes: options.row_size_bytes_max - SEAL_SIZE_BYTES,
+            piece_size_bytes: options.row_size_bytes_max - ENCRYPTION_OVERHEAD_BYTES,
             n_rows: 0,
         })
     }

@@ -17,7 +17,7 @@ use super::super::{
 };
 use super::facts::Draw;
 use super::interrupted::{InterruptedEngine, Interrupter};
-use super::world::{Act, CLUSTER_KEY, N_CUSTOMERS, World, consensus, customer, memory, sealed};
+use super::world::{Act, CLUSTER_KEY, N_CUSTOMERS, World, consensus, customer, encrypted, memory};
 use super::{SHORT_ROW_SIZE_BYTES, act};
 use crate::error::PartitionError;
 
@@ -30,7 +30,7 @@ const SMALL: Sizes = Sizes {
 const PARTITION: PartitionId = PartitionId::new(3);
 
 fn options(engine: Arc<dyn Engine>, row_size_bytes_max: usize) -> ReplicaOptions {
-    let engine = sealed(engine, row_size_bytes_max);
+    let engine = encrypted(engine, row_size_bytes_max);
     ReplicaOptions {
         partition: PARTITION,
         cluster_key: CLUSTER_KEY,
@@ -367,7 +367,7 @@ fn spilled_rows_are_unreadable_with_the_keys_of_the_node_and_deleted_after_a_cra
     let mut world = busy_world(1, STATE_VALUE_SIZE_BYTES_MAX);
     let _sender = fallen_behind(&mut world);
     let engine = world.engine.survivor(CrashPoint::Written);
-    let decrypted = sealed(Arc::new(engine.clone()), STATE_VALUE_SIZE_BYTES_MAX);
+    let decrypted = encrypted(Arc::new(engine.clone()), STATE_VALUE_SIZE_BYTES_MAX);
     let spill = decrypted.tree(&engine.tree_names()[1]).unwrap();
     let rows = Vec::from_iter(Scan::prefix(spill.as_ref(), b"").map(Result::unwrap));
     assert!(!rows.is_empty());

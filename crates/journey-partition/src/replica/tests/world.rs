@@ -8,10 +8,10 @@ use journey_codec::{
     BackupMarked, Batch, CatalogAdopted, JournalEntry, Record, SessionOpened, Turn,
 };
 use journey_customer::{CustomerState, Fact, FactBody, IdentityFact, Remains};
-use journey_storage::limits::{SEALED_ROW_OVERHEAD_BYTES, STATE_VALUE_SIZE_BYTES_MAX};
+use journey_storage::limits::{ENCRYPTED_ROW_OVERHEAD_BYTES, STATE_VALUE_SIZE_BYTES_MAX};
 use journey_storage::tables::{outbox_key, timer_key};
 use journey_storage::{
-    CrashPoint, Engine, Fault, IndexPlace, MemoryEngine, Scan, SealedEngine, Table,
+    CrashPoint, EncryptedEngine, Engine, Fault, IndexPlace, MemoryEngine, Scan, Table,
 };
 use journey_types::{
     BackupMark, BatchNumber, CatalogRevision, ClusterKey, CustomerId, CustomerKey,
@@ -36,18 +36,18 @@ use crate::reader::CommittedReader as _;
 pub(super) const CLUSTER_KEY: ClusterKey = ClusterKey::new(*b"a cluster's key!");
 pub(super) const N_CUSTOMERS: u64 = 12;
 
-/// An engine that takes such rows once they are sealed.
+/// An engine that takes such rows once they are encrypted.
 pub(super) fn memory(row_size_bytes_max: usize) -> MemoryEngine {
-    MemoryEngine::new(row_size_bytes_max + SEALED_ROW_OVERHEAD_BYTES)
+    MemoryEngine::new(row_size_bytes_max + ENCRYPTED_ROW_OVERHEAD_BYTES)
 }
 
 /// The engine as a node has it: customers are named nowhere on the disk.
-pub(super) fn sealed(engine: Arc<dyn Engine>, row_size_bytes_max: usize) -> Arc<dyn Engine> {
-    Arc::new(SealedEngine::for_memory(engine, row_size_bytes_max))
+pub(super) fn encrypted(engine: Arc<dyn Engine>, row_size_bytes_max: usize) -> Arc<dyn Engine> {
+    Arc::new(EncryptedEngine::for_memory(engine, row_size_bytes_max))
 }
 
 pub(super) fn open(engine: Arc<dyn Engine>, row_size_bytes_max: usize) -> SharedReplica {
-    let engine = sealed(engine, row_size_bytes_max);
+    let engine = encrypted(engine, row_size_bytes_max);
     let options = ReplicaOptions {
         partition: PartitionId::new(3),
         cluster_key: CLUSTER_KEY,

@@ -12,7 +12,7 @@ use journey_customer::{
 };
 use journey_model::Catalog;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_storage::{CrashPoint, Engine, MemoryEngine, Scan, SealedEngine, Table};
+use journey_storage::{CrashPoint, EncryptedEngine, Engine, MemoryEngine, Scan, Table};
 use journey_types::{
     ClusterKey, CustomerEvent, CustomerKey, Lsn, PartitionId, StoredFormat, TimeSpan, Timestamp,
     Value, WorkspaceId,
@@ -46,17 +46,17 @@ const KEY: ClusterKey = ClusterKey::new([1; 16]);
 struct Partition {
     disk: Arc<MemoryEngine>,
     /// Keys in memory are the same after each crash, so none may be renewed where it is.
-    is_sealed: bool,
+    is_encrypted: bool,
     log: Vec<Bytes>,
     replica: SharedReplica,
     core: PartitionCore,
 }
 
 impl Partition {
-    fn open(disk: MemoryEngine, log: Vec<Bytes>, is_sealed: bool) -> Self {
+    fn open(disk: MemoryEngine, log: Vec<Bytes>, is_encrypted: bool) -> Self {
         let disk = Arc::new(disk);
-        let engine: Arc<dyn Engine> = match is_sealed {
-            true => Arc::new(SealedEngine::for_memory(
+        let engine: Arc<dyn Engine> = match is_encrypted {
+            true => Arc::new(EncryptedEngine::for_memory(
                 disk.clone(),
                 STATE_VALUE_SIZE_BYTES_MAX,
             )),
@@ -97,7 +97,7 @@ impl Partition {
         };
         Self {
             disk,
-            is_sealed,
+            is_encrypted,
             log,
             core: PartitionCore::new(options, Box::new(Arc::clone(&replica))),
             replica,
@@ -132,14 +132,14 @@ fn partition_of(id: &str) -> usize {
 }
 
 impl Simulation {
-    fn new(seed: u64, is_sealed: bool) -> Self {
+    fn new(seed: u64, is_encrypted: bool) -> Self {
         let disk = || MemoryEngine::new(2 * STATE_VALUE_SIZE_BYTES_MAX);
         let mut world = Self {
             catalog: Arc::new(Catalog {
                 stored_format: StoredFormat::NEWEST,
                 ..Catalog::clone(&catalog(SHOP))
             }),
-            partitions: [(); 3].map(|()| Partition::open(disk(), Vec::new(), is_sealed)),
+            partitions: [(); 3].map(|()| Partition::open(disk(), Vec::new(), is_encrypted)),
             senders: BTreeSet::new(),
             stale: Vec::new(),
             now: start(),
@@ -215,7 +215,7 @@ impl Simulation {
                     *partition = Partition::open(
                         partition.disk.crash(CrashPoint::Seeded(self.chance)),
                         std::mem::take(&mut partition.log),
-                        partition.is_sealed,
+                        partition.is_encrypted,
                     );
                     self.senders
                         .retain(|it| partition_of(it.customer.as_str()) != at);

@@ -1,4 +1,4 @@
-//! A link to somebody's own view. It is sealed, not only signed: addresses end up in logs.
+//! A link to somebody's own view. It is encrypted, not only signed: addresses end up in logs.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use crate::identity::secret::Secret;
 use crate::limits::{LINK_SIZE_BYTES_MAX, LINK_VALID_FOR_DEFAULT, LINK_VALID_FOR_MAX};
 use crate::node::Node;
 
-/// What a link is sealed for.
+/// What a link is encrypted for.
 const PLACE: &[u8] = b"own view 1";
 
 #[derive(Serialize, Deserialize)]
@@ -78,11 +78,11 @@ pub(in crate::identity) async fn create_link(
         expires_at_ms: expires_at.unix_ms(),
         correctable,
     };
-    let sealed = Secret::of(node)
+    let encrypted = Secret::of(node)
         .await?
         .of_links()
-        .seal(PLACE, &serde_json::to_vec(&link).map_err(internal)?);
-    let link = BASE64URL_NOPAD.encode(&sealed);
+        .encrypt(PLACE, &serde_json::to_vec(&link).map_err(internal)?);
+    let link = BASE64URL_NOPAD.encode(&encrypted);
     if link.len() > LINK_SIZE_BYTES_MAX {
         return Err(ServerError::invalid(
             "correctable",
@@ -99,12 +99,12 @@ pub(in crate::identity) async fn create_link(
 
 impl Link {
     pub(super) async fn open(node: &Node, text: &str) -> Result<Self, Status> {
-        let sealed = BASE64URL_NOPAD
+        let encrypted = BASE64URL_NOPAD
             .decode(text.as_bytes())
             .map_err(|_| invalid())?;
         let opened = Secret::find(node)
             .await?
-            .and_then(|secret| secret.of_links().open(PLACE, sealed));
+            .and_then(|secret| secret.of_links().decrypt(PLACE, encrypted));
         let link = opened.and_then(|bytes| serde_json::from_slice::<Self>(&bytes).ok());
         link.filter(|it| node.now().unix_ms() < it.expires_at_ms)
             .ok_or_else(invalid)

@@ -1,8 +1,8 @@
-//! Ranges of a sealed tree, in the order of the keys that its users know.
+//! Ranges of an encrypted tree, in the order of the keys that its users know.
 
 use std::ops::{Bound, RangeBounds as _};
 
-use super::SealedTree;
+use super::EncryptedTree;
 use super::read_ahead::ReadAhead;
 use crate::customer_row::{StoredRange, hash_in, range_of_all, range_of_one, with_address};
 use crate::earlier_row::{earlier_range, key_without_slot};
@@ -44,7 +44,7 @@ const SECTIONS: [Section; 12] = [
     section(b"t", b"u", Some(Table::Timer)),
 ];
 
-impl SealedTree {
+impl EncryptedTree {
     pub(super) fn rows_between(
         &self,
         (from, to): Range<'_>,

@@ -7,7 +7,7 @@
 //!   put a …            ─► a … = value under a key of its own                         counts name customers, too
 //! ```
 //!
-//! Only trees of partitions are sealed; others hold nothing of customers. Rows of many customers
+//! Only trees of partitions are encrypted; others hold nothing of customers. Rows of many customers
 //! are put back into the order of their keys, which takes all rows with the same before the
 //! address, those of one slot nearly always, in one go.
 
@@ -22,25 +22,25 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::{Mutex, RwLock};
 
-pub use self::pass::SealingPass;
+pub use self::pass::EncryptionPass;
 use self::read_ahead::ReadAheads;
 use crate::customer_row::{CustomerRow, HASHED};
 use crate::earlier_row::{earlier_address, earlier_key};
+use crate::encryption_key::{ENCRYPTED, EncryptionKey};
+use crate::encryption_keys::{AddressHash, Bucket, EncryptionKeys};
 use crate::engine::{Engine, Put, Row, Tree, check_sizes, first_slot_in};
 use crate::error::StorageError;
-use crate::sealing_key::{SEALED, SealingKey};
-use crate::sealing_keys::{AddressHash, Bucket, SealingKeys};
 use crate::tables::Table;
 
 /// What ends the value of a customer's row: the length of the address before it.
 const ADDRESS_LENGTH_SIZE_BYTES: usize = 2;
 
 /// The engine around another one, which must take values longer by
-/// [`crate::limits::SEALED_ROW_OVERHEAD_BYTES`].
+/// [`crate::limits::ENCRYPTED_ROW_OVERHEAD_BYTES`].
 #[derive(Debug, Clone)]
-pub struct SealedEngine {
+pub struct EncryptedEngine {
     engine: Arc<dyn Engine>,
-    keys: Arc<SealingKeys>,
+    keys: Arc<EncryptionKeys>,
     value_size_bytes_max: usize,
     /// Whether some rows may lie as an earlier release stored them.
     holds_earlier: Arc<AtomicBool>,
@@ -53,16 +53,16 @@ pub struct SealedEngine {
 }
 
 #[derive(Debug)]
-struct SealedTree {
+struct EncryptedTree {
     tree: Arc<dyn Tree>,
-    within: SealedEngine,
+    within: EncryptedEngine,
     partition: u32,
 }
 
-impl SealedEngine {
+impl EncryptedEngine {
     pub(crate) fn new(
         engine: Arc<dyn Engine>,
-        keys: Arc<SealingKeys>,
+        keys: Arc<EncryptionKeys>,
         value_size_bytes_max: usize,
         holds_earlier: bool,
     ) -> Self {
@@ -83,14 +83,14 @@ impl SealedEngine {
     pub fn for_memory(engine: Arc<dyn Engine>, value_size_bytes_max: usize) -> Self {
         Self::new(
             engine,
-            SealingKeys::for_memory(),
+            EncryptionKeys::for_memory(),
             value_size_bytes_max,
             false,
         )
     }
 
-    fn sealed_tree(&self, name: &str) -> Result<SealedTree, StorageError> {
-        Ok(SealedTree {
+    fn encrypted_tree(&self, name: &str) -> Result<EncryptedTree, StorageError> {
+        Ok(EncryptedTree {
             tree: self.engine.tree(name)?,
             within: self.clone(),
             partition: partition_of(name).unwrap_or_default(),
@@ -108,7 +108,7 @@ fn partition_of(tree: &str) -> Option<u32> {
     tree.strip_prefix('p')?.split('.').next()?.parse().ok()
 }
 
-impl Engine for SealedEngine {
+impl Engine for EncryptedEngine {
     fn renew_keys(
         &self,
         partition: u32,
@@ -119,7 +119,7 @@ impl Engine for SealedEngine {
 
     fn tree(&self, name: &str) -> Result<Arc<dyn Tree>, StorageError> {
         if is_of_partition(name) {
-            Ok(Arc::new(self.sealed_tree(name)?))
+            Ok(Arc::new(self.encrypted_tree(name)?))
         } else {
             self.engine.tree(name)
         }
@@ -154,26 +154,26 @@ impl Engine for SealedEngine {
     }
 }
 
-/// Seals rows one after the other. Those of one customer come together: the key is made once.
-struct Sealer<'t> {
-    tree: &'t SealedTree,
-    last: Option<(AddressHash, SealingKey)>,
+/// Encrypts rows one after the other. Those of one customer come together: the key is made once.
+struct Encryptor<'t> {
+    tree: &'t EncryptedTree,
+    last: Option<(AddressHash, EncryptionKey)>,
 }
 
-impl Sealer<'_> {
-    fn seal(&mut self, hash: AddressHash, key: &[u8], value: &[&[u8]]) -> Vec<u8> {
+impl Encryptor<'_> {
+    fn encrypt(&mut self, hash: AddressHash, key: &[u8], value: &[&[u8]]) -> Vec<u8> {
         let last = self.last.take().filter(|(last, _)| *last == hash);
-        let sealing_key = match last {
-            Some((_, sealing_key)) => sealing_key,
+        let encryption_key = match last {
+            Some((_, encryption_key)) => encryption_key,
             None => self
                 .tree
                 .within
                 .keys
                 .row(self.tree.bucket_of(&hash, key), &hash),
         };
-        let sealed = sealing_key.seal_parts(key, value);
-        self.last = Some((hash, sealing_key));
-        sealed
+        let encrypted = encryption_key.encrypt_parts(key, value);
+        self.last = Some((hash, encryption_key));
+        encrypted
     }
 
     /// A customer's row as it is to lie on disk.
@@ -189,7 +189,7 @@ impl Sealer<'_> {
         let key = row.stored(&hash);
         let length = u16::try_from(row.address.len()).expect("a key holds the address");
         let length = length.to_be_bytes();
-        let value = value.map(|value| self.seal(hash, &key, &[value, row.address, &length]));
+        let value = value.map(|value| self.encrypt(hash, &key, &[value, row.address, &length]));
         Ok(Put { key, value })
     }
 
@@ -201,7 +201,7 @@ impl Sealer<'_> {
         let value = match value {
             Some(value) if has_own_key(key) => {
                 let hash = self.tree.within.keys.hash(key);
-                Some(self.seal(hash, key, &[value]))
+                Some(self.encrypt(hash, key, &[value]))
             }
             value => value.map(<[u8]>::to_vec),
         };
@@ -210,7 +210,7 @@ impl Sealer<'_> {
     }
 }
 
-impl SealedTree {
+impl EncryptedTree {
     fn damaged(&self, reason: &str) -> StorageError {
         StorageError::Damaged {
             tree: self.tree.name().to_owned(),
@@ -225,8 +225,8 @@ impl SealedTree {
         }
     }
 
-    const fn sealer(&self) -> Sealer<'_> {
-        Sealer {
+    const fn encryptor(&self) -> Encryptor<'_> {
+        Encryptor {
             tree: self,
             last: None,
         }
@@ -237,17 +237,17 @@ impl SealedTree {
     }
 
     /// The changes as they are to be made on disk.
-    fn seal_all(&self, puts: &[Put]) -> Result<Vec<Put>, StorageError> {
+    fn encrypt_all(&self, puts: &[Put]) -> Result<Vec<Put>, StorageError> {
         check_sizes(self.name(), puts, self.within.value_size_bytes_max)?;
         let holds_earlier = self.holds_earlier();
-        let mut sealer = self.sealer();
+        let mut encryptor = self.encryptor();
         let mut stored = Vec::with_capacity(puts.len());
         for Put { key, value } in puts {
             let Some(table) = table_of(key) else {
-                stored.push(sealer.other_row(key, value.as_deref())?);
+                stored.push(encryptor.other_row(key, value.as_deref())?);
                 continue;
             };
-            let put = sealer.customer_row(table, key, value.as_deref())?;
+            let put = encryptor.customer_row(table, key, value.as_deref())?;
             let earlier = holds_earlier.then(|| Put::remove(earlier_key(table, key)));
             // No crash may leave the row of an earlier release alone where it counts no more.
             if put.value.is_some() {
@@ -261,7 +261,7 @@ impl SealedTree {
         Ok(stored)
     }
 
-    fn open(
+    fn decrypt(
         &self,
         hash: &AddressHash,
         key: &[u8],
@@ -270,9 +270,9 @@ impl SealedTree {
         let (keys, bucket) = (&self.within.keys, self.bucket_of(hash, key));
         let opened = keys
             .row(bucket, hash)
-            .open(key, value.clone())
-            .or_else(|| keys.retiring(bucket, hash)?.open(key, value.clone()))
-            .or_else(|| keys.customer(hash)?.open(key, value));
+            .decrypt(key, value.clone())
+            .or_else(|| keys.retiring(bucket, hash)?.decrypt(key, value.clone()))
+            .or_else(|| keys.customer(hash)?.decrypt(key, value));
         opened.ok_or_else(|| self.damaged("a row cannot be decrypted with its key"))
     }
 
@@ -283,31 +283,31 @@ impl SealedTree {
         key: &[u8],
         value: Vec<u8>,
     ) -> Result<(Vec<u8>, Vec<u8>), StorageError> {
-        let mut value = self.open(hash, key, value)?;
+        let mut value = self.decrypt(hash, key, value)?;
         let address = take_address(&mut value);
         let address = address.ok_or_else(|| self.damaged("a customer row has no customer id"))?;
         Ok((value, address))
     }
 
-    /// The value of a customer's row as an earlier release stored it, sealed or not.
+    /// The value of a customer's row as an earlier release stored it, encrypted or not.
     fn open_earlier(
         &self,
         table: Table,
         key: &[u8],
         value: Vec<u8>,
     ) -> Result<Vec<u8>, StorageError> {
-        if value.first() != Some(&SEALED) {
+        if value.first() != Some(&ENCRYPTED) {
             return Ok(value);
         }
         let address = earlier_address(table, key);
         let address = address.ok_or_else(|| self.damaged("a customer row has no customer id"))?;
-        self.open(&self.within.keys.hash(address), key, value)
+        self.decrypt(&self.within.keys.hash(address), key, value)
     }
 
     /// The value of a row that belongs to no customer.
     fn open_other(&self, key: &[u8], value: Vec<u8>) -> Result<Vec<u8>, StorageError> {
-        if has_own_key(key) && value.first() == Some(&SEALED) {
-            self.open(&self.within.keys.hash(key), key, value)
+        if has_own_key(key) && value.first() == Some(&ENCRYPTED) {
+            self.decrypt(&self.within.keys.hash(key), key, value)
         } else {
             Ok(value)
         }
@@ -345,7 +345,7 @@ fn table_of(key: &[u8]) -> Option<Table> {
     key.first().copied().and_then(Table::of_customers)
 }
 
-/// Whether the row tells of customers and belongs to none: then its key is sealed with, as the
+/// Whether the row tells of customers and belongs to none: then its key is encrypted with, as the
 /// address of one is.
 fn has_own_key(key: &[u8]) -> bool {
     key.first() == Some(&Table::Aggregate.byte())
@@ -361,7 +361,7 @@ fn take_address(value: &mut Vec<u8>) -> Option<Vec<u8>> {
     Some(address)
 }
 
-impl Tree for SealedTree {
+impl Tree for EncryptedTree {
     fn name(&self) -> &str {
         self.tree.name()
     }
@@ -377,7 +377,7 @@ impl Tree for SealedTree {
 
     fn put_ordered(&self, puts: &[Put]) -> Result<(), StorageError> {
         let _shared = self.within.writing.read();
-        let puts = self.seal_all(puts)?;
+        let puts = self.encrypt_all(puts)?;
         let written = self.tree.put_ordered(&puts);
         self.within.read_ahead.written(self.name(), &puts);
         written
@@ -385,7 +385,7 @@ impl Tree for SealedTree {
 
     fn apply_atomic(&self, puts: &[Put]) -> Result<(), StorageError> {
         let _shared = self.within.writing.read();
-        let puts = self.seal_all(puts)?;
+        let puts = self.encrypt_all(puts)?;
         let written = self.tree.apply_atomic(&puts);
         self.within.read_ahead.written(self.name(), &puts);
         written

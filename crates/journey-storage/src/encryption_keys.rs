@@ -6,10 +6,10 @@
 //!   <data>/KEYS   format line, address key (16), keys of customers, keys of the log, retiring secrets, crc32c (4)
 //! ```
 //!
-//! A customer's key is made from a keyed hash of its address, which stands for the address in the keys of
-//! rows, and from the secret of its bucket. An erasure replaces that secret and seals the bucket's rows
-//! anew, so the file does not grow with the number of erasures. Each entry of a group's log has a key of
-//! its own, which goes when the entry is purged: the log outlives nobody.
+//! A customer's key is made from a keyed hash of its address, which stands for the address in the
+//! keys of rows, and from the secret of its bucket. An erasure replaces that secret and encrypts
+//! the bucket's rows anew, so the file does not grow with the number of erasures. Each entry of a
+//! group's log has a key of its own, which goes when the entry is purged: the log outlives nobody.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -22,10 +22,10 @@ use parking_lot::{Mutex, RwLock};
 use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher24;
 
+use crate::encryption_key::EncryptionKey;
 use crate::error::StorageError;
 use crate::files::{io_error, replace_secret};
 use crate::key_tree::{KeyPath, KeyTree, Secret};
-use crate::sealing_key::SealingKey;
 
 const HEADER: &[u8] = b"journeyd keys 1\n";
 const CHECKSUM_SIZE_BYTES: usize = 4;
@@ -55,7 +55,7 @@ impl AddressHash {
         Bucket::of(partition, self.0[0] % u8::MAX)
     }
 
-    /// The number of the key of a customer that was sealed without a bucket.
+    /// The number of the key of a customer that was encrypted without a bucket.
     fn number(&self) -> u64 {
         let (number, _) = self.0.split_first_chunk().expect("16 bytes hold 8");
         u64::from_be_bytes(*number)
@@ -84,13 +84,13 @@ impl Bucket {
 
 /// The keys of one data folder.
 #[derive(Debug)]
-pub struct SealingKeys {
+pub struct EncryptionKeys {
     /// Absent where nothing is to be kept.
     path: Option<PathBuf>,
     keys: RwLock<Keys>,
     /// To the newest entry of each group's log; empty whenever keys have changed.
     log_paths: Mutex<BTreeMap<u32, KeyPath>>,
-    /// Those of buckets in use, since the way down to one costs more than sealing a row; empty
+    /// Those of buckets in use, since the way down to one costs more than encrypting a row; empty
     /// whenever keys have changed.
     bucket_secrets: RwLock<BucketSecrets>,
     /// Held while keys change, so that readers wait for no disk.
@@ -121,7 +121,7 @@ impl std::fmt::Debug for BucketSecrets {
     }
 }
 
-impl SealingKeys {
+impl EncryptionKeys {
     /// Keys that are the same each time and are kept nowhere: for databases in memory.
     #[must_use]
     pub fn for_memory() -> Arc<Self> {
@@ -182,8 +182,8 @@ impl SealingKeys {
         self.hash(&purpose).0
     }
 
-    /// The key under which the rows of that hash are sealed now.
-    pub(crate) fn row(&self, bucket: Bucket, hash: &AddressHash) -> SealingKey {
+    /// The key under which the rows of that hash are encrypted now.
+    pub(crate) fn row(&self, bucket: Bucket, hash: &AddressHash) -> EncryptionKey {
         let keys = self.keys.read();
         let known = self.bucket_secrets.read().0.get(&bucket).copied();
         let secret = known.unwrap_or_else(|| {
@@ -195,8 +195,8 @@ impl SealingKeys {
         row_key(&secret, hash)
     }
 
-    /// The key that they had before, while they are being sealed anew.
-    pub(crate) fn retiring(&self, bucket: Bucket, hash: &AddressHash) -> Option<SealingKey> {
+    /// The key that they had before, while they are being re-encrypted.
+    pub(crate) fn retiring(&self, bucket: Bucket, hash: &AddressHash) -> Option<EncryptionKey> {
         self.keys
             .read()
             .retiring
@@ -231,20 +231,20 @@ impl SealingKeys {
         self.change(|keys| keys.retiring.retain(|bucket, _| !buckets.contains(bucket)))
     }
 
-    /// The key of rows that were sealed without a bucket.
-    pub(crate) fn customer(&self, hash: &AddressHash) -> Option<SealingKey> {
+    /// The key of rows that were encrypted without a bucket.
+    pub(crate) fn customer(&self, hash: &AddressHash) -> Option<EncryptionKey> {
         let key = self.keys.read().customers.key(hash.number());
-        key.map(SealingKey::new)
+        key.map(EncryptionKey::new)
     }
 
     /// The key of an entry of a group's log; `None` once it is forgotten.
     #[must_use]
-    pub fn log_entry(&self, group: u32, index: u64) -> Option<SealingKey> {
+    pub fn log_entry(&self, group: u32, index: u64) -> Option<EncryptionKey> {
         let number = first_of_log(group) + index.min(ENTRIES_PER_GROUP - 1);
         let keys = self.keys.read();
         let mut paths = self.log_paths.lock();
         let key = keys.log.key_along(paths.entry(group).or_default(), number);
-        key.map(SealingKey::new)
+        key.map(EncryptionKey::new)
     }
 
     /// Makes sure that entries of a group's log up to and with that one can never be read again.
@@ -285,8 +285,8 @@ impl SealingKeys {
     }
 }
 
-fn row_key(secret: &Secret, hash: &AddressHash) -> SealingKey {
-    SealingKey::new(
+fn row_key(secret: &Secret, hash: &AddressHash) -> EncryptionKey {
+    EncryptionKey::new(
         Sha256::new_with_prefix(secret)
             .chain_update(hash.0)
             .finalize()

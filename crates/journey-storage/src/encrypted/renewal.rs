@@ -2,20 +2,20 @@
 //! without the old keys nobody reads that any more.
 //!
 //! ```text
-//!   KEYS: new secrets, the old ones retiring ─► rows sealed anew ─► flush ─► KEYS without the old ones
+//!   KEYS: new secrets, the old ones retiring ─► rows re-encrypted ─► flush ─► KEYS without the old ones
 //! ```
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
-use super::{SealedEngine, SealedTree, has_own_key, partition_of};
+use super::{EncryptedEngine, EncryptedTree, has_own_key, partition_of};
 use crate::customer_row::{CustomerRow, hash_in};
-use crate::limits::SEALING_ROWS_PER_STEP;
-use crate::sealing_key::SEALED;
-use crate::sealing_keys::Bucket;
+use crate::encryption_key::ENCRYPTED;
+use crate::encryption_keys::Bucket;
+use crate::limits::ENCRYPTION_ROWS_PER_STEP;
 use crate::{Engine, Put, StorageError, Table};
 
-impl SealedEngine {
+impl EncryptedEngine {
     pub(super) fn renew(
         &self,
         partition: u32,
@@ -53,7 +53,7 @@ impl SealedEngine {
                 // Waits for whoever writes under an old key, or has read a row that needs one.
                 let alone = self.writing.write();
                 if self.tree_names().contains(&name) {
-                    behind = self.sealed_tree(&name)?.seal_anew(&from, buckets)?;
+                    behind = self.encrypted_tree(&name)?.reencrypt(&from, buckets)?;
                 }
                 parking_lot::RwLockWriteGuard::unlock_fair(alone);
             }
@@ -63,9 +63,10 @@ impl SealedEngine {
     }
 }
 
-impl SealedTree {
-    /// Seals the next rows anew that are of these buckets, and gives the last key that it looked at.
-    fn seal_anew(
+impl EncryptedTree {
+    /// Encrypts the next rows anew that are of these buckets, and gives the last key that it looked
+    /// at.
+    fn reencrypt(
         &self,
         behind: &[u8],
         buckets: &BTreeSet<Bucket>,
@@ -73,19 +74,20 @@ impl SealedTree {
         let rows = self.tree.range(
             Bound::Excluded(behind),
             Bound::Unbounded,
-            SEALING_ROWS_PER_STEP,
+            ENCRYPTION_ROWS_PER_STEP,
         )?;
         let last = rows.last().map(|(key, _)| key.clone());
-        let (mut sealer, mut puts) = (self.sealer(), Vec::new());
+        let (mut encryptor, mut puts) = (self.encryptor(), Vec::new());
         for (key, value) in rows
             .into_iter()
-            .filter(|(_, value)| value.first() == Some(&SEALED))
+            .filter(|(_, value)| value.first() == Some(&ENCRYPTED))
         {
             let own = || has_own_key(&key).then(|| self.within.keys.hash(&key));
             let hash = hash_in(&key).map(|(_, hash)| hash).or_else(own);
             if let Some(hash) = hash.filter(|hash| buckets.contains(&self.bucket_of(hash, &key))) {
-                let sealed = sealer.seal(hash, &key, &[&self.open(&hash, &key, value)?]);
-                puts.push(Put::set(key, sealed));
+                let encrypted =
+                    encryptor.encrypt(hash, &key, &[&self.decrypt(&hash, &key, value)?]);
+                puts.push(Put::set(key, encrypted));
             }
         }
         self.tree.put_ordered(&puts)?;
@@ -100,7 +102,7 @@ mod tests {
     use journey_types::{ClusterKey, CustomerKey, slot_of};
 
     use super::*;
-    use crate::{MemoryEngine, SealingKeys};
+    use crate::{EncryptionKeys, MemoryEngine};
 
     fn head(n: usize) -> Vec<u8> {
         let customer = CustomerKey {
@@ -117,8 +119,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let disk: Arc<dyn Engine> = Arc::new(MemoryEngine::new(8_192));
         let start = || {
-            let keys = SealingKeys::open_or_create(&folder.path().join("KEYS")).unwrap();
-            SealedEngine::new(Arc::clone(&disk), Arc::new(keys), 4_096, false)
+            let keys = EncryptionKeys::open_or_create(&folder.path().join("KEYS")).unwrap();
+            EncryptedEngine::new(Arc::clone(&disk), Arc::new(keys), 4_096, false)
         };
         let (tree, counts) = (start().tree("p3").unwrap(), b"a cart".to_vec());
         tree.put_ordered(&[

@@ -6,30 +6,30 @@ use std::sync::atomic::Ordering;
 
 use journey_types::ClusterKey;
 
-use super::{SealedEngine, SealedTree, has_own_key, is_of_partition, table_of};
+use super::{EncryptedEngine, EncryptedTree, has_own_key, is_of_partition, table_of};
 use crate::earlier_row::moved_key;
+use crate::encryption_key::ENCRYPTED;
 use crate::engine::{Engine as _, Put};
 use crate::error::StorageError;
 use crate::files::remove_file;
-use crate::limits::SEALING_ROWS_PER_STEP;
-use crate::sealing_key::SEALED;
+use crate::limits::ENCRYPTION_ROWS_PER_STEP;
 use crate::tables::Table;
 
-/// Seals the rows that earlier releases stored, and hashes the customers in their keys, step by
+/// Encrypts the rows that earlier releases stored, and hashes the customers in their keys, step by
 /// step. Begun anew after a restart, it goes on with what is left.
 #[derive(Debug)]
-pub struct SealingPass {
-    engine: SealedEngine,
+pub struct EncryptionPass {
+    engine: EncryptedEngine,
     cluster_key: ClusterKey,
-    /// There until everything is sealed.
+    /// There until everything is encrypted.
     mark: PathBuf,
     trees: Vec<String>,
     /// The last row looked at of the last tree of the list.
     last: Option<Vec<u8>>,
 }
 
-impl SealingPass {
-    pub(crate) fn new(engine: SealedEngine, cluster_key: ClusterKey, mark: PathBuf) -> Self {
+impl EncryptionPass {
+    pub(crate) fn new(engine: EncryptedEngine, cluster_key: ClusterKey, mark: PathBuf) -> Self {
         let mut trees = engine.tree_names();
         trees.retain(|tree| is_of_partition(tree));
         Self {
@@ -41,7 +41,7 @@ impl SealingPass {
         }
     }
 
-    /// Seals some rows; true while there are more to look at.
+    /// Encrypts some rows; true while there are more to look at.
     ///
     /// # Errors
     /// The engine's own failure.
@@ -56,7 +56,7 @@ impl SealingPass {
         // Removed meanwhile: it would be made anew.
         let is_there = self.engine.tree_names().contains(name);
         let last = if is_there {
-            let tree = self.engine.sealed_tree(name)?;
+            let tree = self.engine.encrypted_tree(name)?;
             tree.move_rows(self.last.as_deref(), &self.cluster_key)?
         } else {
             None
@@ -69,7 +69,7 @@ impl SealingPass {
     }
 }
 
-impl SealedTree {
+impl EncryptedTree {
     /// Moves some rows behind that one, and gives the last it looked at; `None` behind the last.
     fn move_rows(
         &self,
@@ -79,23 +79,23 @@ impl SealedTree {
         let from = behind.map_or(Bound::Unbounded, Bound::Excluded);
         let end = [Table::Timer.byte() + 1];
         let to = Bound::Excluded(&end[..]);
-        let rows = self.tree.range(from, to, SEALING_ROWS_PER_STEP)?;
+        let rows = self.tree.range(from, to, ENCRYPTION_ROWS_PER_STEP)?;
         let last = rows.last().map(|(key, _)| key.clone());
         let mut puts = Vec::new();
-        let mut sealer = self.sealer();
+        let mut encryptor = self.encryptor();
         for (key, value) in rows {
             if let Some(table) = table_of(&key) {
                 let value = self.open_earlier(table, &key, value)?;
                 let moved = moved_key(table, &key, cluster_key);
                 let moved = moved.map_err(|bad| bad.in_tree(self.tree.name()))?;
-                let put = sealer.customer_row(table, &moved, Some(&value))?;
+                let put = encryptor.customer_row(table, &moved, Some(&value))?;
                 // Where somebody has written it since, a crash has left the earlier one.
                 if self.tree.get(&put.key)?.is_none() {
                     puts.push(put);
                 }
                 puts.push(Put::remove(key));
-            } else if has_own_key(&key) && value.first() != Some(&SEALED) {
-                puts.push(sealer.other_row(&key, Some(&value))?);
+            } else if has_own_key(&key) && value.first() != Some(&ENCRYPTED) {
+                puts.push(encryptor.other_row(&key, Some(&value))?);
             }
         }
         self.tree.put_ordered(&puts)?;

@@ -2,14 +2,14 @@
 
 use super::*;
 
-fn sealed(keys: &SealingKeys, index: u64) -> Option<Vec<u8>> {
+fn encrypted(keys: &EncryptionKeys, index: u64) -> Option<Vec<u8>> {
     let key = keys.log_entry(3, index)?;
-    Some(key.seal(b"place", b"what she said"))
+    Some(key.encrypt(b"place", b"what she said"))
 }
 
-fn opens(keys: &SealingKeys, index: u64, sealed: &[u8]) -> bool {
+fn opens(keys: &EncryptionKeys, index: u64, encrypted: &[u8]) -> bool {
     let key = keys.log_entry(3, index);
-    let opened = key.and_then(|key| key.open(b"place", sealed.to_vec()));
+    let opened = key.and_then(|key| key.decrypt(b"place", encrypted.to_vec()));
     opened.is_some_and(|opened| opened == b"what she said")
 }
 
@@ -17,11 +17,11 @@ fn opens(keys: &SealingKeys, index: u64, sealed: &[u8]) -> bool {
 fn what_is_forgotten_is_forgotten_by_the_file_too() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("KEYS");
-    let keys = SealingKeys::open_or_create(&path).unwrap();
-    let (early, late) = (sealed(&keys, 7).unwrap(), sealed(&keys, 8).unwrap());
+    let keys = EncryptionKeys::open_or_create(&path).unwrap();
+    let (early, late) = (encrypted(&keys, 7).unwrap(), encrypted(&keys, 8).unwrap());
     let before = fs::read(&path).unwrap();
     keys.forget_log(3, 7).unwrap();
-    let again = SealingKeys::open_or_create(&path).unwrap();
+    let again = EncryptionKeys::open_or_create(&path).unwrap();
     for keys in [&keys, &again] {
         assert!(!opens(keys, 7, &early) && opens(keys, 8, &late));
         assert!(keys.log_entry(2, 7).is_some() && keys.log_entry(4, 0).is_some());
@@ -38,7 +38,7 @@ fn nobody_else_may_read_the_file() {
     use std::os::unix::fs::PermissionsExt as _;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("KEYS");
-    let keys = SealingKeys::open_or_create(&path).unwrap();
+    let keys = EncryptionKeys::open_or_create(&path).unwrap();
     keys.forget_log(0, 0).unwrap();
     assert_eq!(
         fs::metadata(&path).unwrap().permissions().mode() & 0o777,
@@ -50,7 +50,7 @@ fn nobody_else_may_read_the_file() {
 fn damaged_file_is_refused_with_what_to_do() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("KEYS");
-    drop(SealingKeys::open_or_create(&path).unwrap());
+    drop(EncryptionKeys::open_or_create(&path).unwrap());
     let whole = fs::read(&path).unwrap();
     for (at, byte) in [
         (0, b'J'),
@@ -60,9 +60,11 @@ fn damaged_file_is_refused_with_what_to_do() {
         let mut damaged = whole.clone();
         damaged[at] = byte;
         fs::write(&path, damaged).unwrap();
-        let message = SealingKeys::open_or_create(&path).unwrap_err().to_string();
+        let message = EncryptionKeys::open_or_create(&path)
+            .unwrap_err()
+            .to_string();
         assert!(message.contains("KEYS is damaged"), "{message}");
     }
     fs::write(&path, &whole[..whole.len() - 5]).unwrap();
-    assert!(SealingKeys::open_or_create(&path).is_err());
+    assert!(EncryptionKeys::open_or_create(&path).is_err());
 }

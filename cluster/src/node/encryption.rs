@@ -1,4 +1,4 @@
-//! Seals, behind the traffic, what earlier formats stored in this node's folder, and takes its
+//! Encrypts, behind the traffic, what earlier formats stored in this node's folder, and takes its
 //! customers' ids out of the keys of rows.
 
 use std::sync::Arc;
@@ -17,13 +17,13 @@ const REST_PER_WORK: u32 = 4;
 /// The shortest rest.
 const REST_MIN: Duration = Duration::from_millis(1);
 
-/// Goes over the folder's rows until all are sealed.
+/// Goes over the folder's rows until all are encrypted.
 pub(crate) fn spawn(tasks: &TaskTracker, context: &NodeContext, failed: Failed) {
-    let Some(mut pass) = context.folder.sealing_pass(context.identity.key) else {
+    let Some(mut pass) = context.folder.encryption_pass(context.identity.key) else {
         return;
     };
     let own = Arc::clone(&context.local_member);
-    own.holds_unsealed.store(true, Ordering::Release);
+    own.holds_unencrypted.store(true, Ordering::Release);
     let stopping = tasks.clone();
     tasks.spawn(async move {
         tracing::info!("encrypting data stored by an earlier release");
@@ -39,7 +39,7 @@ pub(crate) fn spawn(tasks: &TaskTracker, context: &NodeContext, failed: Failed) 
             let step = step.and_then(|step| step.map_err(NodeError::from));
             match step {
                 Ok((_, false)) => {
-                    own.holds_unsealed.store(false, Ordering::Release);
+                    own.holds_unencrypted.store(false, Ordering::Release);
                     tracing::info!("all data stored by an earlier release is encrypted");
                     return;
                 }

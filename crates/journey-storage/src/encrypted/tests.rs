@@ -1,5 +1,5 @@
-//! The sealed engine against the contract, against a plain map whose keys name customers, and what
-//! lies in the one below it.
+//! The encrypted engine against the contract, against a plain map whose keys name customers, and
+//! what lies in the one below it.
 
 use std::collections::BTreeMap;
 use std::ops::Bound::Unbounded;
@@ -12,37 +12,37 @@ use super::*;
 use crate::conformance::{self, Fixture, VALUE_SIZE_BYTES_MAX};
 use crate::engine::is_empty_range;
 use crate::keys::prefix_bounds;
-use crate::limits::SEALED_ROW_OVERHEAD_BYTES;
+use crate::limits::ENCRYPTED_ROW_OVERHEAD_BYTES;
 use crate::memory::{CrashPoint, MemoryEngine};
 use crate::scan::Scan;
 use crate::tables::{IndexPlace, outbox_key, set_aside_key, timer_key};
 
 const SAID: &[u8] = b"she lives here";
-/// In every customer's id, and so long that no sealed bytes hold it by chance.
+/// In every customer's id, and so long that no encrypted bytes hold it by chance.
 const IN_EVERY_ID: &[u8] = b"@example.org";
 const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
 
 fn below() -> MemoryEngine {
-    MemoryEngine::new(VALUE_SIZE_BYTES_MAX + SEALED_ROW_OVERHEAD_BYTES)
+    MemoryEngine::new(VALUE_SIZE_BYTES_MAX + ENCRYPTED_ROW_OVERHEAD_BYTES)
 }
 
-fn sealed(below: &MemoryEngine, holds_earlier: bool) -> SealedEngine {
+fn encrypted(below: &MemoryEngine, holds_earlier: bool) -> EncryptedEngine {
     let engine = Arc::new(below.clone());
-    let keys = SealingKeys::for_memory();
-    SealedEngine::new(engine, keys, VALUE_SIZE_BYTES_MAX, holds_earlier)
+    let keys = EncryptionKeys::for_memory();
+    EncryptedEngine::new(engine, keys, VALUE_SIZE_BYTES_MAX, holds_earlier)
 }
 
-struct SealedFixture(MemoryEngine);
+struct EncryptedFixture(MemoryEngine);
 
-impl Fixture for SealedFixture {
+impl Fixture for EncryptedFixture {
     fn open(&self) -> Result<Arc<dyn Engine>, StorageError> {
-        Ok(Arc::new(sealed(&self.0, false)))
+        Ok(Arc::new(encrypted(&self.0, false)))
     }
 }
 
 #[test]
-fn sealed_database_holds_the_contract() {
-    conformance::holds_the_contract(|| SealedFixture(below()));
+fn encrypted_database_holds_the_contract() {
+    conformance::holds_the_contract(|| EncryptedFixture(below()));
 }
 
 fn customer(number: u8) -> CustomerKey {
@@ -153,20 +153,20 @@ fn all_moved(rows: Vec<Row>) -> Map {
     moved.collect()
 }
 
-/// The row as an earlier release stored it: format 2 sealed some tables, format 1 none.
+/// The row as an earlier release stored it: format 2 encrypted some tables, format 1 none.
 fn earlier_row(key: &[u8], value: u8) -> Put {
     let Some(table) = table_of(key) else {
         return Put::set(key, [value]);
     };
     let earlier = earlier_key(table, key);
-    let is_sealed = [Table::Customer, Table::CustomerPart, Table::Timeline].contains(&table);
-    if !is_sealed || value.is_multiple_of(2) {
+    let is_encrypted = [Table::Customer, Table::CustomerPart, Table::Timeline].contains(&table);
+    if !is_encrypted || value.is_multiple_of(2) {
         return Put::set(earlier, [value]);
     }
-    let keys = SealingKeys::for_memory();
+    let keys = EncryptionKeys::for_memory();
     let address = earlier_address(table, &earlier).unwrap();
-    let sealing_key = keys.customer(&keys.hash(address)).unwrap();
-    let value = sealing_key.seal(&earlier, &[value]);
+    let encryption_key = keys.customer(&keys.hash(address)).unwrap();
+    let value = encryption_key.encrypt(&earlier, &[value]);
     Put::set(earlier, value)
 }
 
@@ -181,7 +181,7 @@ proptest! {
     #[test]
     fn rows_are_those_of_a_map_whose_keys_name_customers(calls in vec(call(), 1..40)) {
         let below = below();
-        let engine = sealed(&below, false);
+        let engine = encrypted(&below, false);
         let tree = engine.tree("p1").unwrap();
         let mut map = Map::new();
         let mut last = None;
@@ -220,7 +220,7 @@ proptest! {
 
     #[test]
     fn what_an_earlier_release_stored_is_there_whole_while_it_is_moved_and_written(
-        // No plain value begins as a sealed one does.
+        // No plain value begins as an encrypted one does.
         first in vec((key(), 9..u8::MAX), 1..40),
         calls in vec(call(), 1..40),
     ) {
@@ -235,8 +235,8 @@ proptest! {
         let folder = tempfile::tempdir().unwrap();
         let mark = folder.path().join("UNSEALED");
         std::fs::write(&mark, "").unwrap();
-        let mut engine = sealed(&below, true);
-        let mut pass = SealingPass::new(engine.clone(), CLUSTER_KEY, mark.clone());
+        let mut engine = encrypted(&below, true);
+        let mut pass = EncryptionPass::new(engine.clone(), CLUSTER_KEY, mark.clone());
         for call in calls {
             match call {
                 Call::Put(rows) => {
@@ -248,8 +248,8 @@ proptest! {
                 }
                 Call::Crash(seed) => {
                     below = below.crash(CrashPoint::Seeded(seed));
-                    engine = sealed(&below, mark.exists());
-                    pass = SealingPass::new(engine.clone(), CLUSTER_KEY, mark.clone());
+                    engine = encrypted(&below, mark.exists());
+                    pass = EncryptionPass::new(engine.clone(), CLUSTER_KEY, mark.clone());
                 }
                 Call::Range(..) | Call::Next(_) | Call::Prefix(..) => {}
             }
@@ -293,7 +293,7 @@ fn put(tree: &dyn Tree, map: &mut Map, rows: &[(Vec<u8>, Option<u8>)]) {
 #[test]
 fn what_belongs_to_a_customer_is_read_only_through_the_keys() {
     let below = below();
-    let engine = sealed(&below, false);
+    let engine = encrypted(&below, false);
     let tree = engine.tree("p1").unwrap();
     let rows = (0..9).map(|kind| Put::set(key_of_row((kind, 2, 1)), SAID));
     let rows: Vec<Put> = rows.take(8).collect();
@@ -333,7 +333,7 @@ fn rows_that_nobody_has_moved_stand_before_those_with_a_slot() {
         .iter()
         .map(|key| Put::set(earlier_key(Table::Timer, key), b""));
     plain.put_ordered(&puts.collect::<Vec<_>>()).unwrap();
-    let engine = sealed(&below, true);
+    let engine = encrypted(&below, true);
     let tree = engine.tree("p1").unwrap();
     tree.put_ordered(&[Put::set(timer(6, 5), b"")]).unwrap();
     // Page by page, each behind the last row of the one before.

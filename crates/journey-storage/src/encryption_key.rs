@@ -1,0 +1,116 @@
+//! Encrypting one value under one key, and opening it again.
+//!
+//! ```text
+//!   marker (1), nonce (12), the value encrypted, tag (16)
+//! ```
+
+use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+
+use crate::key_tree::Secret;
+
+/// First byte of every encrypted value. No plain one of an encrypted table or log begins with it.
+pub const ENCRYPTED: u8 = 3;
+const HEADER_SIZE_BYTES: usize = 1 + NONCE_LEN;
+/// What a value grows by when it is encrypted.
+pub const ENCRYPTION_OVERHEAD_BYTES: usize = HEADER_SIZE_BYTES + 16;
+
+/// One key.
+pub struct EncryptionKey(LessSafeKey);
+
+impl EncryptionKey {
+    /// The key of a secret.
+    #[must_use]
+    pub fn new(secret: Secret) -> Self {
+        let key = UnboundKey::new(&AES_256_GCM, &secret);
+        Self(LessSafeKey::new(key.expect("a secret has 32 bytes")))
+    }
+
+    /// Creates a random key that is never stored. Data encrypted with it becomes unreadable when
+    /// the key is dropped or the process ends.
+    #[must_use]
+    pub fn ephemeral() -> Self {
+        Self::new(rand::random())
+    }
+
+    /// The value encrypted; it opens only where it is read for the same place.
+    #[must_use]
+    pub fn encrypt(&self, place: &[u8], value: &[u8]) -> Vec<u8> {
+        self.encrypt_parts(place, &[value])
+    }
+
+    /// The same of a value in parts.
+    pub(crate) fn encrypt_parts(&self, place: &[u8], parts: &[&[u8]]) -> Vec<u8> {
+        // Drawn anew each time: of one key, so few values are encrypted that no two nonces meet.
+        let nonce: [u8; NONCE_LEN] = rand::random();
+        let size_bytes: usize = parts.iter().map(|part| part.len()).sum();
+        let mut encrypted = Vec::with_capacity(size_bytes + ENCRYPTION_OVERHEAD_BYTES);
+        encrypted.push(ENCRYPTED);
+        encrypted.extend(nonce);
+        parts
+            .iter()
+            .for_each(|part| encrypted.extend_from_slice(part));
+        let nonce = Nonce::assume_unique_for_key(nonce);
+        let payload = &mut encrypted[HEADER_SIZE_BYTES..];
+        let tag = self
+            .0
+            .seal_in_place_separate_tag(nonce, Aad::from(place), payload);
+        encrypted.extend_from_slice(tag.expect("rows are far below 64 GiB").as_ref());
+        encrypted
+    }
+
+    /// The value of what [`Self::encrypt`] gave; `None` for anything else.
+    #[must_use]
+    pub fn decrypt(&self, place: &[u8], mut encrypted: Vec<u8>) -> Option<Vec<u8>> {
+        let (header, _) = encrypted.split_first_chunk::<HEADER_SIZE_BYTES>()?;
+        let (marker, nonce) = header.split_last_chunk()?;
+        if marker != [ENCRYPTED] {
+            return None;
+        }
+        let nonce = Nonce::assume_unique_for_key(*nonce);
+        let place = Aad::from(place);
+        let opened = self
+            .0
+            .open_within(nonce, place, &mut encrypted, HEADER_SIZE_BYTES..);
+        let size_bytes = opened.ok()?.len();
+        encrypted.truncate(size_bytes);
+        Some(encrypted)
+    }
+}
+
+impl std::fmt::Debug for EncryptionKey {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str("EncryptionKey(…)")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn value_opens_only_whole_and_in_its_place() {
+        let key = EncryptionKey::new([1; 32]);
+        for value in [&b""[..], b"x", &[7; 5_000]] {
+            let encrypted = key.encrypt(b"ann", value);
+            assert_eq!(encrypted.len(), value.len() + ENCRYPTION_OVERHEAD_BYTES);
+            assert_eq!(
+                key.decrypt(b"ann", encrypted.clone()).as_deref(),
+                Some(value)
+            );
+            assert_eq!(key.decrypt(b"bob", encrypted.clone()), None);
+            assert_eq!(
+                EncryptionKey::new([2; 32]).decrypt(b"ann", encrypted.clone()),
+                None
+            );
+            for n_bytes in [0, 1, 12, 13, 28, encrypted.len() - 1] {
+                assert_eq!(key.decrypt(b"ann", encrypted[..n_bytes].to_vec()), None);
+            }
+            for at in [0, 1, 13, encrypted.len() - 1] {
+                let mut changed = encrypted.clone();
+                changed[at] ^= 1;
+                assert_eq!(key.decrypt(b"ann", changed), None);
+            }
+        }
+        assert_ne!(key.encrypt(b"ann", b"x"), key.encrypt(b"ann", b"x"));
+    }
+}
