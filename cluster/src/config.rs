@@ -49,8 +49,8 @@ const HTTP_PORT_DEFAULT: u16 = 7_702;
     expecting = "a table of its keys"
 )]
 pub struct Config {
-    /// Folder of this node's data, created when missing. Default `journeyd-data`. Two nodes never
-    /// share one.
+    /// Directory of this node's data, created when missing. Default `journeyd-data`. Two nodes
+    /// never share one.
     pub data_dir: PathBuf,
     /// Address of the public gRPC API. Default `127.0.0.1:7701`; port 0 takes a free one. An
     /// address that is not loopback needs `tls` and `auth`.
@@ -157,7 +157,7 @@ pub struct DiskConfig {
     /// Room below which nothing is written but checkpoints. Default `5%`; at least what a
     /// checkpoint may need, 64MiB and more on a busy node.
     pub critical: Watermark,
-    /// What the data folder may take in all, where that is less than the disk. Default `0B`: the
+    /// What the data directory may take in all, where that is less than the disk. Default `0B`: the
     /// whole disk.
     pub budget: ByteCount,
 }

@@ -2,7 +2,7 @@
 //! stopped by one command.
 //!
 //! ```text
-//!   plan (folders, ports) ─► process for each node ─► ready ─► ends and commands are told ─► Ctrl-C stops all
+//!   plan (directories, ports) ─► process for each node ─► ready ─► ends and commands are told ─► Ctrl-C stops all
 //! ```
 //!
 //! The nodes are what `journeyd start` starts, over loopback. Each ends when its standard input
@@ -67,16 +67,16 @@ pub(crate) async fn run(arguments: &DevArguments, leading: &[OsString]) -> anyho
         catcher.expect_listening().await?;
     }
     let n_nodes = usize::from(arguments.nodes);
-    let (folder, _removed_at_the_end) = folder(arguments)?;
+    let (directory, _removed_at_the_end) = directory(arguments)?;
     anyhow::ensure!(
-        arguments.port > 0 || !folder.join("n1").exists(),
+        arguments.port > 0 || !directory.join("n1").exists(),
         "--port 0 picks different ports each time, but the nodes in {} are known by their ports; specify the port",
-        folder.display()
+        directory.display()
     );
-    let plans = plan::plans(arguments, &folder)?;
+    let plans = plan::plans(arguments, &directory)?;
     let is_new = !plans[0].data_dir.exists();
     let is_kept = arguments.data_dir.is_some();
-    screen::announce(&plans, &folder, is_kept, arguments.mail.as_ref());
+    screen::announce(&plans, &directory, is_kept, arguments.mail.as_ref());
     let (ended_sender, ended) = mpsc::channel(n_nodes);
     let mut cluster = DevCluster {
         nodes: plans
@@ -103,7 +103,7 @@ pub(crate) async fn run(arguments: &DevArguments, leading: &[OsString]) -> anyho
     screen::say(&if arguments.data_dir.is_some() {
         format!(
             "stopped; the data is in {}; run the command again to continue",
-            folder.display()
+            directory.display()
         )
     } else {
         "stopped; the data is removed".to_owned()
@@ -113,15 +113,16 @@ pub(crate) async fn run(arguments: &DevArguments, leading: &[OsString]) -> anyho
 }
 
 /// Where the nodes' data lies, and what removes it at the end where it is temporary.
-fn folder(arguments: &DevArguments) -> anyhow::Result<(PathBuf, Option<tempfile::TempDir>)> {
-    if let Some(folder) = &arguments.data_dir {
-        std::fs::create_dir_all(folder)
-            .with_context(|| format!("creating the directory {}", folder.display()))?;
-        return Ok((folder.clone(), None));
+fn directory(arguments: &DevArguments) -> anyhow::Result<(PathBuf, Option<tempfile::TempDir>)> {
+    if let Some(directory) = &arguments.data_dir {
+        std::fs::create_dir_all(directory)
+            .with_context(|| format!("creating the directory {}", directory.display()))?;
+        return Ok((directory.clone(), None));
     }
-    let folder = tempfile::Builder::new().prefix("journeyd-dev-").tempdir();
-    let folder = folder.context("creating a temporary directory; specify one with --data-dir")?;
-    Ok((folder.path().to_path_buf(), Some(folder)))
+    let directory = tempfile::Builder::new().prefix("journeyd-dev-").tempdir();
+    let directory =
+        directory.context("creating a temporary directory; specify one with --data-dir")?;
+    Ok((directory.path().to_path_buf(), Some(directory)))
 }
 
 impl DevCluster {

@@ -90,7 +90,7 @@ pub(crate) fn limit() -> u64 {
 /// How many are, as Linux tells it; `None` elsewhere, and where there is none left to ask with.
 pub(crate) fn n_open() -> Option<u64> {
     let files = std::fs::read_dir("/proc/self/fd").ok()?;
-    // One of them is the folder itself.
+    // One of them is the directory itself.
     Some((files.count() as u64).saturating_sub(1))
 }
 

@@ -2,7 +2,7 @@
 //! start and stop.
 //!
 //! ```text
-//!   DataFolder ─ log ──► LogStorage ─► Consensus ─┬─ group 0 ─► MetadataHandle ─► catalog
+//!   DataDirectory ─ log ──► LogStorage ─► Consensus ─┬─ group 0 ─► MetadataHandle ─► catalog
 //!       └────── state ─► Replica per partition ◄──┴─ group p ◄─ PartitionSupervisor
 //!                              ▲ checkpoints, purges              ▲ gRPC
 //! ```
@@ -135,7 +135,7 @@ impl RunningNode {
     /// Starts a node and returns when it serves.
     ///
     /// # Errors
-    /// [`NodeError`] naming what could not start: the data folder, the address, a group.
+    /// [`NodeError`] naming what could not start: the data directory, the address, a group.
     ///
     /// # Cancel safety
     /// Not safe: parts of the node may go on until the process ends.
@@ -325,7 +325,7 @@ fn partition_options(
     LocalPartitionOptions {
         consensus: Arc::clone(&context.consensus),
         archives: Arc::clone(&context.archives),
-        engine: context.folder.state(),
+        engine: context.data_directory.state(),
         cluster_key: context.identity.key,
         n_partitions: context.identity.n_partitions,
         catalog: Arc::clone(&context.catalog),
@@ -384,7 +384,7 @@ fn compose(
         console: console::start(
             observer,
             (address, security.to_itself, asks_for_token),
-            &context.folder.keys(),
+            &context.data_directory.keys(),
         )?,
         diagnostics: Arc::new(observer.diagnostics(config)),
         sources: sources::hosted(config)?,

@@ -1,8 +1,8 @@
 //! `journeyd recover`: lets groups that have lost most of their voters for good go on with what one
-//! data folder has of them.
+//! data directory has of them.
 //!
 //! ```text
-//!   folder of a stopped node ─► each group: who votes? ─► most of them lost ─► its log says: this replica alone
+//!   directory of a stopped node ─► each group: who votes? ─► most of them lost ─► its log says: this replica alone
 //!                            └► what was done, for the cluster to hear when the node starts
 //! ```
 //!
@@ -21,7 +21,7 @@ use journey_consensus::{
 };
 use journey_partition::{Replica, ReplicaOptions, partition_tree};
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_storage::{DataFolder, DataFolderOptions, Engine};
+use journey_storage::{DataDirectory, DataDirectoryOptions, Engine};
 use journey_types::{ClusterKey, NodeId, PartitionId};
 
 use crate::config::Config;
@@ -36,7 +36,7 @@ pub(crate) struct Recover {
     pub(crate) accepts_loss: bool,
 }
 
-/// A stopped node's folder.
+/// A stopped node's directory.
 struct StoppedNode {
     log: LogStorage,
     state: Arc<dyn Engine>,
@@ -49,7 +49,7 @@ struct StoppedNode {
 /// A group that has no majority without the lost nodes.
 struct LostGroup {
     group: GroupId,
-    /// The one in this folder.
+    /// The one in this directory.
     replica: ReplicaId,
     claim: Claim,
 }
@@ -57,7 +57,7 @@ struct LostGroup {
 /// Who goes on with a group that has no majority.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Claim {
-    /// The replica in this folder.
+    /// The replica in this directory.
     Here,
     /// That one: two that go on would decide against each other.
     There(ReplicaId),
@@ -90,7 +90,7 @@ fn claim(
     })
 }
 
-/// Says what is lost, and with the operator's word lets this folder's replicas go on alone.
+/// Says what is lost, and with the operator's word lets this directory's replicas go on alone.
 pub(crate) async fn run(recover: Recover) -> anyhow::Result<()> {
     let Recover {
         data_dir,
@@ -103,13 +103,13 @@ pub(crate) async fn run(recover: Recover) -> anyhow::Result<()> {
         data_dir.display()
     );
     let config = Config::default();
-    let options = DataFolderOptions {
+    let options = DataDirectoryOptions {
         path: data_dir.clone(),
         log_cache_bytes: config.storage.log_cache.get(),
         state_cache_bytes: config.storage.state_cache.get(),
     };
-    let folder = tokio::task::spawn_blocking(|| DataFolder::open(options)).await??;
-    let node = StoppedNode::open(&folder).await?;
+    let directory = tokio::task::spawn_blocking(|| DataDirectory::open(options)).await??;
+    let node = StoppedNode::open(&directory).await?;
     node.check_lost(&lost)?;
     let groups = node.lost_groups(&lost).await?;
     for group in &groups {
@@ -144,13 +144,13 @@ pub(crate) async fn run(recover: Recover) -> anyhow::Result<()> {
 }
 
 impl StoppedNode {
-    async fn open(folder: &DataFolder) -> anyhow::Result<Self> {
-        let state = folder.state();
+    async fn open(directory: &DataDirectory) -> anyhow::Result<Self> {
+        let state = directory.state();
         let identity = NodeIdentity::read(&state)?;
         let member = identity.and_then(|identity| identity.member);
         let member =
             member.context("this data directory belongs to a node that is not in a cluster")?;
-        let log = LogStorage::open(folder.log(), folder.keys())?;
+        let log = LogStorage::open(directory.log(), directory.keys())?;
         let read = read_metadata((&log, Arc::clone(&state)), member.metadata_replica);
         let (metadata, metadata_kept) = read.await?;
         Ok(Self {
@@ -270,7 +270,7 @@ impl StoppedNode {
         }
     }
 
-    /// Whether an earlier recovery of this folder has not come to its end.
+    /// Whether an earlier recovery of this directory has not come to its end.
     fn was_cut_off(&self) -> anyhow::Result<bool> {
         let before = MajorityLoss::read(&self.state)?;
         Ok(before.is_some_and(|before| !before.is_done))
@@ -284,7 +284,7 @@ impl StoppedNode {
             self.member.node,
             named(lost)
         );
-        // Written first: a folder in which it was cut off is no node's until it is done.
+        // Written first: a directory in which it was cut off is no node's until it is done.
         let before = MajorityLoss::read(&self.state)?;
         let mut told = before.unwrap_or_else(|| MajorityLoss {
             lost: Vec::new(),

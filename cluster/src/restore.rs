@@ -1,10 +1,11 @@
-//! `journeyd restore`: founds a cluster from a backup, in an empty data folder.
+//! `journeyd restore`: founds a cluster from a backup, in an empty data directory.
 //!
 //! ```text
 //!   backup ─► every partition into rows, its hash checked ─► logs that begin behind them ─► metadata with one node
 //! ```
 //!
-//! The folder is that of a member then, the only one: started as ever it serves, and others join it.
+//! The directory is that of a member then, the only one: started as ever it serves, and others join
+//! it.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -23,7 +24,7 @@ use journey_partition::{
     Clock as _, ReplicaOptions, SnapshotAssembler, SnapshotReceiver, SnapshotRecord, partition_tree,
 };
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
-use journey_storage::{DataFolder, DataFolderOptions};
+use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_types::{ClusterKey, EffectOrigin, Incarnation, PartitionId, StoredFormat, Timestamp};
 use rand::Rng as _;
 
@@ -49,10 +50,10 @@ pub(crate) struct Restore {
     pub(crate) data_dir: PathBuf,
 }
 
-/// A backup on its way into a folder.
+/// A backup on its way into a directory.
 struct Restoring {
     backup: BackupReader,
-    folder: DataFolder,
+    directory: DataDirectory,
     log: LogStorage,
     records: ClusterRecords,
     /// Of the founder's node and replicas: larger than any that the former life gave.
@@ -83,17 +84,18 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
     ));
     let config = Config::default();
     let data_dir = restore.data_dir.clone();
-    let options = DataFolderOptions {
+    let options = DataDirectoryOptions {
         path: restore.data_dir,
         log_cache_bytes: config.storage.log_cache.get(),
         state_cache_bytes: config.storage.state_cache.get(),
     };
-    let folder = tokio::task::spawn_blocking(|| DataFolder::open_for_restore(options)).await??;
-    let log = LogStorage::open(folder.log(), folder.keys())?;
+    let directory =
+        tokio::task::spawn_blocking(|| DataDirectory::open_for_restore(options)).await??;
+    let log = LogStorage::open(directory.log(), directory.keys())?;
     let restoring = Restoring {
         first_id: manifest.mark + FORMER_IDS_MAX,
         backup,
-        folder,
+        directory,
         log,
         records,
     };
@@ -129,16 +131,16 @@ impl Restoring {
                 weight: WEIGHT,
             },
         };
-        let databases = (&self.log, self.folder.state());
+        let databases = (&self.log, self.directory.state());
         restored.found(databases, founder).await?;
         self.log.close().await;
-        self.folder.finish_restore()?;
+        self.directory.finish_restore()?;
         Ok(incarnation)
     }
 
     /// Fills the rows of a partition and begins its log; the last stamp of anything in it.
     async fn restore_partition(&self, partition: PartitionId) -> anyhow::Result<Timestamp> {
-        let engine = self.folder.state();
+        let engine = self.directory.state();
         let cluster_key = ClusterKey::new(self.records.state.key);
         let options = ReplicaOptions {
             partition,

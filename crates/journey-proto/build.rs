@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use prost::Message as _;
 
-/// The folders of `proto/` that are compiled. Not `clients`: what its tools install brings `.proto`
-/// files of others, and a change there is no reason to build anew.
-const FOLDERS: [&str; 2] = ["journey", "opentelemetry"];
+/// The directories of `proto/` that are compiled. Not `clients`: what its tools install brings
+/// `.proto` files of others, and a change there is no reason to build anew.
+const DIRECTORIES: [&str; 2] = ["journey", "opentelemetry"];
 
 /// Packages that are no part of the API.
 const INTERNAL: [&str; 3] = [
@@ -20,9 +20,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").ok_or("no manifest folder")?);
     let root = manifest.join("../../proto");
     let mut files = Vec::new();
-    for folder in FOLDERS.map(|folder| root.join(folder)) {
-        println!("cargo:rerun-if-changed={}", folder.display());
-        collect(&folder, &mut files)?;
+    for directory in DIRECTORIES.map(|directory| root.join(directory)) {
+        println!("cargo:rerun-if-changed={}", directory.display());
+        collect(&directory, &mut files)?;
     }
     files.sort();
     let descriptors = protox::compile(&files, [&root])?;
@@ -51,8 +51,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
-fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> std::io::Result<()> {
-    for entry in std::fs::read_dir(folder)? {
+fn collect(directory: &Path, files: &mut Vec<PathBuf>) -> std::io::Result<()> {
+    for entry in std::fs::read_dir(directory)? {
         let path = entry?.path();
         if path.is_dir() {
             collect(&path, files)?;

@@ -32,8 +32,8 @@ struct Process {
     child: Child,
     data_dir: PathBuf,
     launch: Launch,
-    /// Removes the folder at the end, where it is a temporary one.
-    _folder: Option<tempfile::TempDir>,
+    /// Removes the directory at the end, where it is a temporary one.
+    _directory: Option<tempfile::TempDir>,
 }
 
 /// What is started, and how it is told where to listen and to write.
@@ -80,11 +80,12 @@ impl NodeUnderTest {
 
     /// Starts a process on free ports and waits until it serves.
     pub(crate) fn start(launch: Launch) -> anyhow::Result<Self> {
-        let (data_dir, folder) = match &launch.data_dir {
+        let (data_dir, directory) = match &launch.data_dir {
             Some(data_dir) => (data_dir.clone(), None),
             None => {
-                let folder = tempfile::tempdir().context("creating a temporary data directory")?;
-                (folder.path().join("data"), Some(folder))
+                let directory =
+                    tempfile::tempdir().context("creating a temporary data directory")?;
+                (directory.path().join("data"), Some(directory))
             }
         };
         let served = spawn(&launch, &data_dir, ("127.0.0.1:0", "127.0.0.1:0"))?;
@@ -92,7 +93,7 @@ impl NodeUnderTest {
             child: served.child,
             data_dir,
             launch,
-            _folder: folder,
+            _directory: directory,
         };
         Ok(Self {
             address: format!("http://{}", served.address),
@@ -123,7 +124,7 @@ impl NodeUnderTest {
         Ok(())
     }
 
-    /// Starts an ended process again on the same folder and ports.
+    /// Starts an ended process again on the same directory and ports.
     pub(crate) fn start_again(&mut self) -> anyhow::Result<()> {
         let listen = self.address.trim_start_matches("http://").to_owned();
         let http = self
@@ -149,7 +150,7 @@ impl NodeUnderTest {
         self.process.as_ref().map(|process| process.child.id())
     }
 
-    /// The data folder, where it is ours.
+    /// The data directory, where it is ours.
     pub(crate) fn data_dir(&self) -> Option<&Path> {
         self.process
             .as_ref()

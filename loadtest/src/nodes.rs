@@ -165,13 +165,13 @@ impl NodesUnderTest {
         self.nodes.iter().filter_map(NodeUnderTest::id).collect()
     }
 
-    /// Data folders, where they are ours.
+    /// Data directories, where they are ours.
     pub(crate) fn data_dirs(&self) -> Vec<PathBuf> {
         let dirs = self.nodes.iter().filter_map(NodeUnderTest::data_dir);
         dirs.map(std::path::Path::to_path_buf).collect()
     }
 
-    /// Bytes on disk of all of them, where the folders are ours.
+    /// Bytes on disk of all of them, where the directories are ours.
     pub(crate) fn disk_bytes(&self) -> Option<u64> {
         let dirs = self.data_dirs();
         (!dirs.is_empty()).then(|| dirs.iter().map(|dir| disk_bytes(dir)).sum())
@@ -197,7 +197,7 @@ impl NodesUnderTest {
         }
     }
 
-    /// Ends the processes that are ours, and removes their temporary folders.
+    /// Ends the processes that are ours, and removes their temporary directories.
     pub(crate) fn close(self) -> anyhow::Result<()> {
         for mut node in self.nodes {
             if node.id().is_some() {

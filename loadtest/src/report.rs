@@ -73,7 +73,7 @@ pub(crate) struct Report {
     pub(crate) resident_bytes_max: Option<u64>,
     /// What the node's memory grew by in the run, for each customer.
     pub(crate) resident_bytes_per_customer: Option<f64>,
-    /// Bytes of its data folder at the end, where it is known.
+    /// Bytes of its data directory at the end, where it is known.
     pub(crate) disk_bytes: Option<u64>,
     /// Of it, rows of customers.
     pub(crate) state_bytes: Option<u64>,

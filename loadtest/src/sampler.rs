@@ -173,7 +173,7 @@ impl SampleSources {
         sample
     }
 
-    /// Walks the data folder on a thread where waiting is no harm.
+    /// Walks the data directory on a thread where waiting is no harm.
     async fn disk_bytes(&self) -> Option<u64> {
         if self.data_dirs.is_empty() {
             return None;

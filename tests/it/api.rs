@@ -92,7 +92,7 @@ async fn health_and_reflection_answer() -> anyhow::Result<()> {
 async fn a_port_in_use_is_answered_with_the_flag_that_changes_it() -> anyhow::Result<()> {
     let world = World::start().await?;
     let listen = world.node.address().trim_start_matches("http://");
-    let data = world.folder.path().join("other");
+    let data = world.directory.path().join("other");
     let output = crate::world::programs()
         .command("journeyd")
         .args(["start", "--http-listen", "", "--listen", listen])
@@ -110,9 +110,9 @@ async fn a_port_in_use_is_answered_with_the_flag_that_changes_it() -> anyhow::Re
 }
 
 #[tokio::test]
-async fn a_data_folder_in_use_is_refused_by_name() -> anyhow::Result<()> {
+async fn a_data_directory_in_use_is_refused_by_name() -> anyhow::Result<()> {
     let world = World::start().await?;
-    let data = world.folder.path().join("data");
+    let data = world.directory.path().join("data");
     let output = crate::world::programs()
         .command("journeyd")
         .args(["start", "--http-listen", "", "--listen", "127.0.0.1:0"])

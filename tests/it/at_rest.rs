@@ -1,4 +1,4 @@
-//! Nobody reads in a node's data folder who its customers are or what anybody said of them.
+//! Nobody reads in a node's data directory who its customers are or what anybody said of them.
 
 use std::fs;
 use std::ops::Bound;
@@ -51,8 +51,8 @@ pub(crate) fn expect_silent_rows(data: &Path, typed: &[&str]) -> anyhow::Result<
 }
 
 /// The same of every byte of every file.
-pub(crate) fn expect_silent_files(folder: &Path, typed: &[&str]) -> anyhow::Result<()> {
-    for entry in fs::read_dir(folder)? {
+pub(crate) fn expect_silent_files(directory: &Path, typed: &[&str]) -> anyhow::Result<()> {
+    for entry in fs::read_dir(directory)? {
         let path = entry?.path();
         if path.is_dir() {
             expect_silent_files(&path, typed)?;
@@ -66,9 +66,9 @@ pub(crate) fn expect_silent_files(folder: &Path, typed: &[&str]) -> anyhow::Resu
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_data_folder_names_no_customer_and_tells_nothing_of_any() -> anyhow::Result<()> {
+async fn a_data_directory_names_no_customer_and_tells_nothing_of_any() -> anyhow::Result<()> {
     let mut world = World::with_journeys(JOURNEYS).await?;
-    let data = world.folder.path().join("data");
+    let data = world.directory.path().join("data");
     let typed = [&CUSTOMERS[..], &SAID].concat();
     let property = [("question", Value::Text(SAID[2].to_owned()))];
     // A stop writes every row, a kill leaves most of it in the log.

@@ -79,8 +79,8 @@ async fn sign_up(client: Client, acknowledged: Arc<Mutex<Vec<String>>>, stop: Ar
     }
 }
 
-pub(crate) fn with_key(folder: &Path) -> anyhow::Result<(Programs, String)> {
-    let key = folder.join("backup.key").display().to_string();
+pub(crate) fn with_key(directory: &Path) -> anyhow::Result<(Programs, String)> {
+    let key = directory.join("backup.key").display().to_string();
     let made = Ctl::new(&programs(), "127.0.0.1:1").run(&["backup", "new-key", &key])?;
     assert_eq!(made.code, 0, "{made:?}");
     let programs = programs().with_environment("JOURNEY__BACKUP__KEY_FILE", &key);
@@ -103,9 +103,9 @@ pub(crate) fn restore(from: &str, key: &str, data_dir: &Path) -> anyhow::Result<
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backup_under_load_is_restored_into_a_cluster_of_another_size() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let (programs, key) = with_key(folder.path())?;
-    let place = folder.path().join("backups").display().to_string();
+    let directory = tempfile::tempdir()?;
+    let (programs, key) = with_key(directory.path())?;
+    let place = directory.path().join("backups").display().to_string();
     let mut former = ClusterProcess::start(&programs, 3, PARTITIONS).await?;
     let client = Client::connect(former.nodes()[0].address()).await?;
     publish(&client, HELLO).await?;
@@ -214,9 +214,9 @@ fn damage(path: &Path) -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_is_no_whole_backup_is_refused_by_name() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let (programs, key) = with_key(folder.path())?;
-    let place = folder.path().join("backups").display().to_string();
+    let directory = tempfile::tempdir()?;
+    let (programs, key) = with_key(directory.path())?;
+    let place = directory.path().join("backups").display().to_string();
 
     let world = World::start().await?;
     let refused = world.ctl.run(&["backup", "create", "--to", &place])?;
@@ -226,7 +226,7 @@ async fn what_is_no_whole_backup_is_refused_by_name() -> anyhow::Result<()> {
     );
     drop(world);
 
-    let data = folder.path().join("data");
+    let data = directory.path().join("data");
     let node = tests::NodeProcess::start(&programs, &data, &["--partitions", "2"])?;
     let client = Client::connect(node.address()).await?;
     accept(&client, event("ann@shop.example", "1", "secret_wish")).await?;
@@ -257,7 +257,7 @@ async fn what_is_no_whole_backup_is_refused_by_name() -> anyhow::Result<()> {
             );
         }
     }
-    let other_key = folder.path().join("other.key").display().to_string();
+    let other_key = directory.path().join("other.key").display().to_string();
     ctl.run(&["backup", "new-key", &other_key])?;
     let verify = |key: &str| ctl.run(&["backup", "verify", &place, "--key-file", key]);
     let refused = verify(&other_key)?;
@@ -279,7 +279,7 @@ async fn what_is_no_whole_backup_is_refused_by_name() -> anyhow::Result<()> {
         refused.stderr.contains("is damaged: partition-0"),
         "{refused:?}"
     );
-    let half = folder.path().join("half");
+    let half = directory.path().join("half");
     let refused = restore(&place, &key, &half)?;
     assert!(
         refused.stderr.contains("is damaged: partition-0"),
@@ -321,13 +321,13 @@ async fn what_is_no_whole_backup_is_refused_by_name() -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn schedule_takes_a_backup_where_there_is_none() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let (programs, key) = with_key(folder.path())?;
-    let place = folder.path().join("backups").display().to_string();
+    let directory = tempfile::tempdir()?;
+    let (programs, key) = with_key(directory.path())?;
+    let place = directory.path().join("backups").display().to_string();
     let programs = programs
         .with_environment("JOURNEY__BACKUP__TO", &place)
         .with_environment("JOURNEY__BACKUP__EVERY", "1h");
-    let data = folder.path().join("data");
+    let data = directory.path().join("data");
     let node = tests::NodeProcess::start(&programs, &data, &["--partitions", "2"])?;
     let client = Client::connect(node.address()).await?;
     let name = wait_until("a backup to be taken", || async {

@@ -72,15 +72,15 @@ impl BucketServer {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn bucket_holds_backups_as_a_folder_does() -> anyhow::Result<()> {
+async fn bucket_holds_backups_as_a_directory_does() -> anyhow::Result<()> {
     let Some(server) = BucketServer::start().await? else {
         return Ok(());
     };
-    let folder = tempfile::tempdir()?;
-    let key = folder.path().join("backup.key").display().to_string();
+    let directory = tempfile::tempdir()?;
+    let key = directory.path().join("backup.key").display().to_string();
     let offline = Ctl::new(&server.programs(&key), "127.0.0.1:1");
     offline.run(&["backup", "new-key", &key])?;
-    let data = folder.path().join("data");
+    let data = directory.path().join("data");
     let node = NodeProcess::start(&server.programs(&key), &data, &["--partitions", "1"])?;
     let client = Client::connect(node.address()).await?;
     for n in 0..5 {
@@ -103,7 +103,7 @@ async fn bucket_holds_backups_as_a_folder_does() -> anyhow::Result<()> {
         .programs(&key)
         .command("journeyd")
         .args(["restore", "--from", place, "--key-file", &key, "--data-dir"])
-        .arg(folder.path().join("restored"))
+        .arg(directory.path().join("restored"))
         .output()?;
     assert!(restored.status.success(), "{restored:?}");
     long_files_go_in_parts(&server.address, &BackupKey::read(key.as_ref())?).await

@@ -371,8 +371,8 @@ fn real_or_generated() -> anyhow::Result<String> {
 
 /// Simulates the journey over a file: delimited with a map, else JSON Lines.
 fn simulate(file: &str, is_delimited: bool) -> anyhow::Result<Value> {
-    let folder = tempfile::tempdir()?;
-    let write = |name: &str, text: &str| write_file(folder.path(), name, text);
+    let directory = tempfile::tempdir()?;
+    let write = |name: &str, text: &str| write_file(directory.path(), name, text);
     let journeys = write("offers.yaml", JOURNEY)?;
     let events = write("events.txt", file)?;
     let map = write("map.yaml", MAP)?;

@@ -728,7 +728,7 @@ const SHOWN_BY: &[(&str, &str)] = &[
     ),
     (
         "journeyd recover",
-        "majority_loss::one_folder_goes_on_when_two_nodes_are_lost_with_their_disks",
+        "majority_loss::one_directory_goes_on_when_two_nodes_are_lost_with_their_disks",
     ),
     (
         "journeyd restore",
@@ -1033,14 +1033,14 @@ fn every_command_has_a_test() {
 
 #[test]
 fn every_test_of_the_list_exists() {
-    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("it");
+    let directory = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("it");
     for (command, test) in SHOWN_BY {
         // `journeyd start` alone is shown by every test with a node.
         let Some((module, name)) = test.split_once("::") else {
             assert_eq!(*command, "journeyd start");
             continue;
         };
-        let text = std::fs::read_to_string(folder.join(format!("{module}.rs"))).unwrap();
+        let text = std::fs::read_to_string(directory.join(format!("{module}.rs"))).unwrap();
         assert!(
             text.contains(&format!("fn {name}(")),
             "{command} names {test}, which is not there"

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use crate::world::{World, programs};
 
-/// `journeyctl` with a configuration folder of its own.
+/// `journeyctl` with a configuration directory of its own.
 fn ctl(home: &Path, environment: &[(&str, &str)], arguments: &[&str]) -> (i32, String) {
     let output = programs()
         .command("journeyctl")
@@ -24,7 +24,7 @@ fn ctl(home: &Path, environment: &[(&str, &str)], arguments: &[&str]) -> (i32, S
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_is_named_once_and_used_from_then_on() -> anyhow::Result<()> {
     let world = World::start().await?;
-    let (home, address) = (world.folder.path(), world.node.address());
+    let (home, address) = (world.directory.path(), world.node.address());
     let nobody = "http://127.0.0.1:1";
     let fine = |arguments: &[&str]| {
         let (code, said) = ctl(home, &[], arguments);

@@ -1,5 +1,5 @@
 //! What a crash may leave is mended, and what is damaged is refused: each kind of damage is made in
-//! a real node's folder, and the node that is started on it says one clear thing and ends, or
+//! a real node's directory, and the node that is started on it says one clear thing and ends, or
 //! serves.
 
 mod cases;
@@ -29,7 +29,7 @@ const N_EVENTS: u32 = 40;
 /// So many that each of two partitions has some.
 const N_CUSTOMERS: u32 = 20;
 
-/// Which folder the damage is made in.
+/// Which directory the damage is made in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Left {
     /// By a killed process: rows are behind the log.
@@ -38,16 +38,16 @@ enum Left {
     Stopped,
 }
 
-/// A node's folder after each way to end.
-struct Folders {
+/// A node's directory after each way to end.
+struct Directories {
     root: tempfile::TempDir,
 }
 
-impl Folders {
+impl Directories {
     async fn make() -> anyhow::Result<Self> {
         let root = tempfile::tempdir()?;
         let mut world = World::with_journeys(JOURNEY).await?;
-        let data = world.folder.path().join("data");
+        let data = world.directory.path().join("data");
         for number in 0..N_EVENTS {
             accept(&world.client, started(number)).await?;
         }
@@ -90,12 +90,12 @@ fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
 }
 
 /// Starts a node that is expected to end by itself.
-fn start_and_end(folder: &Path) -> Output {
+fn start_and_end(directory: &Path) -> Output {
     let child = programs()
         .command("journeyd")
         .args(["start", "--http-listen", "", "--listen", "127.0.0.1:0"])
         .arg("--data-dir")
-        .arg(folder)
+        .arg(directory)
         .stdin(Stdio::null())
         .output();
     child.unwrap()
@@ -149,8 +149,8 @@ fn numberless(text: &str) -> String {
 }
 
 #[tokio::test]
-async fn damaged_folders_are_refused_and_crashed_ones_mended() -> anyhow::Result<()> {
-    let folders = Folders::make().await?;
+async fn damaged_directories_are_refused_and_crashed_ones_mended() -> anyhow::Result<()> {
+    let directories = Directories::make().await?;
     let mut table = Refusals::new(
         "damage",
         "Damaged data folders",
@@ -159,24 +159,24 @@ async fn damaged_folders_are_refused_and_crashed_ones_mended() -> anyhow::Result
     );
     table.section("The start is refused");
     for (name, left, damage, expected) in REFUSED {
-        let folder = folders.copy_of(*left, name)?;
-        table.replace(&folder.display().to_string(), "FOLDER");
-        damage(&folder);
-        let refusal = refusal_of(name, &start_and_end(&folder));
+        let directory = directories.copy_of(*left, name)?;
+        table.replace(&directory.display().to_string(), "FOLDER");
+        damage(&directory);
+        let refusal = refusal_of(name, &start_and_end(&directory));
         table.row(&name.replace('-', " "), &numberless(&refusal))?;
         for part in *expected {
             assert!(refusal.contains(part), "{name}: no {part:?} in: {refusal}");
         }
         // A refusal changes nothing: the second start says the same.
-        let again = refusal_of(name, &start_and_end(&folder));
+        let again = refusal_of(name, &start_and_end(&directory));
         assert_eq!(again, refusal, "{name}");
     }
     table.section("What a crash leaves is mended, with one line that says so");
     for (name, left, damage, expected) in MENDED {
-        let folder = folders.copy_of(*left, name)?;
-        table.replace(&folder.display().to_string(), "FOLDER");
-        damage(&folder);
-        let node = NodeProcess::start(&programs(), &folder, &[])?;
+        let directory = directories.copy_of(*left, name)?;
+        table.replace(&directory.display().to_string(), "FOLDER");
+        damage(&directory);
+        let node = NodeProcess::start(&programs(), &directory, &[])?;
         let log = node.log();
         let is_told = |line: &&String| expected.iter().all(|part| line.contains(part));
         let n_told = log.iter().filter(is_told).count();
@@ -196,10 +196,10 @@ async fn damaged_folders_are_refused_and_crashed_ones_mended() -> anyhow::Result
 }
 
 #[tokio::test]
-async fn folder_in_use_is_refused_with_the_process_that_uses_it() -> anyhow::Result<()> {
+async fn directory_in_use_is_refused_with_the_process_that_uses_it() -> anyhow::Result<()> {
     let world = World::start().await?;
-    let folder = world.folder.path().join("data");
-    let refusal = refusal_of("in use", &start_and_end(&folder));
+    let directory = world.directory.path().join("data");
+    let refusal = refusal_of("in use", &start_and_end(&directory));
     let user = format!(
         "is in use by another process (process id {})",
         world.node.id()
@@ -213,13 +213,13 @@ async fn folder_in_use_is_refused_with_the_process_that_uses_it() -> anyhow::Res
 }
 
 #[tokio::test]
-async fn of_processes_that_race_for_a_new_folder_one_gets_it() -> anyhow::Result<()> {
+async fn of_processes_that_race_for_a_new_directory_one_gets_it() -> anyhow::Result<()> {
     let root = tempfile::tempdir()?;
-    let folder = root.path().join("data");
+    let directory = root.path().join("data");
     let race = |number: u32| {
-        let folder = folder.clone();
+        let directory = directory.clone();
         tokio::task::spawn_blocking(move || {
-            let started = NodeProcess::start(&programs(), &folder, &["--partitions", "1"]);
+            let started = NodeProcess::start(&programs(), &directory, &["--partitions", "1"]);
             (number, started)
         })
     };
@@ -248,10 +248,10 @@ async fn of_processes_that_race_for_a_new_folder_one_gets_it() -> anyhow::Result
 /// partition serves on.
 #[tokio::test]
 async fn a_partition_that_stops_lets_the_others_go_on() -> anyhow::Result<()> {
-    let folders = Folders::make().await?;
-    let folder = folders.copy_of(Left::Stopped, "one-partition")?;
+    let directories = Directories::make().await?;
+    let directory = directories.copy_of(Left::Stopped, "one-partition")?;
     {
-        let data = open(&folder);
+        let data = open(&directory);
         let tree = data.state().tree("p0")?;
         let (from, to) = prefix_bounds(&Table::Customer.key().finish());
         let from = from.as_ref().map(Vec::as_slice);
@@ -263,7 +263,7 @@ async fn a_partition_that_stops_lets_the_others_go_on() -> anyhow::Result<()> {
         }
         data.state().flush_durable()?;
     }
-    let mut node = NodeProcess::start(&programs(), &folder, &[])?;
+    let mut node = NodeProcess::start(&programs(), &directory, &[])?;
     for _ in 0..2 {
         let client = journey_client::Client::connect(node.address()).await?;
         let (mut stopped, mut served) = (BTreeSet::new(), BTreeSet::new());

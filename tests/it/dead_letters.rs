@@ -25,10 +25,10 @@ pause-max = '20ms'
 ";
 
 async fn small_budget() -> anyhow::Result<World> {
-    let folder = tempfile::tempdir()?;
-    let config = write_file(folder.path(), "node.toml", TWO_ATTEMPTS)?;
+    let directory = tempfile::tempdir()?;
+    let config = write_file(directory.path(), "node.toml", TWO_ATTEMPTS)?;
     let arguments = ["--partitions", "2", "--config", config.as_str()];
-    let node = NodeProcess::start(&programs(), &folder.path().join("data"), &arguments)?;
+    let node = NodeProcess::start(&programs(), &directory.path().join("data"), &arguments)?;
     let client = Client::connect(node.address()).await?;
     let ctl = Ctl::new(&programs(), node.address());
     publish(&client, HELLO).await?;
@@ -36,7 +36,7 @@ async fn small_budget() -> anyhow::Result<World> {
         node,
         client,
         ctl,
-        folder,
+        directory,
     })
 }
 
@@ -133,10 +133,10 @@ async fn a_dead_letter_is_listed_read_replayed_and_discarded() -> anyhow::Result
 
 #[tokio::test]
 async fn a_poison_event_is_quarantined_and_survives_a_crash() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let poisoned = programs().with_environment("JOURNEY_TEST_POISON", "boom");
     let arguments = ["--partitions", "2"];
-    let mut node = NodeProcess::start(&poisoned, &folder.path().join("data"), &arguments)?;
+    let mut node = NodeProcess::start(&poisoned, &directory.path().join("data"), &arguments)?;
     let client = Client::connect(node.address()).await?;
     let ctl = Ctl::new(&programs(), node.address());
     let refused = send(&client, event("ann", "1", "boom")).await?;
@@ -157,7 +157,7 @@ async fn a_poison_event_is_quarantined_and_survives_a_crash() -> anyhow::Result<
     );
     // A node without the fault takes the event in.
     drop(node);
-    let node = NodeProcess::start(&programs(), &folder.path().join("data"), &arguments)?;
+    let node = NodeProcess::start(&programs(), &directory.path().join("data"), &arguments)?;
     let client = Client::connect(node.address()).await?;
     let ctl = Ctl::new(&programs(), node.address());
     let listed = ctl.run(&["quarantine", "list", "--customer", "ann"])?;
@@ -193,10 +193,10 @@ async fn a_poison_event_is_quarantined_and_survives_a_crash() -> anyhow::Result<
 /// Three failures in a minute park a customer; that outlives the process, and so does its release.
 #[tokio::test]
 async fn a_parked_customer_stays_parked_over_a_crash_until_it_is_released() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let poisoned = programs().with_environment("JOURNEY_TEST_POISON", "boom");
     let arguments = ["--partitions", "2"];
-    let mut node = NodeProcess::start(&poisoned, &folder.path().join("data"), &arguments)?;
+    let mut node = NodeProcess::start(&poisoned, &directory.path().join("data"), &arguments)?;
     let client = Client::connect(node.address()).await?;
     let mut table = Refusals::new(
         "set-aside",
@@ -223,7 +223,7 @@ async fn a_parked_customer_stays_parked_over_a_crash_until_it_is_released() -> a
     node.kill()?;
     drop(node);
     // Also on a node without the fault: an operator has the word.
-    let mut node = NodeProcess::start(&programs(), &folder.path().join("data"), &arguments)?;
+    let mut node = NodeProcess::start(&programs(), &directory.path().join("data"), &arguments)?;
     let client = Client::connect(node.address()).await?;
     let refused = send(&client, event("ann", "4", "seen")).await?;
     assert_eq!(refused.reason, "CUSTOMER_PARKED");

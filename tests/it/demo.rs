@@ -39,8 +39,8 @@ fn figure(line: &str, word: &str) -> u64 {
 
 #[test]
 fn the_demo_runs_restarts_and_goes_on() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let data_dir = folder.path().join("journeyd-data");
+    let directory = tempfile::tempdir()?;
+    let data_dir = directory.path().join("journeyd-data");
     let (stdout, stderr) = run(&data_dir)?;
     let last = stdout.lines().last().unwrap_or_default();
     for part in [

@@ -96,8 +96,8 @@ async fn wait_closed(address: &str) -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_command_runs_three_nodes_and_leaves_none_behind() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let data_dir = folder.path().join("dev").display().to_string();
+    let directory = tempfile::tempdir()?;
+    let data_dir = directory.path().join("dev").display().to_string();
     let mut dev = Dev::start(&["--port", "0", "--partitions", "3", "--data-dir", &data_dir])?;
     let ready = dev.line_with("ready:")?;
     assert!(

@@ -87,11 +87,11 @@ fn loan_applications_follow_one_another_as_counted_by_hand() -> anyhow::Result<(
     assert!(completed.len() > 1_000);
     let mut twice = lines.repeat(2);
     twice.shuffle(&mut SmallRng::seed_from_u64(tests::test_seed()));
-    let folder = tempfile::tempdir()?;
-    let map = write_file(folder.path(), "map.yaml", LOANS)?;
+    let directory = tempfile::tempdir()?;
+    let map = write_file(directory.path(), "map.yaml", LOANS)?;
     for lines in [lines, twice] {
         let file = format!("{header}\n{}\n", lines.join("\n"));
-        let file = write_file(folder.path(), "loans.csv", &file)?;
+        let file = write_file(directory.path(), "loans.csv", &file)?;
         for (rows, only) in [(&rows, "name!="), (&completed, "lifecycle=COMPLETE")] {
             let found = offline().json(&["discover", &file, "--map", &map, "--where", only])?;
             assert_eq!(found["events"], rows.len());
@@ -115,8 +115,8 @@ fn the_draft_of_a_shop_is_short_and_covers_most_who_bought() -> anyhow::Result<(
     let Some(path) = tests::real_data("shop_sessions/sessions.csv.gz") else {
         return Ok(());
     };
-    let (ctl, folder, events) = (offline(), tempfile::tempdir()?, path.display().to_string());
-    let map = write_file(folder.path(), "map.yaml", SESSIONS)?;
+    let (ctl, directory, events) = (offline(), tempfile::tempdir()?, path.display().to_string());
+    let map = write_file(directory.path(), "map.yaml", SESSIONS)?;
     let asked = ["--goal", "purchase", "--case", "session_id", "--draft"];
     let draft = ctl.run(&[&["discover", &events, "--map", &map], &asked[..]].concat())?;
     let draft = draft.stdout;
@@ -125,7 +125,7 @@ fn the_draft_of_a_shop_is_short_and_covers_most_who_bought() -> anyhow::Result<(
         "{draft}"
     );
     assert!(draft.lines().count() <= 35, "{draft}");
-    let draft = write_file(folder.path(), "draft.yaml", &draft)?;
+    let draft = write_file(directory.path(), "draft.yaml", &draft)?;
     let checked = ctl.run(&["journey", "check", &draft])?;
     assert!(
         checked.code == 0 && !checked.stdout.contains("warning:"),
@@ -189,10 +189,10 @@ steps:
   talk: { wait_until: [ { event: mention, next: join } ] }
   call: { wait_until: [ { event: called, next: join }, { after: 5m, next: join } ] }
 ";
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let events = shoppers() + &line("late", 30, "called", &json!({}));
-    let events = write_file(folder.path(), "events.jsonl", &events)?;
-    let design = write_file(folder.path(), "both.yaml", DESIGN)?;
+    let events = write_file(directory.path(), "events.jsonl", &events)?;
+    let design = write_file(directory.path(), "both.yaml", DESIGN)?;
     let asked = [
         "discover",
         "journey",
@@ -213,8 +213,8 @@ steps:
 
 #[test]
 fn aggregates_are_told_and_exported() -> anyhow::Result<()> {
-    let (ctl, folder) = (offline(), tempfile::tempdir()?);
-    let file = write_file(folder.path(), "events.jsonl", &shoppers())?;
+    let (ctl, directory) = (offline(), tempfile::tempdir()?);
+    let file = write_file(directory.path(), "events.jsonl", &shoppers())?;
     let told = |question: &str| {
         let question: Vec<&str> = question.split(' ').collect();
         words(&ctl, &[&["discover"], &question[..], &[&file]].concat())
@@ -235,7 +235,11 @@ fn aggregates_are_told_and_exported() -> anyhow::Result<()> {
     let row = r#"{"cohort":null,"attribute":"colour","value":"blue","people":20,"min_people":10}"#;
     assert_eq!(told("preferences --of colour --to -")?, row);
 
-    let to = folder.path().join("colours.parquet").display().to_string();
+    let to = directory
+        .path()
+        .join("colours.parquet")
+        .display()
+        .to_string();
     told(&format!(
         "preferences --of colour --by device --min-people 7 --to {to}"
     ))?;

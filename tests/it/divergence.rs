@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use journey_storage::{DataFolder, DataFolderOptions, Put, Scan, Table};
+use journey_storage::{DataDirectory, DataDirectoryOptions, Put, Scan, Table};
 use tests::{ClusterProcess, groups_at_rest, wait_until};
 
 use crate::cluster_world::{client_of, customers_of};
@@ -12,12 +12,12 @@ const PARTITIONS: u32 = 2;
 
 /// Removes a customer from the rows of a stopped node, as nothing but a fault would.
 fn lose_a_customer(data_dir: &Path) -> anyhow::Result<()> {
-    let folder = DataFolder::open(DataFolderOptions {
+    let directory = DataDirectory::open(DataDirectoryOptions {
         path: data_dir.to_owned(),
         log_cache_bytes: 1 << 20,
         state_cache_bytes: 1 << 20,
     })?;
-    let engine = folder.state();
+    let engine = directory.state();
     for partition in 0..PARTITIONS {
         let trees = engine.tree_names().into_iter();
         let name = format!("p{partition}");

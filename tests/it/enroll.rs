@@ -253,9 +253,9 @@ async fn repeats_with_the_same_ids_enroll_everyone_once_whatever_is_killed() -> 
 
 #[tokio::test]
 async fn a_poison_enroll_call_is_quarantined_and_taken_in_again() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let poisoned = programs().with_environment("JOURNEY_TEST_POISON", "boom");
-    let (data, arguments) = (folder.path().join("data"), ["--partitions", "2"]);
+    let (data, arguments) = (directory.path().join("data"), ["--partitions", "2"]);
     let node = NodeProcess::start(&poisoned, &data, &arguments)?;
     let client = Client::connect(node.address()).await?;
     publish(&client, HELP).await?;

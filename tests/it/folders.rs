@@ -12,7 +12,7 @@ use journey_proto::v1::work_response::Response;
 use journey_proto::v1::worker_service_client::WorkerServiceClient;
 use serde_json::Value;
 use tests::{
-    BUSY, Ctl, IDS_REMEMBERED, LAPS, LAPS_AT_ONCE, NodeProcess, ReleaseFolder, WAITING,
+    BUSY, Ctl, IDS_REMEMBERED, LAPS, LAPS_AT_ONCE, NodeProcess, ReleaseDirectory, WAITING,
     differences, replay, report, wait_until,
 };
 use tokio_stream::StreamExt as _;
@@ -20,7 +20,7 @@ use tokio_stream::StreamExt as _;
 use crate::at_rest::expect_silent_rows;
 use crate::world::{accept, counts, event, programs, send};
 
-/// Releases whose folders are kept, by commit.
+/// Releases whose directories are kept, by commit.
 const RELEASES: [&str; 2] = ["a50e71b", "e7bdea4"];
 /// Before anything of what customers wait for is due.
 const AT_ONCE: Duration = Duration::from_secs(1);
@@ -34,7 +34,7 @@ const FIRST_KILL_BYTES: u64 = 1024;
 
 /// Everything that the release's binary reported is there; the turn that was paused has come to its
 /// end.
-async fn expect_whole(folder: &ReleaseFolder, node: &NodeProcess) -> anyhow::Result<()> {
+async fn expect_whole(directory: &ReleaseDirectory, node: &NodeProcess) -> anyhow::Result<()> {
     let client = Client::connect(node.address()).await?;
     let laps = wait_until("the paused turn to end", || async {
         let counts = counts(&client, "laps").await.ok()?;
@@ -46,7 +46,7 @@ async fn expect_whole(folder: &ReleaseFolder, node: &NodeProcess) -> anyhow::Res
     assert_eq!(laps.steps["lap"].entered, u64::from(LAPS_AT_ONCE));
 
     let ctl = Ctl::new(&programs(), node.address());
-    let mut before = folder.report()?;
+    let mut before = directory.report()?;
     // It was reported before that turn began.
     for part in ["journeys", "counts"] {
         before[part].as_object_mut().unwrap().remove("laps");
@@ -123,7 +123,7 @@ async fn effects(
 }
 
 /// What was under way comes to its end, once.
-async fn expect_to_go_on(folder: &ReleaseFolder, node: &NodeProcess) -> anyhow::Result<()> {
+async fn expect_to_go_on(directory: &ReleaseDirectory, node: &NodeProcess) -> anyhow::Result<()> {
     let client = Client::connect(node.address()).await?;
     let ctl = Ctl::new(&programs(), node.address());
     expect_repeats(&client).await?;
@@ -137,7 +137,7 @@ async fn expect_to_go_on(folder: &ReleaseFolder, node: &NodeProcess) -> anyhow::
 
     // What the worker had in hand when the process was killed, answered by its old name.
     let in_hand: Vec<wire::Effect> =
-        serde_json::from_value(folder.report()?["handed_over"].take())?;
+        serde_json::from_value(directory.report()?["handed_over"].take())?;
     for effect in &in_hand {
         let result = match effect.kind.as_str() {
             "task" => Outcome::Completed,
@@ -172,7 +172,7 @@ async fn expect_to_go_on(folder: &ReleaseFolder, node: &NodeProcess) -> anyhow::
     Ok(())
 }
 
-/// Customers that the folder holds, by ids that nothing else is called.
+/// Customers that the directory holds, by ids that nothing else is called.
 const NAMED: [&str; 4] = ["texted0", "poisoned", "panicking", LAPS];
 
 /// What the release stored as it was names nobody after a while, in both databases.
@@ -196,44 +196,44 @@ async fn expect_encrypted(node: &mut NodeProcess, data: &Path) -> anyhow::Result
 #[test]
 fn journals_of_released_binaries_lead_to_the_same_state_for_ever() -> anyhow::Result<()> {
     for release in RELEASES {
-        let folder = ReleaseFolder::of(release);
-        let expected = std::fs::read_to_string(folder.path().join("journal.hash"))?;
-        let hash = replay(&folder.path().join("journal.gz"))?;
+        let directory = ReleaseDirectory::of(release);
+        let expected = std::fs::read_to_string(directory.path().join("journal.hash"))?;
+        let hash = replay(&directory.path().join("journal.gz"))?;
         assert_eq!(format!("{hash:032x}"), expected.trim(), "{release}");
     }
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn folders_of_released_binaries_open_whole_and_go_on() -> anyhow::Result<()> {
+async fn directories_of_released_binaries_open_whole_and_go_on() -> anyhow::Result<()> {
     for release in RELEASES {
-        let folder = ReleaseFolder::of(release);
-        let data = folder.unpack()?;
-        let at_once = folder.programs(&programs(), AT_ONCE)?;
-        let mut node = ReleaseFolder::start(&at_once, data.path())?;
-        expect_whole(&folder, &node).await?;
+        let directory = ReleaseDirectory::of(release);
+        let data = directory.unpack()?;
+        let at_once = directory.programs(&programs(), AT_ONCE)?;
+        let mut node = ReleaseDirectory::start(&at_once, data.path())?;
+        expect_whole(&directory, &node).await?;
         node.kill()?;
-        let later = folder.programs(&programs(), LATER)?;
-        let mut node = ReleaseFolder::start(&later, data.path())?;
-        expect_to_go_on(&folder, &node).await?;
+        let later = directory.programs(&programs(), LATER)?;
+        let mut node = ReleaseDirectory::start(&later, data.path())?;
+        expect_to_go_on(&directory, &node).await?;
         expect_encrypted(&mut node, &data.path().join("data")).await?;
     }
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn first_start_on_a_released_folder_may_be_killed_at_any_moment() -> anyhow::Result<()> {
+async fn first_start_on_a_released_directory_may_be_killed_at_any_moment() -> anyhow::Result<()> {
     for release in RELEASES {
-        let folder = ReleaseFolder::of(release);
-        let data = folder.unpack()?;
-        let programs = folder.programs(&programs(), AT_ONCE)?;
+        let directory = ReleaseDirectory::of(release);
+        let data = directory.unpack()?;
+        let programs = directory.programs(&programs(), AT_ONCE)?;
         let mut n_bytes = FIRST_KILL_BYTES;
-        while ReleaseFolder::kill_start(&programs, data.path(), n_bytes)? {
+        while ReleaseDirectory::kill_start(&programs, data.path(), n_bytes)? {
             n_bytes *= 2;
         }
         assert!(n_bytes > FIRST_KILL_BYTES, "it served before it was killed");
-        let node = ReleaseFolder::start(&programs, data.path())?;
-        expect_whole(&folder, &node).await?;
+        let node = ReleaseDirectory::start(&programs, data.path())?;
+        expect_whole(&directory, &node).await?;
     }
     Ok(())
 }
@@ -241,9 +241,10 @@ async fn first_start_on_a_released_folder_may_be_killed_at_any_moment() -> anyho
 /// The situations are listed in `tests/src/release/contacts.rs`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn consent_and_suppressions_of_format_3_hold_after_the_upgrade() -> anyhow::Result<()> {
-    let folder = ReleaseFolder::of("e7bdea4");
-    let data = folder.unpack_contacts()?;
-    let mut node = ReleaseFolder::start(&folder.programs(&programs(), AT_ONCE)?, data.path())?;
+    let directory = ReleaseDirectory::of("e7bdea4");
+    let data = directory.unpack_contacts()?;
+    let mut node =
+        ReleaseDirectory::start(&directory.programs(&programs(), AT_ONCE)?, data.path())?;
     let ctl = Ctl::new(&programs(), node.address());
     let cause = |id: &str| {
         let consent = ctl.json(&["customer", "consent", id]).ok()?;
@@ -262,7 +263,7 @@ async fn consent_and_suppressions_of_format_3_hold_after_the_upgrade() -> anyhow
     assert_eq!(backfilled.await?, "complained");
     node.kill()?;
 
-    let node = ReleaseFolder::start(&folder.programs(&programs(), LATER)?, data.path())?;
+    let node = ReleaseDirectory::start(&directory.programs(&programs(), LATER)?, data.path())?;
     let client = Client::connect(node.address()).await?;
     for customer in ["ann", "bob", "cy"] {
         accept(&client, event(customer, "new", "published")).await?;

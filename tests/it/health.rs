@@ -27,23 +27,23 @@ pub(crate) struct Hanging {
     pub(crate) node: NodeProcess,
     pub(crate) client: Client,
     file: std::path::PathBuf,
-    _folder: tempfile::TempDir,
+    _directory: tempfile::TempDir,
 }
 
 impl Hanging {
     pub(crate) async fn start(arguments: &[&str], config: &str) -> anyhow::Result<Self> {
-        let folder = tempfile::tempdir()?;
-        let data = folder.path().join("data");
+        let directory = tempfile::tempdir()?;
+        let data = directory.path().join("data");
         let mut all: Vec<std::ffi::OsString> = arguments.iter().map(Into::into).collect();
-        let path = crate::world::write_file(folder.path(), "node.toml", config)?;
+        let path = crate::world::write_file(directory.path(), "node.toml", config)?;
         all.extend(["--config".into(), path.into()]);
         let node = NodeProcess::start_program(&programs(), "journeyd-hanging", &data, &all)?;
         let client = Client::connect(node.address()).await?;
         Ok(Self {
             node,
             client,
-            file: folder.path().join("data.hang"),
-            _folder: folder,
+            file: directory.path().join("data.hang"),
+            _directory: directory,
         })
     }
 

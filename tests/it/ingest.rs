@@ -121,7 +121,7 @@ fn gzip(text: &str) -> anyhow::Result<Vec<u8>> {
 async fn every_form_comes_in_packed_and_through_standard_input() -> anyhow::Result<()> {
     let world = World::start().await?;
     let map = world.file("map.yaml", DELIVERED_MAP)?;
-    let packed = world.folder.path().join("forms.jsonl.gz");
+    let packed = world.directory.path().join("forms.jsonl.gz");
     std::fs::write(&packed, gzip(&FORMS.join("\n"))?)?;
     let packed = packed.display().to_string();
     let piped = world.file("piped", "customer,day\nben,2026-01-05\nnobody,\n")?;

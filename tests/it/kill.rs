@@ -338,7 +338,7 @@ async fn a_state_without_its_log_is_refused_by_name() -> anyhow::Result<()> {
     let mut world = World::start().await?;
     crate::world::accept(&world.client, event("ann", "e1", "seen")).await?;
     assert!(world.node.terminate()?.success());
-    std::fs::remove_dir_all(world.folder.path().join("data/log"))?;
+    std::fs::remove_dir_all(world.directory.path().join("data/log"))?;
     let refused = world.node.restart().unwrap_err().to_string();
     assert!(refused.contains("log"), "{refused}");
     assert!(!refused.contains("panicked"), "{refused}");

@@ -73,8 +73,8 @@ const FLOOR: [&str; 2] = ["--floor-seconds", "1"];
 
 #[test]
 fn advance_proves_its_sums_against_a_floor() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let html = folder.path().join("report.html");
+    let directory = tempfile::tempdir()?;
+    let html = directory.path().join("report.html");
     let html_path = html.display().to_string();
     let report = proven("advance", &[&FLOOR[..], &["--report", &html_path]].concat())?;
     assert!(report["share_of_floor"].as_f64().unwrap() > 0.0, "{report}");
@@ -96,7 +96,7 @@ fn advance_proves_its_sums_against_a_floor() -> anyhow::Result<()> {
         "it fetches something"
     );
     // A run against itself has not changed.
-    let json = write_file(folder.path(), "a.json", &report.to_string())?;
+    let json = write_file(directory.path(), "a.json", &report.to_string())?;
     let output = run(&["compare", &json, &json])?;
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(output.status.success() && text.contains("+0.0 %"), "{text}");
@@ -219,8 +219,8 @@ fn history_is_counted_in_events() -> anyhow::Result<()> {
 
 #[test]
 fn a_suite_writes_reports_and_a_table() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let out = folder.path().join("results");
+    let directory = tempfile::tempdir()?;
+    let out = directory.path().join("results");
     let out_path = out.display().to_string();
     let output = run(&["suite", "--tiny", "--only", "soak", "--out", &out_path])?;
     assert!(output.status.success(), "{output:?}");
@@ -234,7 +234,7 @@ fn a_suite_writes_reports_and_a_table() -> anyhow::Result<()> {
 
 #[test]
 fn a_run_that_cannot_prove_its_sums_fails_with_what_is_missing() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let shown = run(&["show", "ingest"])?;
     let text = String::from_utf8(shown.stdout)?;
     // Somebody expects as many entries as events, and nobody enters; the node gets a configuration
@@ -243,7 +243,7 @@ fn a_run_that_cannot_prove_its_sums_fails_with_what_is_missing() -> anyhow::Resu
         "[customers]\n",
         "sums = [\"counts.counted.entered = accepted.identify\"]\nsettle = \"1s\"\n[node.config]\npartitions = 2\n[customers]\n",
     );
-    let file = write_file(folder.path(), "wrong.toml", &text)?;
+    let file = write_file(directory.path(), "wrong.toml", &text)?;
     let output = run(&[&["run", &file, "--seconds", "1"], &NO_FLOOR[..], &TINY[..]].concat())?;
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(1), "{stderr}");

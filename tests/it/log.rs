@@ -19,13 +19,13 @@ struct Speaking {
 }
 
 impl Speaking {
-    fn start(folder: &tempfile::TempDir, log: impl Into<Stdio>) -> anyhow::Result<Self> {
+    fn start(directory: &tempfile::TempDir, log: impl Into<Stdio>) -> anyhow::Result<Self> {
         let (api, http) = (free_address()?, free_address()?);
         let child = programs()
             .command("journeyd")
             .args(["start", "--partitions", "2", "--log-level", "debug"])
             .args(["--listen", &api, "--http-listen", &http, "--data-dir"])
-            .arg(folder.path().join("data"))
+            .arg(directory.path().join("data"))
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(log)
@@ -78,9 +78,9 @@ impl Drop for Speaking {
 
 #[tokio::test]
 async fn a_full_log_volume_costs_lines_and_nothing_else() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let full = OpenOptions::new().write(true).open("/dev/full")?;
-    let node = Speaking::start(&folder, full)?;
+    let node = Speaking::start(&directory, full)?;
     node.work().await?;
     assert!(node.n_lines_lost() > Some(1_000));
     assert_eq!(node.stop()?.code(), Some(0));
@@ -89,9 +89,9 @@ async fn a_full_log_volume_costs_lines_and_nothing_else() -> anyhow::Result<()> 
 
 #[tokio::test]
 async fn a_log_collector_that_is_gone_costs_lines_and_nothing_else() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let (reader, writer) = std::io::pipe()?;
-    let node = Speaking::start(&folder, writer)?;
+    let node = Speaking::start(&directory, writer)?;
     drop(reader);
     node.work().await?;
     assert!(node.n_lines_lost() > Some(1_000));
@@ -102,9 +102,9 @@ async fn a_log_collector_that_is_gone_costs_lines_and_nothing_else() -> anyhow::
 #[tokio::test]
 async fn a_log_collector_that_stands_still_holds_up_neither_work_nor_the_end() -> anyhow::Result<()>
 {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let (reader, writer) = std::io::pipe()?;
-    let node = Speaking::start(&folder, writer)?;
+    let node = Speaking::start(&directory, writer)?;
     node.work().await?;
     assert_eq!(node.stop()?.code(), Some(0));
     drop(reader);

@@ -31,14 +31,14 @@ variants:
 
 /// A node whose e-mails go to that server.
 async fn world(server: &str, more: &str) -> anyhow::Result<World> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let config = format!(
         "[connectors.mail]\nkind = \"smtp\"\nserver = \"{server}\"\nfrom = \"Corner shop <hello@shop.example>\"\n\
          return-path = \"bounces+{{effect}}@shop.example\"\nunsubscribe = \"https://shop.example/leave?c={{customer}}\"\n\
          retry = {{ pause-first = \"10ms\", pause-max = \"100ms\" }}\n{more}\n"
     );
-    let config = write_file(folder.path(), "node.toml", &config)?;
-    let world = World::start_in(folder, &["--config", &config]).await?;
+    let config = write_file(directory.path(), "node.toml", &config)?;
+    let world = World::start_in(directory, &["--config", &config]).await?;
     publish(&world.client, HELLO).await?;
     Ok(world)
 }
@@ -339,7 +339,7 @@ async fn the_online_check_warns_of_awaiting_delivery_over_smtp() -> anyhow::Resu
 #[test]
 fn the_demo_sends_its_mails_to_a_catcher() -> anyhow::Result<()> {
     let server = MailServer::start()?;
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let demo = |catcher: &str| {
         let port = ["--listen", "127.0.0.1:0", "--http-listen", "127.0.0.1:0"];
         let mut command = programs().command("journeyd");
@@ -348,7 +348,7 @@ fn the_demo_sends_its_mails_to_a_catcher() -> anyhow::Result<()> {
             .args(port);
         command
             .arg("--data-dir")
-            .arg(folder.path().join("data"))
+            .arg(directory.path().join("data"))
             .output()
     };
     let ended = demo(&server.address())?;

@@ -1,4 +1,5 @@
-//! Most nodes are lost with their disks: what one folder has goes on, with a loud word and a new life.
+//! Most nodes are lost with their disks: what one directory has goes on, with a loud word and a new
+//! life.
 
 use std::collections::BTreeSet;
 
@@ -40,7 +41,7 @@ fn node_ids(ctl: &Ctl, addresses: &[String]) -> anyhow::Result<Vec<String>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_folder_goes_on_when_two_nodes_are_lost_with_their_disks() -> anyhow::Result<()> {
+async fn one_directory_goes_on_when_two_nodes_are_lost_with_their_disks() -> anyhow::Result<()> {
     let mut cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
     let client = client_of(&cluster, 0).await?;
     publish(&client, HELLO).await?;
@@ -58,24 +59,24 @@ async fn one_folder_goes_on_when_two_nodes_are_lost_with_their_disks() -> anyhow
     }
     cluster.node(0).kill()?;
 
-    let folder = cluster.nodes()[0].data_dir().display().to_string();
+    let directory = cluster.nodes()[0].data_dir().display().to_string();
     let lost = format!("{},{}", ids[1], ids[2]);
-    let unnamed = recover(&["--data-dir", &folder])?;
+    let unnamed = recover(&["--data-dir", &directory])?;
     assert!(
         unnamed
             .stderr
             .contains("specify the permanently lost nodes"),
         "{unnamed:?}"
     );
-    let one = recover(&["--data-dir", &folder, "--lost", &ids[1]])?;
+    let one = recover(&["--data-dir", &directory, "--lost", &ids[1]])?;
     assert!(
         one.stderr.contains("no group on this node needs recovery"),
         "{one:?}"
     );
-    let asked = recover(&["--data-dir", &folder, "--lost", &lost])?;
+    let asked = recover(&["--data-dir", &directory, "--lost", &lost])?;
     assert!(asked.stderr.contains("nothing was changed"), "{asked:?}");
     assert_eq!((unnamed.code, one.code, asked.code), (1, 1, 1));
-    let recovered = recover(&["--data-dir", &folder, "--lost", &lost, "--accept-loss"])?;
+    let recovered = recover(&["--data-dir", &directory, "--lost", &lost, "--accept-loss"])?;
     assert_eq!(recovered.code, 0, "{recovered:?}");
     assert!(
         recovered.stderr.contains("in 5 groups now"),

@@ -70,12 +70,12 @@ async fn a_preview_shows_every_variant_as_a_customer_reads_it() -> anyhow::Resul
 
 #[test]
 fn a_simulation_shows_the_texts_and_takes_answers() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
-    let journeys = write_file(folder.path(), "offer.yaml", OFFER)?;
+    let journeys = write_file(directory.path(), "offer.yaml", OFFER)?;
     let events = r#"{"customer_id":"ann","id":"1","name":"asked","occurred_at":"2026-01-05T09:00:00Z","properties":{"total":"7"}}
 {"customer_id":"ann","id":"2","name":"bought","occurred_at":"2026-01-05T09:30:00Z"}"#;
-    let events = write_file(folder.path(), "events.jsonl", events)?;
+    let events = write_file(directory.path(), "events.jsonl", events)?;
     let simulate = ["simulate", "--journeys", &journeys, "--events", &events];
     let answer = ["--messages", "--answer", r#"score={"points": 7}"#];
     let report = ctl.json(&[&simulate[..], &answer].concat())?;

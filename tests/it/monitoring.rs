@@ -117,16 +117,16 @@ fn names_of_metrics_are_found_in_expressions() {
 }
 
 /// Configuration with a certificate, which has an end; connections without TLS are taken as well.
-fn certified(folder: &Path) -> anyhow::Result<String> {
-    let folder = folder.join("certs").display().to_string();
+fn certified(directory: &Path) -> anyhow::Result<String> {
+    let directory = directory.join("certs").display().to_string();
     let made = programs()
         .command("journeyd")
-        .args(["certs", "--dir", &folder, "localhost"])
+        .args(["certs", "--dir", &directory, "localhost"])
         .output()?;
     anyhow::ensure!(made.status.success(), "{made:?}");
     Ok(format!(
-        "[tls]\nmode = \"allow\"\ncert-file = \"{folder}/localhost.crt\"\nkey-file = \"{folder}/localhost.key\"\n\
-         ca-file = \"{folder}/ca.crt\"\n"
+        "[tls]\nmode = \"allow\"\ncert-file = \"{directory}/localhost.crt\"\nkey-file = \"{directory}/localhost.key\"\n\
+         ca-file = \"{directory}/ca.crt\"\n"
     ))
 }
 
@@ -146,19 +146,19 @@ steps: { rest: { delay: 30d } }
 content: hi
 variants: [ { channel: push, body: Hi } ]
 ";
-    let folder = tempfile::tempdir()?;
-    let receiver = ReceiverProcess::start(&programs(), &folder.path().join("receiver"), "200")?;
+    let directory = tempfile::tempdir()?;
+    let receiver = ReceiverProcess::start(&programs(), &directory.path().join("receiver"), "200")?;
     let dropped = tempfile::tempdir()?;
-    let secret = write_file(folder.path(), "secret", "whsec_0123456789abcdef\n")?;
+    let secret = write_file(directory.path(), "secret", "whsec_0123456789abcdef\n")?;
     let config = format!(
         "[connectors.crm]\nkind = \"webhook\"\nurl = \"{}/\"\nsecret-file = \"{secret}\"\nchannels = [\"push\"]\n\
          allow-private = true\n[sources.drop]\nkind = \"folder\"\npath = \"{}\"\n{}",
         receiver.address(),
         dropped.path().display(),
-        certified(folder.path())?
+        certified(directory.path())?
     );
-    let config = write_file(folder.path(), "node.toml", &config)?;
-    let world = World::start_in(folder, &["--config", &config]).await?;
+    let config = write_file(directory.path(), "node.toml", &config)?;
+    let world = World::start_in(directory, &["--config", &config]).await?;
     publish(&world.client, HELLO).await?;
     accept(&world.client, event("ann", "1", "signed_up")).await?;
     let paused = world.ctl.run(&["journey", "pause", "adults"])?;
@@ -280,10 +280,10 @@ fn the_commands_of_the_runbooks_exist() -> anyhow::Result<()> {
 }
 
 /// Runs `promtool`. Returns `None` if it is not installed.
-fn promtool(arguments: &[&str], folder: &Path) -> anyhow::Result<Option<Output>> {
+fn promtool(arguments: &[&str], directory: &Path) -> anyhow::Result<Option<Output>> {
     match Command::new("promtool")
         .args(arguments)
-        .current_dir(folder)
+        .current_dir(directory)
         .output()
     {
         Ok(output) => Ok(Some(output)),
@@ -317,9 +317,9 @@ fn the_expressions_of_dashboards_are_promql() -> anyhow::Result<()> {
         let expression = serde_json::to_string(&expression)?;
         rules.push_str(&format!("  - record: panel_{at}\n    expr: {expression}\n"));
     }
-    let folder = tempfile::tempdir()?;
-    std::fs::write(folder.path().join("panels.yaml"), rules)?;
-    if let Some(checked) = promtool(&["check", "rules", "panels.yaml"], folder.path())? {
+    let directory = tempfile::tempdir()?;
+    std::fs::write(directory.path().join("panels.yaml"), rules)?;
+    if let Some(checked) = promtool(&["check", "rules", "panels.yaml"], directory.path())? {
         assert!(checked.status.success(), "{checked:?}");
     }
     Ok(())
@@ -327,18 +327,18 @@ fn the_expressions_of_dashboards_are_promql() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn a_bundle_holds_what_helps_and_no_secret() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let config = "[connectors.crm]\nkind = \"webhook\"\nurl = \"https://crm.example/path-of-secret\"\nsecret-file = \"SECRET\"\n\
          headers = { Authorization = \"header-secret\" }\n";
-    let secret = write_file(folder.path(), "secret", "whsec_0123456789abcdef\n")?;
+    let secret = write_file(directory.path(), "secret", "whsec_0123456789abcdef\n")?;
     let config = write_file(
-        folder.path(),
+        directory.path(),
         "node.toml",
         &config.replace("SECRET", &secret),
     )?;
-    let world = World::start_in(folder, &["--config", &config]).await?;
+    let world = World::start_in(directory, &["--config", &config]).await?;
     let file = world
-        .folder
+        .directory
         .path()
         .join("bundle.tar.gz")
         .display()

@@ -1,4 +1,4 @@
-//! A node whose data folder is an older copy of itself: a volume that was restored.
+//! A node whose data directory is an older copy of itself: a volume that was restored.
 
 use std::path::Path;
 use std::process::Command;
@@ -10,7 +10,7 @@ use crate::world::{event, programs};
 
 const PARTITIONS: u32 = 4;
 
-/// Puts a copy of a folder where there is none.
+/// Puts a copy of a directory where there is none.
 fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     let copied = Command::new("cp").arg("-a").args([from, to]).status()?;
     anyhow::ensure!(copied.success(), "cp: {copied}");
@@ -18,7 +18,7 @@ fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_restored_folder_catches_up_and_the_cluster_stands_the_loss_of_another_node()
+async fn a_restored_directory_catches_up_and_the_cluster_stands_the_loss_of_another_node()
 -> anyhow::Result<()> {
     let mut cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
     let first = client_of(&cluster, 0).await?;
@@ -30,10 +30,10 @@ async fn a_restored_folder_catches_up_and_the_cluster_stands_the_loss_of_another
         Ok(())
     };
     send_to_all("before").await?;
-    let folder = cluster.nodes()[2].data_dir().to_owned();
-    let kept = folder.with_extension("copy");
+    let directory = cluster.nodes()[2].data_dir().to_owned();
+    let kept = directory.with_extension("copy");
     cluster.node(2).terminate()?;
-    copy(&folder, &kept)?;
+    copy(&directory, &kept)?;
     cluster.node(2).restart()?;
     groups_at_rest(&cluster).await?;
     for n in 0..10 {
@@ -42,8 +42,8 @@ async fn a_restored_folder_catches_up_and_the_cluster_stands_the_loss_of_another
     groups_at_rest(&cluster).await?;
 
     cluster.node(2).terminate()?;
-    std::fs::remove_dir_all(&folder)?;
-    copy(&kept, &folder)?;
+    std::fs::remove_dir_all(&directory)?;
+    copy(&kept, &directory)?;
     cluster.node(2).restart()?;
     // Nothing more is sent: it catches up by itself, and the log says what was wrong.
     groups_at_rest(&cluster).await?;

@@ -41,20 +41,20 @@ struct Marked {
     node: NodeProcess,
     client: journey_client::Client,
     ctl: Ctl,
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
     _receiver: ReceiverProcess,
 }
 
 impl Marked {
     async fn start() -> anyhow::Result<Self> {
-        let folder = tempfile::tempdir()?;
+        let directory = tempfile::tempdir()?;
         let mails = MailServer::start()?;
         let refusal = format!("550 5.1.1 <{CUSTOMER}> is not known here");
         mails.answer("RCPT", Some(&refusal));
         let answer = format!("500 {{\"error\": \"no {MARK}\"}}");
         let receiver =
-            ReceiverProcess::start(&programs(), &folder.path().join("receiver"), &answer)?;
-        let secret = write_file(folder.path(), "secret", "whsec_0123456789abcdef\n")?;
+            ReceiverProcess::start(&programs(), &directory.path().join("receiver"), &answer)?;
+        let secret = write_file(directory.path(), "secret", "whsec_0123456789abcdef\n")?;
         let retry = "retry = { attempts-max = 2, pause-first = \"10ms\", pause-max = \"20ms\" }";
         let config = format!(
             "[connectors.mail]\nkind = \"smtp\"\nserver = \"{}\"\ntls = \"none\"\nfrom = \"hello@shop.example\"\n{retry}\n\
@@ -63,10 +63,10 @@ impl Marked {
             mails.address(),
             receiver.address()
         );
-        let config = write_file(folder.path(), "node.toml", &config)?;
+        let config = write_file(directory.path(), "node.toml", &config)?;
         let poisoned = programs().with_environment("JOURNEY_TEST_POISON", "boom");
         let arguments = ["--partitions", "2", "--config", &config];
-        let node = NodeProcess::start(&poisoned, &folder.path().join("data"), &arguments)?;
+        let node = NodeProcess::start(&poisoned, &directory.path().join("data"), &arguments)?;
         let client = journey_client::Client::connect(node.address()).await?;
         let ctl = Ctl::new(&programs(), node.address());
         publish(&client, JOURNEYS).await?;
@@ -74,7 +74,7 @@ impl Marked {
             node,
             client,
             ctl,
-            folder,
+            directory,
             _receiver: receiver,
         })
     }
@@ -82,7 +82,7 @@ impl Marked {
     /// Everything that somebody who watches or helps gets to see.
     fn seen(&self) -> anyhow::Result<Vec<(&'static str, String)>> {
         let file = self
-            .folder
+            .directory
             .path()
             .join("bundle.tar.gz")
             .display()

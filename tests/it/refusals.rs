@@ -27,10 +27,10 @@ fn typed(program: &str, arguments: &[&str]) -> String {
     words.join(" ")
 }
 
-/// Runs `journeyd start` with arguments and its data in a folder. What is refused ends by itself;
-/// should it start after all, `timeout` ends it with another exit code.
+/// Runs `journeyd start` with arguments and its data in a directory. What is refused ends by
+/// itself; should it start after all, `timeout` ends it with another exit code.
 fn start(
-    folder: &Path,
+    directory: &Path,
     arguments: &[&str],
     environment: &[(&str, &str)],
 ) -> anyhow::Result<Output> {
@@ -42,7 +42,7 @@ fn start(
         .arg("start")
         .args(arguments)
         .envs(environment.iter().copied())
-        .current_dir(folder)
+        .current_dir(directory)
         .stdin(Stdio::null())
         .output()?)
 }
@@ -66,9 +66,9 @@ fn reasons_of(source: &str) -> Vec<String> {
 
 #[test]
 fn the_index_names_every_table_and_every_reason() -> anyhow::Result<()> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("refusals");
-    let index = std::fs::read_to_string(folder.join("README.md"))?;
-    for entry in std::fs::read_dir(&folder)? {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("refusals");
+    let index = std::fs::read_to_string(directory.join("README.md"))?;
+    for entry in std::fs::read_dir(&directory)? {
         let name = entry?.file_name().to_string_lossy().into_owned();
         let is_named = name == "README.md" || index.contains(&format!("({name})"));
         assert!(is_named, "{name} is missing in the index");

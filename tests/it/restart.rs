@@ -116,29 +116,29 @@ async fn nodes_move_one_after_the_other_through_the_whole_cluster() -> anyhow::R
     Ok(())
 }
 
-/// Shortly after the folders were left: ids are remembered for seven days only.
+/// Shortly after the directories were left: ids are remembered for seven days only.
 const LEFT_AT: &str = "2026-12-18T06:00:00Z";
 
-/// Data of an earlier release, in a folder of this test's own.
+/// Data of an earlier release, in a directory of this test's own.
 fn unpacked(archive: &str) -> anyhow::Result<tempfile::TempDir> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let archive = format!("{}/folders/{archive}.tar.gz", env!("CARGO_MANIFEST_DIR"));
     let status = std::process::Command::new("tar")
         .args(["--extract", "--gzip", "--file", &archive, "--directory"])
-        .arg(folder.path())
+        .arg(directory.path())
         .status()?;
     anyhow::ensure!(status.success(), "unpacking {archive}: {status}");
-    Ok(folder)
+    Ok(directory)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn folders_of_a_release_that_could_not_start_them_again_open_and_serve() -> anyhow::Result<()>
-{
+async fn directories_of_a_release_that_could_not_start_them_again_open_and_serve()
+-> anyhow::Result<()> {
     let programs = programs().with_clock_at(LEFT_AT.parse()?);
     for archive in ["killed", "stopped"] {
-        let folder = unpacked(archive)?;
+        let directory = unpacked(archive)?;
         let cluster = tokio::task::block_in_place(|| {
-            ClusterProcess::start_together(&programs, (3, 2), folder)
+            ClusterProcess::start_together(&programs, (3, 2), directory)
         })?;
         expect_all(&cluster).await?;
         cluster.wait_whole().await?;
@@ -148,9 +148,9 @@ async fn folders_of_a_release_that_could_not_start_them_again_open_and_serve() -
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_join_list_for_all_nodes_founds_one_cluster() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let cluster = tokio::task::block_in_place(|| {
-        ClusterProcess::start_together(&programs(), (3, 2), folder)
+        ClusterProcess::start_together(&programs(), (3, 2), directory)
     })?;
     let mut founded = Vec::new();
     for peer in cluster.peers() {
@@ -168,10 +168,14 @@ async fn member_does_not_start_with_a_list_that_leads_to_another_cluster() -> an
     let address = free_address()?;
     let _other = World::start_in(tempfile::tempdir()?, &["--peer-listen", &address]).await?;
     let own = tempfile::tempdir()?;
-    let folder = own.path().join("data");
+    let directory = own.path().join("data");
     let start = |join: &[&str]| {
         let arguments = ["--partitions", "2", "--peer-listen", "127.0.0.1:0"];
-        NodeProcess::start(&programs(), &folder, &[arguments.as_slice(), join].concat())
+        NodeProcess::start(
+            &programs(),
+            &directory,
+            &[arguments.as_slice(), join].concat(),
+        )
     };
     start(&[])?.kill()?;
     // Nobody listens at port 1: who does not answer stops nobody.

@@ -85,9 +85,9 @@ async fn a_content_change_notes_that_queued_messages_keep_their_text() -> anyhow
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn new_keys_are_rejected_until_the_upgrade_is_finalized() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let earlier = programs().with_environment("JOURNEY_TEST_FORMAT", "3");
-    let mut node = NodeProcess::start(&earlier, folder.path(), &["--partitions", "2"])?;
+    let mut node = NodeProcess::start(&earlier, directory.path(), &["--partitions", "2"])?;
     let client = Client::connect(node.address()).await?;
     publish(&client, NEWS).await?;
     let calendar_cap = "policy: caps\ncaps: { daily: { max: 1, per: calendar_day } }";

@@ -20,21 +20,21 @@ pub(super) const ADMIN: &str = "an-admin-token-of-a-test";
 pub(super) struct ClosedNode {
     pub(super) node: NodeProcess,
     pub(super) admin: Client,
-    pub(super) folder: tempfile::TempDir,
+    pub(super) directory: tempfile::TempDir,
 }
 
 impl ClosedNode {
     pub(super) async fn start() -> anyhow::Result<Self> {
-        let folder = tempfile::tempdir()?;
-        let token = write_file(folder.path(), "admin.token", ADMIN)?;
+        let directory = tempfile::tempdir()?;
+        let token = write_file(directory.path(), "admin.token", ADMIN)?;
         let programs = programs().with_environment("JOURNEY__AUTH__ADMIN_TOKEN_FILE", &token);
-        let data = folder.path().join("data");
+        let data = directory.path().join("data");
         let node = NodeProcess::start(&programs, &data, &["--partitions", "2"])?;
         let admin = client(node.address(), ADMIN).await?;
         Ok(Self {
             node,
             admin,
-            folder,
+            directory,
         })
     }
 

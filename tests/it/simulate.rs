@@ -258,8 +258,8 @@ fn real_or_generated() -> anyhow::Result<String> {
 
 /// Simulates the four journeys over a file: delimited with a map, else JSON Lines.
 fn simulate(file: &str, is_delimited: bool) -> anyhow::Result<Value> {
-    let folder = tempfile::tempdir()?;
-    let write = |name: &str, text: &str| write_file(folder.path(), name, text);
+    let directory = tempfile::tempdir()?;
+    let write = |name: &str, text: &str| write_file(directory.path(), name, text);
     let journeys = write("lapses.yaml", &lapse_journeys())?;
     let events = write("events.txt", file)?;
     let map = write("map.yaml", MAP)?;
@@ -347,8 +347,8 @@ fn line(id: u32, customer: &str, name: &str, at: &str) -> String {
     )
 }
 
-/// The arguments for the shop, with its files written into the folder.
-fn shop_arguments(folder: &std::path::Path) -> anyhow::Result<Vec<String>> {
+/// The arguments for the shop, with its files written into the directory.
+fn shop_arguments(directory: &std::path::Path) -> anyhow::Result<Vec<String>> {
     let events = [
         line(1, "ann", "signed_up", "01T00:00:00"),
         line(2, "ben", "signed_up", "02T00:00:00"),
@@ -360,8 +360,8 @@ fn shop_arguments(folder: &std::path::Path) -> anyhow::Result<Vec<String>> {
         line(7, "cy", "left", "04T00:00:00"),
         line(7, "cy", "left", "04T00:00:00"),
     ];
-    let journeys = write_file(folder, "shop.yaml", SHOP)?;
-    let events = write_file(folder, "shop.jsonl", &events.join("\n"))?;
+    let journeys = write_file(directory, "shop.yaml", SHOP)?;
+    let events = write_file(directory, "shop.jsonl", &events.join("\n"))?;
     let arguments = ["simulate", "--journeys", &journeys, "--events", &events];
     Ok(arguments.map(str::to_owned).to_vec())
 }
@@ -375,9 +375,9 @@ fn report_of(ctl: &Ctl, arguments: &[&str]) -> anyhow::Result<Value> {
 
 #[test]
 fn a_simulation_counts_what_would_happen() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
-    let shop = shop_arguments(folder.path())?;
+    let shop = shop_arguments(directory.path())?;
     let mut arguments: Vec<&str> = shop.iter().map(String::as_str).collect();
 
     let people = ctl.run(&arguments)?;
@@ -461,14 +461,14 @@ fn a_simulation_counts_what_would_happen() -> anyhow::Result<()> {
 
 #[test]
 fn what_occurred_after_the_end_is_left_out_without_failure() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
-    let shop = shop_arguments(folder.path())?;
+    let shop = shop_arguments(directory.path())?;
     let events = [
         line(1, "ann", "signed_up", "01T00:00:00"),
         line(2, "ben", "signed_up", "05T00:00:00"),
     ];
-    write_file(folder.path(), "shop.jsonl", &events.join("\n"))?;
+    write_file(directory.path(), "shop.jsonl", &events.join("\n"))?;
     let mut arguments: Vec<&str> = shop.iter().map(String::as_str).collect();
     arguments.extend(["--until", "2026-01-03T00:00:00Z", "-o", "json"]);
     let output = ctl.run(&arguments)?;
@@ -500,13 +500,13 @@ events: { booked: { at: time } }
     let booked = |id: u32, properties: &str| {
         line(id, "ann", "booked", "01T00:00:00").replace("Z\"}", &format!("Z\",{properties}}}"))
     };
-    let folder = tempfile::tempdir()?;
-    let journeys = write_file(folder.path(), "journeys.yaml", journeys)?;
+    let directory = tempfile::tempdir()?;
+    let journeys = write_file(directory.path(), "journeys.yaml", journeys)?;
     let events = [
         booked(1, r#""properties":{"at":"2026-02-01T00:00:00Z"}"#),
         booked(2, r#""properties":{"at":"soon"}"#),
     ];
-    let events = write_file(folder.path(), "events.jsonl", &events.join("\n"))?;
+    let events = write_file(directory.path(), "events.jsonl", &events.join("\n"))?;
     let arguments = ["simulate", "--journeys", &journeys, "--events", &events];
     let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
     let report = report_of(&ctl, &arguments)?;
@@ -530,11 +530,11 @@ steps:
         let properties = format!("Z\",\"properties\":{{{properties}}}}}");
         line(id, &format!("c{id}"), "bought", "01T00:00:00").replace("Z\"}", &properties)
     };
-    let folder = tempfile::tempdir()?;
-    let journeys = write_file(folder.path(), "journeys.yaml", journeys)?;
+    let directory = tempfile::tempdir()?;
+    let journeys = write_file(directory.path(), "journeys.yaml", journeys)?;
     let silver = r#""plan":"silver""#;
     let events = [bought(1, silver), bought(2, silver), bought(3, "")];
-    let events = write_file(folder.path(), "events.jsonl", &events.join("\n"))?;
+    let events = write_file(directory.path(), "events.jsonl", &events.join("\n"))?;
     let arguments = ["simulate", "--journeys", &journeys, "--events", &events];
     let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
     let report = ctl.json(&arguments)?;
@@ -562,10 +562,10 @@ steps:
 
 #[test]
 fn a_journey_with_mistakes_is_not_simulated() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let shop = shop_arguments(folder.path())?;
+    let directory = tempfile::tempdir()?;
+    let shop = shop_arguments(directory.path())?;
     write_file(
-        folder.path(),
+        directory.path(),
         "shop.yaml",
         &SHOP.replace("next: remind", "next: remid"),
     )?;

@@ -83,16 +83,16 @@ async fn reconfigure(world: &mut World, keys: &str) -> anyhow::Result<()> {
     world.crash().await
 }
 
-/// A folder with `ca.crt`, `localhost.crt` and `localhost.key`.
-fn certificates(folder: &Path) -> anyhow::Result<PathBuf> {
-    let folder = folder.join("certs");
+/// A directory with `ca.crt`, `localhost.crt` and `localhost.key`.
+fn certificates(directory: &Path) -> anyhow::Result<PathBuf> {
+    let directory = directory.join("certs");
     let mut command = programs().command("journeyd");
     let made = command
         .args(["certs", "localhost", "--dir"])
-        .arg(&folder)
+        .arg(&directory)
         .output()?;
     anyhow::ensure!(made.status.success(), "{made:?}");
-    Ok(folder)
+    Ok(directory)
 }
 
 async fn source(client: &Client) -> Option<wire::Source> {

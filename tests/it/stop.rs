@@ -258,11 +258,11 @@ async fn nodes_that_are_stopped_together_wait_for_nobody() -> anyhow::Result<()>
 
 #[tokio::test]
 async fn a_second_signal_ends_a_node_that_does_not_come_to_an_end() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let data = folder.path().join("data");
+    let directory = tempfile::tempdir()?;
+    let data = directory.path().join("data");
     let mut node = NodeProcess::start_program(&programs(), "journeyd-hanging", &data, &[])?;
     // From now on nothing comes to disk.
-    std::fs::write(folder.path().join("data.hang"), "")?;
+    std::fs::write(directory.path().join("data.hang"), "")?;
     node.tell_to_stop()?;
     let has_said = |word: &'static str| {
         let node = &node;

@@ -13,9 +13,9 @@ use crate::world::programs;
 /// Releases whose surface is kept.
 const RELEASES: &[&str] = &["0.1.0", "0.2.0"];
 
-fn folder(release: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("surface");
-    folder.join(release)
+fn directory(release: &str) -> PathBuf {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("surface");
+    directory.join(release)
 }
 
 /// Holds what there is against what each release had.
@@ -25,12 +25,12 @@ pub(crate) fn check(file: &str, found: &BTreeSet<String>) {
             writeln!(lines, "{line}").unwrap();
             lines
         });
-        let folder = folder(release.to_str().unwrap());
-        std::fs::create_dir_all(&folder).unwrap();
-        std::fs::write(folder.join(file), lines).unwrap();
+        let directory = directory(release.to_str().unwrap());
+        std::fs::create_dir_all(&directory).unwrap();
+        std::fs::write(directory.join(file), lines).unwrap();
     }
     for release in RELEASES {
-        let had = std::fs::read_to_string(folder(release).join(file)).unwrap();
+        let had = std::fs::read_to_string(directory(release).join(file)).unwrap();
         let gone: Vec<&str> = had.lines().filter(|line| !found.contains(*line)).collect();
         assert!(!had.is_empty());
         assert!(
@@ -126,10 +126,10 @@ fn the_commands_and_flags_of_every_release_are_there_still() {
 #[test]
 fn journeys_of_every_release_are_the_same_journeys_still() -> anyhow::Result<()> {
     for release in RELEASES {
-        let hashes = std::fs::read_to_string(folder(release).join("hashes.txt"))?;
+        let hashes = std::fs::read_to_string(directory(release).join("hashes.txt"))?;
         let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
         let mut n_checked = 0;
-        for file in std::fs::read_dir(folder(release).join("journeys"))? {
+        for file in std::fs::read_dir(directory(release).join("journeys"))? {
             let path = file?.path();
             let checked = ctl.json(&["journey", "check", path.to_str().unwrap()])?;
             for document in checked["documents"].as_array().unwrap() {
@@ -147,7 +147,7 @@ fn journeys_of_every_release_are_the_same_journeys_still() -> anyhow::Result<()>
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_starts_with_the_configuration_of_every_release() -> anyhow::Result<()> {
     for release in RELEASES {
-        let config = folder(release).join("node.toml");
+        let config = directory(release).join("node.toml");
         let data = tempfile::tempdir()?;
         let arguments = ["--partitions", "2", "--config", config.to_str().unwrap()];
         let node = NodeProcess::start(&programs(), &data.path().join("data"), &arguments)?;

@@ -14,10 +14,10 @@ use crate::world::{programs, write_file};
 /// `nobody`, on every Linux.
 const ANOTHER_USER: u32 = 65_534;
 
-/// Arguments of a program, `{}` for the test's folder, and what standard error must hold.
+/// Arguments of a program, `{}` for the test's directory, and what standard error must hold.
 type Case = (&'static [&'static str], &'static [&'static str]);
 
-/// In the folder: `shut.yaml` and `shut/`, which nobody else may read.
+/// In the directory: `shut.yaml` and `shut/`, which nobody else may read.
 const FORBIDDEN: &[Case] = &[
     (
         &["journeyctl", "journey", "check", "{}/shut.yaml"],
@@ -121,9 +121,9 @@ const IMPOSSIBLE: &[Case] = &[
     ),
 ];
 
-fn folder() -> anyhow::Result<tempfile::TempDir> {
-    let folder = tempfile::tempdir()?;
-    let path = folder.path();
+fn directory() -> anyhow::Result<tempfile::TempDir> {
+    let directory = tempfile::tempdir()?;
+    let path = directory.path();
     std::fs::create_dir(path.join("shut"))?;
     std::fs::create_dir(path.join("mine"))?;
     let inside = write_file(path, "shut/a.yaml", "journey: a\n")?;
@@ -145,14 +145,14 @@ fn folder() -> anyhow::Result<tempfile::TempDir> {
     ] {
         std::fs::set_permissions(path, std::fs::Permissions::from_mode(mode))?;
     }
-    Ok(folder)
+    Ok(directory)
 }
 
 /// Runs a program to its end, as another user where this one may read everything; `None` where it
 /// cannot be.
-fn run(folder: &Path, arguments: &[&str], as_another: bool) -> anyhow::Result<Option<Output>> {
+fn run(directory: &Path, arguments: &[&str], as_another: bool) -> anyhow::Result<Option<Output>> {
     let (program, arguments) = arguments.split_first().unwrap_or((&"", &[]));
-    let place = folder.display().to_string();
+    let place = directory.display().to_string();
     let mut command = programs().command(program);
     command
         .args(
@@ -175,10 +175,10 @@ fn run(folder: &Path, arguments: &[&str], as_another: bool) -> anyhow::Result<Op
     }
 }
 
-fn expect(folder: &Path, cases: &[Case], as_another: bool) -> anyhow::Result<()> {
-    let place = folder.display().to_string();
+fn expect(directory: &Path, cases: &[Case], as_another: bool) -> anyhow::Result<()> {
+    let place = directory.display().to_string();
     for (arguments, expected) in cases {
-        let Some(output) = run(folder, arguments, as_another)? else {
+        let Some(output) = run(directory, arguments, as_another)? else {
             return Ok(());
         };
         let said = String::from_utf8_lossy(&output.stderr);
@@ -201,21 +201,21 @@ fn expect(folder: &Path, cases: &[Case], as_another: bool) -> anyhow::Result<()>
 
 #[test]
 fn a_file_without_read_permission_is_named_with_the_reason() -> anyhow::Result<()> {
-    let folder = folder()?;
-    let is_root = std::fs::metadata(folder.path())?.uid() == 0;
-    expect(folder.path(), FORBIDDEN, is_root)
+    let directory = directory()?;
+    let is_root = std::fs::metadata(directory.path())?.uid() == 0;
+    expect(directory.path(), FORBIDDEN, is_root)
 }
 
 #[test]
 fn what_is_no_readable_file_is_named_with_the_reason() -> anyhow::Result<()> {
-    expect(folder()?.path(), IMPOSSIBLE, false)
+    expect(directory()?.path(), IMPOSSIBLE, false)
 }
 
 /// A pipe whose writer is gone is an empty file, as a shell's `<( … )` makes one.
 #[test]
 fn a_pipe_is_read_as_a_file() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let pipe = folder.path().join("pipe");
+    let directory = tempfile::tempdir()?;
+    let pipe = directory.path().join("pipe");
     let made = std::process::Command::new("mkfifo").arg(&pipe).status()?;
     anyhow::ensure!(made.success(), "no pipe was made");
     let write = |text: &'static str| {

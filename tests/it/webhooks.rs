@@ -22,9 +22,9 @@ variants: [ { channel: email, subject: Hi, body: 'Hello {{ customer.id }}' }, { 
 
 /// A node whose push messages go to a receiver.
 async fn world_with_receiver(answer: &str) -> anyhow::Result<(World, ReceiverProcess)> {
-    let folder = tempfile::tempdir()?;
-    let receiver = ReceiverProcess::start(&programs(), &folder.path().join("receiver"), answer)?;
-    let secret = write_file(folder.path(), "secret", &format!("{SECRET}\n"))?;
+    let directory = tempfile::tempdir()?;
+    let receiver = ReceiverProcess::start(&programs(), &directory.path().join("receiver"), answer)?;
+    let secret = write_file(directory.path(), "secret", &format!("{SECRET}\n"))?;
     let config = format!(
         "[connectors.crm]\nkind = \"webhook\"\nurl = \"{}/hook\"\nsecret-file = \"{secret}\"\nchannels = [\"push\"]\n\
          allow-private = true\ntimeout = \"2s\"\n\
@@ -32,8 +32,8 @@ async fn world_with_receiver(answer: &str) -> anyhow::Result<(World, ReceiverPro
          breaker = {{ failures = 3, window = \"10s\", open-for = \"200ms\" }}\n",
         receiver.address()
     );
-    let config = write_file(folder.path(), "node.toml", &config)?;
-    let world = World::start_in(folder, &["--config", &config]).await?;
+    let config = write_file(directory.path(), "node.toml", &config)?;
+    let world = World::start_in(directory, &["--config", &config]).await?;
     Ok((world, receiver))
 }
 
@@ -299,7 +299,7 @@ async fn a_connector_that_is_gone_is_told_of_at_start_in_health_and_among_stoppe
     let (mut world, _receiver) = world_with_receiver("200").await?;
     publish(&world.client, SCORED).await?;
     world.expect_no_warnings();
-    let config = world.folder.path().join("node.toml");
+    let config = world.directory.path().join("node.toml");
     std::fs::write(config, "")?;
     world.crash().await?;
     let told =

@@ -13,12 +13,12 @@ pub(crate) fn programs() -> Programs {
     Programs::at(env!("CARGO_BIN_EXE_programs"))
 }
 
-/// A node in a temporary folder.
+/// A node in a temporary directory.
 pub(crate) struct World {
     pub(crate) node: NodeProcess,
     pub(crate) client: Client,
     pub(crate) ctl: Ctl,
-    pub(crate) folder: tempfile::TempDir,
+    pub(crate) directory: tempfile::TempDir,
 }
 
 impl World {
@@ -27,36 +27,36 @@ impl World {
         Self::start_in(tempfile::tempdir()?, &[]).await
     }
 
-    /// The same in a folder that holds files already, with further arguments.
+    /// The same in a directory that holds files already, with further arguments.
     pub(crate) async fn start_in(
-        folder: tempfile::TempDir,
+        directory: tempfile::TempDir,
         arguments: &[&str],
     ) -> anyhow::Result<Self> {
         let arguments = [&["--partitions", "2"], arguments].concat();
-        let node = NodeProcess::start(&programs(), &folder.path().join("data"), &arguments)?;
+        let node = NodeProcess::start(&programs(), &directory.path().join("data"), &arguments)?;
         let client = Client::connect(node.address()).await?;
         let ctl = Ctl::new(&programs(), node.address());
         Ok(Self {
             node,
             client,
             ctl,
-            folder,
+            directory,
         })
     }
 
     /// The same with a configuration file.
     pub(crate) async fn start_with(config: &str) -> anyhow::Result<Self> {
-        let folder = tempfile::tempdir()?;
-        let path = write_file(folder.path(), "node.toml", config)?;
+        let directory = tempfile::tempdir()?;
+        let path = write_file(directory.path(), "node.toml", config)?;
         let arguments = ["--partitions", "2", "--config", &path];
-        let node = NodeProcess::start(&programs(), &folder.path().join("data"), &arguments)?;
+        let node = NodeProcess::start(&programs(), &directory.path().join("data"), &arguments)?;
         let client = Client::connect(node.address()).await?;
         let ctl = Ctl::new(&programs(), node.address());
         Ok(Self {
             node,
             client,
             ctl,
-            folder,
+            directory,
         })
     }
 
@@ -75,9 +75,9 @@ impl World {
         Ok(())
     }
 
-    /// Writes a file below the test's folder and returns its path as text.
+    /// Writes a file below the test's directory and returns its path as text.
     pub(crate) fn file(&self, name: &str, text: &str) -> anyhow::Result<String> {
-        write_file(self.folder.path(), name, text)
+        write_file(self.directory.path(), name, text)
     }
 
     /// The end of a test in which nothing was to go wrong: no warning in the node's log.
@@ -87,8 +87,8 @@ impl World {
     }
 }
 
-pub(crate) fn write_file(folder: &Path, name: &str, text: &str) -> anyhow::Result<String> {
-    let path = folder.join(name);
+pub(crate) fn write_file(directory: &Path, name: &str, text: &str) -> anyhow::Result<String> {
+    let path = directory.join(name);
     std::fs::write(&path, text)?;
     Ok(path.display().to_string())
 }

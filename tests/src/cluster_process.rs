@@ -63,7 +63,7 @@ pub struct ClusterProcess {
     places: Vec<Place>,
     nodes: Vec<NodeProcess>,
     n_partitions: u32,
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
 }
 
 impl ClusterProcess {
@@ -96,8 +96,10 @@ impl ClusterProcess {
         } else {
             with_calm_timings(programs)
         };
-        let folder = tempfile::tempdir()?;
-        let network = plan.with_faults.then(|| FaultNetwork::new(folder.path()));
+        let directory = tempfile::tempdir()?;
+        let network = plan
+            .with_faults
+            .then(|| FaultNetwork::new(directory.path()));
         let mut cluster = Self {
             programs,
             network: network.transpose()?,
@@ -105,7 +107,7 @@ impl ClusterProcess {
             places: Vec::new(),
             nodes: Vec::new(),
             n_partitions: plan.n_partitions,
-            folder,
+            directory,
         };
         for _ in 0..plan.n_nodes {
             cluster.join()?;
@@ -115,14 +117,14 @@ impl ClusterProcess {
     }
 
     /// Starts nodes at the same moment with one `--join` list of them all, on what lies in `node1`,
-    /// `node2` … of that folder, and returns when all of them serve.
+    /// `node2` … of that directory, and returns when all of them serve.
     ///
     /// # Errors
     /// When one ends before it serves: with its log.
     pub fn start_together(
         programs: &Programs,
         (n_nodes, n_partitions): (usize, u32),
-        folder: tempfile::TempDir,
+        directory: tempfile::TempDir,
     ) -> anyhow::Result<Self> {
         let mut cluster = Self {
             programs: with_calm_timings(programs),
@@ -131,7 +133,7 @@ impl ClusterProcess {
             places: Vec::new(),
             nodes: Vec::new(),
             n_partitions,
-            folder,
+            directory,
         };
         for at in 0..n_nodes {
             let place = cluster.place(at, "127.0.0.1:0")?;
@@ -143,7 +145,7 @@ impl ClusterProcess {
             let starts: Vec<_> = (1..)
                 .zip(&cluster.places)
                 .map(|(number, place)| {
-                    let data_dir = cluster.folder.path().join(format!("node{number}"));
+                    let data_dir = cluster.directory.path().join(format!("node{number}"));
                     let mut arguments: Vec<&str> = Vec::new();
                     arguments.extend(place.arguments.iter().map(String::as_str));
                     arguments.extend(["--partitions", &partitions, "--join", &list]);
@@ -163,7 +165,7 @@ impl ClusterProcess {
     /// When it ends before it serves: with its log.
     pub fn join(&mut self) -> anyhow::Result<()> {
         let at = self.nodes.len();
-        let data_dir = self.folder.path().join(format!("node{}", at + 1));
+        let data_dir = self.directory.path().join(format!("node{}", at + 1));
         let listen = free_address()?;
         let place = self.place(at, &listen)?;
         let mut arguments = place.arguments.clone();

@@ -60,14 +60,14 @@ impl FaultNetwork {
     ///
     /// # Errors
     /// When its threads cannot be started.
-    pub fn new(folder: &Path) -> anyhow::Result<Self> {
+    pub fn new(directory: &Path) -> anyhow::Result<Self> {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .thread_name("fault-network")
             .enable_all()
             .build()?;
         let shared = Arc::new(Shared {
-            owners: Owners::of(folder),
+            owners: Owners::of(directory),
             links: Mutex::default(),
         });
         Ok(Self {

@@ -23,9 +23,9 @@ pub enum Way {
 /// Something that befalls one node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// `kill -9`; its end is a start on the same folder.
+    /// `kill -9`; its end is a start on the same directory.
     Kill,
-    /// `kill -9`; its end is a start on the same folder at another address.
+    /// `kill -9`; its end is a start on the same directory at another address.
     Move,
     /// SIGSTOP; its end is SIGCONT.
     Freeze,

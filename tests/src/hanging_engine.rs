@@ -14,7 +14,7 @@ use journey_storage::{Engine, StorageError, Tree};
 /// How often a hanging flush looks whether it may go on.
 const LOOK_INTERVAL: Duration = Duration::from_millis(5);
 
-/// The node of that data folder hangs while this file is there.
+/// The node of that data directory hangs while this file is there.
 #[must_use]
 pub fn hang_file(data_dir: &Path) -> PathBuf {
     with_ending(data_dir, ".hang")
@@ -41,7 +41,7 @@ pub struct HangingEngine {
 }
 
 impl HangingEngine {
-    /// Its flushes do as the file beside that data folder says.
+    /// Its flushes do as the file beside that data directory says.
     #[must_use]
     pub fn new(inner: Arc<dyn Engine>, data_dir: &Path) -> Self {
         Self {

@@ -15,7 +15,7 @@
 //!   MailServer       the same for SMTP, inside the test process
 //!   Browser          operates a page by keyboard, and takes a screenshot on failure
 //!   Refusals         invalid inputs and faults with their expected errors, in `tests/refusals`
-//!   ReleaseFolder    data stored by an earlier release, and that release's output for it
+//!   ReleaseDirectory    data stored by an earlier release, and that release's output for it
 //!   Ctl              runs journeyctl and captures the exit code, stdout and stderr
 //! ```
 //!
@@ -59,8 +59,8 @@ pub use node_report::{GroupNodes, groups_at_rest, node_report};
 pub use receiver::{ReceivedRequest, ReceiverProcess, run_receiver};
 pub use refusals::Refusals;
 pub use release::{
-    BUSY, IDS_REMEMBERED, LAPS, LAPS_AT_ONCE, ReleaseFolder, WAITING, differences, record_release,
-    replay, report,
+    BUSY, IDS_REMEMBERED, LAPS, LAPS_AT_ONCE, ReleaseDirectory, WAITING, differences,
+    record_release, replay, report,
 };
 pub use tools::{has_tool, tool};
 pub use wait::{wait_until, wait_while_it_moves};

@@ -108,7 +108,7 @@ pub struct NodeProcess {
 }
 
 impl NodeProcess {
-    /// Starts a node on a free port with its data in that folder and waits until it serves.
+    /// Starts a node on a free port with its data in that directory and waits until it serves.
     ///
     /// # Errors
     /// When it ends before it serves: with its log.
@@ -193,7 +193,7 @@ impl NodeProcess {
         &self.http
     }
 
-    /// The folder of its data.
+    /// The directory of its data.
     #[must_use]
     pub fn data_dir(&self) -> &Path {
         &self.data_dir
@@ -292,7 +292,7 @@ impl NodeProcess {
         Ok(())
     }
 
-    /// Starts the node again on the same folder and ports.
+    /// Starts the node again on the same directory and ports.
     ///
     /// # Errors
     /// When it ends before it serves: with its log.

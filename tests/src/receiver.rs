@@ -56,20 +56,20 @@ impl ReceivedRequest {
 pub struct ReceiverProcess {
     child: Child,
     address: String,
-    folder: PathBuf,
+    directory: PathBuf,
 }
 
 impl ReceiverProcess {
-    /// Starts one on a free port with its two files in the folder.
+    /// Starts one on a free port with its two files in the directory.
     ///
     /// # Errors
     /// When it does not start.
-    pub fn start(programs: &Programs, folder: &Path, answer: &str) -> anyhow::Result<Self> {
-        std::fs::create_dir_all(folder)?;
-        std::fs::write(folder.join("answer"), answer)?;
+    pub fn start(programs: &Programs, directory: &Path, answer: &str) -> anyhow::Result<Self> {
+        std::fs::create_dir_all(directory)?;
+        std::fs::write(directory.join("answer"), answer)?;
         let mut child = programs
             .command("receiver")
-            .arg(folder)
+            .arg(directory)
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .spawn()
@@ -80,7 +80,7 @@ impl ReceiverProcess {
         Ok(Self {
             child,
             address: address.trim().to_owned(),
-            folder: folder.to_path_buf(),
+            directory: directory.to_path_buf(),
         })
     }
 
@@ -96,9 +96,9 @@ impl ReceiverProcess {
     /// When the file cannot be written.
     pub fn answer(&self, answer: &str) -> anyhow::Result<()> {
         // Renamed, so that it is never read half written.
-        let fresh = self.folder.join("answer.new");
+        let fresh = self.directory.join("answer.new");
         std::fs::write(&fresh, answer)?;
-        Ok(std::fs::rename(fresh, self.folder.join("answer"))?)
+        Ok(std::fs::rename(fresh, self.directory.join("answer"))?)
     }
 
     /// What it got so far, in order of arrival.
@@ -106,7 +106,7 @@ impl ReceiverProcess {
     /// # Errors
     /// When the file does not hold what the receiver writes.
     pub fn received(&self) -> anyhow::Result<Vec<ReceivedRequest>> {
-        let text = std::fs::read_to_string(self.folder.join("received")).unwrap_or_default();
+        let text = std::fs::read_to_string(self.directory.join("received")).unwrap_or_default();
         // A line without its end is still being written.
         let whole = text
             .split_inclusive('\n')
@@ -137,12 +137,12 @@ pub fn run_receiver(arguments: impl Iterator<Item = OsString>) -> ExitCode {
 }
 
 fn serve(mut arguments: impl Iterator<Item = OsString>) -> anyhow::Result<()> {
-    let folder = PathBuf::from(arguments.nth(1).context("the folder is missing")?);
+    let directory = PathBuf::from(arguments.nth(1).context("the folder is missing")?);
     let mut options = OpenOptions::new();
     let received = options
         .create(true)
         .append(true)
-        .open(folder.join("received"))?;
+        .open(directory.join("received"))?;
     let received = Arc::new(Mutex::new(received));
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let mut output = std::io::stdout();
@@ -150,7 +150,7 @@ fn serve(mut arguments: impl Iterator<Item = OsString>) -> anyhow::Result<()> {
     output.flush()?;
     for stream in listener.incoming() {
         let (stream, received) = (stream?, Arc::clone(&received));
-        let answers = folder.join("answer");
+        let answers = directory.join("answer");
         std::thread::spawn(move || {
             // A connection that the node cuts is no failure of the test.
             drop(serve_connection(&stream, &received, &answers));

@@ -39,7 +39,7 @@ impl Refusals {
         }
     }
 
-    /// What differs from run to run is shown as `shown`: folders, addresses.
+    /// What differs from run to run is shown as `shown`: directories, addresses.
     pub fn replace(&mut self, text: &str, shown: &'static str) {
         self.replaced.push((text.to_owned(), shown));
     }

@@ -1,21 +1,21 @@
-//! What a release stored, and what its binary said of it: a data folder with customers in every
+//! What a release stored, and what its binary said of it: a data directory with customers in every
 //! situation, left by `kill -9`, which every later release must open whole.
 //!
 //! ```text
 //!   binary of the release ──► record_release ──► tests/folders/<release>/ node.tar.gz, report.json, journal.gz
-//!   today's binary        ──► ReleaseFolder  ──► the same report, and on it goes
+//!   today's binary        ──► ReleaseDirectory  ──► the same report, and on it goes
 //! ```
 //!
-//! Start at [`record_release`] and [`ReleaseFolder`].
+//! Start at [`record_release`] and [`ReleaseDirectory`].
 
 mod contacts;
-mod folder;
+mod directory;
 mod journal;
 mod record;
 mod report;
 mod situations;
 
-pub use folder::ReleaseFolder;
+pub use directory::ReleaseDirectory;
 pub use journal::replay;
 pub use record::record_release;
 pub use report::{differences, report};

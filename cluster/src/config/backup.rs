@@ -24,7 +24,7 @@ const KEEP_MAX: u32 = 10_000;
     expecting = "a table of its keys"
 )]
 pub struct BackupConfig {
-    /// Where backups go unless whoever takes one says otherwise: the whole path of a folder, or
+    /// Where backups go unless whoever takes one says otherwise: the whole path of a directory, or
     /// `s3://bucket/folder`. Every node that may take one must reach the same. Default none.
     pub to: Option<String>,
     /// The key that backups are encrypted with, as `journeyctl backup new-key` makes it; without it

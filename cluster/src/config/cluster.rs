@@ -20,11 +20,11 @@ pub struct ClusterConfig {
     /// Address where other nodes reach this one, default empty: the node stays alone. By convention
     /// port 7703; port 0 takes a free one. An address that is not loopback needs `tls`.
     pub peer_listen: Listen,
-    /// Peer addresses (`host:port`) of nodes of the cluster; a node with an empty data folder joins
-    /// theirs instead of founding one. Default none. One list for all nodes will do: while none of
-    /// them is in a cluster, the first of the list founds it once all others answer. A member finds
-    /// the others by it when they have moved, and does not start with a list that leads only to
-    /// another cluster. One text with commas between them will do too.
+    /// Peer addresses (`host:port`) of nodes of the cluster; a node with an empty data directory
+    /// joins theirs instead of founding one. Default none. One list for all nodes will do: while
+    /// none of them is in a cluster, the first of the list founds it once all others answer. A
+    /// member finds the others by it when they have moved, and does not start with a list that
+    /// leads only to another cluster. One text with commas between them will do too.
     #[serde(deserialize_with = "addresses")]
     pub join: Vec<String>,
     /// `host:port` of `listen` as clients and other nodes reach it, default the address itself.

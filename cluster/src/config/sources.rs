@@ -1,4 +1,4 @@
-//! `[sources.<name>]`: topics, streams, tables and folders that the node reads events from.
+//! `[sources.<name>]`: topics, streams, tables and directories that the node reads events from.
 //!
 //! Every key may be left out as far as reading goes, so that the environment can give them one by
 //! one; what is missing or does not go together is told afterwards, all at once.
@@ -28,7 +28,7 @@ pub(crate) type SourceConfigs = BTreeMap<String, SourceConfig>;
     expecting = "a table of its keys"
 )]
 pub struct SourceConfig {
-    /// What it is: `kafka`, `nats`, `postgres` or `folder`.
+    /// What it is: `kafka`, `nats`, `postgres` or `directory`.
     kind: Option<Kind>,
     /// The one workspace that its events are of, default `default`.
     workspace: Option<String>,
@@ -71,7 +71,7 @@ pub struct SourceConfig {
     /// Its outbox, `table` or `schema.table`, letter by letter.
     table: Option<String>,
 
-    /// The folder.
+    /// The directory.
     path: Option<PathBuf>,
     /// How long a file must not change before it is read, up to 1h, default 5s.
     rest: Option<Millis>,
@@ -120,12 +120,12 @@ pub(crate) fn options(configs: &SourceConfigs) -> Result<Vec<SourceOptions>, Vec
     if configs.len() > PRODUCERS_MAX {
         problems.push(format!("sources: at most {PRODUCERS_MAX} are allowed"));
     }
-    let mut folders = BTreeMap::new();
+    let mut directories = BTreeMap::new();
     for (name, config) in configs {
         let mut own = Vec::new();
         sources.extend(config.options(name, &mut own));
-        let folder = config.path.as_ref().and_then(|it| it.canonicalize().ok());
-        if let Some(other) = folder.and_then(|folder| folders.insert(folder, name)) {
+        let directory = config.path.as_ref().and_then(|it| it.canonicalize().ok());
+        if let Some(other) = directory.and_then(|directory| directories.insert(directory, name)) {
             own.push(format!("path: `{other}` already reads this directory"));
         }
         problems.extend(own.iter().map(|it| format!("sources.{name}.{it}")));

@@ -56,7 +56,7 @@ impl NodePlan {
 }
 
 /// The plans of all nodes; the others join the first one.
-pub(super) fn plans(arguments: &DevArguments, folder: &Path) -> anyhow::Result<Vec<NodePlan>> {
+pub(super) fn plans(arguments: &DevArguments, directory: &Path) -> anyhow::Result<Vec<NodePlan>> {
     let n_nodes = u16::from(arguments.nodes);
     let ports = if arguments.port == 0 {
         free_ports(n_nodes)?
@@ -64,13 +64,13 @@ pub(super) fn plans(arguments: &DevArguments, folder: &Path) -> anyhow::Result<V
         fixed_ports(arguments.port, n_nodes)?
     };
     let seed = SocketAddr::from((Ipv4Addr::LOCALHOST, ports[0][2]));
-    let config = write_config(arguments, folder)?;
+    let config = write_config(arguments, directory)?;
     let plan = |(at, [api, http, peers]): (usize, &[u16; 3])| {
         let name = format!("n{}", at + 1);
         let address = |port: &u16| SocketAddr::from((Ipv4Addr::LOCALHOST, *port));
         let mut plan = NodePlan {
-            data_dir: folder.join(&name),
-            log: folder.join(format!("{name}.log")),
+            data_dir: directory.join(&name),
+            log: directory.join(format!("{name}.log")),
             api: address(api),
             http: address(http),
             peers: address(peers),
@@ -87,11 +87,11 @@ pub(super) fn plans(arguments: &DevArguments, folder: &Path) -> anyhow::Result<V
 }
 
 /// Writes what no flag of `journeyd start` says.
-fn write_config(arguments: &DevArguments, folder: &Path) -> anyhow::Result<Option<PathBuf>> {
+fn write_config(arguments: &DevArguments, directory: &Path) -> anyhow::Result<Option<PathBuf>> {
     let Some(catcher) = &arguments.mail else {
         return Ok(None);
     };
-    let path = folder.join(CONFIG_FILE);
+    let path = directory.join(CONFIG_FILE);
     std::fs::write(&path, catcher.config_file())
         .with_context(|| format!("writing {}", path.display()))?;
     Ok(Some(path))

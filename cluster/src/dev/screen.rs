@@ -24,7 +24,7 @@ pub(super) fn flush() {
 
 pub(super) fn announce(
     plans: &[NodePlan],
-    folder: &Path,
+    directory: &Path,
     is_kept: bool,
     catcher: Option<&MailCatcher>,
 ) {
@@ -37,7 +37,7 @@ pub(super) fn announce(
     say(&format!(
         "journeyd dev: {} {nodes} on this machine, data and logs in {} ({kept})",
         plans.len(),
-        folder.display()
+        directory.display()
     ));
     if let Some(catcher) = catcher {
         say(&format!("  e-mails go to the catcher at {catcher}"));

@@ -9,34 +9,34 @@ use std::time::Duration;
 
 use journey_archive::{ArchiveError, Archives};
 use journey_server::{Node, fill_aggregates};
-use journey_storage::{DataFolder, StorageError};
+use journey_storage::{DataDirectory, StorageError};
 use journey_types::{PartitionId, with_sources};
 
 use self::fetching::Fetcher;
 use crate::config::Config;
 use crate::node::context::NodeContext;
-use crate::node::disk::{FolderProbe, SpaceProbe as _};
+use crate::node::disk::{DirectoryProbe, SpaceProbe as _};
 use crate::node::error::NodeError;
 
 /// An archive exceeds its size by at most what comes in so long.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The archives of a data folder, as the configuration bounds them.
+/// The archives of a data directory, as the configuration bounds them.
 pub(crate) fn archives(
     config: &Config,
-    folder: &DataFolder,
+    data_directory: &DataDirectory,
     n_partitions: u32,
 ) -> Result<Arc<Archives>, NodeError> {
-    let space = FolderProbe::new(folder.path(), &config.disk).measure();
+    let space = DirectoryProbe::new(data_directory.path(), &config.disk).measure();
     let space = space.map_err(|source| StorageError::Io {
         attempt: "measuring",
-        path: folder.path().to_owned(),
+        path: data_directory.path().to_owned(),
         source,
     })?;
     let retention = config.archive.of_partition(n_partitions, space.total_bytes);
     Ok(Arc::new(Archives::new(
-        folder.path(),
-        &folder.keys(),
+        data_directory.path(),
+        &data_directory.keys(),
         retention,
     )))
 }

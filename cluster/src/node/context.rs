@@ -1,5 +1,5 @@
-//! What the parts of a node share: its data folder, consensus, the metadata group, and its place in
-//! the cluster.
+//! What the parts of a node share: its data directory, consensus, the metadata group, and its place
+//! in the cluster.
 
 use std::net::{SocketAddr, TcpListener};
 use std::sync::atomic::AtomicBool;
@@ -11,7 +11,7 @@ use journey_consensus::{
 };
 use journey_model::Catalog;
 use journey_server::{Connections, compile_catalog};
-use journey_storage::{DataFolder, DataFolderOptions};
+use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_transport::Dialer;
 use journey_types::{DURATION_BOUNDS_US, Histogram, NodeId, StoredFormat};
 use tokio::sync::watch;
@@ -32,7 +32,7 @@ const CONSENSUS_THREADS: usize = 2;
 
 /// What the parts of a node share.
 pub(crate) struct NodeContext {
-    pub(crate) folder: DataFolder,
+    pub(crate) data_directory: DataDirectory,
     pub(crate) archives: Arc<Archives>,
     pub(crate) consensus: Arc<Consensus>,
     pub(crate) metadata: MetadataHandle,
@@ -76,14 +76,15 @@ impl Listening {
 }
 
 impl NodeContext {
-    /// Opens the data folder, starts consensus and the metadata group, founds or joins the cluster.
+    /// Opens the data directory, starts consensus and the metadata group, founds or joins the
+    /// cluster.
     pub(crate) async fn open(
         config: &Config,
         listening: Listening,
         health: Arc<Health>,
         test_hooks: &TestHooks,
     ) -> Result<Self, NodeError> {
-        let (folder, log) = open_storage(config, test_hooks).await?;
+        let (data_directory, log) = open_storage(config, test_hooks).await?;
         let options = ConsensusOptions {
             heartbeat: config.raft.heartbeat_interval.duration(),
             election_min: config.raft.election_timeout_min.duration(),
@@ -91,11 +92,12 @@ impl NodeContext {
             worker_threads: CONSENSUS_THREADS,
         };
         let directory = Arc::new(NodeDirectory::new(listening.dialer.clone()));
-        let own =
-            membership::own_identity(&folder.state()).map_err(|fault| NodeError::Identity {
-                folder: folder.path().join("state"),
+        let own = membership::own_identity(&data_directory.state()).map_err(|fault| {
+            NodeError::Identity {
+                directory: data_directory.path().join("state"),
                 fault,
-            })?;
+            }
+        })?;
         let known = Arc::clone(&directory) as Arc<_>;
         let consensus = Arc::new(Consensus::start_among(&options, log.clone(), known)?);
         let clock = Arc::new(ClusterClock::new(test_hooks.clock_ahead_ms));
@@ -114,8 +116,13 @@ impl NodeContext {
             drains_leaders: watch::Sender::new(false),
             started: monotonic_now(),
         });
-        let (metadata, identity, node) =
-            enter((config, own), (&folder, &log), &local_member, listening).await?;
+        let (metadata, identity, node) = enter(
+            (config, own),
+            (&data_directory, &log),
+            &local_member,
+            listening,
+        )
+        .await?;
         if identity.n_partitions != config.partitions {
             tracing::info!(
                 n_partitions = identity.n_partitions,
@@ -128,8 +135,8 @@ impl NodeContext {
         }
         let catalog = Arc::new(compile_catalog(&metadata.current())?);
         Ok(Self {
-            archives: archiving::archives(config, &folder, identity.n_partitions)?,
-            folder,
+            archives: archiving::archives(config, &data_directory, identity.n_partitions)?,
+            data_directory,
             consensus,
             metadata,
             identity,
@@ -143,25 +150,25 @@ impl NodeContext {
     }
 }
 
-/// Opens the data folder and the log in it.
+/// Opens the data directory and the log in it.
 async fn open_storage(
     config: &Config,
     test_hooks: &TestHooks,
-) -> Result<(DataFolder, LogStorage), NodeError> {
-    let options = DataFolderOptions {
+) -> Result<(DataDirectory, LogStorage), NodeError> {
+    let options = DataDirectoryOptions {
         path: config.data_dir.clone(),
         log_cache_bytes: config.storage.log_cache.get(),
         state_cache_bytes: config.storage.state_cache.get(),
     };
     let wrap = test_hooks.log_engine.clone();
     let opened = tokio::task::spawn_blocking(move || {
-        let folder = DataFolder::open(options)?;
+        let data_directory = DataDirectory::open(options)?;
         let engine = match wrap {
-            Some(wrap) => wrap(folder.log()),
-            None => folder.log(),
+            Some(wrap) => wrap(data_directory.log()),
+            None => data_directory.log(),
         };
-        let log = LogStorage::open(engine, folder.keys())?;
-        Ok((folder, log))
+        let log = LogStorage::open(engine, data_directory.keys())?;
+        Ok((data_directory, log))
     });
     opened
         .await
@@ -171,7 +178,7 @@ async fn open_storage(
 /// Starts the metadata group and finds this node's place in the cluster.
 async fn enter(
     (config, own): (&Config, NodeIdentity),
-    (folder, log): (&DataFolder, &LogStorage),
+    (data_directory, log): (&DataDirectory, &LogStorage),
     local_member: &Arc<LocalMember>,
     listening: Listening,
 ) -> Result<(MetadataHandle, ClusterIdentity, NodeId), NodeError> {
@@ -179,7 +186,7 @@ async fn enter(
     let peers = peers.transpose().map_err(NodeError::LocalAddress)?;
     let mut join = ClusterJoin {
         config,
-        state: folder.state(),
+        state: data_directory.state(),
         log: log.clone(),
         local_member: Arc::clone(local_member),
         place: membership::own_place(config, listening.api, peers),
@@ -196,7 +203,8 @@ async fn enter(
     }
     let (replica, start) = join.enter().await?;
     let consensus = local_member.consensus.as_ref();
-    let metadata = MetadataHandle::start(consensus, (replica, start), folder.state()).await?;
+    let metadata =
+        MetadataHandle::start(consensus, (replica, start), data_directory.state()).await?;
     local_member.directory.follow(metadata.watch());
     local_member.metadata.get_or_init(|| metadata.clone());
     join.find_others(&metadata).await?;

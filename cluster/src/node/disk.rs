@@ -1,4 +1,4 @@
-//! Watches the room that is left for the data folder, and says what may still be written.
+//! Watches the room that is left for the data directory, and says what may still be written.
 //!
 //! | level | what goes on |
 //! |---|---|
@@ -26,7 +26,7 @@ const COMING_BACK_PERCENT: u64 = 110;
 /// A share is one of the disk, but of a larger disk only of so much of it: a tenth of a TiB is no
 /// emergency for a node.
 const SHARE_OF_BYTES_MAX: u64 = 20 << 30;
-/// Folders inside folders that are looked into: the data folder has two of them.
+/// Directories inside directories that are looked into: the data directory has two of them.
 const DEPTH_MAX: usize = 8;
 
 /// How full it is.
@@ -77,7 +77,7 @@ pub(crate) struct Space {
     pub(crate) log_bytes: u64,
     /// What the state database takes.
     pub(crate) state_bytes: u64,
-    /// What else lies in the data folder.
+    /// What else lies in the data directory.
     pub(crate) other_bytes: u64,
 }
 
@@ -89,28 +89,28 @@ pub(crate) trait SpaceProbe: Send {
 
 /// The real one.
 #[derive(Debug)]
-pub(crate) struct FolderProbe {
-    folder: PathBuf,
-    /// What the folder may take in all; `None` for whatever the disk has.
+pub(crate) struct DirectoryProbe {
+    directory: PathBuf,
+    /// What the directory may take in all; `None` for whatever the disk has.
     budget_bytes: Option<u64>,
 }
 
-impl FolderProbe {
-    pub(crate) fn new(folder: &Path, config: &DiskConfig) -> Self {
+impl DirectoryProbe {
+    pub(crate) fn new(directory: &Path, config: &DiskConfig) -> Self {
         let budget = config.budget.get();
         Self {
-            folder: folder.to_owned(),
+            directory: directory.to_owned(),
             budget_bytes: (budget > 0).then_some(budget),
         }
     }
 }
 
-impl SpaceProbe for FolderProbe {
+impl SpaceProbe for DirectoryProbe {
     fn measure(&self) -> io::Result<Space> {
-        let disk = rustix::fs::statvfs(&self.folder).map_err(io::Error::from)?;
-        let log_bytes = taken(&self.folder.join("log"), DEPTH_MAX)?;
-        let state_bytes = taken(&self.folder.join("state"), DEPTH_MAX)?;
-        let all_bytes = taken(&self.folder, DEPTH_MAX)?;
+        let disk = rustix::fs::statvfs(&self.directory).map_err(io::Error::from)?;
+        let log_bytes = taken(&self.directory.join("log"), DEPTH_MAX)?;
+        let state_bytes = taken(&self.directory.join("state"), DEPTH_MAX)?;
+        let all_bytes = taken(&self.directory, DEPTH_MAX)?;
         let mut space = Space {
             total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
             free_bytes: disk.f_bavail.saturating_mul(disk.f_frsize),
@@ -127,7 +127,7 @@ impl SpaceProbe for FolderProbe {
     }
 }
 
-/// Bytes that a folder really takes on disk; files that go away meanwhile take none.
+/// Bytes that a directory really takes on disk; files that go away meanwhile take none.
 fn taken(path: &Path, depth: usize) -> io::Result<u64> {
     let not_there = |error: &io::Error| error.kind() == io::ErrorKind::NotFound;
     let entries = match std::fs::read_dir(path) {

@@ -1,5 +1,5 @@
-//! Encrypts, behind the traffic, what earlier formats stored in this node's folder, and takes its
-//! customers' ids out of the keys of rows.
+//! Encrypts, behind the traffic, what earlier formats stored in this node's directory, and takes
+//! its customers' ids out of the keys of rows.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -17,9 +17,9 @@ const REST_PER_WORK: u32 = 4;
 /// The shortest rest.
 const REST_MIN: Duration = Duration::from_millis(1);
 
-/// Goes over the folder's rows until all are encrypted.
+/// Goes over the directory's rows until all are encrypted.
 pub(crate) fn spawn(tasks: &TaskTracker, context: &NodeContext, failed: Failed) {
-    let Some(mut pass) = context.folder.encryption_pass(context.identity.key) else {
+    let Some(mut pass) = context.data_directory.encryption_pass(context.identity.key) else {
         return;
     };
     let own = Arc::clone(&context.local_member);

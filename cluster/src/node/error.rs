@@ -21,20 +21,20 @@ pub(crate) type Failed = watch::Sender<Option<Arc<NodeError>>>;
 /// What failed.
 #[derive(Debug, thiserror::Error)]
 pub enum NodeError {
-    /// The data folder.
+    /// The data directory.
     #[error(transparent)]
     Storage(#[from] StorageError),
     /// The event archive.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    /// Who this node is does not read from its data folder, or was not written there.
+    /// Who this node is does not read from its data directory, or was not written there.
     #[error(
         "the identity of this node in {} cannot be loaded: {fault}; restore KEYS, log/ and state/ \
-         together from a backup, or start with an empty directory, as a new node", folder.display()
+         together from a backup, or start with an empty directory, as a new node", directory.display()
     )]
     Identity {
         /// The state database.
-        folder: PathBuf,
+        directory: PathBuf,
         /// Why.
         fault: StorageError,
     },
@@ -108,7 +108,7 @@ pub enum NodeError {
         /// Why.
         reason: String,
     },
-    /// The data folder belongs to somebody that the cluster does not know.
+    /// The data directory belongs to somebody that the cluster does not know.
     #[error(
         "this data directory has the metadata of cluster {cluster_id:016x} but is not a member of \
          it; restore KEYS, log/ and state/ together, or start with an empty directory"
@@ -127,7 +127,7 @@ pub enum NodeError {
         /// The one of the configuration.
         wanted: u64,
     },
-    /// A node of `--join` belongs to another cluster than the data folder.
+    /// A node of `--join` belongs to another cluster than the data directory.
     #[error(
         "{seed} of --join belongs to cluster {theirs:016x}, and this data directory to cluster {own:016x}: to join {seed}, start with an empty data directory; to stay, remove {seed} from --join"
     )]
@@ -136,7 +136,7 @@ pub enum NodeError {
         seed: String,
         /// Its cluster.
         theirs: u64,
-        /// The folder's.
+        /// The directory's.
         own: u64,
     },
     /// The cluster does not let this node in.
@@ -165,7 +165,7 @@ pub enum NodeError {
         /// What this release reads.
         newest: StoredFormat,
     },
-    /// A recovery of its folder was cut off.
+    /// A recovery of its directory was cut off.
     #[error(
         "a recovery of this data directory was interrupted: run `journeyd recover` with the same nodes again, then start the node"
     )]

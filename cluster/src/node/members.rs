@@ -41,7 +41,7 @@ const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(5);
 /// What this node knows of itself, as soon as it knows it.
 #[derive(Debug)]
 pub(crate) struct LocalMember {
-    /// Drawn for its data folder.
+    /// Drawn for its data directory.
     pub(crate) join_key: JoinKey,
     /// Whether it is in no cluster, founds none, and asks to be let into one.
     pub(crate) waits_to_join: AtomicBool,

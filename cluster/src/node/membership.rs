@@ -1,4 +1,4 @@
-//! This node's place in the cluster: it founds one on an empty data folder, joins one, or comes
+//! This node's place in the cluster: it founds one on an empty data directory, joins one, or comes
 //! back to the one it is in.
 //!
 //! ```text
@@ -54,7 +54,7 @@ pub(crate) struct ClusterJoin<'a> {
     pub(crate) own: NodeIdentity,
 }
 
-/// Who this node is: read from its data folder, or drawn and written there.
+/// Who this node is: read from its data directory, or drawn and written there.
 pub(crate) fn own_identity(state: &Arc<dyn Engine>) -> Result<NodeIdentity, StorageError> {
     if let Some(identity) = NodeIdentity::read(state)? {
         return Ok(identity);
@@ -80,7 +80,7 @@ pub(crate) fn own_place(config: &Config, api: SocketAddr, peers: Option<SocketAd
 }
 
 impl ClusterJoin<'_> {
-    /// Takes up what the data folder says of this node and of others. Before any of them is
+    /// Takes up what the data directory says of this node and of others. Before any of them is
     /// answered: who asks hears at once whose node this is.
     pub(crate) fn recall(&self) -> Result<(), NodeError> {
         let Some(member) = self.own.member else {

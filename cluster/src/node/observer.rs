@@ -19,7 +19,7 @@ use crate::config::Config;
 use crate::files::Ports;
 use crate::node::checkpointing::CheckpointingActivity;
 use crate::node::diagnostics::OwnDiagnostics;
-use crate::node::disk::{DiskLevel, FolderProbe, LOOK_INTERVAL, SpaceProbe, Watermarks};
+use crate::node::disk::{DirectoryProbe, DiskLevel, LOOK_INTERVAL, SpaceProbe, Watermarks};
 use crate::node::error::NodeError;
 use crate::node::followers::{self, FollowerWatch};
 use crate::node::health::{DiskReport, Health};
@@ -60,7 +60,7 @@ impl Observer {
         });
         let mut rounds = Rounds {
             observed: Arc::clone(&shared),
-            probe: Box::new(FolderProbe::new(&config.data_dir, &config.disk)),
+            probe: Box::new(DirectoryProbe::new(&config.data_dir, &config.disk)),
             watermarks: Watermarks::new(&config.disk),
             level: DiskLevel::Ok,
             progress: ProgressWatch::default(),
@@ -166,7 +166,7 @@ impl Rounds {
     fn look_at_disk(&mut self, watched: Option<&ObservedNode>) {
         let space = match self.probe.measure() {
             Ok(space) => space,
-            // The folder is made when the node starts; a disk that cannot be measured says so by
+            // The directory is made when the node starts; a disk that cannot be measured says so by
             // its writes.
             Err(error) => {
                 tracing::debug!(%error, "failed to measure disk space");

@@ -52,8 +52,11 @@ fn the_unit_starts_a_node_with_the_file_that_is_packaged() {
     };
     let line = setting("ExecStart=/usr/bin/");
     let config = started(line.split_whitespace(), "debian/node.toml", &[]);
-    let folder = Path::new("/var/lib").join(setting("StateDirectory="));
-    assert_eq!(config.data_dir, folder, "the rest of the disk is read-only");
+    let directory = Path::new("/var/lib").join(setting("StateDirectory="));
+    assert_eq!(
+        config.data_dir, directory,
+        "the rest of the disk is read-only"
+    );
     assert_eq!(config.listen, Config::default().listen);
 }
 
@@ -114,8 +117,8 @@ fn pods_listen_where_services_and_probes_look_for_them() {
         );
         let mounts = texts(&container["volumeMounts"], "mountPath");
         let is_mounted = |file: &Option<PathBuf>| {
-            let folder = file.as_ref().unwrap().parent().unwrap();
-            mounts.iter().any(|mount| folder == Path::new(mount))
+            let directory = file.as_ref().unwrap().parent().unwrap();
+            mounts.iter().any(|mount| directory == Path::new(mount))
         };
         assert!(
             mounts

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use journey_codec::Batch;
 use journey_partition::{ArchiveSink, JournalPosition};
-use journey_storage::{EncryptionKey, create_folder, sync_folder};
+use journey_storage::{EncryptionKey, create_directory, sync_directory};
 use journey_types::{Lsn, with_sources};
 use parking_lot::Mutex;
 
@@ -31,7 +31,7 @@ use crate::segment::{Phase, Segment, shred};
 /// The events that one replica has applied or fetched.
 #[derive(Debug)]
 pub struct Archive {
-    folder: PathBuf,
+    directory: PathBuf,
     key: Arc<EncryptionKey>,
     retention: Retention,
     contents: Mutex<Contents>,
@@ -59,13 +59,13 @@ struct Contents {
 impl Archive {
     /// Opens that of a replica which goes on behind `checkpoint`.
     pub(crate) fn open(
-        folder: PathBuf,
+        directory: PathBuf,
         key: Arc<EncryptionKey>,
         retention: Retention,
         checkpoint: JournalPosition,
     ) -> Result<Self, ArchiveError> {
         let mut segments = BTreeMap::new();
-        for mut segment in segments_in(&folder)? {
+        for mut segment in segments_in(&directory)? {
             if segment.phase != Phase::Closed {
                 segment.recover(&key)?;
             }
@@ -82,7 +82,7 @@ impl Archive {
             .filter(|end| end.lsn > checkpoint.lsn)
             .unwrap_or(checkpoint);
         Ok(Self {
-            folder,
+            directory,
             key,
             retention,
             contents: Mutex::new(Contents {
@@ -119,7 +119,7 @@ impl Archive {
             let synced = File::open(&seen.path).and_then(|file| file.sync_data());
             synced.map_err(failed("syncing", &seen.path))?;
             if seen.synced_size_bytes == 0 {
-                sync_folder(&self.folder)?;
+                sync_directory(&self.directory)?;
             }
             if let Some(segment) = self.contents.lock().segments.get_mut(&seen.from.lsn) {
                 segment.synced_size_bytes = seen.size_bytes;
@@ -166,8 +166,8 @@ impl Archive {
                 it.clone()
             }
             Some(_) | None => {
-                create_folder(&self.folder)?;
-                Segment::create(&self.folder, page, &self.key)?
+                create_directory(&self.directory)?;
+                Segment::create(&self.directory, page, &self.key)?
             }
         };
         segment.append(page, &self.key)?;
@@ -210,12 +210,12 @@ impl ArchiveSink for Archive {
     }
 }
 
-/// The segments of a folder, by their names alone.
-pub(crate) fn segments_in(folder: &Path) -> Result<Vec<Segment>, ArchiveError> {
+/// The segments of a directory, by their names alone.
+pub(crate) fn segments_in(directory: &Path) -> Result<Vec<Segment>, ArchiveError> {
     let mut segments = Vec::new();
-    if folder.exists() {
-        let failed = failed("listing", folder);
-        for entry in fs::read_dir(folder).map_err(&failed)? {
+    if directory.exists() {
+        let failed = failed("listing", directory);
+        for entry in fs::read_dir(directory).map_err(&failed)? {
             let entry = entry.map_err(&failed)?;
             let size_bytes = entry.metadata().map_err(&failed)?.len();
             segments.extend(Segment::named(entry.path(), size_bytes));

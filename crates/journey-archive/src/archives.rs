@@ -1,4 +1,4 @@
-//! The archives of one node: a folder for each partition of which it has a replica.
+//! The archives of one node: a directory for each partition of which it has a replica.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -14,10 +14,10 @@ use crate::archive::{Archive, Retention, segments_in};
 use crate::error::ArchiveError;
 use crate::segment::shred;
 
-/// The archives in one data folder.
+/// The archives in one data directory.
 #[derive(Debug)]
 pub struct Archives {
-    folder: PathBuf,
+    directory: PathBuf,
     key: Arc<EncryptionKey>,
     retention: Option<Retention>,
     open: Mutex<BTreeMap<PartitionId, Arc<Archive>>>,
@@ -25,14 +25,14 @@ pub struct Archives {
 }
 
 impl Archives {
-    /// Those of a data folder; without a retention nothing is kept.
+    /// Those of a data directory; without a retention nothing is kept.
     #[must_use]
-    pub fn new(data_folder: &Path, keys: &EncryptionKeys, retention: Option<Retention>) -> Self {
+    pub fn new(data_directory: &Path, keys: &EncryptionKeys, retention: Option<Retention>) -> Self {
         let mut secret = [0; 32];
         secret[..16].copy_from_slice(&keys.secret_for("archive 1"));
         secret[16..].copy_from_slice(&keys.secret_for("archive 2"));
         Self {
-            folder: data_folder.join("archive"),
+            directory: data_directory.join("archive"),
             key: Arc::new(EncryptionKey::new(secret)),
             retention,
             open: Mutex::default(),
@@ -62,7 +62,7 @@ impl Archives {
         self.abandon(partition);
         let key = Arc::clone(&self.key);
         let archive = Arc::new(Archive::open(
-            self.folder_of(partition),
+            self.directory_of(partition),
             key,
             retention,
             checkpoint,
@@ -106,7 +106,7 @@ impl Archives {
     /// A failing disk; calling again is safe.
     pub fn remove(&self, partition: PartitionId) -> Result<(), ArchiveError> {
         self.abandon(partition);
-        let segments = segments_in(&self.folder_of(partition))?;
+        let segments = segments_in(&self.directory_of(partition))?;
         segments.iter().try_for_each(|segment| shred(&segment.path))
     }
 
@@ -115,7 +115,7 @@ impl Archives {
         archive.inspect(|archive| archive.abandon());
     }
 
-    fn folder_of(&self, partition: PartitionId) -> PathBuf {
-        self.folder.join(format!("p{partition}"))
+    fn directory_of(&self, partition: PartitionId) -> PathBuf {
+        self.directory.join(format!("p{partition}"))
     }
 }

@@ -43,11 +43,11 @@ pub(crate) enum Phase {
 impl Segment {
     /// A new file for what begins with that page.
     pub(crate) fn create(
-        folder: &Path,
+        directory: &Path,
         first: &Page,
         key: &EncryptionKey,
     ) -> Result<Self, ArchiveError> {
-        let path = folder.join(format!("{}.open", name_of(first.from)));
+        let path = directory.join(format!("{}.open", name_of(first.from)));
         Self::create_at(path, (first.from, first.to.stamp), key)
     }
 

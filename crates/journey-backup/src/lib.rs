@@ -27,7 +27,7 @@ mod cluster_state;
 mod frames;
 mod manifest;
 
-mod folder;
+mod directory;
 mod s3;
 mod store;
 

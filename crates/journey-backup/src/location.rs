@@ -9,8 +9,8 @@ use crate::BackupError;
 /// A place for backups.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Location {
-    /// A folder.
-    Folder(PathBuf),
+    /// A directory.
+    Directory(PathBuf),
     /// A bucket of a server that speaks the API of S3, and what the names in it begin with.
     S3 {
         /// The bucket.
@@ -32,8 +32,10 @@ impl FromStr for Location {
             return Err(refused("it is empty"));
         }
         match text.split_once("://") {
-            None => Ok(Self::Folder(PathBuf::from(text))),
-            Some(("file", path)) if path.starts_with('/') => Ok(Self::Folder(PathBuf::from(path))),
+            None => Ok(Self::Directory(PathBuf::from(text))),
+            Some(("file", path)) if path.starts_with('/') => {
+                Ok(Self::Directory(PathBuf::from(path)))
+            }
             Some(("file", _)) => Err(refused("use file:///directory with three slashes")),
             Some(("s3", rest)) => {
                 let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
@@ -56,7 +58,7 @@ impl FromStr for Location {
 impl fmt::Display for Location {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Folder(path) => path.display().fmt(formatter),
+            Self::Directory(path) => path.display().fmt(formatter),
             Self::S3 { bucket, prefix } if prefix.is_empty() => write!(formatter, "s3://{bucket}"),
             Self::S3 { bucket, prefix } => write!(formatter, "s3://{bucket}/{prefix}"),
         }

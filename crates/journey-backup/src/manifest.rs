@@ -11,7 +11,7 @@ use crate::BackupError;
 /// Its name among the files of a backup.
 pub(crate) const MANIFEST: &str = "manifest.json";
 
-/// The name of a backup, which is that of its folder: when it began, and its mark.
+/// The name of a backup, which is that of its directory: when it began, and its mark.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct BackupName(String);

@@ -110,19 +110,20 @@ impl S3Store {
     }
 
     /// The names below the prefix up to their first slash.
-    pub(crate) async fn folders(&self) -> Result<Vec<String>, BackupError> {
-        let (_, folders) = self.list(&self.0.prefix, Some("/")).await?;
-        let names = folders.iter().filter_map(|folder| {
-            let name = folder.strip_prefix(&self.0.prefix)?;
+    pub(crate) async fn directories(&self) -> Result<Vec<String>, BackupError> {
+        let (_, directories) = self.list(&self.0.prefix, Some("/")).await?;
+        let names = directories.iter().filter_map(|directory| {
+            let name = directory.strip_prefix(&self.0.prefix)?;
             Some(name.trim_end_matches('/').to_owned())
         });
         Ok(names.collect())
     }
 
     /// Removes everything below a name, that file first.
-    pub(crate) async fn remove(&self, folder: &str, first: &str) -> Result<(), BackupError> {
-        self.delete(&self.key(&format!("{folder}/{first}"))).await?;
-        let (keys, _) = self.list(&self.key(&format!("{folder}/")), None).await?;
+    pub(crate) async fn remove(&self, directory: &str, first: &str) -> Result<(), BackupError> {
+        self.delete(&self.key(&format!("{directory}/{first}")))
+            .await?;
+        let (keys, _) = self.list(&self.key(&format!("{directory}/")), None).await?;
         for key in keys {
             self.delete(&key).await?;
         }
@@ -146,7 +147,7 @@ impl S3Store {
         delimiter: Option<&str>,
     ) -> Result<(Vec<String>, Vec<String>), BackupError> {
         let inner = &self.0;
-        let (mut keys, mut folders, mut token) = (Vec::new(), Vec::new(), None::<String>);
+        let (mut keys, mut directories, mut token) = (Vec::new(), Vec::new(), None::<String>);
         loop {
             let mut action = inner.bucket.list_objects_v2(Some(&inner.credentials));
             action.with_prefix(prefix.to_owned());
@@ -161,10 +162,10 @@ impl S3Store {
             let listed = ListObjectsV2::parse_response(&text);
             let listed = listed.map_err(|error| self.unreadable(&error))?;
             keys.extend(listed.contents.into_iter().map(|object| object.key));
-            folders.extend(listed.common_prefixes.into_iter().map(|it| it.prefix));
+            directories.extend(listed.common_prefixes.into_iter().map(|it| it.prefix));
             token = listed.next_continuation_token;
             if token.is_none() {
-                return Ok((keys, folders));
+                return Ok((keys, directories));
             }
         }
     }

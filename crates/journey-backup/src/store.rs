@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use journey_proto::v1 as wire;
 
-use crate::folder::{self, FolderDownload, FolderUpload};
+use crate::directory::{self, DirectoryDownload, DirectoryUpload};
 use crate::limits::SMALL_FILE_SIZE_BYTES_MAX;
 use crate::manifest::MANIFEST;
 use crate::s3::{S3Download, S3Store, S3Upload};
@@ -20,21 +20,21 @@ pub struct Store {
 /// What does the work.
 #[derive(Debug, Clone)]
 enum Files {
-    Folder(PathBuf),
+    Directory(PathBuf),
     S3(S3Store),
 }
 
 /// A file that is being written.
 #[derive(Debug)]
 pub(crate) enum Upload {
-    Folder(FolderUpload),
+    Directory(DirectoryUpload),
     S3(S3Upload),
 }
 
 /// A file that is being read.
 #[derive(Debug)]
 pub(crate) enum Download {
-    Folder(FolderDownload),
+    Directory(DirectoryDownload),
     S3(S3Download),
 }
 
@@ -45,7 +45,7 @@ impl Store {
     /// When the options do not say where the bucket is, or with what it opens.
     pub fn open(location: Location, options: &S3Options) -> Result<Self, BackupError> {
         let files = match &location {
-            Location::Folder(path) => Files::Folder(path.clone()),
+            Location::Directory(path) => Files::Directory(path.clone()),
             Location::S3 { bucket, prefix } => Files::S3(S3Store::open((bucket, prefix), options)?),
         };
         Ok(Self { location, files })
@@ -85,12 +85,12 @@ impl Store {
     /// Changes nothing.
     pub async fn list(&self) -> Result<Vec<Manifest>, BackupError> {
         let names = match &self.files {
-            Files::Folder(path) => folder::folders_in(path.clone()).await?,
-            Files::S3(bucket) => bucket.folders().await?,
+            Files::Directory(path) => directory::directories_in(path.clone()).await?,
+            Files::S3(bucket) => bucket.directories().await?,
         };
         let mut manifests = Vec::new();
         for name in names {
-            // Somebody else's folder is no backup.
+            // Somebody else's directory is no backup.
             let Ok(name) = name.parse::<BackupName>() else {
                 continue;
             };
@@ -125,7 +125,7 @@ impl Store {
     /// When dropped before it returns a part may be left, which is no backup.
     pub async fn remove(&self, name: &BackupName) -> Result<(), BackupError> {
         match &self.files {
-            Files::Folder(path) => folder::remove(path.join(name.as_str()), MANIFEST).await,
+            Files::Directory(path) => directory::remove(path.join(name.as_str()), MANIFEST).await,
             Files::S3(bucket) => bucket.remove(name.as_str(), MANIFEST).await,
         }
     }
@@ -136,9 +136,9 @@ impl Store {
         file: &str,
     ) -> Result<Upload, BackupError> {
         match &self.files {
-            Files::Folder(path) => {
-                let upload = FolderUpload::create(file_in(path, name, file)).await?;
-                Ok(Upload::Folder(upload))
+            Files::Directory(path) => {
+                let upload = DirectoryUpload::create(file_in(path, name, file)).await?;
+                Ok(Upload::Directory(upload))
             }
             Files::S3(bucket) => Ok(Upload::S3(bucket.create(&key_of(name, file)))),
         }
@@ -150,9 +150,9 @@ impl Store {
         file: &str,
     ) -> Result<Option<Download>, BackupError> {
         match &self.files {
-            Files::Folder(path) => {
-                let download = FolderDownload::open(file_in(path, name, file)).await?;
-                Ok(download.map(Download::Folder))
+            Files::Directory(path) => {
+                let download = DirectoryDownload::open(file_in(path, name, file)).await?;
+                Ok(download.map(Download::Directory))
             }
             Files::S3(bucket) => {
                 let download = bucket.read(&key_of(name, file)).await?;
@@ -169,7 +169,7 @@ impl Store {
         bytes: Vec<u8>,
     ) -> Result<(), BackupError> {
         match &self.files {
-            Files::Folder(path) => folder::publish(file_in(path, name, file), bytes).await,
+            Files::Directory(path) => directory::publish(file_in(path, name, file), bytes).await,
             // A server shows an object when all of it is there.
             Files::S3(bucket) => bucket.put(&key_of(name, file), bytes.into()).await,
         }
@@ -212,14 +212,14 @@ fn file_in(place: &std::path::Path, name: &BackupName, file: &str) -> PathBuf {
 impl Upload {
     pub(crate) async fn write(&mut self, bytes: Vec<u8>) -> Result<(), BackupError> {
         match self {
-            Self::Folder(upload) => upload.write(&bytes).await,
+            Self::Directory(upload) => upload.write(&bytes).await,
             Self::S3(upload) => upload.write(bytes.into()).await,
         }
     }
 
     pub(crate) async fn finish(self) -> Result<(), BackupError> {
         match self {
-            Self::Folder(upload) => upload.finish().await,
+            Self::Directory(upload) => upload.finish().await,
             Self::S3(upload) => upload.finish().await,
         }
     }
@@ -229,7 +229,7 @@ impl Download {
     /// The next bytes; none behind the last.
     pub(crate) async fn next(&mut self) -> Result<Vec<u8>, BackupError> {
         match self {
-            Self::Folder(download) => download.next().await,
+            Self::Directory(download) => download.next().await,
             Self::S3(download) => download.next().await,
         }
     }

@@ -82,14 +82,14 @@ fn reason_of(error: ClientError) -> anyhow::Error {
     error.into()
 }
 
-/// A folder as the node must hear of it: paths are read from where the command is given.
+/// A directory as the node must hear of it: paths are read from where the command is given.
 fn from_here(location: Location) -> anyhow::Result<Location> {
-    let Location::Folder(path) = location else {
+    let Location::Directory(path) = location else {
         return Ok(location);
     };
     let whole = std::path::absolute(&path);
     let whole = whole.with_context(|| format!("resolving the directory {}", path.display()))?;
-    Ok(Location::Folder(whole))
+    Ok(Location::Directory(whole))
 }
 
 async fn list(place: Option<Location>, nodes: &Nodes, output: &Output) -> anyhow::Result<()> {

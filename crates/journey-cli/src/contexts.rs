@@ -50,7 +50,7 @@ pub(crate) struct Contexts {
 }
 
 impl Contexts {
-    /// Reads the named file, or the one in the user's configuration folder.
+    /// Reads the named file, or the one in the user's configuration directory.
     ///
     /// # Errors
     /// The file with line and column where it is broken.
@@ -58,15 +58,15 @@ impl Contexts {
         let path = match named {
             Some(path) => path.to_path_buf(),
             None => match etcetera::choose_base_strategy() {
-                Ok(folders) => folders.config_dir().join("journeyctl/config.toml"),
-                // Whoever has no home folder has no contexts.
+                Ok(directories) => directories.config_dir().join("journeyctl/config.toml"),
+                // Whoever has no home directory has no contexts.
                 Err(_) => PathBuf::new(),
             },
         };
         let text = match std::fs::read_to_string(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
-            // A service may run with the home folder of somebody else: it has no contexts there.
+            // A service may run with the home directory of somebody else: it has no contexts there.
             Err(error) if error.kind() == ErrorKind::PermissionDenied && named.is_none() => {
                 String::new()
             }
@@ -230,12 +230,12 @@ fn write(path: &Path, text: &str) -> anyhow::Result<()> {
         Err(error) => return Err(error.into()),
     };
     anyhow::ensure!(!path.exists() || path.is_file(), "it is not a regular file");
-    let folder = match path.parent() {
-        Some(folder) if !folder.as_os_str().is_empty() => folder,
+    let directory = match path.parent() {
+        Some(directory) if !directory.as_os_str().is_empty() => directory,
         _ => Path::new("."),
     };
-    std::fs::create_dir_all(folder)?;
-    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    std::fs::create_dir_all(directory)?;
+    let mut file = tempfile::NamedTempFile::new_in(directory)?;
     file.write_all(text.as_bytes())?;
     file.persist(&path)?;
     Ok(())

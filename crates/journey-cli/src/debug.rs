@@ -115,7 +115,7 @@ fn json_or_reason(answer: anyhow::Result<impl Serialize>) -> anyhow::Result<Stri
     }
 }
 
-fn write(path: &Path, folder: &str, texts: &[(String, String)]) -> anyhow::Result<()> {
+fn write(path: &Path, directory: &str, texts: &[(String, String)]) -> anyhow::Result<()> {
     let cannot = || format!("cannot write {}", path.display());
     let file = File::create(path).with_context(cannot)?;
     let mut archive = Builder::new(GzEncoder::new(file, Compression::default()));
@@ -125,7 +125,8 @@ fn write(path: &Path, folder: &str, texts: &[(String, String)]) -> anyhow::Resul
         header.set_mode(0o600);
         header.set_mtime(written_at);
         header.set_size(text.len() as u64);
-        let added = archive.append_data(&mut header, format!("{folder}/{name}"), text.as_bytes());
+        let added =
+            archive.append_data(&mut header, format!("{directory}/{name}"), text.as_bytes());
         added.with_context(cannot)?;
     }
     let packed = archive.into_inner().with_context(cannot)?;

@@ -1,5 +1,5 @@
-//! Journey files from paths: files as they are, folders with every `.yaml` and `.yml` below them,
-//! in name order.
+//! Journey files from paths: files as they are, directories with every `.yaml` and `.yml` below
+//! them, in name order.
 
 use std::path::{Path, PathBuf};
 
@@ -7,7 +7,8 @@ use anyhow::Context as _;
 use journey_client::wire::SourceFile;
 use journey_model::Source;
 
-/// Files of one folder tree that are read at most: more is a mistaken path, such as a home folder.
+/// Files of one directory tree that are read at most: more is a mistaken path, such as a home
+/// directory.
 const FILES_MAX: usize = 1_000;
 
 /// Reads every file the paths name.

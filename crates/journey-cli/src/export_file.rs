@@ -21,13 +21,13 @@ pub(crate) async fn write_file(
     let (mut file, unfinished) = if is_special {
         (File::create(to)?, None)
     } else {
-        let folder = to.parent().unwrap_or(to);
+        let directory = to.parent().unwrap_or(to);
         anyhow::ensure!(
-            folder.join(".").is_dir(),
+            directory.join(".").is_dir(),
             "the directory {} does not exist",
-            folder.display()
+            directory.display()
         );
-        let (file, path) = NamedTempFile::new_in(folder)?.into_parts();
+        let (file, path) = NamedTempFile::new_in(directory)?.into_parts();
         (file, Some(path))
     };
     let written = async {

@@ -90,8 +90,8 @@ fn events_are_read_in_bounded_memory() {
         "events_are_read_in_bounded_memory",
         READING_MIB_MAX,
         |size_bytes| {
-            let folder = tempfile::tempdir().unwrap();
-            let path = folder.path().join("events.jsonl");
+            let directory = tempfile::tempdir().unwrap();
+            let path = directory.path().join("events.jsonl");
             let n_written = write_events(&path, size_bytes);
             assert_eq!(n_events(&path, None), n_written);
         },
@@ -106,8 +106,11 @@ fn tables_are_read_in_bounded_memory() {
         "tables_are_read_in_bounded_memory",
         READING_MIB_MAX,
         |size_bytes| {
-            let folder = tempfile::tempdir().unwrap();
-            let (path, map) = (folder.path().join("a.csv"), folder.path().join("map.yaml"));
+            let directory = tempfile::tempdir().unwrap();
+            let (path, map) = (
+                directory.path().join("a.csv"),
+                directory.path().join("map.yaml"),
+            );
             std::fs::write(&map, MAP).unwrap();
             let n_written = write_rows(&path, size_bytes, "customer,at,text\n", |text, number| {
                 // Every other row is there twice.
@@ -138,8 +141,8 @@ fn lists_of_customers_are_read_in_bounded_memory() {
         "lists_of_customers_are_read_in_bounded_memory",
         READING_MIB_MAX,
         |size_bytes| {
-            let folder = tempfile::tempdir().unwrap();
-            let path = folder.path().join("customers.csv");
+            let directory = tempfile::tempdir().unwrap();
+            let path = directory.path().join("customers.csv");
             let n_written = write_rows(&path, size_bytes, "note,customer_id\n", |text, number| {
                 writeln!(text, "\"{}\",c{number}", WORDS.repeat(4)).unwrap();
             });
@@ -165,8 +168,11 @@ fn simulations_sort_in_bounded_memory() {
         "simulations_sort_in_bounded_memory",
         SORTING_MIB_MAX,
         |size_bytes| {
-            let folder = tempfile::tempdir().unwrap();
-            let (path, journey) = (folder.path().join("a.jsonl"), folder.path().join("a.yaml"));
+            let directory = tempfile::tempdir().unwrap();
+            let (path, journey) = (
+                directory.path().join("a.jsonl"),
+                directory.path().join("a.yaml"),
+            );
             std::fs::write(&journey, JOURNEY).unwrap();
             write_events(&path, size_bytes);
             let mut words: Vec<OsString> =

@@ -44,8 +44,8 @@ fn append_without_disk(bencher: Bencher<'_, '_>, appends: (u64, usize)) {
 /// Onto the disk, flushed and synced.
 #[divan::bench(args = APPENDS, max_time = 3)]
 fn append_durably(bencher: Bencher<'_, '_>, appends: (u64, usize)) {
-    let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-    let engine = WalEngine::open(WalOptions::of_log(folder.path().to_owned())).unwrap();
+    let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let engine = WalEngine::open(WalOptions::of_log(directory.path().to_owned())).unwrap();
     measure(bencher, appends, Arc::new(engine));
 }
 

@@ -159,7 +159,7 @@ async fn main() -> anyhow::Result<()> {
 struct Node {
     consensus: Consensus,
     storage: LogStorage,
-    _folder: tempfile::TempDir,
+    _scratch: tempfile::TempDir,
 }
 
 /// Where each node listens: replica n lives on node n.
@@ -173,8 +173,8 @@ impl ReplicaDirectory for Directory {
 }
 
 async fn start_node(number: u64, directory: &Arc<Directory>) -> anyhow::Result<Node> {
-    let folder = tempfile::tempdir_in(".")?;
-    let engine = WalEngine::open(WalOptions::of_log(folder.path().to_owned()))?;
+    let scratch = tempfile::tempdir_in(".")?;
+    let engine = WalEngine::open(WalOptions::of_log(scratch.path().to_owned()))?;
     let storage = LogStorage::open(Arc::new(engine), EncryptionKeys::for_memory())?;
     let options = ConsensusOptions {
         heartbeat: Duration::from_millis(50),
@@ -198,7 +198,7 @@ async fn start_node(number: u64, directory: &Arc<Directory>) -> anyhow::Result<N
     Ok(Node {
         consensus,
         storage,
-        _folder: folder,
+        _scratch: scratch,
     })
 }
 

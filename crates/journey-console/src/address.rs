@@ -49,8 +49,8 @@ pub(crate) fn arrived(part: &str) -> &str {
     given.filter(|given| is_vanishing(given)).unwrap_or(part)
 }
 
-/// Browsers take `.` and `..` for ways through folders, encoded or not, and a route knows no empty
-/// parts. Those that look like what stands for one of these are written in the same way.
+/// Browsers take `.` and `..` for ways through directories, encoded or not, and a route knows no
+/// empty parts. Those that look like what stands for one of these are written in the same way.
 fn is_vanishing(part: &str) -> bool {
     matches!(part.trim_start_matches(STAY), "" | "." | "..")
 }

@@ -2,7 +2,7 @@
 //! is [`crate::apply()`] of facts; whatever was read, drawn or rendered in the deciding stands in
 //! them.
 //!
-//! Facts come in families, one folder each: with what they hold, what they do to the state, and
+//! Facts come in families, one directory each: with what they hold, what they do to the state, and
 //! what they mean to others ([`Traces`]).
 
 use journey_types::{

@@ -1,5 +1,5 @@
 //! All that is known of one customer, in parts: each topic has its own, with its type, its facts
-//! and its size in its folder. Changed by [`crate::apply()`] alone.
+//! and its size in its directory. Changed by [`crate::apply()`] alone.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -22,7 +22,7 @@ pub enum ReadError {
         /// What the system says.
         source: io::Error,
     },
-    /// It holds no text: a folder, an archive, a file of another program.
+    /// It holds no text: a directory, an archive, a file of another program.
     #[error("{file} is {kind}")]
     NoText {
         /// What people call it.

@@ -131,7 +131,7 @@ impl Read for Awaited {
     }
 }
 
-/// Finds out before anything is read that a file is not there, is a folder, or may not be read.
+/// Finds out before anything is read that a file is not there, is a directory, or may not be read.
 ///
 /// # Errors
 /// The first such file.

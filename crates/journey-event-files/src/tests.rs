@@ -215,15 +215,15 @@ fn whole(error: &dyn std::error::Error) -> String {
 }
 
 #[test]
-fn folders_and_missing_files_are_found_before_anything_is_read() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("events.jsonl");
+fn directories_and_missing_files_are_found_before_anything_is_read() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("events.jsonl");
     std::fs::write(&path, event("a")).unwrap();
     let file = InputFile::at(&path);
-    let missing = InputFile::at(&folder.path().join("none"));
+    let missing = InputFile::at(&directory.path().join("none"));
     for (bad, expected) in [
         (
-            InputFile::at(folder.path()),
+            InputFile::at(directory.path()),
             "is a directory; specify the files in it",
         ),
         (missing, "none: No such file"),
@@ -359,10 +359,10 @@ fn a_map_file_holds_exactly_one_map() {
 
 #[test]
 fn bytes_of_files_are_added_up() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("a");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("a");
     std::fs::write(&path, "12345").unwrap();
-    let missing = InputFile::at(&folder.path().join("none"));
+    let missing = InputFile::at(&directory.path().join("none"));
     let files = [InputFile::at(&path), written("678").input, missing];
     assert_eq!(size_bytes(&files), 8);
 }

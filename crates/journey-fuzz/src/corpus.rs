@@ -7,24 +7,24 @@ use anyhow::Context as _;
 use crate::target::outcome_of;
 
 /// Where a target's inputs lie, a file each.
-pub(crate) fn folder(target: &str) -> PathBuf {
-    let crate_folder = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
-    crate_folder.join("corpus").join(target)
+pub(crate) fn directory(target: &str) -> PathBuf {
+    let crate_directory = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
+    crate_directory.join("corpus").join(target)
 }
 
 /// The kept inputs of a target, in the order of their names.
 ///
 /// # Errors
-/// When its folder cannot be read; one that is not there is an empty one.
+/// When its directory cannot be read; one that is not there is an empty one.
 pub(crate) fn kept(target: &str) -> anyhow::Result<Vec<(String, Vec<u8>)>> {
-    let folder = folder(target);
-    let Ok(entries) = std::fs::read_dir(&folder) else {
+    let directory = directory(target);
+    let Ok(entries) = std::fs::read_dir(&directory) else {
         return Ok(Vec::new());
     };
     let mut inputs = Vec::new();
     for entry in entries {
         let path = entry
-            .with_context(|| format!("reading {}", folder.display()))?
+            .with_context(|| format!("reading {}", directory.display()))?
             .path();
         let name = path
             .file_name()
@@ -44,19 +44,19 @@ pub(crate) fn kept(target: &str) -> anyhow::Result<Vec<(String, Vec<u8>)>> {
 /// Keeps the smallest of these inputs, each in a file named by what it holds; tells how many.
 ///
 /// # Errors
-/// When its folder cannot be written.
+/// When its directory cannot be written.
 pub(crate) fn keep(target: &str, mut found: Vec<Vec<u8>>, n_max: usize) -> anyhow::Result<usize> {
     found.sort_by_key(Vec::len);
     found.truncate(n_max);
     if found.is_empty() {
         return Ok(0);
     }
-    let folder = folder(target);
-    let writing = || format!("writing {}", folder.display());
-    std::fs::create_dir_all(&folder).with_context(writing)?;
+    let directory = directory(target);
+    let writing = || format!("writing {}", directory.display());
+    std::fs::create_dir_all(&directory).with_context(writing)?;
     for input in &found {
         let name = format!("{:016x}", outcome_of(input));
-        std::fs::write(folder.join(name), input).with_context(writing)?;
+        std::fs::write(directory.join(name), input).with_context(writing)?;
     }
     Ok(found.len())
 }

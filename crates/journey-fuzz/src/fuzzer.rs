@@ -64,7 +64,7 @@ impl fmt::Display for Report {
 
 impl fmt::Display for Finding {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let folder = corpus::folder(self.target);
+        let directory = corpus::directory(self.target);
         write!(
             formatter,
             "{} fails after {} inputs with --seed {}: {}\n  input: {}\n  keep it as a file in {}, and `--input FILE` runs it alone",
@@ -73,7 +73,7 @@ impl fmt::Display for Finding {
             self.seed,
             self.problem,
             self.input.escape_ascii(),
-            folder.display()
+            directory.display()
         )
     }
 }

@@ -89,8 +89,8 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
             eprintln!("{report}");
             let n_kept = corpus::keep(target.name(), report.found, arguments.keep)?;
             if n_kept > 0 {
-                let folder = corpus::folder(target.name());
-                eprintln!("{n_kept} inputs kept in {}", folder.display());
+                let directory = corpus::directory(target.name());
+                eprintln!("{n_kept} inputs kept in {}", directory.display());
             }
             Ok(())
         }

@@ -2,13 +2,13 @@
 
 /// Something that reads bytes which others wrote.
 pub(crate) trait Target {
-    /// Its name on the command line and of its folder in `corpus/`.
+    /// Its name on the command line and of its directory in `corpus/`.
     fn name(&self) -> &'static str;
 
     /// What it reads, in a few words.
     fn about(&self) -> &'static str;
 
-    /// Inputs to begin with, beside those in its folder.
+    /// Inputs to begin with, beside those in its directory.
     fn seeds(&self) -> Vec<Vec<u8>>;
 
     /// Words that its inputs are made of.

@@ -102,7 +102,7 @@ impl SourceService for SourceApi {
             None => Err(nowhere(&request.name).into()),
         };
         if read.is_err() && !scope.is_forwarded {
-            // Each node may have a folder of its own.
+            // Each node may have a directory of its own.
             let source = report::one(node, &request.name).await?.0;
             let call = |channel| {
                 let request = peer_request(request.clone(), &[]);

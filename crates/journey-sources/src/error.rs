@@ -7,13 +7,13 @@ use journey_types::with_sources;
 /// Why a source does not go on. Names nothing of a record's content, and no password.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SourceError {
-    /// A server, the folder or the cluster fails; it is tried again.
+    /// A server, the directory or the cluster fails; it is tried again.
     #[error("{0}")]
     Failed(String),
     /// What is there does not follow what was read; an operator must say how it goes on.
     #[error("{0}")]
     Broken(String),
-    /// Another process reads this folder.
+    /// Another process reads this directory.
     #[error("another node reads this directory")]
     Taken,
     /// Something is not as it was at the beginning: it begins again at the watermarks.

@@ -1,5 +1,5 @@
-//! Files that are dropped into a folder: the folder is a track, each file gets a serial when it is
-//! taken, its lines are the parts.
+//! Files that are dropped into a directory: the directory is a track, each file gets a serial when
+//! it is taken, its lines are the parts.
 //!
 //! ```text
 //!   orders.csv ─ at rest ─► reading/<serial>/ ─ watermarks have passed it ─► done/<digest>/
@@ -30,7 +30,7 @@ use crate::reader::{
     Bookmarks, Content, Lag, Reader, Reading, Record, TrackStatus, blocking, no_place,
 };
 
-/// A folder, and the file of it that is being read.
+/// A directory, and the file of it that is being read.
 pub(crate) struct Folder {
     tray: Arc<Mutex<Tray>>,
     format: LineFormat,

@@ -13,7 +13,7 @@ use crate::reader::{self, Content, blocking, in_time};
 /// A record and what it gives.
 #[derive(Debug, Clone)]
 pub struct Inspected {
-    /// As it lies there; of a folder, the path of the file and the line.
+    /// As it lies there; of a directory, the path of the file and the line.
     pub content: Bytes,
     /// Each event, or why it is none.
     pub events: Vec<Result<CustomerEvent, String>>,

@@ -56,7 +56,7 @@ pub enum SourceKind {
         /// `table` or `schema.table`, taken letter by letter.
         table: String,
     },
-    /// Files that are dropped into a folder.
+    /// Files that are dropped into a directory.
     Folder {
         /// Where.
         path: PathBuf,
@@ -143,7 +143,7 @@ impl SourceKind {
         }
     }
 
-    /// Whether it lies with the node: the same path may be another folder on each.
+    /// Whether it lies with the node: the same path may be another directory on each.
     #[must_use]
     pub const fn is_local(&self) -> bool {
         matches!(self, Self::Folder { .. })

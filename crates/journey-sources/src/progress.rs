@@ -15,7 +15,7 @@ pub struct Progress {
     pub state: State,
     /// What stands in its way; empty: nothing.
     pub problem: String,
-    /// Records that are still to be read, as last seen; of a folder, files.
+    /// Records that are still to be read, as last seen; of a directory, files.
     pub lag: u64,
     /// For how long an open transaction has held rows of an outbox back.
     pub held_back: Duration,

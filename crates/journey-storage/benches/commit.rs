@@ -55,17 +55,17 @@ fn commit(bencher: Bencher<'_, '_>, batch: (u64, usize)) {
 struct Log {
     engine: WalEngine,
     tree: std::sync::Arc<dyn Tree>,
-    _folder: tempfile::TempDir,
+    _directory: tempfile::TempDir,
 }
 
 impl Log {
     fn open() -> Self {
-        let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        let engine = WalEngine::open(WalOptions::of_log(folder.path().to_owned())).unwrap();
+        let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        let engine = WalEngine::open(WalOptions::of_log(directory.path().to_owned())).unwrap();
         Self {
             tree: engine.tree("raft").unwrap(),
             engine,
-            _folder: folder,
+            _directory: directory,
         }
     }
 }

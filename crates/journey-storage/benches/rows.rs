@@ -11,7 +11,7 @@ use std::sync::Arc;
 use divan::Bencher;
 use divan::counter::ItemsCount;
 use journey_storage::tables::timer_key;
-use journey_storage::{DataFolder, DataFolderOptions, IndexPlace, Put, Scan, Table, Tree};
+use journey_storage::{DataDirectory, DataDirectoryOptions, IndexPlace, Put, Scan, Table, Tree};
 use journey_types::{ClusterKey, CustomerId, CustomerKey, Timestamp, WorkspaceId, slot_of};
 
 const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
@@ -55,15 +55,15 @@ fn rows(number: u32, round: u32) -> [Put; 3] {
 
 struct State {
     tree: Arc<dyn Tree>,
-    _data: DataFolder,
-    _folder: tempfile::TempDir,
+    _data: DataDirectory,
+    _directory: tempfile::TempDir,
 }
 
 impl State {
     fn filled() -> Self {
-        let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        let data = DataFolder::open(DataFolderOptions {
-            path: folder.path().join("data"),
+        let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        let data = DataDirectory::open(DataDirectoryOptions {
+            path: directory.path().join("data"),
             log_cache_bytes: 8 << 20,
             state_cache_bytes: 128 << 20,
         });
@@ -75,7 +75,7 @@ impl State {
         Self {
             tree,
             _data: data,
-            _folder: folder,
+            _directory: directory,
         }
     }
 }

@@ -82,7 +82,7 @@ impl Bucket {
     }
 }
 
-/// The keys of one data folder.
+/// The keys of one data directory.
 #[derive(Debug)]
 pub struct EncryptionKeys {
     /// Absent where nothing is to be kept.

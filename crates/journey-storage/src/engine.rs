@@ -54,7 +54,7 @@ pub trait Engine: Send + Sync + std::fmt::Debug + 'static {
     /// The engine's own failure.
     fn tree(&self, name: &str) -> Result<Arc<dyn Tree>, StorageError>;
 
-    /// Where the database lies, for errors: its folder, or `memory`.
+    /// Where the database lies, for errors: its directory, or `memory`.
     fn location(&self) -> String {
         "memory".to_owned()
     }
@@ -87,7 +87,7 @@ pub trait Engine: Send + Sync + std::fmt::Debug + 'static {
     /// Checks that no value went to a side file that is never synced; refuses service otherwise.
     ///
     /// # Errors
-    /// [`StorageError::UnsyncedBlobs`] naming the folder and how many files lie in it.
+    /// [`StorageError::UnsyncedBlobs`] naming the directory and how many files lie in it.
     fn verify(&self) -> Result<(), StorageError>;
 
     /// Makes unreadable what a partition's rows held earlier: its counts, and the customers with

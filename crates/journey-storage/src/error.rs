@@ -18,7 +18,7 @@ pub enum StorageError {
     Io {
         /// What was being done, for example `creating the folder`.
         attempt: &'static str,
-        /// The file or folder.
+        /// The file or directory.
         path: PathBuf,
         /// The system's own error.
         source: std::io::Error,
@@ -29,7 +29,7 @@ pub enum StorageError {
          the node"
     )]
     FlushFailed {
-        /// The folder of the database, or `memory`.
+        /// The directory of the database, or `memory`.
         database: String,
     },
     /// An earlier write or flush failed, with the same consequence.
@@ -38,7 +38,7 @@ pub enum StorageError {
         path.display()
     )]
     WritesEnded {
-        /// The folder of the database.
+        /// The directory of the database.
         path: PathBuf,
         /// The first failure.
         reason: String,
@@ -143,56 +143,56 @@ pub enum StorageError {
         path.display()
     )]
     UnsyncedBlobs {
-        /// The `blobs` folder.
+        /// The `blobs` directory.
         path: PathBuf,
         /// How many files lie in it.
         n_files: usize,
     },
-    /// The folder is in use by another process.
+    /// The directory is in use by another process.
     #[error(
         "{} is in use by another process{}; stop that process or use another data directory",
         path.display(),
         process_id.map(|id| format!(" (process id {id})")).unwrap_or_default()
     )]
     InUse {
-        /// The folder.
+        /// The directory.
         path: PathBuf,
         /// Which process, where it has left its id.
         process_id: Option<u32>,
     },
-    /// The data folder was written by a later release.
+    /// The data directory was written by a later release.
     #[error(
         "{} has data format {found}, and this release reads up to {supported}; start the release that wrote it, or a later one",
         path.display()
     )]
     NewerFormat {
-        /// The data folder.
+        /// The data directory.
         path: PathBuf,
         /// The version that it names.
         found: u32,
         /// The latest version that this release reads.
         supported: u32,
     },
-    /// The folder is not a node's data folder, or its format file is unreadable.
+    /// The directory is not a node's data directory, or its format file is unreadable.
     #[error("{} is not a data directory: {reason}; use an empty directory, or restore this one", path.display())]
-    NotADataFolder {
-        /// The folder.
+    NotADataDirectory {
+        /// The directory.
         path: PathBuf,
         /// What speaks against it.
         reason: String,
     },
-    /// A restore needs an empty folder.
+    /// A restore needs an empty directory.
     #[error("{} already contains {found}: restore into an empty directory", path.display())]
     NotEmpty {
-        /// The folder.
+        /// The directory.
         path: PathBuf,
         /// One of the things in it.
         found: String,
     },
-    /// The folder holds half of a restore.
+    /// The directory holds half of a restore.
     #[error("a restore into {} was interrupted: empty the directory and restore again", path.display())]
     HalfRestored {
-        /// The folder.
+        /// The directory.
         path: PathBuf,
     },
     /// The settings would make the engine unsafe.

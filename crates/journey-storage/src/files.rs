@@ -1,4 +1,4 @@
-//! The few file system calls that the engines and the data folder share.
+//! The few file system calls that the engines and the data directory share.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
@@ -22,24 +22,24 @@ pub(crate) fn io_error(
     }
 }
 
-/// Creates the folder and those above it, and makes their names survive a power cut.
+/// Creates the directory and those above it, and makes their names survive a power cut.
 ///
 /// # Errors
 /// What the file system says.
-pub fn create_folder(path: &Path) -> Result<(), StorageError> {
+pub fn create_directory(path: &Path) -> Result<(), StorageError> {
     if path.is_dir() {
         return Ok(());
     }
     let parent = parent_of(path);
-    create_folder(parent)?;
+    create_directory(parent)?;
     match fs::create_dir(path) {
-        Ok(()) => sync_folder(parent),
+        Ok(()) => sync_directory(parent),
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists && path.is_dir() => Ok(()),
         Err(error) => Err(io_error("creating the directory", path)(error)),
     }
 }
 
-/// The folder above, as a path that can be opened.
+/// The directory above, as a path that can be opened.
 pub(crate) fn parent_of(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if parent.as_os_str().is_empty() => Path::new("."),
@@ -48,13 +48,13 @@ pub(crate) fn parent_of(path: &Path) -> &Path {
     }
 }
 
-/// Makes the names in a folder survive a power cut.
+/// Makes the names in a directory survive a power cut.
 ///
 /// # Errors
 /// What the file system says.
-pub fn sync_folder(path: &Path) -> Result<(), StorageError> {
-    let folder = File::open(path).map_err(io_error("opening", path))?;
-    folder.sync_all().map_err(io_error("syncing", path))
+pub fn sync_directory(path: &Path) -> Result<(), StorageError> {
+    let directory = File::open(path).map_err(io_error("opening", path))?;
+    directory.sync_all().map_err(io_error("syncing", path))
 }
 
 /// Replaces a file that only its owner may read, durably, and overwrites what it held, so that a
@@ -77,7 +77,7 @@ pub(crate) fn replace_secret(path: &Path, bytes: &[u8]) -> Result<(), StorageErr
         Err(error) => return Err(io_error("opening", path)(error)),
     };
     fs::rename(&new, path).map_err(io_error("replacing", path))?;
-    sync_folder(parent_of(path))?;
+    sync_directory(parent_of(path))?;
     old.map_or(Ok(()), |mut old| {
         let size_bytes = usize::try_from(old.metadata()?.len()).unwrap_or(usize::MAX);
         old.write_all(&vec![0; size_bytes])?;
@@ -89,7 +89,7 @@ pub(crate) fn replace_secret(path: &Path, bytes: &[u8]) -> Result<(), StorageErr
 /// Removes a file, durably; one that is not there is removed.
 pub(crate) fn remove_file(path: &Path) -> Result<(), StorageError> {
     match fs::remove_file(path) {
-        Ok(()) => sync_folder(parent_of(path)),
+        Ok(()) => sync_directory(parent_of(path)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(io_error("removing", path)(error)),
     }
@@ -100,9 +100,9 @@ pub(crate) fn remove_file(path: &Path) -> Result<(), StorageError> {
 const LOCK_POLL: Duration = Duration::from_millis(10);
 const LOCK_POLLS_MAX: usize = 200;
 
-/// Calls until a lock is given, or for so long that somebody must really be using the folder.
+/// Calls until a lock is given, or for so long that somebody must really be using the directory.
 pub(crate) fn poll_lock<T>(
-    folder: &Path,
+    directory: &Path,
     mut try_lock: impl FnMut() -> Result<Option<T>, StorageError>,
 ) -> Result<T, StorageError> {
     for _ in 0..LOCK_POLLS_MAX {
@@ -112,29 +112,29 @@ pub(crate) fn poll_lock<T>(
         thread::sleep(LOCK_POLL);
     }
     Err(StorageError::InUse {
-        path: folder.to_owned(),
-        process_id: holder_of(folder),
+        path: directory.to_owned(),
+        process_id: holder_of(directory),
     })
 }
 
 /// The process that holds the lock, as it has noted itself in the file; one that has just taken it
 /// may not have yet.
-fn holder_of(folder: &Path) -> Option<u32> {
-    let text = fs::read_to_string(folder.join("LOCK")).ok()?;
+fn holder_of(directory: &Path) -> Option<u32> {
+    let text = fs::read_to_string(directory.join("LOCK")).ok()?;
     text.trim_end().parse().ok()
 }
 
 /// Locks `<folder>/LOCK` against every other process, until the file is dropped, and notes this
 /// process in it.
-pub(crate) fn lock_folder(folder: &Path) -> Result<File, StorageError> {
-    let path = folder.join("LOCK");
+pub(crate) fn lock_directory(directory: &Path) -> Result<File, StorageError> {
+    let path = directory.join("LOCK");
     let mut lock = OpenOptions::new()
         .create(true)
         .truncate(false)
         .write(true)
         .open(&path)
         .map_err(io_error("opening", &path))?;
-    poll_lock(folder, || match lock.try_lock() {
+    poll_lock(directory, || match lock.try_lock() {
         Ok(()) => Ok(Some(())),
         Err(TryLockError::WouldBlock) => Ok(None),
         Err(TryLockError::Error(source)) => Err(io_error("locking", &path)(source)),

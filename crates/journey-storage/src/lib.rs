@@ -6,7 +6,7 @@
 //!
 //! ```text
 //!                      ┌ log:   commit thread: put_ordered … flush_durable ─► acknowledge
-//!   DataFolder::open ──┤
+//!   DataDirectory::open ──┤
 //!                      └ state: checkpointer: put_ordered (new rows, then the row that refers to
 //!                               them), put_ordered (checkpoint index), flush_durable ─► purge log
 //!
@@ -15,7 +15,7 @@
 //!                          └─► memory: write ─► flush; crash() keeps a prefix of unflushed writes
 //! ```
 //!
-//! Entry points: [`Engine`] and [`Tree`]. [`DataFolder`] opens a node's two databases, and
+//! Entry points: [`Engine`] and [`Tree`]. [`DataDirectory`] opens a node's two databases, and
 //! [`MemoryEngine`] replaces them in tests and simulations. [`tables`] and [`keys`] build keys,
 //! [`chunked`] stores values that exceed a row, and [`Scan`] reads any number of rows.
 //!
@@ -36,7 +36,7 @@ mod engine;
 mod error;
 pub mod limits;
 
-mod data_folder;
+mod data_directory;
 mod files;
 mod memory;
 mod sled;
@@ -63,13 +63,13 @@ mod conformance;
 mod crash_tests;
 
 pub use backup_keys::{BACKUP_ADDRESS_SIZE_BYTES, BackupAddress, BackupKeys};
-pub use data_folder::{DataFolder, DataFolderOptions, FORMAT_VERSION};
+pub use data_directory::{DataDirectory, DataDirectoryOptions, FORMAT_VERSION};
 pub use encrypted::{EncryptedEngine, EncryptionPass};
 pub use encryption_key::{ENCRYPTED, ENCRYPTION_OVERHEAD_BYTES, EncryptionKey};
 pub use encryption_keys::EncryptionKeys;
 pub use engine::{Engine, Put, Row, Tree};
 pub use error::StorageError;
-pub use files::{create_folder, sync_folder};
+pub use files::{create_directory, sync_directory};
 pub use keys::{KeyReader, KeyWriter, MalformedKey};
 pub use memory::{CrashPoint, Fault, MemoryEngine};
 pub use scan::Scan;

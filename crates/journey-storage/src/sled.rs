@@ -32,9 +32,9 @@ const DEFAULT_TREE: &[u8] = b"__sled__default";
 /// How to open a database.
 #[derive(Debug, Clone)]
 pub struct SledOptions {
-    /// Its folder, created when it is not there.
+    /// Its directory, created when it is not there.
     pub path: PathBuf,
-    /// Size of a segment: a power of two, and the same at every open of this folder.
+    /// Size of a segment: a power of two, and the same at every open of this directory.
     pub segment_size_bytes: usize,
     /// The longest value of a row; must fit the segments as [`crate::limits::leaf_fits`] says.
     pub value_size_bytes_max: usize,
@@ -44,7 +44,7 @@ pub struct SledOptions {
 
 /// The engine; clones are handles to the same database.
 ///
-/// The folder is free again when the last handle and the last tree are gone.
+/// The directory is free again when the last handle and the last tree are gone.
 #[derive(Clone)]
 pub struct SledEngine {
     database: Arc<Database>,

@@ -37,7 +37,7 @@ use crate::limits::{LOG_VALUE_SIZE_BYTES_MAX, WAL_SEGMENT_SIZE_BYTES};
 /// How to open a write-ahead log.
 #[derive(Debug, Clone)]
 pub struct WalOptions {
-    /// Its folder, created when it is not there.
+    /// Its directory, created when it is not there.
     pub path: PathBuf,
     /// From which size on a segment is followed by the next.
     pub segment_size_bytes: u64,
@@ -59,7 +59,7 @@ impl WalOptions {
 
 /// The engine; clones are handles to the same log.
 ///
-/// The folder is free again when the last handle and the last tree are gone.
+/// The directory is free again when the last handle and the last tree are gone.
 #[derive(Debug, Clone)]
 pub struct WalEngine {
     store: Arc<Store>,

@@ -29,9 +29,9 @@ pub(crate) struct Witness {
 }
 
 impl Witness {
-    /// Opens the file of a database's folder, or makes it.
-    pub(crate) fn open(folder: &Path) -> Result<Self, StorageError> {
-        let path = folder.join(FILE_NAME);
+    /// Opens the file of a database's directory, or makes it.
+    pub(crate) fn open(directory: &Path) -> Result<Self, StorageError> {
+        let path = directory.join(FILE_NAME);
         let file = OpenOptions::new()
             .read(true)
             .write(true)

@@ -7,9 +7,9 @@ use crate::shapes::{is_test, rust_files};
 struct Absence {
     /// Words that must not stand in the code.
     words: &'static [&'static str],
-    /// Folders the rule covers; empty: everywhere.
+    /// Directories the rule covers; empty: everywhere.
     within: &'static [&'static str],
-    /// Folders or files (by substring of the path) that may.
+    /// Directories or files (by substring of the path) that may.
     except: &'static [&'static str],
     /// The rule, for people.
     rule: &'static str,
@@ -104,7 +104,10 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
         let text = std::fs::read_to_string(&file)?;
         for absence in ABSENCES {
             let covered = absence.within.is_empty()
-                || absence.within.iter().any(|folder| path.starts_with(folder));
+                || absence
+                    .within
+                    .iter()
+                    .any(|directory| path.starts_with(directory));
             let excepted = absence.except.iter().any(|part| path.contains(part));
             // Tests of pure crates may read files (golden data, real input), their benches the
             // clock.

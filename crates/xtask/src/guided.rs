@@ -15,7 +15,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::ci::step_with;
 
-const FOLDER: &str = "target/guided";
+const DIRECTORY: &str = "target/guided";
 const PROGRAMS: [&str; 2] = ["journeyd", "loadtest"];
 
 /// Counters lie in a mapped file, since load tests kill their nodes. Such a file has no room for
@@ -47,8 +47,9 @@ pub(crate) fn build(root: &Path) -> anyhow::Result<PathBuf> {
     let toolchain = Toolchain::find()?;
     let host = &toolchain.host;
     // With a target named, the flags do not reach build scripts and macros.
-    let options = format!("--profile release-lto --locked --target {host} --target-dir {FOLDER}");
-    let built = format!("{FOLDER}/{host}/release-lto");
+    let options =
+        format!("--profile release-lto --locked --target {host} --target-dir {DIRECTORY}");
+    let built = format!("{DIRECTORY}/{host}/release-lto");
 
     // Each crate is optimised and gets its counters by itself: linking them may be done in haste.
     // The second build then warns that the counts of `main` do not fit, which runs once.
@@ -60,18 +61,18 @@ pub(crate) fn build(root: &Path) -> anyhow::Result<PathBuf> {
     let kept = format!("cargo build {options} --package journeyd --package loadtest --bins");
     let using = format!("-Cprofile-use={}", profile.display());
     step_with(root, &kept, &[flags(&[&using])])?;
-    let folder = root.join(FOLDER);
+    let directory = root.join(DIRECTORY);
     for program in PROGRAMS {
-        let copied = fs::copy(root.join(&built).join(program), folder.join(program));
-        copied.with_context(|| format!("putting {program} into {FOLDER}"))?;
-        eprintln!("made {FOLDER}/{program}");
+        let copied = fs::copy(root.join(&built).join(program), directory.join(program));
+        copied.with_context(|| format!("putting {program} into {DIRECTORY}"))?;
+        eprintln!("made {DIRECTORY}/{program}");
     }
-    Ok(folder)
+    Ok(directory)
 }
 
 /// Runs the load tests with the program that counts; returns their profile.
 fn train(root: &Path, program: &str, toolchain: &Toolchain) -> anyhow::Result<PathBuf> {
-    let counts = root.join(FOLDER).join("counts");
+    let counts = root.join(DIRECTORY).join("counts");
     if counts.exists() {
         fs::remove_dir_all(&counts).context("removing what was counted before")?;
     }

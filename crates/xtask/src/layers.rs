@@ -39,9 +39,9 @@ const LAYERS: &[(&str, u8)] = &[
     ("xtask", 8),
 ];
 
-/// Folders named otherwise than their package, which is called as the program that `cargo install`
-/// is to find.
-const FOLDERS: &[(&str, &str)] = &[("journeyd", "cluster")];
+/// Directories named otherwise than their package, which is called as the program that
+/// `cargo install` is to find.
+const DIRECTORIES: &[(&str, &str)] = &[("journeyd", "cluster")];
 
 /// Finds dependencies that point sideways or up, and crates without a layer.
 pub(crate) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
@@ -75,15 +75,15 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
                 ));
             }
         }
-        let folder = package
+        let directory = package
             .manifest_path
             .parent()
             .and_then(|path| path.file_name());
-        let named = FOLDERS.iter().find(|(package, _)| *package == name);
-        let expected = named.map_or(name, |(_, folder)| folder);
-        if folder != Some(expected) {
+        let named = DIRECTORIES.iter().find(|(package, _)| *package == name);
+        let expected = named.map_or(name, |(_, directory)| directory);
+        if directory != Some(expected) {
             findings.push(format!(
-                "crate {name} lies in {folder:?}, and its folder is to be called {expected}"
+                "crate {name} lies in {directory:?}, and its folder is to be called {expected}"
             ));
         }
     }

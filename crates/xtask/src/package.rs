@@ -60,18 +60,21 @@ pub(crate) fn make(root: &Path, binaries: Option<PathBuf>) -> anyhow::Result<()>
         binaries,
         release: env!("CARGO_PKG_VERSION"),
     };
-    let folder = folder(root);
-    if folder.exists() {
-        std::fs::remove_dir_all(&folder).context("removing what was made before")?;
+    let directory = directory(root);
+    if directory.exists() {
+        std::fs::remove_dir_all(&directory).context("removing what was made before")?;
     }
-    std::fs::create_dir_all(&folder)?;
+    std::fs::create_dir_all(&directory)?;
     let machine = Machine::here()?;
     let package = format!("journeyd_{}_{}.deb", sources.release, machine.debian);
-    write(&folder.join(package), &debian::package(&sources, machine)?)?;
+    write(
+        &directory.join(package),
+        &debian::package(&sources, machine)?,
+    )?;
     let image = format!("journeyd-{}-{}.oci.tar", sources.release, machine.oci);
-    write(&folder.join(image), &image::archive(&sources, machine)?)?;
-    manifests(root, &folder.join("kubernetes"))?;
-    clients::make(root, &folder)
+    write(&directory.join(image), &image::archive(&sources, machine)?)?;
+    manifests(root, &directory.join("kubernetes"))?;
+    clients::make(root, &directory)
 }
 
 /// The same with the node of a guided build. No load test runs `journeyctl`, which would be made
@@ -84,7 +87,7 @@ pub(crate) fn make_guided(root: &Path) -> anyhow::Result<()> {
     make(root, Some(binaries))
 }
 
-fn folder(root: &Path) -> PathBuf {
+fn directory(root: &Path) -> PathBuf {
     root.join("target/package")
 }
 

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 /// Lines of a source file (tests excepted): beyond it the file has more than one subject.
 const LINES_MAX: usize = 600;
-/// Folders that may lie at the top.
-const TOP_FOLDERS: &[&str] = &["cluster", "crates", "docs", "loadtest", "proto", "tests"];
+/// Directories that may lie at the top.
+const TOP_DIRECTORIES: &[&str] = &["cluster", "crates", "docs", "loadtest", "proto", "tests"];
 /// Files that must lie at the top.
 const TOP_FILES: &[&str] = &[
     "ARCHITECTURE.md",
@@ -51,7 +51,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
             findings.push(format!("{name} is missing at the top"));
         }
     }
-    for name in TOP_FOLDERS {
+    for name in TOP_DIRECTORIES {
         if !root.join(name).is_dir() {
             findings.push(format!("folder {name}/ is missing at the top"));
         }
@@ -76,14 +76,14 @@ pub(crate) fn rust_files(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
 
 /// Adds the files with an extension from a directory and its subdirectories.
 pub(crate) fn collect(
-    folder: &Path,
+    directory: &Path,
     extension: &str,
     files: &mut Vec<PathBuf>,
 ) -> anyhow::Result<()> {
-    if !folder.is_dir() {
+    if !directory.is_dir() {
         return Ok(());
     }
-    for entry in std::fs::read_dir(folder)? {
+    for entry in std::fs::read_dir(directory)? {
         let path = entry?.path();
         if path.is_dir() {
             if path.file_name().is_none_or(|name| name != "target") {

@@ -22,17 +22,17 @@ pub(super) struct Estate {
     pub(super) client: Client,
     node: NodeUnderTest,
     /// Goes after the node that writes to it.
-    _folder: TempDir,
+    _directory: TempDir,
 }
 
 impl Estate {
-    /// A node on a copy of a filled folder.
+    /// A node on a copy of a filled directory.
     pub(super) async fn filled(
         prefix: &[OsString],
         arguments: &LaunchArguments,
     ) -> anyhow::Result<Self> {
-        let folder = tempfile::tempdir().context("creating a temporary data directory")?;
-        let data_dir = folder.path().join("data");
+        let directory = tempfile::tempdir().context("creating a temporary data directory")?;
+        let data_dir = directory.path().join("data");
         let launch = Launch {
             program_prefix: prefix.to_vec(),
             what: ServerKind::Node,
@@ -42,13 +42,14 @@ impl Estate {
         };
         let kept = arguments.keep_filled.as_deref();
         if let Some(kept) = kept.filter(|kept| kept.join("state").exists()) {
-            copy_folder(kept, &data_dir).with_context(|| format!("copying {}", kept.display()))?;
+            copy_directory(kept, &data_dir)
+                .with_context(|| format!("copying {}", kept.display()))?;
         } else {
             let mut node = NodeUnderTest::start(launch.clone())?;
             fill(&Client::connect(node.address()).await?, arguments).await?;
             node.end(Ending::Stop)?;
             if let Some(kept) = kept {
-                let copied = copy_folder(&data_dir, kept);
+                let copied = copy_directory(&data_dir, kept);
                 copied.with_context(|| format!("writing {}", kept.display()))?;
             }
         }
@@ -56,7 +57,7 @@ impl Estate {
         Ok(Self {
             client: Client::connect(node.address()).await?,
             node,
-            _folder: folder,
+            _directory: directory,
         })
     }
 
@@ -133,13 +134,13 @@ pub(super) fn directive(journey: &str, verb: Verb) -> wire::Directive {
     }
 }
 
-fn copy_folder(from: &Path, to: &Path) -> std::io::Result<()> {
+fn copy_directory(from: &Path, to: &Path) -> std::io::Result<()> {
     std::fs::create_dir_all(to)?;
     for entry in std::fs::read_dir(from)? {
         let entry = entry?;
         let copy = to.join(entry.file_name());
         if entry.file_type()?.is_dir() {
-            copy_folder(&entry.path(), &copy)?;
+            copy_directory(&entry.path(), &copy)?;
         } else {
             std::fs::copy(entry.path(), &copy)?;
             // Else the disk would write it while something is measured.

@@ -1,4 +1,4 @@
-//! What the system tells about a process: CPU, memory, and what its folder takes.
+//! What the system tells about a process: CPU, memory, and what its directory takes.
 
 use std::path::Path;
 
@@ -72,7 +72,7 @@ fn cpu_seconds(process: &str) -> Option<f64> {
     Some((user + system) / TICKS_PER_SECOND)
 }
 
-/// Bytes below a folder; one that is not there holds none.
+/// Bytes below a directory; one that is not there holds none.
 pub(crate) fn disk_bytes(path: &Path) -> u64 {
     let Ok(entries) = std::fs::read_dir(path) else {
         return 0;

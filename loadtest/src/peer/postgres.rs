@@ -1,4 +1,4 @@
-//! A PostgreSQL for one run: in a temporary folder, on loopback, driven by its own `pgbench`.
+//! A PostgreSQL for one run: in a temporary directory, on loopback, driven by its own `pgbench`.
 
 use std::net::{Ipv4Addr, TcpListener};
 use std::os::unix::fs::MetadataExt as _;
@@ -15,7 +15,7 @@ pub(super) const CLIENTS_MAX: u32 = 192;
 /// User and group `nobody`, as whom the server runs for root: it refuses to run as root.
 const NOBODY: u32 = 65_534;
 /// Where Debian and Ubuntu keep the server's programs, by version; they are not on the path.
-const VERSIONS_FOLDER: &str = "/usr/lib/postgresql";
+const VERSIONS_DIRECTORY: &str = "/usr/lib/postgresql";
 /// What is needed of an installation.
 const PROGRAMS: [&str; 5] = ["initdb", "postgres", "pg_ctl", "psql", "pgbench"];
 /// How long the server may take to answer for the first time: a second, on a busy machine more.
@@ -42,11 +42,11 @@ synchronous_commit = on
 full_page_writes = on
 ";
 
-/// The running server; it is stopped and its folder removed when this is dropped.
+/// The running server; it is stopped and its directory removed when this is dropped.
 #[derive(Debug)]
 pub(super) struct Postgres {
     programs: PathBuf,
-    folder: TempDir,
+    directory: TempDir,
     port: u16,
     runs_as_nobody: bool,
     server: Option<Child>,
@@ -64,20 +64,20 @@ impl Postgres {
     pub(super) fn start() -> anyhow::Result<Self> {
         let programs = find_programs().with_context(|| {
             format!(
-                "PostgreSQL is not installed: no directory in PATH or below {VERSIONS_FOLDER} has \
+                "PostgreSQL is not installed: no directory in PATH or below {VERSIONS_DIRECTORY} has \
                  {}",
                 PROGRAMS.join(", ")
             )
         })?;
-        let folder = tempfile::tempdir().context("creating a directory for PostgreSQL")?;
-        let runs_as_nobody = folder.path().metadata()?.uid() == 0;
+        let directory = tempfile::tempdir().context("creating a directory for PostgreSQL")?;
+        let runs_as_nobody = directory.path().metadata()?.uid() == 0;
         if runs_as_nobody {
-            std::os::unix::fs::chown(folder.path(), Some(NOBODY), Some(NOBODY))?;
+            std::os::unix::fs::chown(directory.path(), Some(NOBODY), Some(NOBODY))?;
         }
         let free = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let mut postgres = Self {
             programs,
-            folder,
+            directory,
             port: free.local_addr()?.port(),
             runs_as_nobody,
             server: None,
@@ -146,14 +146,14 @@ impl Postgres {
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.directory.path().join(name)
     }
 
     /// With an environment of its own, so that no `PG…` of the user's leads to another server.
     fn command(&self, program: &str) -> Command {
         let mut command = Command::new(self.programs.join(program));
         command
-            .current_dir(self.folder.path())
+            .current_dir(self.directory.path())
             .env_clear()
             .env("PGDATA", self.path("data"))
             .env("PGHOST", "127.0.0.1")
@@ -181,20 +181,20 @@ impl Drop for Postgres {
     }
 }
 
-/// The first folder with all programs: of the path, else the newest version.
+/// The first directory with all programs: of the path, else the newest version.
 fn find_programs() -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let versions = std::fs::read_dir(VERSIONS_FOLDER).into_iter().flatten();
+    let versions = std::fs::read_dir(VERSIONS_DIRECTORY).into_iter().flatten();
     let mut versions: Vec<u32> = versions
         .filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok())
         .collect();
     versions.sort_unstable();
     let versions = versions.iter().rev();
     let versions =
-        versions.map(|version| Path::new(VERSIONS_FOLDER).join(format!("{version}/bin")));
+        versions.map(|version| Path::new(VERSIONS_DIRECTORY).join(format!("{version}/bin")));
     std::env::split_paths(&path)
         .chain(versions)
-        .find(|folder| PROGRAMS.iter().all(|name| folder.join(name).is_file()))
+        .find(|directory| PROGRAMS.iter().all(|name| directory.join(name).is_file()))
 }
 
 fn output(command: &mut Command) -> anyhow::Result<String> {

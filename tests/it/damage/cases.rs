@@ -1,9 +1,9 @@
-//! The kinds of damage, each made in a node's folder, with what is said of it.
+//! The kinds of damage, each made in a node's directory, with what is said of it.
 
 use std::fs;
 use std::path::Path;
 
-use journey_storage::{DataFolder, DataFolderOptions, Put, Scan, Tree};
+use journey_storage::{DataDirectory, DataDirectoryOptions, Put, Scan, Tree};
 
 use super::Left;
 
@@ -12,9 +12,9 @@ const GROUP: u32 = 1;
 /// The first file of the log.
 const SEGMENT: &str = "log/wal/0000000000000000.wal";
 
-pub(super) fn open(folder: &Path) -> DataFolder {
-    let opened = DataFolder::open(DataFolderOptions {
-        path: folder.to_owned(),
+pub(super) fn open(directory: &Path) -> DataDirectory {
+    let opened = DataDirectory::open(DataDirectoryOptions {
+        path: directory.to_owned(),
         log_cache_bytes: 8 * 1_024 * 1_024,
         state_cache_bytes: 8 * 1_024 * 1_024,
     });
@@ -22,15 +22,15 @@ pub(super) fn open(folder: &Path) -> DataFolder {
 }
 
 /// Changes rows of the log's tree, durably.
-fn in_log(folder: &Path, change: impl FnOnce(&dyn Tree)) {
-    let data = open(folder);
+fn in_log(directory: &Path, change: impl FnOnce(&dyn Tree)) {
+    let data = open(directory);
     change(data.log().tree("raft").unwrap().as_ref());
     data.log().flush_durable().unwrap();
 }
 
 /// Changes rows of one of the state's trees, durably.
-fn in_state(folder: &Path, tree: &str, change: impl FnOnce(&dyn Tree)) {
-    let data = open(folder);
+fn in_state(directory: &Path, tree: &str, change: impl FnOnce(&dyn Tree)) {
+    let data = open(directory);
     change(data.state().tree(tree).unwrap().as_ref());
     data.state().flush_durable().unwrap();
 }
@@ -50,8 +50,8 @@ fn last_index(tree: &dyn Tree) -> u64 {
 }
 
 /// Changes an entry as it is below its seal, or the last one.
-fn change_entry(folder: &Path, index: Option<u64>, change: impl FnOnce(&mut Vec<u8>)) {
-    let data = open(folder);
+fn change_entry(directory: &Path, index: Option<u64>, change: impl FnOnce(&mut Vec<u8>)) {
+    let data = open(directory);
     let tree = data.log().tree("raft").unwrap();
     let index = index.unwrap_or_else(|| last_index(tree.as_ref()));
     let (key, row_key) = (data.keys().log_entry(GROUP, index), entry_key(index));
@@ -63,14 +63,14 @@ fn change_entry(folder: &Path, index: Option<u64>, change: impl FnOnce(&mut Vec<
     data.log().flush_durable().unwrap();
 }
 
-/// A kind of damage, and what the refusal must say beside the folder.
+/// A kind of damage, and what the refusal must say beside the directory.
 pub(super) type Case = (&'static str, Left, fn(&Path), &'static [&'static str]);
 
 pub(super) const REFUSED: &[Case] = &[
     (
         "log-lost",
         Left::Stopped,
-        |folder| fs::remove_dir_all(folder.join("log")).unwrap(),
+        |directory| fs::remove_dir_all(directory.join("log")).unwrap(),
         &[
             "is not a data directory",
             "log/wal/synced is missing",
@@ -80,8 +80,8 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "log-ends-before-the-state",
         Left::Stopped,
-        |folder| {
-            in_log(folder, |tree| {
+        |directory| {
+            in_log(directory, |tree| {
                 let last = last_index(tree);
                 tree.put_ordered(&[Put::remove(entry_key(last))]).unwrap();
             });
@@ -91,8 +91,8 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "state-older-than-a-purge",
         Left::Stopped,
-        |folder| {
-            in_log(folder, |tree| {
+        |directory| {
+            in_log(directory, |tree| {
                 let last = last_index(tree);
                 // format, checksum, protobuf of (term 1, leader 1, index)
                 let body = [8, 1, 16, 1, 24, u8::try_from(last).unwrap()];
@@ -102,7 +102,7 @@ pub(super) const REFUSED: &[Case] = &[
                 tree.put_ordered(&[Put::set(log_key(3, &[]), mark)])
                     .unwrap();
             });
-            let data = open(folder);
+            let data = open(directory);
             let tree = data.state().tree("p0").unwrap();
             tree.put_ordered(&[Put::remove(b"mfloor\0".to_vec())])
                 .unwrap();
@@ -118,8 +118,8 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "vote-lost",
         Left::Killed,
-        |folder| {
-            in_log(folder, |tree| {
+        |directory| {
+            in_log(directory, |tree| {
                 tree.put_ordered(&[Put::remove(log_key(2, &[]))]).unwrap()
             })
         },
@@ -128,8 +128,8 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "hole",
         Left::Killed,
-        |folder| {
-            in_log(folder, |tree| {
+        |directory| {
+            in_log(directory, |tree| {
                 tree.put_ordered(&[Put::remove(entry_key(3))]).unwrap()
             })
         },
@@ -143,7 +143,7 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "checksum",
         Left::Killed,
-        |folder| change_entry(folder, Some(3), |entry| *entry.last_mut().unwrap() ^= 1),
+        |directory| change_entry(directory, Some(3), |entry| *entry.last_mut().unwrap() ^= 1),
         &[
             "/log",
             "group 1 (partition 0)",
@@ -154,7 +154,7 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "newer-entry",
         Left::Killed,
-        |folder| change_entry(folder, Some(3), |entry| entry[0] = 7),
+        |directory| change_entry(directory, Some(3), |entry| entry[0] = 7),
         &[
             "/log",
             "group 1 (partition 0)",
@@ -166,8 +166,8 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "newer-fact",
         Left::Killed,
-        |folder| {
-            change_entry(folder, None, |entry| {
+        |directory| {
+            change_entry(directory, None, |entry| {
                 // The payload is the last field; its first byte is the version of the partition's
                 // own format.
                 let at = 5 + entry[5..].iter().position(|byte| *byte == 0x2a).unwrap();
@@ -182,14 +182,14 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "newer-folder",
         Left::Stopped,
-        |folder| fs::write(folder.join("FORMAT"), "journeyd data format 7\n").unwrap(),
+        |directory| fs::write(directory.join("FORMAT"), "journeyd data format 7\n").unwrap(),
         &["data format 7", "reads up to 4", "start the release"],
     ),
     (
         "newer-row",
         Left::Stopped,
-        |folder| {
-            let data = open(folder);
+        |directory| {
+            let data = open(directory);
             let tree = data.state().tree("p0").unwrap();
             let mut row = tree.get(b"mfloor\0").unwrap().unwrap();
             row[0] = 7;
@@ -208,36 +208,36 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "not-ours",
         Left::Stopped,
-        |folder| fs::remove_file(folder.join("FORMAT")).unwrap(),
+        |directory| fs::remove_file(directory.join("FORMAT")).unwrap(),
         &["is not a data directory", "no FORMAT file"],
     ),
     (
         "file-of-the-log-lost",
         Left::Killed,
-        |folder| fs::remove_file(folder.join(SEGMENT)).unwrap(),
+        |directory| fs::remove_file(directory.join(SEGMENT)).unwrap(),
         &[SEGMENT, "is missing", "restore"],
     ),
     (
         "file-of-the-log-damaged",
         Left::Killed,
-        |folder| {
-            let mut bytes = fs::read(folder.join(SEGMENT)).unwrap();
+        |directory| {
+            let mut bytes = fs::read(directory.join(SEGMENT)).unwrap();
             bytes[500] ^= 1;
-            fs::write(folder.join(SEGMENT), bytes).unwrap();
+            fs::write(directory.join(SEGMENT), bytes).unwrap();
         },
         &[SEGMENT, "is damaged at byte", "restore"],
     ),
     (
         "side-files-in-state",
         Left::Stopped,
-        |folder| fs::write(folder.join("state/blobs/1"), b"x").unwrap(),
+        |directory| fs::write(directory.join("state/blobs/1"), b"x").unwrap(),
         &["/state/blobs", "1 side files", "never synced"],
     ),
     (
         "node-identity-damaged",
         Left::Stopped,
-        |folder| {
-            in_state(folder, "node", |tree| {
+        |directory| {
+            in_state(directory, "node", |tree| {
                 let mut row = tree.get(&[1]).unwrap().unwrap();
                 *row.last_mut().unwrap() ^= 1;
                 tree.put_ordered(&[Put::set([1], row)]).unwrap();
@@ -248,8 +248,8 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "node-identity-lost",
         Left::Stopped,
-        |folder| {
-            in_state(folder, "node", |tree| {
+        |directory| {
+            in_state(directory, "node", |tree| {
                 tree.put_ordered(&[Put::remove([1])]).unwrap();
             });
         },
@@ -258,7 +258,7 @@ pub(super) const REFUSED: &[Case] = &[
     (
         "index-of-sled",
         Left::Stopped,
-        |folder| damage_index(&folder.join("state")),
+        |directory| damage_index(&directory.join("state")),
         &["/state/snap.", "cannot be read", "move the file away"],
     ),
 ];
@@ -276,8 +276,8 @@ pub(super) const MENDED: &[Case] = &[
     (
         "torn-tail",
         Left::Killed,
-        |folder| {
-            in_log(folder, |tree| {
+        |directory| {
+            in_log(directory, |tree| {
                 let next = last_index(tree) + 1;
                 let chunk = [entry_key(next), vec![0, 0]].concat();
                 tree.put_ordered(&[Put::set(chunk, vec![7; 500])]).unwrap();
@@ -293,8 +293,8 @@ pub(super) const MENDED: &[Case] = &[
     (
         "half-written-index-of-sled",
         Left::Killed,
-        |folder| {
-            let path = folder.join("state/snap.00000000FFFFFFFF.generating");
+        |directory| {
+            let path = directory.join("state/snap.00000000FFFFFFFF.generating");
             fs::write(path, b"half an ind").unwrap();
         },
         &[

@@ -58,13 +58,13 @@ fn expressions_give_what_the_page_says() -> anyhow::Result<()> {
             "  - {{ id: g{idx}, event: purchase, match_key: false, where: {condition} }}"
         )?;
     }
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let journeys = write_file(
-        folder.path(),
+        directory.path(),
         "example.yaml",
         &format!("{journey}{WELCOME}"),
     )?;
-    let events = write_file(folder.path(), "events.jsonl", &events()?)?;
+    let events = write_file(directory.path(), "events.jsonl", &events()?)?;
     let output = programs()
         .command("journeyctl")
         .args([

@@ -19,11 +19,11 @@ fn every_link_of_the_pages_leads_somewhere() -> anyhow::Result<()> {
         let links = links.filter_map(|rest| rest.split(')').next());
         for link in links.filter(|link| !link.starts_with("http")) {
             let (file, heading) = link.split_once('#').unwrap_or((link, ""));
-            let folder = root().join(&name).parent().unwrap().to_path_buf();
+            let directory = root().join(&name).parent().unwrap().to_path_buf();
             let target = if file.is_empty() {
                 root().join(&name)
             } else {
-                folder.join(file)
+                directory.join(file)
             };
             let is_there = target.exists()
                 && (heading.is_empty()
@@ -128,9 +128,9 @@ fn the_metrics_on_the_pages_are_exported() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Every Rust file below a folder in one text.
-fn sources_of(folder: &Path, sources: &mut String) -> anyhow::Result<()> {
-    for entry in std::fs::read_dir(folder)? {
+/// Every Rust file below a directory in one text.
+fn sources_of(directory: &Path, sources: &mut String) -> anyhow::Result<()> {
+    for entry in std::fs::read_dir(directory)? {
         let path = entry?.path();
         if path.is_dir() && !path.ends_with("target") {
             sources_of(&path, sources)?;

@@ -96,7 +96,7 @@ fn run(command: &str, directory: &Path, address: &str) -> anyhow::Result<String>
 fn replay(block: &Block, world: &World) -> anyhow::Result<String> {
     let mut text = String::new();
     for Exchange { command, output } in exchanges(&block.text) {
-        let actual = run(&command, world.folder.path(), world.node.address())?;
+        let actual = run(&command, world.directory.path(), world.node.address())?;
         let is_current = matches(&normalized(&output), &normalized(&actual));
         text.push_str("$ ");
         text.push_str(&command);

@@ -7,7 +7,7 @@ use journey_archive::{Archives, Retention};
 use journey_client::wire;
 use journey_consensus::GroupId;
 use journey_partition::JournalPosition;
-use journey_storage::{DataFolder, DataFolderOptions, Scan};
+use journey_storage::{DataDirectory, DataDirectoryOptions, Scan};
 use journey_types::{Lsn, PartitionId, TimeSpan, Timestamp};
 use tests::{ClusterProcess, Ctl, NodeProcess};
 
@@ -24,8 +24,8 @@ const VISITOR: &str = "anonymous:quetzal";
 const HER_IDS: &str = "quetzal";
 const PARTITIONS: u32 = 2;
 
-fn open(data: &Path) -> anyhow::Result<DataFolder> {
-    Ok(DataFolder::open(DataFolderOptions {
+fn open(data: &Path) -> anyhow::Result<DataDirectory> {
+    Ok(DataDirectory::open(DataDirectoryOptions {
         path: data.to_owned(),
         log_cache_bytes: 1 << 24,
         state_cache_bytes: 1 << 24,
@@ -33,10 +33,14 @@ fn open(data: &Path) -> anyhow::Result<DataFolder> {
 }
 
 /// The keys of the rows that tell of something, by tree.
-fn rows_with(folder: &DataFolder, text: &str) -> anyhow::Result<Vec<(String, Vec<u8>)>> {
+fn rows_with(directory: &DataDirectory, text: &str) -> anyhow::Result<Vec<(String, Vec<u8>)>> {
     let mut found = Vec::new();
-    for name in folder.state().tree_names() {
-        for row in Scan::new(folder.state().tree(&name)?.as_ref(), Unbounded, Unbounded) {
+    for name in directory.state().tree_names() {
+        for row in Scan::new(
+            directory.state().tree(&name)?.as_ref(),
+            Unbounded,
+            Unbounded,
+        ) {
             let (key, value) = row?;
             let is_told = holds(&value, text) || holds(&key, text);
             found.extend(is_told.then(|| (name.clone(), key)));
@@ -45,12 +49,12 @@ fn rows_with(folder: &DataFolder, text: &str) -> anyhow::Result<Vec<(String, Vec
     Ok(found)
 }
 
-fn archive_has(folder: &DataFolder, text: &str) -> anyhow::Result<bool> {
+fn archive_has(directory: &DataDirectory, text: &str) -> anyhow::Result<bool> {
     let retention = Retention {
         age_max: TimeSpan::from_days(30),
         size_bytes_max: 1 << 30,
     };
-    let archives = Archives::new(folder.path(), &folder.keys(), Some(retention));
+    let archives = Archives::new(directory.path(), &directory.keys(), Some(retention));
     let (end, mut records) = (
         JournalPosition {
             lsn: Lsn::new(1 << 30),
@@ -68,8 +72,8 @@ fn archive_has(folder: &DataFolder, text: &str) -> anyhow::Result<bool> {
     Ok(holds(&records, text))
 }
 
-/// Nothing that was planted reads, with the keys of the folder or without.
-fn expect_unreadable(data_dir: &Path) -> anyhow::Result<DataFolder> {
+/// Nothing that was planted reads, with the keys of the directory or without.
+fn expect_unreadable(data_dir: &Path) -> anyhow::Result<DataDirectory> {
     expect_silent_files(data_dir, &[PLANTED, HER_IDS])?;
     let data = open(data_dir)?;
     for text in [PLANTED, HER_IDS] {
@@ -104,9 +108,9 @@ async fn plant(client: &journey_client::Client) -> anyhow::Result<Vec<wire::Even
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let (programs, key) = with_key(folder.path())?;
-    let place = folder.path().join("backups").display().to_string();
+    let directory = tempfile::tempdir()?;
+    let (programs, key) = with_key(directory.path())?;
+    let place = directory.path().join("backups").display().to_string();
     let programs = programs.with_environment("JOURNEY__BACKUP__TO", &place);
     let mut cluster = ClusterProcess::start(&programs, 3, PARTITIONS).await?;
     let (client, ctl) = (
@@ -118,9 +122,9 @@ async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow:
     let bystander = tell(&client, "bob", "seen", "").await?;
     said(&ctl, &["backup", "create"]).await?;
 
-    // One node is away. A copy of its folder stands for what a disk keeps of overwritten files.
+    // One node is away. A copy of its directory stands for what a disk keeps of overwritten files.
     cluster.node(2).terminate()?;
-    let before = folder.path().join("before");
+    let before = directory.path().join("before");
     assert!(
         std::process::Command::new("cp")
             .arg("-r")
@@ -166,7 +170,7 @@ async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow:
             .all(|(tree, key)| old.state().tree(tree).unwrap().get(key).is_err()),
         "old rows open no more"
     );
-    expect_tombstone_in_backup(&place, &key, &folder.path().join("restored")).await
+    expect_tombstone_in_backup(&place, &key, &directory.path().join("restored")).await
 }
 
 /// A late event brings nobody back.
@@ -253,11 +257,11 @@ impl Shop {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whom_she_was_split_from_keeps_nothing_of_her_and_all_of_his_own_in_every_backup()
 -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let (programs, key) = with_key(folder.path())?;
-    let place = folder.path().join("backups").display().to_string();
+    let directory = tempfile::tempdir()?;
+    let (programs, key) = with_key(directory.path())?;
+    let place = directory.path().join("backups").display().to_string();
     let programs = programs.with_environment("JOURNEY__BACKUP__TO", &place);
-    let mut shop = Shop::start(&programs, &folder.path().join("data")).await?;
+    let mut shop = Shop::start(&programs, &directory.path().join("data")).await?;
     let (client, ctl) = (&shop.client, &shop.ctl);
     publish(client, SHOP).await?;
     plant(client).await?;
@@ -288,7 +292,7 @@ async fn whom_she_was_split_from_keeps_nothing_of_her_and_all_of_his_own_in_ever
     drop(expect_unreadable(shop.node.data_dir())?);
 
     for name in [merged, split, erased] {
-        let data = folder.path().join(&name);
+        let data = directory.path().join(&name);
         let mut restore = programs.command("journeyd");
         restore.args([
             "restore",

@@ -20,11 +20,11 @@ struct RealServer {
 
 impl RealServer {
     /// `None` where the package is missing; with a certificate it takes mail only after STARTTLS.
-    fn start(folder: &Path, certificate: &[&str]) -> anyhow::Result<Option<Self>> {
+    fn start(directory: &Path, certificate: &[&str]) -> anyhow::Result<Option<Self>> {
         if !has_tool("aiosmtpd", "python3", &["-c", "import aiosmtpd"]) {
             return Ok(None);
         }
-        let received = folder.join("received.jsonl");
+        let received = directory.join("received.jsonl");
         std::fs::write(&received, "")?;
         let mut child = tool("python3")
             .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("it/mail/server.py"))
@@ -65,8 +65,8 @@ impl Drop for RealServer {
 
 #[tokio::test]
 async fn a_real_server_takes_defers_and_refuses() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let Some(server) = RealServer::start(folder.path(), &[])? else {
+    let directory = tempfile::tempdir()?;
+    let Some(server) = RealServer::start(directory.path(), &[])? else {
         return Ok(());
     };
     let world = world(&format!("localhost:{}", server.port), "tls = \"none\"").await?;
@@ -95,11 +95,15 @@ async fn a_real_server_takes_defers_and_refuses() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn a_real_server_is_trusted_by_its_certificate() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let made = rcgen::generate_simple_self_signed(["localhost".to_owned()])?;
-    let certificate = write_file(folder.path(), "certificate.pem", &made.cert.pem())?;
-    let key = write_file(folder.path(), "key.pem", &made.signing_key.serialize_pem())?;
-    let Some(server) = RealServer::start(folder.path(), &[&certificate, &key])? else {
+    let certificate = write_file(directory.path(), "certificate.pem", &made.cert.pem())?;
+    let key = write_file(
+        directory.path(),
+        "key.pem",
+        &made.signing_key.serialize_pem(),
+    )?;
+    let Some(server) = RealServer::start(directory.path(), &[&certificate, &key])? else {
         return Ok(());
     };
     let trusting = format!("ca-file = \"{certificate}\"");

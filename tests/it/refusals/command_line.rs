@@ -151,12 +151,12 @@ const MAP: &str = "map: m\ncolumns: [a]\n";
 
 #[test]
 fn every_misuse_of_journeyctl_has_its_answer_in_the_table() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let place = folder.path().display().to_string();
-    std::fs::create_dir(folder.path().join("empty"))?;
-    write_file(folder.path(), "bad.yaml", BAD)?;
-    write_file(folder.path(), "hello.yaml", HELLO)?;
-    write_file(folder.path(), "map.yaml", MAP)?;
+    let directory = tempfile::tempdir()?;
+    let place = directory.path().display().to_string();
+    std::fs::create_dir(directory.path().join("empty"))?;
+    write_file(directory.path(), "bad.yaml", BAD)?;
+    write_file(directory.path(), "hello.yaml", HELLO)?;
+    write_file(directory.path(), "map.yaml", MAP)?;
     let mut table = Refusals::new(
         "command-line",
         "The command line",

@@ -262,12 +262,12 @@ const COMMANDS: &[&[&str]] = &[
 
 #[test]
 fn every_mistake_in_the_configuration_has_its_answer_in_the_table() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let place = folder.path().display().to_string();
-    write_file(folder.path(), "secret", "whsec_0123456789abcdef\n")?;
-    write_file(folder.path(), "short", "short\n")?;
-    write_file(folder.path(), "empty", "")?;
-    std::fs::write(folder.path().join("binary.toml"), [0xc3, 0x28])?;
+    let directory = tempfile::tempdir()?;
+    let place = directory.path().display().to_string();
+    write_file(directory.path(), "secret", "whsec_0123456789abcdef\n")?;
+    write_file(directory.path(), "short", "short\n")?;
+    write_file(directory.path(), "empty", "")?;
+    std::fs::write(directory.path().join("binary.toml"), [0xc3, 0x28])?;
     let mut table = Refusals::new(
         "configuration",
         "The configuration of a node",
@@ -279,8 +279,8 @@ fn every_mistake_in_the_configuration_has_its_answer_in_the_table() -> anyhow::R
     table.replace(&zone, "<300 bytes>");
     let file = |table: &mut Refusals, text: &str| {
         let placed = text.replace("FOLDER", &place).replace("ZONE", &zone);
-        let path = write_file(folder.path(), "node.toml", &placed)?;
-        let output = start(folder.path(), &["--config", &path], &[])?;
+        let path = write_file(directory.path(), "node.toml", &placed)?;
+        let output = start(directory.path(), &["--config", &path], &[])?;
         let code = output.status.code().unwrap_or(-1);
         table.command(&placed, code, &last_words(&output))
     };
@@ -312,7 +312,7 @@ fn every_mistake_in_the_configuration_has_its_answer_in_the_table() -> anyhow::R
     }
     table.section("The environment");
     for (name, value) in ENVIRONMENT {
-        let output = start(folder.path(), &[], &[(name, value)])?;
+        let output = start(directory.path(), &[], &[(name, value)])?;
         let code = output.status.code().unwrap_or(-1);
         table.command(&format!("{name}={value}"), code, &last_words(&output))?;
     }
@@ -323,7 +323,7 @@ fn every_mistake_in_the_configuration_has_its_answer_in_the_table() -> anyhow::R
             .map(|argument| argument.replace("FOLDER", &place))
             .collect();
         let placed: Vec<&str> = placed.iter().map(String::as_str).collect();
-        let output = start(folder.path(), &placed, &[])?;
+        let output = start(directory.path(), &placed, &[])?;
         let code = output.status.code().unwrap_or(-1);
         let typed = typed("journeyd start", arguments);
         table.command(&typed, code, &last_words(&output))?;

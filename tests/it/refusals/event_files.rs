@@ -145,10 +145,10 @@ fn files() -> anyhow::Result<Vec<(&'static str, Vec<u8>)>> {
 
 #[test]
 fn every_line_that_cannot_be_read_has_its_answer_in_the_table() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let place = folder.path().display().to_string();
-    let journeys = write_file(folder.path(), "hello.yaml", HELLO)?;
-    let map = write_file(folder.path(), "map.yaml", MAP)?;
+    let directory = tempfile::tempdir()?;
+    let place = directory.path().display().to_string();
+    let journeys = write_file(directory.path(), "hello.yaml", HELLO)?;
+    let map = write_file(directory.path(), "map.yaml", MAP)?;
     let (long, deep) = (
         "x".repeat(300),
         format!("{}1{}", "[".repeat(40), "]".repeat(40)),
@@ -164,7 +164,7 @@ fn every_line_that_cannot_be_read_has_its_answer_in_the_table() -> anyhow::Resul
     table.replace(&long, "LONG");
     table.replace(&deep, "DEEP");
     let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
-    let events = folder.path().join("events").display().to_string();
+    let events = directory.path().join("events").display().to_string();
     let read = |content: &[u8], with_map: bool| {
         std::fs::write(&events, content)?;
         let mut arguments = vec!["simulate", "--journeys", &journeys, "--events", &events];

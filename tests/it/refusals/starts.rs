@@ -8,8 +8,8 @@ use crate::world::World;
 #[tokio::test]
 async fn every_start_that_fails_has_its_answer_in_the_table() -> anyhow::Result<()> {
     let world = World::start().await?;
-    let folder = world.folder.path();
-    let place = folder.display().to_string();
+    let directory = world.directory.path();
+    let place = directory.display().to_string();
     let (api, http) = (
         world
             .node
@@ -22,7 +22,7 @@ async fn every_start_that_fails_has_its_answer_in_the_table() -> anyhow::Result<
     anyhow::ensure!(founded.node.terminate()?.success());
     let stopped = tempfile::tempdir()?;
     let data = stopped.path().join("founded");
-    std::fs::rename(founded.folder.path().join("data"), &data)?;
+    std::fs::rename(founded.directory.path().join("data"), &data)?;
     let data = data.display().to_string();
     let free = ["--listen", "127.0.0.1:0", "--http-listen", ""];
     std::fs::write(stopped.path().join("file"), "")?;
@@ -85,7 +85,7 @@ async fn every_start_that_fails_has_its_answer_in_the_table() -> anyhow::Result<
     table.hold()
 }
 
-/// The process that holds a folder, and a cluster's own id, are other ones each time.
+/// The process that holds a directory, and a cluster's own id, are other ones each time.
 fn in_general(text: &str) -> String {
     let mut general = String::new();
     let mut rest = text;

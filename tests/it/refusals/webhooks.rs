@@ -80,10 +80,10 @@ async fn failure(world: &World, customer: &str) -> anyhow::Result<String> {
 
 #[tokio::test]
 async fn every_fault_of_a_webhook_has_its_answer_in_the_table() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let receiver = ReceiverProcess::start(&programs(), &folder.path().join("receiver"), "200")?;
+    let directory = tempfile::tempdir()?;
+    let receiver = ReceiverProcess::start(&programs(), &directory.path().join("receiver"), "200")?;
     let (_, port) = receiver.address().rsplit_once(':').unwrap_or_default();
-    let secret = write_file(folder.path(), "secret", "whsec_0123456789abcdef")?;
+    let secret = write_file(directory.path(), "secret", "whsec_0123456789abcdef")?;
     let allowed = "allow-private = true";
     let config = [
         connector("crm", receiver.address(), &secret, allowed),
@@ -95,8 +95,8 @@ async fn every_fault_of_a_webhook_has_its_answer_in_the_table() -> anyhow::Resul
             allowed,
         ),
     ];
-    let config = write_file(folder.path(), "node.toml", &config.concat())?;
-    let world = World::start_in(folder, &["--config", &config]).await?;
+    let config = write_file(directory.path(), "node.toml", &config.concat())?;
+    let world = World::start_in(directory, &["--config", &config]).await?;
     let names = ["crm", "nobody", "plain"];
     publish(&world.client, &names.map(journey).join("---\n")).await?;
     let mut table = Refusals::new(

@@ -91,21 +91,21 @@ async fn every_change_has_its_caller_in_a_chain_that_holds() -> anyhow::Result<(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nobody_publishes_alone_where_two_have_to_look() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let token = write_file(folder.path(), "admin.token", ADMIN)?;
+    let directory = tempfile::tempdir()?;
+    let token = write_file(directory.path(), "admin.token", ADMIN)?;
     let programs = programs()
         .with_environment("JOURNEY__AUTH__ADMIN_TOKEN_FILE", &token)
         .with_environment("JOURNEY__AUTH__APPROVE_PUBLISH", "true");
     let node = NodeProcess::start(
         &programs,
-        &folder.path().join("data"),
+        &directory.path().join("data"),
         &["--partitions", "2"],
     )?;
     let admin = client(node.address(), ADMIN).await?;
     let closed = ClosedNode {
         node,
         admin,
-        folder,
+        directory,
     };
     let (ann, _) = closed.caller(&[Role::Author], &[]).await?;
     let (bob, made) = closed.caller(&[Role::Author], &[]).await?;
@@ -126,7 +126,7 @@ async fn nobody_publishes_alone_where_two_have_to_look() -> anyhow::Result<()> {
     assert!(refused.contains("yourself"), "{refused}");
     // At the command line, as the refusal says.
     let as_bob = programs.with_environment("JOURNEYCTL_TOKEN", &made.text);
-    let file = write_file(closed.folder.path(), "hello.yaml", JOURNEY)?;
+    let file = write_file(closed.directory.path(), "hello.yaml", JOURNEY)?;
     let approved = Ctl::new(&as_bob, closed.node.address()).run(&["journey", "approve", &file])?;
     assert!(approved.stdout.contains("journey hello"), "{approved:?}");
     ann.publish_journeys(publish()).await?;

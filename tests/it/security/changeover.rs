@@ -53,8 +53,8 @@ async fn change(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_running_cluster_is_closed_node_by_node() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let certs = folder.path().join("certs");
+    let directory = tempfile::tempdir()?;
+    let certs = directory.path().join("certs");
     let made = programs()
         .command("journeyd")
         .args(["certs", "node,127.0.0.1,localhost", "--dir"])

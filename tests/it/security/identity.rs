@@ -19,16 +19,16 @@ async fn who_signs_in_elsewhere_has_the_roles_of_their_groups() -> anyhow::Resul
     let text = |bytes: &[u8]| URL_SAFE_NO_PAD.encode(bytes);
     let (x, y) = key.public_key().as_ref()[1..].split_at(32);
     let keys = json!({ "keys": [{ "kty": "EC", "crv": "P-256", "kid": "1", "x": text(x), "y": text(y) }] });
-    let folder = tempfile::tempdir()?;
-    let keys = write_file(folder.path(), "jwks.json", &keys.to_string())?;
-    let admin = write_file(folder.path(), "admin.token", ADMIN)?;
+    let directory = tempfile::tempdir()?;
+    let keys = write_file(directory.path(), "jwks.json", &keys.to_string())?;
+    let admin = write_file(directory.path(), "admin.token", ADMIN)?;
     let config = format!(
         "[auth]\nadmin-token-file = {admin:?}\n[auth.jwt]\nissuer = \"https://id.example\"\nkeys = {keys:?}\n\
          algorithm = \"ES256\"\nroles-claim = \"groups\"\nroles = {{ marketing = \"author\" }}\n"
     );
-    let config = write_file(folder.path(), "node.toml", &config)?;
+    let config = write_file(directory.path(), "node.toml", &config)?;
     let arguments = ["--partitions", "2", "--config", &config];
-    let node = NodeProcess::start(&programs(), &folder.path().join("data"), &arguments)?;
+    let node = NodeProcess::start(&programs(), &directory.path().join("data"), &arguments)?;
 
     let expires_at = jiff::Timestamp::now().as_second() + 600;
     let header = text(json!({ "alg": "ES256", "kid": "1" }).to_string().as_bytes());

@@ -158,8 +158,8 @@ async fn secrets_stand_in_no_file_and_no_log() -> anyhow::Result<()> {
     let secret = made.text.rsplit('_').next().unwrap();
     let log = closed.node.log_lines().join("\n");
     assert!(!log.contains(secret) && !log.contains(ADMIN), "{log}");
-    for folder in ["log", "state"] {
-        for file in std::fs::read_dir(closed.folder.path().join("data").join(folder))? {
+    for directory in ["log", "state"] {
+        for file in std::fs::read_dir(closed.directory.path().join("data").join(directory))? {
             let path = file?.path();
             if path.is_file() {
                 let bytes = std::fs::read(&path)?;

@@ -286,7 +286,7 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
 async fn customers_enter_journeys_of_their_own_workspace_and_of_everybody() -> anyhow::Result<()> {
     let closed = ClosedNode::start().await?;
     let admin = &closed.admin;
-    // All in one publish, as from one folder of files.
+    // All in one publish, as from one directory of files.
     publish(admin, &[OURS, OTHERS, SHOPS].join("---")).await?;
     let say = wire::SetContextRequest {
         name: "call_centre_wait".to_owned(),

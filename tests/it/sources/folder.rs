@@ -1,4 +1,4 @@
-//! Files that are dropped into a folder.
+//! Files that are dropped into a directory.
 
 use std::fs;
 
@@ -9,44 +9,47 @@ use super::{Feed, SOURCE, config_of, survives_kills, wait_for};
 use crate::world::{World, accept, event, publish, write_file};
 
 struct Folder {
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
     n_files: u32,
 }
 
 impl Folder {
     fn new() -> anyhow::Result<Self> {
-        let folder = tempfile::tempdir()?;
-        Ok(Self { folder, n_files: 0 })
+        let directory = tempfile::tempdir()?;
+        Ok(Self {
+            directory,
+            n_files: 0,
+        })
     }
 }
 
 impl Feed for Folder {
     fn keys(&self) -> String {
-        let path = self.folder.path().display();
+        let path = self.directory.path().display();
         format!("kind = 'folder'\npath = '{path}'\nrest = '1ms'\n")
     }
 
     /// An empty list is no fault in a file, so another line stands for it.
     async fn write(&mut self, records: &[(u64, String)]) -> anyhow::Result<()> {
         let lines = records.iter().map(|(_, it)| it.replace("[]", "7") + "\n");
-        let written = self.folder.path().join("next.part");
+        let written = self.directory.path().join("next.part");
         fs::write(&written, lines.collect::<String>())?;
         self.n_files += 1;
         let name = format!("{:04}.jsonl", self.n_files);
-        Ok(fs::rename(written, self.folder.path().join(name))?)
+        Ok(fs::rename(written, self.directory.path().join(name))?)
     }
 
     /// A writer dies in the middle of a file.
     async fn crash(&mut self) -> anyhow::Result<()> {
         Ok(fs::write(
-            self.folder.path().join("next.part"),
+            self.directory.path().join("next.part"),
             "{\"customer_id\"",
         )?)
     }
 }
 
 #[tokio::test]
-async fn a_folder_is_read_once_over_kills() -> anyhow::Result<()> {
+async fn a_directory_is_read_once_over_kills() -> anyhow::Result<()> {
     survives_kills(&mut Folder::new()?).await.map(drop)
 }
 
@@ -81,7 +84,7 @@ async fn what_is_set_aside_is_shown_everywhere_and_kept_nowhere() -> anyhow::Res
         ("c.zip", "PK\u{3}\u{4}\n"),
     ] {
         let written = write_file(maps.path(), name, text)?;
-        fs::rename(written, feed.folder.path().join(name))?;
+        fs::rename(written, feed.directory.path().join(name))?;
     }
     let source = wait_for(&world.client, "all to be read", |it| {
         it.lag == 0

@@ -25,7 +25,7 @@ struct Nats {
     port: String,
     /// With them it asks for a certificate and a password.
     certificates: Option<PathBuf>,
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
 }
 
 impl Nats {
@@ -38,14 +38,16 @@ impl Nats {
             tests::missing_tool("nats-server");
             return Ok(None);
         };
-        let folder = tempfile::tempdir()?;
+        let directory = tempfile::tempdir()?;
         let address = free_address()?;
         let mut nats = Self {
             process: None,
             program,
             port: address.rsplit(':').next().context("no port")?.to_owned(),
-            certificates: is_closed.then(|| certificates(folder.path())).transpose()?,
-            folder,
+            certificates: is_closed
+                .then(|| certificates(directory.path()))
+                .transpose()?,
+            directory,
         };
         nats.crash().await?;
         nats.make_stream().await?;
@@ -54,11 +56,14 @@ impl Nats {
 
     async fn connect(&self) -> anyhow::Result<jetstream::Context> {
         let mut options = ConnectOptions::new();
-        if let Some(folder) = &self.certificates {
+        if let Some(directory) = &self.certificates {
             options = options
                 .user_and_password("shop".to_owned(), PASSWORD.to_owned())
-                .add_root_certificates(folder.join("ca.crt"))
-                .add_client_certificate(folder.join("localhost.crt"), folder.join("localhost.key"));
+                .add_root_certificates(directory.join("ca.crt"))
+                .add_client_certificate(
+                    directory.join("localhost.crt"),
+                    directory.join("localhost.key"),
+                );
         }
         let client = Box::pin(options.connect(format!("localhost:{}", self.port))).await?;
         Ok(jetstream::new(client))
@@ -83,10 +88,10 @@ impl Feed for Nats {
         let mut keys = format!(
             "kind = 'nats'\nservers = ['localhost:{port}']\nstream = '{STREAM}'\nsubjects = ['shop.*.events']\n"
         );
-        if let Some(folder) = self.certificates.as_deref().map(Path::display) {
+        if let Some(directory) = self.certificates.as_deref().map(Path::display) {
             keys += &format!(
-                "user = 'shop'\npassword = \"{PASSWORD}\"\nca-file = '{folder}/ca.crt'\n\
-                 cert-file = '{folder}/localhost.crt'\nkey-file = '{folder}/localhost.key'\n"
+                "user = 'shop'\npassword = \"{PASSWORD}\"\nca-file = '{directory}/ca.crt'\n\
+                 cert-file = '{directory}/localhost.crt'\nkey-file = '{directory}/localhost.key'\n"
             );
         }
         keys
@@ -109,10 +114,10 @@ impl Feed for Nats {
         self.process = None;
         let mut command = Command::new(self.program);
         command.args(["-a", "127.0.0.1", "-p", &self.port, "-js", "-sd"]);
-        command.arg(self.folder.path()).stderr(Stdio::null());
-        if let Some(folder) = &self.certificates {
+        command.arg(self.directory.path()).stderr(Stdio::null());
+        if let Some(directory) = &self.certificates {
             command
-                .current_dir(folder)
+                .current_dir(directory)
                 .args(["--user", "shop", "--pass", PASSWORD]);
             command.args(["--tlsverify", "--tlscacert", "ca.crt"]);
             command.args(["--tlscert", "localhost.crt", "--tlskey", "localhost.key"]);

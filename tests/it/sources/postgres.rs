@@ -28,7 +28,7 @@ struct Postgres {
     port: String,
     /// It refuses to run as root.
     is_root: bool,
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
 }
 
 impl Postgres {
@@ -39,9 +39,9 @@ impl Postgres {
             tests::missing_tool("postgresql");
             return Ok(None);
         };
-        let folder = tempfile::tempdir()?;
-        certificates(folder.path())?;
-        fs::write(folder.path().join("access"), ACCESS)?;
+        let directory = tempfile::tempdir()?;
+        certificates(directory.path())?;
+        fs::write(directory.path().join("access"), ACCESS)?;
         let mut postgres = Self {
             process: None,
             programs,
@@ -50,14 +50,14 @@ impl Postgres {
                 .next()
                 .context("no port")?
                 .to_owned(),
-            is_root: fs::metadata(folder.path())?.uid() == 0,
-            folder,
+            is_root: fs::metadata(directory.path())?.uid() == 0,
+            directory,
         };
         if postgres.is_root {
             let mut chown = Command::new("chown");
             chown
                 .args(["-R", "nobody"])
-                .arg(postgres.folder.path())
+                .arg(postgres.directory.path())
                 .status()?;
         }
         let mut initdb = postgres.command("initdb");
@@ -80,7 +80,7 @@ impl Postgres {
             command.args(["--reuid=nobody", "--regid=nogroup", "--clear-groups"]);
         }
         command.arg(self.programs.join(program));
-        command.current_dir(self.folder.path());
+        command.current_dir(self.directory.path());
         command
     }
 
@@ -131,10 +131,10 @@ fn insert(records: &[(u64, String)]) -> String {
 
 impl Feed for Postgres {
     fn keys(&self) -> String {
-        let (port, folder) = (&self.port, self.folder.path().display());
+        let (port, directory) = (&self.port, self.directory.path().display());
         format!(
             "kind = 'postgres'\nservers = ['localhost:{port}']\ndatabase = 'postgres'\ntable = 'public.{TABLE}'\n\
-             user = 'feed'\npassword = \"{PASSWORD}\"\nca-file = '{folder}/certs/ca.crt'\n"
+             user = 'feed'\npassword = \"{PASSWORD}\"\nca-file = '{directory}/certs/ca.crt'\n"
         )
     }
 
@@ -150,7 +150,7 @@ impl Feed for Postgres {
         self.end();
         let mut command = self.command("postgres");
         command.args(["-D", "data", "-p", &self.port, "-h", "127.0.0.1"]);
-        let access = format!("hba_file={}/access", self.folder.path().display());
+        let access = format!("hba_file={}/access", self.directory.path().display());
         let settings = [
             "unix_socket_directories=",
             "fsync=off",

@@ -4,7 +4,7 @@ use std::ops::Bound::Unbounded;
 use std::path::Path;
 
 use journey_client::Client;
-use journey_storage::{DataFolder, DataFolderOptions, Scan};
+use journey_storage::{DataDirectory, DataDirectoryOptions, Scan};
 use tests::{Ctl, NodeProcess};
 
 use super::{NEWS, identify, list, send_news, wait_holders, wait_suppressed};
@@ -21,7 +21,7 @@ const ADDRESS: &str = "ann@quetzal.example";
 /// Whether a row contains the planted text after decryption. No file may contain it as it is.
 fn is_readable(data_dir: &Path) -> anyhow::Result<bool> {
     expect_silent_files(data_dir, &[PLANTED])?;
-    let data = DataFolder::open(DataFolderOptions {
+    let data = DataDirectory::open(DataDirectoryOptions {
         path: data_dir.to_owned(),
         log_cache_bytes: 1 << 24,
         state_cache_bytes: 1 << 24,

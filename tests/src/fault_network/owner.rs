@@ -16,16 +16,16 @@ pub(super) enum Owner {
     Nobody,
 }
 
-/// Knows the nodes of one cluster by the folders of their data.
+/// Knows the nodes of one cluster by the directories of their data.
 #[derive(Debug)]
 pub(super) struct Owners {
-    /// What the path of a node's folder begins with; its number follows.
+    /// What the path of a node's directory begins with; its number follows.
     prefix: String,
 }
 
 impl Owners {
-    pub(super) fn of(folder: &Path) -> Self {
-        let prefix = folder.join("node").display().to_string();
+    pub(super) fn of(directory: &Path) -> Self {
+        let prefix = directory.join("node").display().to_string();
         Self { prefix }
     }
 
@@ -45,11 +45,11 @@ impl Owners {
     /// The node that a process with these arguments is.
     fn node_of(&self, arguments: &str) -> Option<usize> {
         let mut arguments = arguments.split('\0');
-        let folder = arguments
+        let directory = arguments
             .by_ref()
             .skip_while(|argument| *argument != "--data-dir")
             .nth(1)?;
-        let number: usize = folder.strip_prefix(&self.prefix)?.parse().ok()?;
+        let number: usize = directory.strip_prefix(&self.prefix)?.parse().ok()?;
         number.checked_sub(1)
     }
 }

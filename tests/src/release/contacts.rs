@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use super::folder::{ReleaseFolder, pack};
+use super::directory::{ReleaseDirectory, pack};
 use crate::command::Ctl;
 use crate::node_process::Programs;
 
@@ -24,16 +24,16 @@ pub(super) const ARCHIVE: &str = "contacts.tar.gz";
 /// | `eve` | is merged with `anonymous:1`, and has a queued message |
 /// | `fay` | has paused everything, before a call to billing |
 /// | `gus` | is erased |
-pub(super) fn record(kept: &ReleaseFolder, programs: &Programs) -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let mut node = ReleaseFolder::start(programs, folder.path())?;
+pub(super) fn record(kept: &ReleaseDirectory, programs: &Programs) -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    let mut node = ReleaseDirectory::start(programs, directory.path())?;
     let ctl = Ctl::new(programs, node.address());
     let run = |arguments: &[&str]| {
         let output = ctl.run(arguments)?;
         anyhow::ensure!(output.code == 0, "{arguments:?}: {output:?}");
         Ok(())
     };
-    let file = folder.path().join("input").display().to_string();
+    let file = directory.path().join("input").display().to_string();
     let event = |customer: &str, name: &str, properties: Value| {
         write_event(Path::new(&file), customer, name, &properties)?;
         run(&["ingest", &file])
@@ -60,7 +60,7 @@ pub(super) fn record(kept: &ReleaseFolder, programs: &Programs) -> anyhow::Resul
     event("fay", "consent", pause)?;
     run(&["customer", "erase", "gus", "--yes"])?;
     node.kill()?;
-    pack(folder.path(), &kept.path().join(ARCHIVE))
+    pack(directory.path(), &kept.path().join(ARCHIVE))
 }
 
 fn write_event(file: &Path, customer: &str, name: &str, properties: &Value) -> anyhow::Result<()> {

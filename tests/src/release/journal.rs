@@ -15,20 +15,20 @@ use flate2::write::GzEncoder;
 use journey_codec::{HashChain, JournalEntry, Record, decode_entry, state_hash};
 use journey_consensus::{GroupId, LogStorage};
 use journey_customer::{CustomerState, apply};
-use journey_storage::{DataFolder, DataFolderOptions};
+use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_types::{CustomerKey, PartitionId};
 
 /// Bytes of a database's cache: more than its files have.
 const CACHE_BYTES: u64 = 16 * 1024 * 1024;
 
-/// Writes the journal that a data folder holds. Opens the folder, which changes its files.
+/// Writes the journal that a data directory holds. Opens the directory, which changes its files.
 pub(super) fn keep(data: &Path, n_partitions: u32, path: &Path) -> anyhow::Result<()> {
-    let folder = DataFolder::open(DataFolderOptions {
+    let directory = DataDirectory::open(DataDirectoryOptions {
         path: data.to_path_buf(),
         log_cache_bytes: CACHE_BYTES,
         state_cache_bytes: CACHE_BYTES,
     })?;
-    let log = LogStorage::open(folder.log(), folder.keys())?;
+    let log = LogStorage::open(directory.log(), directory.keys())?;
     let mut packed = GzEncoder::new(std::fs::File::create(path)?, Compression::best());
     for partition in 0..n_partitions {
         let group = GroupId::of_partition(PartitionId::new(partition));

@@ -1,5 +1,5 @@
-//! Makes the folder of a release: drives its binary into every situation, lets it report, and kills
-//! it.
+//! Makes the directory of a release: drives its binary into every situation, lets it report, and
+//! kills it.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -12,7 +12,7 @@ use journey_client::{Client, WorkerMessage, WorkerSession, wire};
 use journey_types::Value;
 use serde_json::json;
 
-use super::folder::{ReleaseFolder, pack};
+use super::directory::{ReleaseDirectory, pack};
 use super::journal;
 use super::report::report;
 use super::situations::{
@@ -28,16 +28,16 @@ const POISON: &str = "boom";
 /// killed in the middle.
 const SLOW_FLUSH_MS: &str = "3000";
 
-/// `programs record-release FOLDER PROGRAMS`: makes that folder, `tests/folders/<release>`, with
+/// `programs record-release FOLDER PROGRAMS`: makes that directory, `tests/folders/<release>`, with
 /// the executable `programs` that was built from the release's sources.
 #[must_use]
 pub fn record_release(arguments: impl Iterator<Item = OsString>) -> ExitCode {
     let arguments: Vec<OsString> = arguments.skip(1).collect();
-    let [folder, programs] = arguments.as_slice() else {
+    let [directory, programs] = arguments.as_slice() else {
         eprintln!("usage: programs record-release FOLDER PROGRAMS");
         return ExitCode::from(2);
     };
-    let kept = ReleaseFolder::at(Path::new(folder));
+    let kept = ReleaseDirectory::at(Path::new(directory));
     let programs = Programs::at(&programs.to_string_lossy());
     let recorded = tokio::runtime::Runtime::new()
         .context("starting a runtime")
@@ -51,12 +51,12 @@ pub fn record_release(arguments: impl Iterator<Item = OsString>) -> ExitCode {
     }
 }
 
-async fn record(kept: &ReleaseFolder, programs: &Programs) -> anyhow::Result<()> {
+async fn record(kept: &ReleaseDirectory, programs: &Programs) -> anyhow::Result<()> {
     std::fs::create_dir_all(kept.path())?;
     super::contacts::record(kept, programs)?;
-    let folder = tempfile::tempdir()?;
-    let data = folder.path().join("data");
-    let arguments = arguments(folder.path())?;
+    let directory = tempfile::tempdir()?;
+    let data = directory.path().join("data");
+    let arguments = arguments(directory.path())?;
 
     // What is stored by an ordered stop lies in rows, what comes after it in the log only.
     let poisoned = programs
@@ -85,7 +85,7 @@ async fn record(kept: &ReleaseFolder, programs: &Programs) -> anyhow::Result<()>
     );
     report["left_at"] = json!(jiff::Timestamp::now().to_string());
 
-    pack(folder.path(), &kept.path().join("node.tar.gz"))?;
+    pack(directory.path(), &kept.path().join("node.tar.gz"))?;
     let text = serde_json::to_string_pretty(&report)?;
     std::fs::write(kept.path().join("report.json"), text + "\n")?;
     let journal = kept.path().join("journal.gz");

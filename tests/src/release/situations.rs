@@ -65,8 +65,8 @@ pub(super) fn numbered(events: Vec<wire::CustomerEvent>) -> Vec<wire::IngestRequ
 }
 
 /// Writes the configuration of the node and returns its arguments.
-pub(super) fn arguments(folder: &Path) -> anyhow::Result<Vec<String>> {
-    let config = folder.join("node.toml");
+pub(super) fn arguments(directory: &Path) -> anyhow::Result<Vec<String>> {
+    let config = directory.join("node.toml");
     std::fs::write(&config, CONFIG)?;
     let config = config.display().to_string();
     let n_partitions = N_PARTITIONS.to_string();

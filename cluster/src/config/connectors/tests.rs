@@ -15,16 +15,16 @@ fn load_text(text: &str) -> Result<Config, String> {
     load(layers).map_err(|error| error.to_string())
 }
 
-fn write(folder: &Path, name: &str, text: &str) -> String {
-    let path = folder.join(name);
+fn write(directory: &Path, name: &str, text: &str) -> String {
+    let path = directory.join(name);
     std::fs::write(&path, text).unwrap();
     path.display().to_string()
 }
 
 #[test]
 fn a_connector_needs_three_keys() {
-    let folder = tempfile::tempdir().unwrap();
-    let secret = write(folder.path(), "secret", "whsec_0123456789abcdef\n");
+    let directory = tempfile::tempdir().unwrap();
+    let secret = write(directory.path(), "secret", "whsec_0123456789abcdef\n");
     let config = load_text(&format!(
         "[connectors.crm]\nkind = \"webhook\"\nurl = \"https://example.com/secret-path\"\nsecret-file = \"{secret}\"\n"
     ))
@@ -48,9 +48,9 @@ fn a_connector_needs_three_keys() {
 
 #[test]
 fn every_problem_is_named_with_its_key() {
-    let folder = tempfile::tempdir().unwrap();
-    let short = write(folder.path(), "short", "short\n");
-    let missing = folder.path().join("missing");
+    let directory = tempfile::tempdir().unwrap();
+    let short = write(directory.path(), "short", "short\n");
+    let missing = directory.path().join("missing");
     let text = format!(
         "[connectors.crm]\nkind = \"webhook\"\nurl = \"http://10.0.0.1/\"\nsecret-file = \"{short}\"\n\
          channels = [\"push\", \"Bad Channel\"]\nconcurrency = 0\ntimeout = \"1h\"\n\
@@ -121,8 +121,8 @@ fn mail_needs_a_server_and_a_sender() {
 
 #[test]
 fn a_login_needs_a_name_and_one_password() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = write(folder.path(), "password", "secret\n");
+    let directory = tempfile::tempdir().unwrap();
+    let file = write(directory.path(), "password", "secret\n");
     let mail = "[connectors.mail]\nkind = \"smtp\"\nserver = \"localhost\"\nfrom = \"hello@shop.example\"\n";
     for login in [
         format!("user = \"shop\"\npassword-file = \"{file}\""),
@@ -189,8 +189,8 @@ fn the_documented_connectors_hold_every_key_with_its_default() {
         .lines()
         .map(|line| line.strip_prefix("# ").unwrap_or_default())
         .collect();
-    let folder = tempfile::tempdir().unwrap();
-    let secret = write(folder.path(), "secret", "whsec_0123456789abcdef");
+    let directory = tempfile::tempdir().unwrap();
+    let secret = write(directory.path(), "secret", "whsec_0123456789abcdef");
     let documented = format!("[connectors.crm]\n{}\n", keys.join("\n"));
     let documented = documented.replace("/etc/journeyd/crm.secret", &secret);
     let plain = format!(

@@ -45,7 +45,7 @@ impl SourceConfig {
             Kind::Kafka => self.kafka(problems),
             Kind::Nats => self.nats(problems),
             Kind::Postgres => self.postgres(problems),
-            Kind::Folder => self.folder(problems),
+            Kind::Folder => self.directory(problems),
         };
         let id = id?;
         Some(SourceOptions {
@@ -148,7 +148,7 @@ impl SourceConfig {
         })
     }
 
-    fn folder(&self, problems: &mut Vec<String>) -> Option<SourceKind> {
+    fn directory(&self, problems: &mut Vec<String>) -> Option<SourceKind> {
         let rest = self.rest.unwrap_or(REST_DEFAULT).duration();
         if rest > REST_MAX {
             problems.push("rest: is above 1h".to_owned());

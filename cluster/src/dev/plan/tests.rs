@@ -1,4 +1,4 @@
-//! Folders, ports and command lines.
+//! Directories, ports and command lines.
 
 use std::path::Path;
 
@@ -34,16 +34,16 @@ fn the_first_node_founds_and_the_others_join_it() {
 
 #[test]
 fn every_node_sends_its_mails_to_the_catcher() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let arguments = DevArguments {
         mail: Some(MailCatcher::parse("127.0.0.1:1025").unwrap()),
         ..arguments(7_701)
     };
-    let plans = plans(&arguments, folder.path()).unwrap();
-    let config = folder.path().join("mail.toml");
+    let plans = plans(&arguments, directory.path()).unwrap();
+    let config = directory.path().join("mail.toml");
     let config = format!("--config {}", config.display());
     assert!(plans.iter().all(|plan| plan.command().ends_with(&config)));
-    let written = std::fs::read_to_string(folder.path().join("mail.toml")).unwrap();
+    let written = std::fs::read_to_string(directory.path().join("mail.toml")).unwrap();
     assert!(written.contains("127.0.0.1:1025"), "{written}");
 }
 

@@ -51,7 +51,7 @@ pub(super) fn store_of(config: &BackupConfig, place: Option<String>) -> Result<S
     let location: Location = text
         .parse()
         .map_err(|error: BackupError| refused(error.to_string()))?;
-    if let Location::Folder(path) = &location
+    if let Location::Directory(path) = &location
         && !path.is_absolute()
     {
         return Err(refused(format!(

@@ -1,6 +1,6 @@
-//! Marks, hysteresis, and what a folder takes.
+//! Marks, hysteresis, and what a directory takes.
 
-use super::{DiskLevel, FolderProbe, Space, SpaceProbe as _, Watermarks};
+use super::{DirectoryProbe, DiskLevel, Space, SpaceProbe as _, Watermarks};
 use crate::config::{ByteCount, DiskConfig, Watermark};
 
 fn space(free_mib: u64) -> Space {
@@ -54,16 +54,18 @@ fn a_share_of_a_large_disk_is_bounded() {
 }
 
 #[test]
-fn a_budget_counts_everything_in_the_folder() {
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::create_dir(folder.path().join("log")).unwrap();
-    std::fs::write(folder.path().join("log/db"), vec![1; 1 << 20]).unwrap();
-    std::fs::write(folder.path().join("ballast"), vec![1; 2 << 20]).unwrap();
+fn a_budget_counts_everything_in_the_directory() {
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::create_dir(directory.path().join("log")).unwrap();
+    std::fs::write(directory.path().join("log/db"), vec![1; 1 << 20]).unwrap();
+    std::fs::write(directory.path().join("ballast"), vec![1; 2 << 20]).unwrap();
     let config = DiskConfig {
         budget: ByteCount::from_mib(8),
         ..DiskConfig::default()
     };
-    let space = FolderProbe::new(folder.path(), &config).measure().unwrap();
+    let space = DirectoryProbe::new(directory.path(), &config)
+        .measure()
+        .unwrap();
     assert_eq!(space.total_bytes, 8 << 20);
     assert!(
         space.log_bytes >= 1 << 20 && space.other_bytes >= 2 << 20,

@@ -49,7 +49,7 @@ async fn node_that_asks_twice_is_let_in_once_and_comes_back_with_its_address() {
     assert_eq!(known, ["node-1:7703", "node-2:7703"]);
     let again = api.join(request(2, CLUSTER)).await.unwrap().into_inner();
     assert_eq!(again.node, first.node);
-    // The same data folder at another address is the same node.
+    // The same data directory at another address is the same node.
     let mut moved = request(2, CLUSTER);
     moved.get_mut().peer_address = "elsewhere:7703".to_owned();
     let moved = api.join(moved).await.unwrap().into_inner();

@@ -1,4 +1,4 @@
-//! Who a data folder is, and where its node is reached.
+//! Who a data directory is, and where its node is reached.
 
 use std::sync::Arc;
 
@@ -11,13 +11,13 @@ use super::{is_alone, own_identity, own_place};
 use crate::config::Config;
 use crate::node::test_node::{TestNode, new_node};
 
-fn folder() -> Arc<dyn Engine> {
+fn directory() -> Arc<dyn Engine> {
     Arc::new(MemoryEngine::new(STATE_VALUE_SIZE_BYTES_MAX))
 }
 
 #[test]
-fn identity_is_drawn_once_for_a_folder() {
-    let (one, other) = (folder(), folder());
+fn identity_is_drawn_once_for_a_directory() {
+    let (one, other) = (directory(), directory());
     let drawn = own_identity(&one).unwrap();
     assert_eq!(drawn.member, None);
     assert_eq!(own_identity(&one).unwrap(), drawn);

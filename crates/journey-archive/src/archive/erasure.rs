@@ -4,7 +4,7 @@
 use std::fs::{self, File};
 
 use journey_partition::Erasures;
-use journey_storage::sync_folder;
+use journey_storage::sync_directory;
 use journey_types::Lsn;
 
 use super::Archive;
@@ -21,7 +21,7 @@ impl Archive {
     /// How many erasures of its partition it has carried out.
     #[must_use]
     pub fn n_erasures(&self) -> u64 {
-        let text = fs::read_to_string(self.folder.join(MARK)).unwrap_or_default();
+        let text = fs::read_to_string(self.directory.join(MARK)).unwrap_or_default();
         text.parse().unwrap_or_default()
     }
 
@@ -46,9 +46,9 @@ impl Archive {
                 self.write_anew(start, erased)?;
             }
         }
-        let (contents, mark) = (self.contents.lock(), self.folder.join(MARK));
+        let (contents, mark) = (self.contents.lock(), self.directory.join(MARK));
         if contents.n_inserted == n_inserted && !contents.is_removed {
-            let written = fs::create_dir_all(&self.folder)
+            let written = fs::create_dir_all(&self.directory)
                 .and_then(|()| fs::write(&mark, erased.n.to_string()));
             written.map_err(failed("writing", &mark))?;
         }
@@ -56,10 +56,10 @@ impl Archive {
     }
 
     pub(super) fn unmark_erasures(&self) -> Result<(), ArchiveError> {
-        let mark = self.folder.join(MARK);
+        let mark = self.directory.join(MARK);
         if mark.exists() {
             fs::remove_file(&mark).map_err(failed("removing", &mark))?;
-            sync_folder(&self.folder)?;
+            sync_directory(&self.directory)?;
         }
         Ok(())
     }
@@ -101,7 +101,7 @@ impl Archive {
         let Some(file) = self.open_segment(start)? else {
             return Ok(());
         };
-        let (path, blocks) = (self.folder.join(DRAFT), file.blocks()?);
+        let (path, blocks) = (self.directory.join(DRAFT), file.blocks()?);
         shred(&path)?;
         let mut draft = Segment::create_at(
             path.clone(),

@@ -25,10 +25,10 @@ fn position(index: u64) -> JournalPosition {
     }
 }
 
-fn open_with(folder: &TempDir, checkpoint: u64, retention: Retention) -> Archive {
+fn open_with(directory: &TempDir, checkpoint: u64, retention: Retention) -> Archive {
     let key = Arc::new(EncryptionKey::new([7; 32]));
     Archive::open(
-        folder.path().to_owned(),
+        directory.path().to_owned(),
         key,
         retention,
         position(checkpoint),
@@ -36,8 +36,8 @@ fn open_with(folder: &TempDir, checkpoint: u64, retention: Retention) -> Archive
     .unwrap()
 }
 
-fn open(folder: &TempDir, checkpoint: u64) -> Archive {
-    open_with(folder, checkpoint, MONTH)
+fn open(directory: &TempDir, checkpoint: u64) -> Archive {
+    open_with(directory, checkpoint, MONTH)
 }
 
 /// Applies entries with one event each, whose sequence is the index.
@@ -98,8 +98,8 @@ fn all(archive: &Archive) -> Vec<u64> {
     indexes(pages(archive, Lsn::default(), archive.end()))
 }
 
-fn files(folder: &TempDir) -> Vec<PathBuf> {
-    let segments = segments_in(folder.path()).unwrap();
+fn files(directory: &TempDir) -> Vec<PathBuf> {
+    let segments = segments_in(directory.path()).unwrap();
     let mut files: Vec<_> = segments.into_iter().map(|it| it.path).collect();
     files.sort();
     files
@@ -107,10 +107,10 @@ fn files(folder: &TempDir) -> Vec<PathBuf> {
 
 #[test]
 fn any_stretch_is_read_in_both_directions() {
-    let folder = tempdir().unwrap();
-    let archive = open(&folder, 0);
+    let directory = tempdir().unwrap();
+    let archive = open(&directory, 0);
     apply(&archive, 1..=1_000);
-    assert!(files(&folder).len() > 1);
+    assert!(files(&directory).len() > 1);
     for (after, through) in [(0, 1_000), (17, 18), (333, 777), (5, 5), (9, 2)] {
         let read = indexes(pages(&archive, Lsn::new(after), Lsn::new(through)));
         assert_eq!(read, Vec::from_iter(after + 1..=through));
@@ -127,11 +127,11 @@ fn any_stretch_is_read_in_both_directions() {
 
 #[test]
 fn whatever_a_crash_leaves_of_the_tail_replay_makes_it_whole() {
-    let folder = tempdir().unwrap();
-    let archive = open(&folder, 0);
+    let directory = tempdir().unwrap();
+    let archive = open(&directory, 0);
     apply(&archive, 1..=3);
     archive.sync().unwrap();
-    let file = files(&folder).remove(0);
+    let file = files(&directory).remove(0);
     let synced = fs::read(&file).unwrap().len();
     for index in 4..=5 {
         apply(&archive, index..=index);
@@ -141,7 +141,7 @@ fn whatever_a_crash_leaves_of_the_tail_replay_makes_it_whole() {
     for size_bytes in synced..=written.len() {
         for n_zeros in [0, written.len() - size_bytes] {
             fs::write(&file, [&written[..size_bytes], &vec![0; n_zeros]].concat()).unwrap();
-            let archive = open(&folder, 2);
+            let archive = open(&directory, 2);
             apply(&archive, 3..=6);
             assert_eq!(all(&archive), [1, 2, 3, 4, 5, 6]);
             assert_eq!(archive.complete_since(), None);
@@ -151,10 +151,10 @@ fn whatever_a_crash_leaves_of_the_tail_replay_makes_it_whole() {
 
 #[test]
 fn torn_segment_before_a_whole_one_leaves_no_gap() {
-    let folder = tempdir().unwrap();
-    apply(&open(&folder, 0), 1..=1_000);
-    fs::write(&files(&folder)[0], b"journ").unwrap();
-    let archive = open(&folder, 0);
+    let directory = tempdir().unwrap();
+    apply(&open(&directory, 0), 1..=1_000);
+    fs::write(&files(&directory)[0], b"journ").unwrap();
+    let archive = open(&directory, 0);
     apply(&archive, 1..=1_000);
     assert_eq!(all(&archive), Vec::from_iter(1..=1_000));
 }
@@ -194,8 +194,8 @@ fn oldest_expire_by_age_and_by_bytes_and_are_not_wanted_back() {
     };
     let late = position(600).stamp.plus(MONTH.age_max);
     for (retention, now) in [(MONTH, late), (small, position(1_000).stamp)] {
-        let folder = tempdir().unwrap();
-        let archive = open_with(&folder, 0, retention);
+        let directory = tempdir().unwrap();
+        let archive = open_with(&directory, 0, retention);
         apply(&archive, 1..=1_000);
         assert!(archive.expire(now).unwrap() <= retention.size_bytes_max);
         let left = all(&archive);
@@ -205,24 +205,24 @@ fn oldest_expire_by_age_and_by_bytes_and_are_not_wanted_back() {
         assert!(position(left[0] - 1).stamp < since && since <= position(left[0]).stamp);
         assert_eq!(archive.wanted(), []);
         assert_eq!(archive.expire(Timestamp::MAX).unwrap(), 0);
-        assert!(files(&folder).is_empty());
+        assert!(files(&directory).is_empty());
     }
 }
 
 #[test]
 fn damage_to_a_closed_segment_is_named_and_so_is_another_key() {
-    let folder = tempdir().unwrap();
-    let archive = open(&folder, 0);
+    let directory = tempdir().unwrap();
+    let archive = open(&directory, 0);
     apply(&archive, 1..=2);
     archive.sync().unwrap();
     archive.expire(position(1_000).stamp).unwrap();
     archive.sync().unwrap();
-    let file = files(&folder).remove(0);
+    let file = files(&directory).remove(0);
     let is_refused = |archive: Archive| {
         let read = archive.read(Lsn::default(), archive.end(), Timestamp::EPOCH);
         matches!(read, Err(ArchiveError::Damaged { path }) if path == file)
     };
-    assert!(!is_refused(open(&folder, 2)));
+    assert!(!is_refused(open(&directory, 2)));
     let key = Arc::new(EncryptionKey::new([8; 32]));
     assert!(is_refused(Archive { key, ..archive }));
     let whole = fs::read(&file).unwrap();
@@ -231,7 +231,7 @@ fn damage_to_a_closed_segment_is_named_and_so_is_another_key() {
         flipped[at] ^= 1;
         for damaged in [&flipped, &whole[..at]] {
             fs::write(&file, damaged).unwrap();
-            assert!(is_refused(open(&folder, 2)), "byte {at}");
+            assert!(is_refused(open(&directory, 2)), "byte {at}");
         }
     }
 }

@@ -19,7 +19,7 @@ use bytes::{Buf as _, BufMut as _};
 use flate2::Compression;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use journey_partition::JournalPosition;
-use journey_storage::{ENCRYPTION_OVERHEAD_BYTES, EncryptionKey, sync_folder};
+use journey_storage::{ENCRYPTION_OVERHEAD_BYTES, EncryptionKey, sync_directory};
 use journey_types::{Lsn, Timestamp};
 
 use super::Segment;
@@ -220,7 +220,7 @@ pub(crate) struct UnlinkedFile {
 impl UnlinkedFile {
     pub(crate) fn overwrite_secret(&self) -> Result<(), ArchiveError> {
         let Self { file, path } = self;
-        path.parent().map(sync_folder).transpose()?;
+        path.parent().map(sync_directory).transpose()?;
         file.write_all_at(&[0; HEADER_SIZE_BYTES], 0)
             .and_then(|()| file.sync_data())
             .map_err(failed("overwriting", path))

@@ -3,10 +3,10 @@
 use super::*;
 
 fn file(text: &str) -> (tempfile::TempDir, PathBuf) {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("config.toml");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("config.toml");
     std::fs::write(&path, text).unwrap();
-    (folder, path)
+    (directory, path)
 }
 
 fn context(address: &str, workspace: Option<&str>) -> Context {
@@ -19,7 +19,7 @@ fn context(address: &str, workspace: Option<&str>) -> Context {
 
 #[test]
 fn a_change_leaves_comments_and_everything_else_as_it_was() {
-    let (_folder, path) = file(
+    let (_directory, path) = file(
         "# of the care team\n\n[contexts.\"the shop\"] # old\naddress = \"a:1\"\nworkspace = \"shop\"\n",
     );
     let mut contexts = Contexts::open(Some(&path)).unwrap();
@@ -42,9 +42,9 @@ fn a_change_leaves_comments_and_everything_else_as_it_was() {
 }
 
 #[test]
-fn the_first_context_makes_the_file_and_its_folder() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("journeyctl/config.toml");
+fn the_first_context_makes_the_file_and_its_directory() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("journeyctl/config.toml");
     let mut contexts = Contexts::open(Some(&path)).unwrap();
     assert!(contexts.in_use().unwrap().is_none());
     contexts.set("a.b", &context("a:1", Some("w"))).unwrap();
@@ -56,15 +56,15 @@ fn the_first_context_makes_the_file_and_its_folder() {
 #[cfg(unix)]
 #[test]
 fn a_link_stays_a_link_and_what_is_no_file_stays_what_it_is() {
-    let (folder, path) = file("");
-    let link = folder.path().join("link.toml");
+    let (directory, path) = file("");
+    let link = directory.path().join("link.toml");
     std::os::unix::fs::symlink(&path, &link).unwrap();
     let mut contexts = Contexts::open(Some(&link)).unwrap();
     contexts.set("a", &context("a:1", None)).unwrap();
     assert!(link.is_symlink());
     assert!(Contexts::open(Some(&path)).unwrap().get("a").is_ok());
 
-    let pipe = folder.path().join("socket");
+    let pipe = directory.path().join("socket");
     let _listening = std::os::unix::net::UnixListener::bind(&pipe).unwrap();
     assert!(write(&pipe, "").is_err());
 }
@@ -72,12 +72,12 @@ fn a_link_stays_a_link_and_what_is_no_file_stays_what_it_is() {
 #[test]
 fn what_is_wrong_is_told_with_file_and_line() {
     let told = |text: &str| {
-        let (folder, path) = file(text);
+        let (directory, path) = file(text);
         let error = match Contexts::open(Some(&path)) {
             Ok(contexts) => contexts.in_use().unwrap_err(),
             Err(error) => error,
         };
-        let place = folder.path().display().to_string();
+        let place = directory.path().display().to_string();
         format!("{error:#}").replace(&place, "FOLDER")
     };
     for (text, expected) in [

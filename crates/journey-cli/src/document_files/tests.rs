@@ -4,27 +4,27 @@ use std::path::{Path, PathBuf};
 
 use super::{FILES_MAX, for_model, read};
 
-fn write(folder: &Path, names: &[&str]) {
+fn write(directory: &Path, names: &[&str]) {
     for name in names {
-        let path = folder.join(name);
+        let path = directory.join(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, format!("# {name}")).unwrap();
     }
 }
 
-/// Names of what was read, below the folder.
-fn names(folder: &Path, paths: &[PathBuf]) -> anyhow::Result<Vec<String>> {
+/// Names of what was read, below the directory.
+fn names(directory: &Path, paths: &[PathBuf]) -> anyhow::Result<Vec<String>> {
     let below = |name: &str| {
-        let name = Path::new(name).strip_prefix(folder).unwrap();
+        let name = Path::new(name).strip_prefix(directory).unwrap();
         name.display().to_string()
     };
     Ok(read(paths)?.iter().map(|file| below(&file.name)).collect())
 }
 
 #[test]
-fn folders_give_their_yaml_in_name_order() {
-    let folder = tempfile::tempdir().unwrap();
-    let root = folder.path();
+fn directories_give_their_yaml_in_name_order() {
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path();
     write(
         root,
         &[
@@ -42,8 +42,8 @@ fn folders_give_their_yaml_in_name_order() {
 
 #[test]
 fn a_named_file_is_read_whatever_its_ending() {
-    let folder = tempfile::tempdir().unwrap();
-    let root = folder.path();
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path();
     write(root, &["notes.txt", "a.yaml"]);
     let paths = [root.join("notes.txt"), root.join("a.yaml")];
     assert_eq!(names(root, &paths).unwrap(), ["notes.txt", "a.yaml"]);
@@ -58,8 +58,8 @@ fn a_named_file_is_read_whatever_its_ending() {
 
 #[test]
 fn what_is_not_there_is_named() {
-    let folder = tempfile::tempdir().unwrap();
-    let root = folder.path();
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path();
     write(root, &["notes.txt"]);
     let missing = read(&[root.join("none.yaml")]).unwrap_err().to_string();
     assert!(missing.ends_with("none.yaml does not exist"), "{missing}");
@@ -69,8 +69,8 @@ fn what_is_not_there_is_named() {
 
 #[test]
 fn a_file_that_is_not_utf8_is_named() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("latin.yaml");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("latin.yaml");
     std::fs::write(&path, b"title: caf\xe9").unwrap();
     let refused = format!("{:#}", read(&[path]).unwrap_err());
     assert!(
@@ -80,12 +80,12 @@ fn a_file_that_is_not_utf8_is_named() {
 }
 
 #[test]
-fn a_mistaken_folder_is_not_read_whole() {
-    let folder = tempfile::tempdir().unwrap();
+fn a_mistaken_directory_is_not_read_whole() {
+    let directory = tempfile::tempdir().unwrap();
     let names: Vec<String> = (0..=FILES_MAX).map(|n| format!("{n}.yaml")).collect();
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
-    write(folder.path(), &names);
-    let refused = read(&[folder.path().to_path_buf()])
+    write(directory.path(), &names);
+    let refused = read(&[directory.path().to_path_buf()])
         .unwrap_err()
         .to_string();
     assert_eq!(refused, "more than 1000 files; specify a smaller directory");
@@ -93,8 +93,8 @@ fn a_mistaken_folder_is_not_read_whole() {
 
 #[test]
 fn a_file_of_a_windows_editor_is_the_same_file() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("wide.yaml");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("wide.yaml");
     let text = "\u{feff}title: café";
     let little: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
     let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();

@@ -1,6 +1,6 @@
 //! Lets a replica that comes back take part once it holds what it had acknowledged.
 //!
-//! A data folder may be an older copy of itself: a volume was restored, a disk lost what it had
+//! A data directory may be an older copy of itself: a volume was restored, a disk lost what it had
 //! confirmed. Such a replica has forgotten votes and entries that others count on, and its vote
 //! could make a leader that lacks them as well. Its own log cannot tell; the others can.
 //!

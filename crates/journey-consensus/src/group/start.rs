@@ -90,7 +90,8 @@ async fn start_on(
         // election timeout; it has forgotten that, so it keeps still as long.
         sleep_until(start.quiet_until).await;
     }
-    // One that has never been in the group may have been there before its folder was an older copy.
+    // One that has never been in the group may have been there before its directory was an older
+    // copy.
     let joins = is_pristine(log) && start.options.start != GroupStart::Found;
     let has_peers = joins || !named.is_empty();
     let held = Holding::by(log.vote(), log.last());

@@ -32,9 +32,9 @@ fn wal(path: &std::path::Path) -> Arc<dyn Engine> {
 
 #[tokio::test]
 async fn restart_on_disk_replays_from_the_checkpoint_and_nothing_else() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let machine = TestMachine::default();
-    let engine = wal(folder.path());
+    let engine = wal(directory.path());
     let (consensus, _) = consensus_on(engine);
     let group = consensus
         .start_group(GROUP, REPLICA, Box::new(machine.clone()))
@@ -59,7 +59,7 @@ async fn restart_on_disk_replays_from_the_checkpoint_and_nothing_else() {
     consensus.shutdown().await;
 
     let again = machine.restarted();
-    let (consensus, _) = consensus_on(wal(folder.path()));
+    let (consensus, _) = consensus_on(wal(directory.path()));
     let group = consensus
         .start_group(GROUP, REPLICA, Box::new(again.clone()))
         .await
@@ -81,8 +81,8 @@ async fn restart_on_disk_replays_from_the_checkpoint_and_nothing_else() {
     assert!(history.windows(2).all(|pair| pair[1] == pair[0] + 1));
     assert_eq!(group.applied_index(), *history.last().unwrap());
     consensus.shutdown().await;
-    // Opening checks every frame that was written, and needs the folder to be free again.
-    drop(wal(folder.path()));
+    // Opening checks every frame that was written, and needs the directory to be free again.
+    drop(wal(directory.path()));
 }
 
 #[tokio::test]

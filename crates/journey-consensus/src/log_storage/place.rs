@@ -8,7 +8,7 @@ use crate::{ConsensusError, GroupId};
 /// A group's log in a database.
 #[derive(Debug, Clone)]
 pub(crate) struct LogPlace {
-    /// The database's folder.
+    /// The database's directory.
     pub(crate) log: Arc<str>,
     pub(crate) group: GroupId,
 }

@@ -21,7 +21,7 @@ impl LogStorage {
     /// When the log fails, or a replica of the group has one here.
     ///
     /// # Cancel safety
-    /// When dropped before it returns the folder is to be thrown away.
+    /// When dropped before it returns the directory is to be thrown away.
     pub async fn restore_group(
         &self,
         group: GroupId,
@@ -44,7 +44,7 @@ impl LogStorage {
         let vote = Vote::new_committed(TERM, replica.get());
         log.save_vote(vote).await.map_err(failed)?;
         log.purge(at).await.map_err(failed)?;
-        // The purge mark is queued; whoever opens the folder next must find it.
+        // The purge mark is queued; whoever opens the directory next must find it.
         self.barrier().await?;
         self.release_group(group, &log);
         let voters = BTreeSet::from([replica.get()]);

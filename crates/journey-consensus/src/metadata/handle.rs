@@ -82,7 +82,7 @@ impl MetadataHandle {
     }
 
     /// Where other nodes may be according to entries that are here and not known to be committed. A
-    /// folder of a release that kept neither commit mark nor addresses tells it nowhere else.
+    /// directory of a release that kept neither commit mark nor addresses tells it nowhere else.
     ///
     /// # Errors
     /// [`ConsensusError::LogFailed`] when the log does not read.

@@ -1,5 +1,5 @@
-//! A recovery after most voters of some groups were lost for good: what the node whose folder was
-//! changed has still to tell the cluster when it starts.
+//! A recovery after most voters of some groups were lost for good: what the node whose directory
+//! was changed has still to tell the cluster when it starts.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ pub struct MajorityLoss {
     pub partitions: Vec<PartitionId>,
     /// In words, for the audit chain: which groups go on with what this node has.
     pub recovered: String,
-    /// All of them do; until then the folder is no node's.
+    /// All of them do; until then the directory is no node's.
     pub is_done: bool,
 }
 
@@ -86,8 +86,8 @@ impl MajorityLoss {
     }
 }
 
-/// The copy of the metadata in a folder whose node is stopped, and what it keeps for consensus. Its
-/// nodes and their replicas are those of the whole log.
+/// The copy of the metadata in a directory whose node is stopped, and what it keeps for consensus.
+/// Its nodes and their replicas are those of the whole log.
 ///
 /// # Errors
 /// The engine's own failure, or damage.

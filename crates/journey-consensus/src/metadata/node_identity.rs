@@ -1,4 +1,4 @@
-//! Who this node is, as its data folder says: a row of the state database.
+//! Who this node is, as its data directory says: a row of the state database.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::record::{self, RecordFault};
 pub(super) const TREE: &str = "node";
 const KEY: &[u8] = &[1];
 
-/// Who this node is. A data folder has one from before its first entry is written; a wiped disk
+/// Who this node is. A data directory has one from before its first entry is written; a wiped disk
 /// gets another one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NodeIdentity {
@@ -50,7 +50,7 @@ struct IdentityRow {
 }
 
 impl NodeIdentity {
-    /// Reads it; `None` in a new data folder.
+    /// Reads it; `None` in a new data directory.
     ///
     /// # Errors
     /// The engine's own failure, or that the row does not read.

@@ -5,14 +5,14 @@ use journey_types::NodeId;
 use crate::limits::{ADDRESS_SIZE_BYTES_MAX, NODE_WEIGHT_MAX, ZONE_SIZE_BYTES_MAX};
 use crate::{MetadataError, ReplicaId};
 
-/// What a node draws once for its data folder, so that asking twice to join makes one node and a
+/// What a node draws once for its data directory, so that asking twice to join makes one node and a
 /// wiped disk makes another.
 pub type JoinKey = [u8; 16];
 
 /// What a node says of itself when it founds or joins a cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewNode {
-    /// Tells this node's data folder from any other.
+    /// Tells this node's data directory from any other.
     pub join_key: JoinKey,
     /// Where it stands and what it can take.
     pub place: NodePlace,
@@ -81,7 +81,7 @@ pub struct NodeRecord {
     pub id: NodeId,
     /// Raised by every change of this record; what a change is compared with.
     pub version: u64,
-    /// Tells its data folder from any other.
+    /// Tells its data directory from any other.
     pub join_key: JoinKey,
     /// Where it is reached and what it can take.
     pub place: NodePlace,

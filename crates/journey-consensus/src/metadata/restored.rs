@@ -44,15 +44,15 @@ impl RestoredCluster {
         ReplicaId::new(self.first_id)
     }
 
-    /// Writes the metadata of the restored cluster into an empty data folder, and who its node is
-    /// there: the folder starts as that of a member. To be called last: a folder without it is that
-    /// of a new node.
+    /// Writes the metadata of the restored cluster into an empty data directory, and who its node
+    /// is there: the directory starts as that of a member. To be called last: a directory without
+    /// it is that of a new node.
     ///
     /// # Errors
     /// When a database fails.
     ///
     /// # Cancel safety
-    /// When dropped before it returns the folder is to be thrown away.
+    /// When dropped before it returns the directory is to be thrown away.
     pub async fn found(
         self,
         (log, state): (&LogStorage, Arc<dyn Engine>),

@@ -144,7 +144,7 @@ impl MetadataState {
         self.map.nodes.get(&node)
     }
 
-    /// The node whose data folder drew that key.
+    /// The node whose data directory drew that key.
     #[must_use]
     pub fn node_by_key(&self, key: &JoinKey) -> Option<&NodeRecord> {
         self.nodes().find(|node| node.join_key == *key)

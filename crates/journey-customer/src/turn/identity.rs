@@ -1,4 +1,4 @@
-//! Relay messages as a turn sends them. Joins, moves and erasures lie in the folder beside.
+//! Relay messages as a turn sends them. Joins, moves and erasures lie in the directory beside.
 
 mod catch_up;
 mod duplicates;

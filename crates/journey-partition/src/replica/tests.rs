@@ -123,9 +123,9 @@ fn a_timer_due_just_where_a_page_ends_comes_with_the_next_one() {
 
 #[test]
 fn replica_over_sled_goes_on_where_it_was() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     for seed in 0..6 {
-        let path = folder.path().join(seed.to_string());
+        let path = directory.path().join(seed.to_string());
         let open = || SledEngine::open(sled_options(&path)).unwrap();
         let mut world = World::over(open(), STATE_VALUE_SIZE_BYTES_MAX);
         let mut draw = Draw::new(seed);

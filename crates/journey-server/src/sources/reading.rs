@@ -1,5 +1,5 @@
 //! Which node reads what. Of the nodes that have a source, answer and do not fail at it, the first
-//! by a hash of both names does; a folder is read by whoever has its lock.
+//! by a hash of both names does; a directory is read by whoever has its lock.
 //!
 //! No agreement is needed: two that read at once only send the same positions twice.
 

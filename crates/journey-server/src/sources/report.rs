@@ -153,8 +153,8 @@ fn summed_up(name: String, mut source: wire::Source) -> wire::Source {
     let state = TELLING.into_iter().find(is_there);
     let lags = nodes.iter().filter(|on| Some(on.state()) == state);
     let lags = lags.map(|on| on.lag);
-    let has_own_folders = nodes.iter().all(|on| on.kind == "folder");
-    let lag = if has_own_folders {
+    let has_own_directories = nodes.iter().all(|on| on.kind == "folder");
+    let lag = if has_own_directories {
         lags.sum()
     } else {
         lags.max().unwrap_or(0)

@@ -1,4 +1,4 @@
-//! Which of the files in a folder their writers are done with.
+//! Which of the files in a directory their writers are done with.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -40,18 +40,22 @@ impl Arrivals {
     }
 
     /// The first file by name that has rested long enough; it is forgotten here.
-    pub(super) fn next(&mut self, folder: &Path, rest: Duration) -> io::Result<Option<OsString>> {
-        // A folder with many files is not listed again for each of them.
-        if let Some(name) = self.at_rest(folder, rest) {
+    pub(super) fn next(
+        &mut self,
+        directory: &Path,
+        rest: Duration,
+    ) -> io::Result<Option<OsString>> {
+        // A directory with many files is not listed again for each of them.
+        if let Some(name) = self.at_rest(directory, rest) {
             return Ok(Some(name));
         }
-        self.look(folder)?;
-        Ok(self.at_rest(folder, rest))
+        self.look(directory)?;
+        Ok(self.at_rest(directory, rest))
     }
 
-    fn at_rest(&mut self, folder: &Path, rest: Duration) -> Option<OsString> {
+    fn at_rest(&mut self, directory: &Path, rest: Duration) -> Option<OsString> {
         let (name, _) = self.files.iter().find(|(name, (shape, since))| {
-            let (path, rested) = (folder.join(name), since.elapsed());
+            let (path, rested) = (directory.join(name), since.elapsed());
             rested >= rest
                 && shape_of(&path) == Some(*shape)
                 && (rested >= rest * UNFINISHED_REST_FACTOR || looks_whole(&path, shape.1))
@@ -62,15 +66,15 @@ impl Arrivals {
         Some(name)
     }
 
-    fn look(&mut self, folder: &Path) -> io::Result<()> {
+    fn look(&mut self, directory: &Path) -> io::Result<()> {
         let (mut files, mut n_files) = (BTreeMap::new(), 0);
-        for entry in std::fs::read_dir(folder)? {
+        for entry in std::fs::read_dir(directory)? {
             let name = entry?.file_name();
             let lower = name.to_string_lossy().to_lowercase();
             if lower.starts_with(['.', '~']) || UNFINISHED.iter().any(|end| lower.ends_with(end)) {
                 continue;
             }
-            let Some(shape) = shape_of(&folder.join(&name)) else {
+            let Some(shape) = shape_of(&directory.join(&name)) else {
                 continue;
             };
             let before = self.files.get(&name).filter(|(before, _)| *before == shape);
@@ -86,7 +90,7 @@ impl Arrivals {
     }
 }
 
-/// `None` of folders, and of links, which could lead to anything that the node may read.
+/// `None` of directories, and of links, which could lead to anything that the node may read.
 fn shape_of(path: &Path) -> Option<Shape> {
     let file = std::fs::symlink_metadata(path).ok()?;
     let shape = (file.ino(), file.len(), file.mtime(), file.mtime_nsec());

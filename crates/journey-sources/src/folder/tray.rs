@@ -1,5 +1,5 @@
-//! Where the files of a folder lie. Each step is one rename, so after a crash the folder itself says
-//! what was going on.
+//! Where the files of a directory lie. Each step is one rename, so after a crash the directory
+//! itself says what was going on.
 
 use std::collections::VecDeque;
 use std::fs::{self, File, TryLockError};
@@ -11,7 +11,7 @@ use super::arrivals::Arrivals;
 use crate::limits::READ_FILES_WATCHED_MAX;
 use crate::reader::Lag;
 
-/// Holds the number of the folder's track, and is locked by who reads the folder.
+/// Holds the number of the directory's track, and is locked by who reads the directory.
 const LOCK: &str = ".journeyd";
 const READING: &str = "reading";
 const DONE: &str = "done";
@@ -19,12 +19,12 @@ const SET_ASIDE: &str = "set-aside";
 /// Beside a file of which something is set aside.
 const MARK: &str = ".set-aside";
 
-/// A file in a folder of its own, which is called as its serial.
+/// A file in a directory of its own, which is called as its serial.
 #[derive(Debug, Clone)]
 pub(super) struct TakenFile {
     pub(super) serial: u64,
     pub(super) path: PathBuf,
-    own_folder: PathBuf,
+    own_directory: PathBuf,
     done: PathBuf,
 }
 
@@ -43,7 +43,7 @@ pub(super) struct Tray {
     arrivals: Arrivals,
     /// The latest files that were put away, each with the size that was read.
     read: VecDeque<(PathBuf, u64)>,
-    /// Whether a file may not be moved, as that of another user in a sticky folder.
+    /// Whether a file may not be moved, as that of another user in a sticky directory.
     has_stuck_file: bool,
 }
 
@@ -54,8 +54,8 @@ impl TakenFile {
     }
 
     pub(super) fn mark_set_aside(&self) -> io::Result<()> {
-        File::create(self.own_folder.join(MARK))?;
-        sync(&self.own_folder)
+        File::create(self.own_directory.join(MARK))?;
+        sync(&self.own_directory)
     }
 }
 
@@ -75,7 +75,7 @@ impl Tray {
         &self.path
     }
 
-    /// Takes the folder for this process and answers its track; `None` while another one has it.
+    /// Takes the directory for this process and answers its track; `None` while another one has it.
     pub(super) fn lock(&mut self) -> io::Result<Option<u64>> {
         let mut options = File::options();
         options.read(true).append(true).create(true);
@@ -98,8 +98,8 @@ impl Tray {
                 track
             }
         };
-        for folder in [READING, DONE, SET_ASIDE] {
-            fs::create_dir_all(self.path.join(folder))?;
+        for directory in [READING, DONE, SET_ASIDE] {
+            fs::create_dir_all(self.path.join(directory))?;
         }
         sync(&self.path)?;
         self.lock = Some(lock);
@@ -109,7 +109,7 @@ impl Tray {
     /// The file that was being read, or else the next that is ready, under that serial; and what
     /// waits behind it.
     pub(super) fn take(&mut self, serial: u64) -> io::Result<(Option<TakenFile>, Lag)> {
-        // A folder that was made anew is another track.
+        // A directory that was made anew is another track.
         fs::metadata(self.path.join(LOCK))?;
         self.bring_back_grown()?;
         let mut n_left_lying = 0;
@@ -117,9 +117,9 @@ impl Tray {
         if file.is_none()
             && let Some(name) = self.arrivals.next(&self.path, self.rest)?
         {
-            let own_folder = self.path.join(READING).join(serial.to_string());
-            fs::create_dir(&own_folder)?;
-            match fs::rename(self.path.join(&name), own_folder.join(&name)) {
+            let own_directory = self.path.join(READING).join(serial.to_string());
+            fs::create_dir(&own_directory)?;
+            match fs::rename(self.path.join(&name), own_directory.join(&name)) {
                 // Its writer has taken it back.
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
                 // It rests anew, and others are read meanwhile.
@@ -129,7 +129,7 @@ impl Tray {
                 }
                 moved => moved?,
             }
-            for changed in [&own_folder, &self.path.join(READING), &self.path] {
+            for changed in [&own_directory, &self.path.join(READING), &self.path] {
                 sync(changed)?;
             }
             file = self.left_over()?;
@@ -153,7 +153,7 @@ impl Tray {
     /// Moves a file that is read to where it stays.
     pub(super) fn put_away(&mut self, file: &TakenFile, ending: &Ending) -> io::Result<()> {
         let (serial, digest) = (file.serial, &ending.digest);
-        let to = if file.own_folder.join(MARK).exists() || digest.is_empty() {
+        let to = if file.own_directory.join(MARK).exists() || digest.is_empty() {
             self.path.join(SET_ASIDE).join(serial.to_string())
         } else if file.was_done(digest) {
             file.done.join(format!("{digest}-{serial}"))
@@ -162,7 +162,7 @@ impl Tray {
         };
         // Whoever tidies up may remove these too.
         fs::create_dir_all(to.parent().unwrap_or(&self.path))?;
-        fs::rename(&file.own_folder, &to)?;
+        fs::rename(&file.own_directory, &to)?;
         if !digest.is_empty() {
             let lies_at = to.join(file.path.file_name().unwrap_or_default());
             self.read.push_back((lies_at, ending.size_bytes));
@@ -175,9 +175,9 @@ impl Tray {
 
     /// The file with that serial, where something of it is set aside.
     pub(super) fn find(&self, serial: u64) -> io::Result<Option<TakenFile>> {
-        for folder in [SET_ASIDE, READING] {
-            if self.path.join(folder).join(serial.to_string()).is_dir() {
-                return self.file_in(folder, serial);
+        for directory in [SET_ASIDE, READING] {
+            if self.path.join(directory).join(serial.to_string()).is_dir() {
+                return self.file_in(directory, serial);
             }
         }
         Ok(None)
@@ -216,15 +216,15 @@ impl Tray {
         Ok(None)
     }
 
-    fn file_in(&self, folder: &str, serial: u64) -> io::Result<Option<TakenFile>> {
-        let own_folder = self.path.join(folder).join(serial.to_string());
-        for entry in fs::read_dir(&own_folder)? {
+    fn file_in(&self, directory: &str, serial: u64) -> io::Result<Option<TakenFile>> {
+        let own_directory = self.path.join(directory).join(serial.to_string());
+        for entry in fs::read_dir(&own_directory)? {
             let entry = entry?;
             if entry.file_name() != MARK && entry.file_type()?.is_file() {
                 return Ok(Some(TakenFile {
                     serial,
                     path: entry.path(),
-                    own_folder,
+                    own_directory,
                     done: self.path.join(DONE),
                 }));
             }
@@ -233,9 +233,9 @@ impl Tray {
     }
 }
 
-/// Not every file system can sync a folder; those write it at once.
-fn sync(folder: &Path) -> io::Result<()> {
-    match File::open(folder)?.sync_all() {
+/// Not every file system can sync a directory; those write it at once.
+fn sync(directory: &Path) -> io::Result<()> {
+    match File::open(directory)?.sync_all() {
         Err(error)
             if matches!(
                 error.kind(),

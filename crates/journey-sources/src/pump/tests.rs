@@ -1,4 +1,4 @@
-//! The pump over a real folder, into a cluster that refuses at random and forgets every id.
+//! The pump over a real directory, into a cluster that refuses at random and forgets every id.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -91,18 +91,18 @@ impl Sink for Mutex<Cluster> {
 }
 
 struct Rig {
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
     options: Arc<SourceOptions>,
     cluster: Mutex<Cluster>,
 }
 
 impl Rig {
     fn new() -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let options = SourceOptions {
             name: name(),
             kind: SourceKind::Folder {
-                path: folder.path().to_owned(),
+                path: directory.path().to_owned(),
                 rest: Duration::ZERO,
             },
             format: LineFormat::json(WorkspaceId::default_workspace()),
@@ -116,7 +116,7 @@ impl Rig {
             chance: StdRng::seed_from_u64(1),
         };
         Self {
-            folder,
+            directory,
             options: Arc::new(options),
             cluster: Mutex::new(cluster),
         }
@@ -138,12 +138,12 @@ impl Rig {
         }
     }
 
-    fn n_in(&self, folder: &str) -> usize {
-        fs::read_dir(self.path().join(folder)).map_or(0, Iterator::count)
+    fn n_in(&self, directory: &str) -> usize {
+        fs::read_dir(self.path().join(directory)).map_or(0, Iterator::count)
     }
 
     fn path(&self) -> &Path {
-        self.folder.path()
+        self.directory.path()
     }
 
     fn n_applied(&self) -> usize {

@@ -12,18 +12,18 @@ use crate::conformance::crash;
 use crate::limits::STATE_SEGMENT_SIZE_BYTES;
 
 const CHILD: &str = "crash_tests::killed::writes_rounds_until_killed";
-const FOLDER: &str = "JOURNEY_STORAGE_CRASH_FOLDER";
+const DIRECTORY: &str = "JOURNEY_STORAGE_CRASH_FOLDER";
 const ACKNOWLEDGED: &str = "JOURNEY_STORAGE_CRASH_ACKNOWLEDGED";
 /// A child ends by itself after so many rounds, should the one that kills it have died.
 const CHILD_ROUNDS_MAX: u64 = 2_000;
 const OPENING: &str = "crash child opens the database";
 const ROUND: &str = "crash child acknowledges round ";
 
-fn open(kind: Kind, folder: &Path) -> Arc<dyn Engine> {
+fn open(kind: Kind, directory: &Path) -> Arc<dyn Engine> {
     match kind {
-        Kind::Sled => kind.open(folder, STATE_SEGMENT_SIZE_BYTES),
+        Kind::Sled => kind.open(directory, STATE_SEGMENT_SIZE_BYTES),
         // About a round each, so that the cleaner is at work when the kill comes.
-        Kind::Wal => kind.open(folder, 32 * 1024),
+        Kind::Wal => kind.open(directory, 32 * 1024),
     }
 }
 
@@ -31,9 +31,9 @@ fn open(kind: Kind, folder: &Path) -> Arc<dyn Engine> {
 #[test]
 fn writes_rounds_until_killed() {
     let own = tempfile::tempdir().unwrap();
-    let told = env::var_os(FOLDER);
+    let told = env::var_os(DIRECTORY);
     let n_rounds = if told.is_some() { CHILD_ROUNDS_MAX } else { 10 };
-    let folder = told.clone().unwrap_or_else(|| own.path().into());
+    let directory = told.clone().unwrap_or_else(|| own.path().into());
     let acknowledged = env::var_os(ACKNOWLEDGED);
     let acknowledged = acknowledged.map_or(0, |text| text.to_str().unwrap().parse().unwrap());
     // Not `print!`, which the test harness may hold back.
@@ -42,7 +42,7 @@ fn writes_rounds_until_killed() {
         None => Box::new(std::io::sink()),
     };
     writeln!(out, "{OPENING}").unwrap();
-    let engine = open(Kind::told(), Path::new(&folder));
+    let engine = open(Kind::told(), Path::new(&directory));
     crash::check_survivor(&*engine, acknowledged).unwrap();
     for round in acknowledged + 1..=acknowledged + n_rounds {
         crash::write_round(&*engine, round).unwrap();
@@ -56,10 +56,10 @@ fn writes_rounds_until_killed() {
 
 /// Starts a child, kills it after it has printed so many lines, and gives the last round that it
 /// acknowledged.
-fn kill_after((kind, folder): (Kind, &Path), n_lines: usize, acknowledged: u64) -> u64 {
+fn kill_after((kind, directory): (Kind, &Path), n_lines: usize, acknowledged: u64) -> u64 {
     let mut child = Command::new(env::current_exe().unwrap())
         .args([CHILD, "--exact", "--nocapture", "--test-threads=1"])
-        .env(FOLDER, folder)
+        .env(DIRECTORY, directory)
         .env(KIND, kind.word())
         .env(ACKNOWLEDGED, acknowledged.to_string())
         .stdout(Stdio::piped())
@@ -113,14 +113,14 @@ fn kill_often(kind: Kind) {
     } else {
         12
     };
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let mut acknowledged = 0;
     for kill in 0..n_kills {
         // 1 is while it opens, above that after some round; multiples of 7 spread the rest.
         let n_lines = [1, 2, 1 + kill * 7 % 40][kill % 3];
-        acknowledged = kill_after((kind, folder.path()), n_lines, acknowledged);
+        acknowledged = kill_after((kind, directory.path()), n_lines, acknowledged);
         if kill % 2 == 0 {
-            let engine = open(kind, folder.path());
+            let engine = open(kind, directory.path());
             crash::check_survivor(&*engine, acknowledged).unwrap();
         }
     }

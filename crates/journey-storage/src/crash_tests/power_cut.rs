@@ -25,12 +25,12 @@ const N_ROUNDS: u64 = 600;
 const ROUNDS_PER_FLUSH: u64 = 150;
 const ACKNOWLEDGED: &str = "recorded child acknowledges round ";
 
-fn open(kind: Kind, folder: &Path) -> Arc<dyn Engine> {
+fn open(kind: Kind, directory: &Path) -> Arc<dyn Engine> {
     match kind {
         // The smallest segments that are safe, so that many are written, freed and used again.
-        Kind::Sled => kind.open(folder, 2 * 1024 * 1024),
+        Kind::Sled => kind.open(directory, 2 * 1024 * 1024),
         // One file is recorded.
-        Kind::Wal => kind.open(folder, usize::MAX >> 8),
+        Kind::Wal => kind.open(directory, usize::MAX >> 8),
     }
 }
 
@@ -41,8 +41,8 @@ const fn data_file(kind: Kind) -> &'static str {
     }
 }
 
-/// The child's side; run as an ordinary test it writes one flush's worth of rounds in a folder of
-/// its own.
+/// The child's side; run as an ordinary test it writes one flush's worth of rounds in a directory
+/// of its own.
 #[test]
 fn writes_rounds_for_the_recorder() {
     let own = tempfile::tempdir().unwrap();
@@ -52,16 +52,16 @@ fn writes_rounds_for_the_recorder() {
     } else {
         ROUNDS_PER_FLUSH
     };
-    let folder = told
+    let directory = told
         .as_deref()
         .map_or(own.path(), |file| Path::new(file).parent().unwrap());
-    let engine = open(Kind::told(), folder);
+    let engine = open(Kind::told(), directory);
     for round in crash::check_survivor(&*engine, 0).unwrap() + 1..=n_rounds {
         crash::write_unflushed_round(&*engine, round).unwrap();
         if round % ROUNDS_PER_FLUSH == 0 {
             engine.flush_durable().unwrap();
             if told.is_some() {
-                let lsn = Witness::open(folder).unwrap().synced_lsn().unwrap();
+                let lsn = Witness::open(directory).unwrap().synced_lsn().unwrap();
                 writeln!(std::io::stdout(), "{ACKNOWLEDGED}{round} synced to {lsn}").unwrap();
             }
         }
@@ -192,8 +192,8 @@ fn xorshift(mut state: u64) -> u64 {
 }
 
 /// Runs the child process under the recorder and returns the recording.
-fn record(kind: Kind, folder: &Path) -> Vec<u8> {
-    let (library, source) = (folder.join("recorder.so"), folder.join("recorder.c"));
+fn record(kind: Kind, directory: &Path) -> Vec<u8> {
+    let (library, source) = (directory.join("recorder.so"), directory.join("recorder.c"));
     fs::write(&source, include_str!("power_cut/recorder.c")).unwrap();
     let compiled = Command::new("cc")
         .args(["-O1", "-shared", "-fPIC", "-o"])
@@ -206,11 +206,11 @@ fn record(kind: Kind, folder: &Path) -> Vec<u8> {
         "{}",
         String::from_utf8_lossy(&compiled.stderr)
     );
-    let recording = folder.join("recording");
+    let recording = directory.join("recording");
     let ran = Command::new(env::current_exe().unwrap())
         .args([CHILD, "--exact", "--nocapture", "--test-threads=1"])
         .env("LD_PRELOAD", &library)
-        .env(DATA_FILE, folder.join("database").join(data_file(kind)))
+        .env(DATA_FILE, directory.join("database").join(data_file(kind)))
         .env(KIND, kind.word())
         .env("RECORDER_RECORDING", &recording)
         .stdin(Stdio::null())
@@ -224,7 +224,7 @@ fn record(kind: Kind, folder: &Path) -> Vec<u8> {
     fs::read(recording).unwrap()
 }
 
-/// Copies what lies in a database's folder, also sled's index, which is written at open only.
+/// Copies what lies in a database's directory, also sled's index, which is written at open only.
 fn copy_files(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
@@ -268,11 +268,11 @@ fn cut_often(kind: Kind) {
     } else {
         (15, 1)
     };
-    let folder = tempfile::tempdir().unwrap();
-    let folder = folder.path().canonicalize().unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let directory = directory.path().canonicalize().unwrap();
     // What the child finds, so that it starts as nodes do: with sled's index of what an earlier
     // process wrote.
-    let database = folder.join("database");
+    let database = directory.join("database");
     let engine = open(kind, &database);
     (1..=40).for_each(|round| crash::write_round(&*engine, round).unwrap());
     drop(engine);
@@ -280,7 +280,7 @@ fn cut_often(kind: Kind) {
         synced: fs::read(database.join(data_file(kind))).unwrap(),
         ..Disk::default()
     };
-    let recording = record(kind, &folder);
+    let recording = record(kind, &directory);
     let records = parse(&recording);
     let mut most_unsynced = 0;
     let mut seed = 0;
@@ -297,7 +297,12 @@ fn cut_often(kind: Kind) {
             let kept = [Kept::Half, Kept::Overwrites, Kept::Nothing][(number / step + turn) % 3];
             // Shown when it panics.
             println!("cut {seed} after record {number}, {kept:?} kept");
-            expect_survivor(&disk, (kind, &database, &folder.join("left")), kept, seed);
+            expect_survivor(
+                &disk,
+                (kind, &database, &directory.join("left")),
+                kept,
+                seed,
+            );
         }
     }
     println!("{seed} cuts");

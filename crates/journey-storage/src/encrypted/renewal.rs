@@ -116,10 +116,10 @@ mod tests {
 
     #[test]
     fn what_was_overwritten_opens_no_more_and_everything_else_does_after_a_crash_too() {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let disk: Arc<dyn Engine> = Arc::new(MemoryEngine::new(8_192));
         let start = || {
-            let keys = EncryptionKeys::open_or_create(&folder.path().join("KEYS")).unwrap();
+            let keys = EncryptionKeys::open_or_create(&directory.path().join("KEYS")).unwrap();
             EncryptedEngine::new(Arc::clone(&disk), Arc::new(keys), 4_096, false)
         };
         let (tree, counts) = (start().tree("p3").unwrap(), b"a cart".to_vec());

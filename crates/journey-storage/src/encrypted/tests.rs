@@ -232,8 +232,8 @@ proptest! {
             map.insert(key, vec![value]);
         }
         below.flush_durable().unwrap();
-        let folder = tempfile::tempdir().unwrap();
-        let mark = folder.path().join("UNSEALED");
+        let directory = tempfile::tempdir().unwrap();
+        let mark = directory.path().join("UNSEALED");
         std::fs::write(&mark, "").unwrap();
         let mut engine = encrypted(&below, true);
         let mut pass = EncryptionPass::new(engine.clone(), CLUSTER_KEY, mark.clone());

@@ -15,8 +15,8 @@ fn opens(keys: &EncryptionKeys, index: u64, encrypted: &[u8]) -> bool {
 
 #[test]
 fn what_is_forgotten_is_forgotten_by_the_file_too() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("KEYS");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("KEYS");
     let keys = EncryptionKeys::open_or_create(&path).unwrap();
     let (early, late) = (encrypted(&keys, 7).unwrap(), encrypted(&keys, 8).unwrap());
     let before = fs::read(&path).unwrap();
@@ -27,7 +27,7 @@ fn what_is_forgotten_is_forgotten_by_the_file_too() {
         assert!(keys.log_entry(2, 7).is_some() && keys.log_entry(4, 0).is_some());
     }
     assert_ne!(fs::read(&path).unwrap(), before);
-    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
+    assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
     // Another log of the group begins where the one before was purged.
     again.begin_log(3).unwrap();
     assert!(again.log_entry(3, 0).is_some() && !opens(&again, 8, &late));
@@ -36,8 +36,8 @@ fn what_is_forgotten_is_forgotten_by_the_file_too() {
 #[test]
 fn nobody_else_may_read_the_file() {
     use std::os::unix::fs::PermissionsExt as _;
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("KEYS");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("KEYS");
     let keys = EncryptionKeys::open_or_create(&path).unwrap();
     keys.forget_log(0, 0).unwrap();
     assert_eq!(
@@ -48,8 +48,8 @@ fn nobody_else_may_read_the_file() {
 
 #[test]
 fn damaged_file_is_refused_with_what_to_do() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("KEYS");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("KEYS");
     drop(EncryptionKeys::open_or_create(&path).unwrap());
     let whole = fs::read(&path).unwrap();
     for (at, byte) in [

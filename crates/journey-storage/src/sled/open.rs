@@ -8,11 +8,11 @@ use super::contained::contained_open;
 use super::database::{Database, Opened, written_lsn};
 use super::scrub::{Known, scrub};
 use crate::error::StorageError;
-use crate::files::{create_folder, io_error, lock_folder, poll_lock, sync_folder};
+use crate::files::{create_directory, io_error, lock_directory, poll_lock, sync_directory};
 use crate::limits::leaf_fits;
 use crate::witness::Witness;
 
-/// Opens the database in the options' folder, alone.
+/// Opens the database in the options' directory, alone.
 pub(super) fn open(options: SledOptions) -> Result<Database, StorageError> {
     let SledOptions {
         path,
@@ -26,8 +26,8 @@ pub(super) fn open(options: SledOptions) -> Result<Database, StorageError> {
             value_size_bytes_max,
         });
     }
-    create_folder(&path)?;
-    let lock = lock_folder(&path)?;
+    create_directory(&path)?;
+    let lock = lock_directory(&path)?;
     let index_lsn = covered_by_index(&path)?;
     let witness = Witness::open(&path)?;
     let data = path.join("db");
@@ -138,7 +138,7 @@ fn sync_files(path: &Path) -> Result<(), StorageError> {
             .sync_all()
             .map_err(io_error("syncing", &path))?;
     }
-    sync_folder(path)
+    sync_directory(path)
 }
 
 fn open_file(path: &Path) -> Result<File, StorageError> {

@@ -7,22 +7,22 @@ use super::segment::{self, Segment};
 use super::store::Store;
 use super::writer::Writer;
 use crate::error::StorageError;
-use crate::files::{create_folder, lock_folder};
+use crate::files::{create_directory, lock_directory};
 use crate::witness::Witness;
 
 pub(super) fn open(options: WalOptions) -> Result<Store, StorageError> {
-    let folder = &options.path;
-    create_folder(folder)?;
-    let lock = lock_folder(folder)?;
-    let witness = Witness::open(folder)?;
+    let directory = &options.path;
+    create_directory(directory)?;
+    let lock = lock_directory(directory)?;
+    let witness = Witness::open(directory)?;
     let synced = witness.synced_lsn().map_or(0, i64::cast_unsigned);
-    let starts = segment::list(folder)?;
+    let starts = segment::list(directory)?;
     let missing = |start| StorageError::MissingFile {
-        path: segment::path(folder, start),
+        path: segment::path(directory, start),
     };
     let (mut contents, mut segment) = (Contents::default(), Segment::default());
     for (number, start) in starts.iter().enumerate() {
-        segment.load(folder, *start)?;
+        segment.load(directory, *start)?;
         contents.enter_segment(*start);
         while let Some((frame, end)) = segment.next_frame()? {
             contents.take(frame, end);
@@ -49,7 +49,7 @@ pub(super) fn open(options: WalOptions) -> Result<Store, StorageError> {
     let last = starts.last().copied().unwrap_or(0);
     if segment.has_torn_tail() {
         tracing::info!(
-            file = %segment::path(folder, last).display(),
+            file = %segment::path(directory, last).display(),
             offset = contents.end() - last,
             "dropped a torn tail of the log: a crash interrupted the write before it was \
              acknowledged"
@@ -58,6 +58,6 @@ pub(super) fn open(options: WalOptions) -> Result<Store, StorageError> {
     if starts.is_empty() {
         contents.enter_segment(0);
     }
-    let writer = Writer::open(folder, last, contents.end())?;
+    let writer = Writer::open(directory, last, contents.end())?;
     Ok(Store::new(options, (witness, lock), writer, contents))
 }

@@ -11,18 +11,18 @@ use crate::files::io_error;
 const SUFFIX: &str = ".wal";
 
 /// The file of the segment that begins at that position.
-pub(super) fn path(folder: &Path, start: u64) -> PathBuf {
-    folder.join(format!("{start:016x}{SUFFIX}"))
+pub(super) fn path(directory: &Path, start: u64) -> PathBuf {
+    directory.join(format!("{start:016x}{SUFFIX}"))
 }
 
-/// Where the segments of a folder begin, in order. Other files are nobody's business here.
-pub(super) fn list(folder: &Path) -> Result<Vec<u64>, StorageError> {
+/// Where the segments of a directory begin, in order. Other files are nobody's business here.
+pub(super) fn list(directory: &Path) -> Result<Vec<u64>, StorageError> {
     let mut starts = Vec::new();
-    for entry in fs::read_dir(folder).map_err(io_error("listing", folder))? {
-        let found = entry.map_err(io_error("listing", folder))?.path();
+    for entry in fs::read_dir(directory).map_err(io_error("listing", directory))? {
+        let found = entry.map_err(io_error("listing", directory))?.path();
         let name = found.file_name().and_then(|name| name.to_str());
         let start = name.and_then(|name| u64::from_str_radix(name.strip_suffix(SUFFIX)?, 16).ok());
-        starts.extend(start.filter(|start| path(folder, *start) == found));
+        starts.extend(start.filter(|start| path(directory, *start) == found));
     }
     starts.sort_unstable();
     Ok(starts)
@@ -40,8 +40,8 @@ pub(super) struct Segment {
 
 impl Segment {
     /// Becomes the one that begins at that position.
-    pub(super) fn load(&mut self, folder: &Path, start: u64) -> Result<(), StorageError> {
-        (self.path, self.start, self.offset) = (path(folder, start), start, 0);
+    pub(super) fn load(&mut self, directory: &Path, start: u64) -> Result<(), StorageError> {
+        (self.path, self.start, self.offset) = (path(directory, start), start, 0);
         self.bytes.clear();
         let read = File::open(&self.path).and_then(|mut file| file.read_to_end(&mut self.bytes));
         read.map(drop).map_err(io_error("reading", &self.path))

@@ -50,18 +50,20 @@ fn entry(number: u32) -> Put {
 
 /// A synced log of four segments, and their files.
 fn filled() -> (tempfile::TempDir, Vec<PathBuf>) {
-    let folder = tempfile::tempdir().unwrap();
-    let store = open_store(folder.path()).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let store = open_store(directory.path()).unwrap();
     (0..230).for_each(|number| put(&store, "raft", entry(number)));
     store.flush().unwrap();
-    let files = files(folder.path());
+    let files = files(directory.path());
     assert_eq!(files.len(), 4);
-    (folder, files)
+    (directory, files)
 }
 
-fn files(folder: &Path) -> Vec<PathBuf> {
-    let starts = segment::list(folder).unwrap().into_iter();
-    starts.map(|start| segment::path(folder, start)).collect()
+fn files(directory: &Path) -> Vec<PathBuf> {
+    let starts = segment::list(directory).unwrap().into_iter();
+    starts
+        .map(|start| segment::path(directory, start))
+        .collect()
 }
 
 struct WalFixture(tempfile::TempDir);
@@ -79,29 +81,29 @@ fn it_holds_the_contract() {
 
 #[test]
 fn it_agrees_with_a_map_while_it_is_cleaned() {
-    let folder = tempfile::tempdir().unwrap();
-    let engine = WalEngine::open(options(folder.path(), 4_096)).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let engine = WalEngine::open(options(directory.path(), 4_096)).unwrap();
     conformance::model::agrees_with_a_map(&engine, 128);
 }
 
 #[test]
 fn its_thread_gives_room_back_while_rows_are_written_and_read() {
-    let folder = tempfile::tempdir().unwrap();
-    let engine = open(folder.path()).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let engine = open(directory.path()).unwrap();
     let mut round = 0;
-    while round < 60 || segment::path(folder.path(), 0).exists() {
+    while round < 60 || segment::path(directory.path(), 0).exists() {
         round += 1;
         crash::write_round(&engine, round).unwrap();
         crash::check_survivor(&engine, round).unwrap();
     }
     drop(engine);
-    crash::check_survivor(&open(folder.path()).unwrap(), round).unwrap();
+    crash::check_survivor(&open(directory.path()).unwrap(), round).unwrap();
 }
 
 #[test]
 fn write_that_is_cut_off_at_any_byte_is_dropped_with_all_behind_it() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = open_store(folder.path()).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let store = open_store(directory.path()).unwrap();
     put(&store, "t", Put::set("a", "synced"));
     store.flush().unwrap();
     let end_of = |store: &Store| usize::try_from(store.size_bytes()).unwrap();
@@ -109,7 +111,7 @@ fn write_that_is_cut_off_at_any_byte_is_dropped_with_all_behind_it() {
     put(&store, "t", Put::set("b", "torn"));
     let torn = end_of(&store);
     put(&store, "t", Put::set("c", "behind"));
-    let (file, end) = (segment::path(folder.path(), 0), end_of(&store));
+    let (file, end) = (segment::path(directory.path(), 0), end_of(&store));
     drop(store);
     let whole = fs::read(&file).unwrap();
     let expected = [("a", "synced"), ("d", "next")].map(|(key, value)| (key.into(), value.into()));
@@ -120,11 +122,11 @@ fn write_that_is_cut_off_at_any_byte_is_dropped_with_all_behind_it() {
             fs::write(&file, left).unwrap();
             // As long as the torn one: the frame behind that would fit its place again.
             put(
-                &open_store(folder.path()).unwrap(),
+                &open_store(directory.path()).unwrap(),
                 "t",
                 Put::set("d", "next"),
             );
-            assert_eq!(rows(&open_store(folder.path()).unwrap(), "t"), expected);
+            assert_eq!(rows(&open_store(directory.path()).unwrap(), "t"), expected);
         }
     }
 }
@@ -137,14 +139,14 @@ fn damage_to_what_was_synced_is_refused_and_left_as_it_is() {
         |bytes| bytes.truncate(5_000),
         Vec::clear,
     ];
-    let (folder, files) = filled();
+    let (directory, files) = filled();
     for file in files {
         let whole = fs::read(&file).unwrap();
         for damage in damages {
             let mut bytes = whole.clone();
             damage(&mut bytes);
             fs::write(&file, &bytes).unwrap();
-            let error = open(folder.path()).unwrap_err();
+            let error = open(directory.path()).unwrap_err();
             let is_named =
                 matches!(&error, StorageError::DamagedFile { path, .. } if *path == file);
             assert!(is_named, "{error}");
@@ -152,37 +154,40 @@ fn damage_to_what_was_synced_is_refused_and_left_as_it_is() {
         }
         fs::write(&file, whole).unwrap();
     }
-    assert_eq!(rows(&open_store(folder.path()).unwrap(), "raft").len(), 230);
+    assert_eq!(
+        rows(&open_store(directory.path()).unwrap(), "raft").len(),
+        230
+    );
 }
 
 #[test]
 fn missing_file_is_named_also_after_earlier_ones_were_cleaned() {
     for n_purged in [0, 70] {
-        let (folder, _) = filled();
-        let store = open_store(folder.path()).unwrap();
+        let (directory, _) = filled();
+        let store = open_store(directory.path()).unwrap();
         (0..n_purged).for_each(|number| put(&store, "raft", Put::remove(entry(number).key)));
         clean_all(&store);
         drop(store);
-        let files = files(folder.path());
+        let files = files(directory.path());
         assert_eq!(files.len(), if n_purged > 0 { 3 } else { 4 });
         for file in &files {
             let whole = fs::read(file).unwrap();
             fs::remove_file(file).unwrap();
-            let error = open(folder.path()).unwrap_err();
+            let error = open(directory.path()).unwrap_err();
             let is_named = matches!(&error, StorageError::MissingFile { path } if path == file);
             assert!(is_named, "{error}");
             fs::write(file, whole).unwrap();
         }
         files.iter().for_each(|file| fs::remove_file(file).unwrap());
-        let error = open(folder.path()).unwrap_err();
+        let error = open(directory.path()).unwrap_err();
         assert!(matches!(error, StorageError::MissingFile { .. }), "{error}");
     }
 }
 
 #[test]
 fn cleaning_keeps_rows_that_stay_and_brings_back_none_that_went() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = open_store(folder.path()).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let store = open_store(directory.path()).unwrap();
     put(&store, "votes", Put::set("idle", ""));
     put(&store, "gone", Put::set("a", "1"));
     store.open_tree("empty").unwrap();
@@ -197,9 +202,9 @@ fn cleaning_keeps_rows_that_stay_and_brings_back_none_that_went() {
         let in_use = u64::from(100 + number / 10) * 1_050;
         assert!(store.size_bytes() <= 2 * in_use + WAL_SPARE_SEGMENTS * SEGMENT_SIZE_BYTES);
     }
-    assert!(!segment::path(folder.path(), 0).exists());
+    assert!(!segment::path(directory.path(), 0).exists());
     drop(store);
-    let store = open_store(folder.path()).unwrap();
+    let store = open_store(directory.path()).unwrap();
     assert_eq!(store.tree_names(), ["empty", "raft", "votes"]);
     assert_eq!(rows(&store, "votes"), [(b"idle".to_vec(), Vec::new())]);
     let left = (0..2_000).filter(|number| number % 10 == 0 || *number >= 1_900);
@@ -213,17 +218,17 @@ fn cleaning_keeps_rows_that_stay_and_brings_back_none_that_went() {
 
 #[test]
 fn segment_goes_only_when_what_replaces_it_is_synced_and_may_stay_over_a_crash() {
-    let (folder, files) = filled();
+    let (directory, files) = filled();
     let oldest = fs::read(&files[0]).unwrap();
-    let store = open_store(folder.path()).unwrap();
+    let store = open_store(directory.path()).unwrap();
     (1..70).for_each(|number| put(&store, "raft", Put::remove(entry(number).key)));
     clean_all(&store);
-    let synced = Witness::open(folder.path()).unwrap().synced_lsn();
+    let synced = Witness::open(directory.path()).unwrap().synced_lsn();
     assert_eq!(synced, Some(store.writer.lock().end().cast_signed()));
     let expected = rows(&store, "raft");
     drop(store);
     fs::write(&files[0], oldest).unwrap();
-    let store = open_store(folder.path()).unwrap();
+    let store = open_store(directory.path()).unwrap();
     clean_all(&store);
     assert!(!files[0].exists() && expected.len() == 161);
     assert_eq!(rows(&store, "raft"), expected);
@@ -231,13 +236,13 @@ fn segment_goes_only_when_what_replaces_it_is_synced_and_may_stay_over_a_crash()
 
 #[test]
 fn after_a_failed_write_nothing_more_is_taken_and_the_reason_is_told() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = open_store(folder.path()).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let store = open_store(directory.path()).unwrap();
     let tree = store.open_tree("raft").unwrap();
     store
         .put(&tree, &(0..70).map(entry).collect::<Vec<_>>())
         .unwrap();
-    let next = segment::path(folder.path(), store.size_bytes());
+    let next = segment::path(directory.path(), store.size_bytes());
     fs::create_dir(&next).unwrap();
     store.put(&tree, &[entry(70)]).unwrap_err();
     fs::remove_dir(&next).unwrap();
@@ -250,14 +255,14 @@ fn after_a_failed_write_nothing_more_is_taken_and_the_reason_is_told() {
 
 #[test]
 fn changes_beyond_a_frame_are_all_written() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let puts: Vec<Put> = (0..2_500).map(entry).collect();
     assert_eq!(frame::portions(&puts).count(), 3);
-    let tree = open(folder.path()).unwrap().tree("raft").unwrap();
+    let tree = open(directory.path()).unwrap().tree("raft").unwrap();
     tree.put_ordered(&puts).unwrap();
     drop(tree);
     assert_eq!(
-        rows(&open_store(folder.path()).unwrap(), "raft").len(),
+        rows(&open_store(directory.path()).unwrap(), "raft").len(),
         2_500
     );
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::segment;
 use crate::error::StorageError;
-use crate::files::{io_error, sync_folder};
+use crate::files::{io_error, sync_directory};
 use crate::limits::WAL_ZEROED_AHEAD_BYTES;
 
 /// The newest segment, open for writing.
@@ -45,15 +45,15 @@ impl SegmentFile {
 impl Writer {
     /// Goes on at `end` in the segment that begins at `start`, which is made if need be. What lies
     /// behind is cut off for good: a frame there must never be taken for the sequel of a new one.
-    pub(super) fn open(folder: &Path, start: u64, end: u64) -> Result<Self, StorageError> {
-        let path = segment::path(folder, start);
+    pub(super) fn open(directory: &Path, start: u64, end: u64) -> Result<Self, StorageError> {
+        let path = segment::path(directory, start);
         let mut options = OpenOptions::new();
         let file = options.create(true).truncate(false).write(true).open(&path);
         let file = file.map_err(io_error("opening", &path))?;
         file.set_len(end - start)
             .and_then(|()| file.sync_all())
             .map_err(io_error("writing", &path))?;
-        sync_folder(folder)?;
+        sync_directory(directory)?;
         Ok(Self {
             file: Arc::new(SegmentFile { file, path }),
             start,
@@ -76,9 +76,9 @@ impl Writer {
     }
 
     /// Goes on in a new segment.
-    pub(super) fn begin_segment(&mut self, folder: &Path) -> Result<(), StorageError> {
+    pub(super) fn begin_segment(&mut self, directory: &Path) -> Result<(), StorageError> {
         self.file.sync()?;
-        *self = Self::open(folder, self.end, self.end)?;
+        *self = Self::open(directory, self.end, self.end)?;
         Ok(())
     }
 

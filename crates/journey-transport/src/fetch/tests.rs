@@ -12,8 +12,8 @@ use crate::{Authority, NodeTls, Port, TlsFiles, TlsMode};
 async fn fetched(answer: &str) -> Result<String, String> {
     #[expect(clippy::disallowed_methods, reason = "a certificate holds from now on")]
     let now = SystemTime::now();
-    let folder = tempfile::tempdir().unwrap();
-    let file = |name: &str| folder.path().join(name);
+    let directory = tempfile::tempdir().unwrap();
+    let file = |name: &str| directory.path().join(name);
     let (authority, ca) = Authority::new(now, 1).unwrap();
     let made = authority.issue(&["127.0.0.1".to_owned()], now, 1).unwrap();
     std::fs::write(file("ca"), ca.certificate).unwrap();

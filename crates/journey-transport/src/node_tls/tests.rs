@@ -17,7 +17,7 @@ const NODE_NAME: &str = "node.shop.example";
 
 /// An authority and the files of its nodes.
 struct Shop {
-    folder: TempDir,
+    directory: TempDir,
     authority: Authority,
 }
 
@@ -28,14 +28,17 @@ fn now() -> SystemTime {
 
 impl Shop {
     fn new() -> Self {
-        let folder = TempDir::new().unwrap();
+        let directory = TempDir::new().unwrap();
         let (authority, made) = Authority::new(now(), 2).unwrap();
-        std::fs::write(folder.path().join("ca.crt"), made.certificate).unwrap();
-        Self { folder, authority }
+        std::fs::write(directory.path().join("ca.crt"), made.certificate).unwrap();
+        Self {
+            directory,
+            authority,
+        }
     }
 
     fn files(&self, node: &str) -> TlsFiles {
-        let file = |name: &str| self.folder.path().join(name);
+        let file = |name: &str| self.directory.path().join(name);
         TlsFiles {
             certificate: file(&format!("{node}.crt")),
             key: file(&format!("{node}.key")),

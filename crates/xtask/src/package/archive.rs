@@ -1,5 +1,5 @@
-//! Archives that are the same for the same content: all files of one time, in the order in which they
-//! were added, each folder before what lies in it.
+//! Archives that are the same for the same content: all files of one time, in the order in which
+//! they were added, each directory before what lies in it.
 
 use std::collections::BTreeSet;
 use std::io::Write as _;
@@ -18,7 +18,7 @@ pub(super) const ROOT: Owner = 0;
 /// An archive that grows.
 pub(super) struct Archive {
     builder: Builder<Vec<u8>>,
-    folders: BTreeSet<String>,
+    directories: BTreeSet<String>,
     /// What each path begins with: `./` in Debian packages.
     prefix: &'static str,
 }
@@ -27,12 +27,12 @@ impl Archive {
     pub(super) fn new(prefix: &'static str) -> Self {
         Self {
             builder: Builder::new(Vec::new()),
-            folders: BTreeSet::new(),
+            directories: BTreeSet::new(),
             prefix,
         }
     }
 
-    /// Adds a file, with the folders above it.
+    /// Adds a file, with the directories above it.
     pub(super) fn file(&mut self, path: &str, mode: u32, bytes: &[u8]) -> anyhow::Result<()> {
         self.above(path)?;
         let mut header = header(EntryType::Regular, mode, ROOT);
@@ -40,10 +40,10 @@ impl Archive {
         self.append(&mut header, path, bytes)
     }
 
-    /// Adds a folder, with those above it.
-    pub(super) fn folder(&mut self, path: &str, mode: u32, owner: Owner) -> anyhow::Result<()> {
+    /// Adds a directory, with those above it.
+    pub(super) fn directory(&mut self, path: &str, mode: u32, owner: Owner) -> anyhow::Result<()> {
         self.above(path)?;
-        if self.folders.insert(path.to_owned()) {
+        if self.directories.insert(path.to_owned()) {
             let mut header = header(EntryType::Directory, mode, owner);
             self.append(&mut header, &format!("{path}/"), &[])?;
         }
@@ -52,7 +52,7 @@ impl Archive {
 
     fn above(&mut self, path: &str) -> anyhow::Result<()> {
         match path.rsplit_once('/') {
-            Some((above, _)) => self.folder(above, 0o755, ROOT),
+            Some((above, _)) => self.directory(above, 0o755, ROOT),
             None => Ok(()),
         }
     }

@@ -7,18 +7,18 @@ use std::process::{Command, Stdio};
 
 use anyhow::Context as _;
 
-use super::folder;
+use super::directory;
 
 /// Exposure of a unit as `systemd-analyze security` counts it, in tenths: a plain one has 84.
 const EXPOSURE_MAX: &str = "20";
 /// Nobody answers mails for a package that is built from its source.
 const NO_MAILS: &str = "--suppress-tags=bogus-mail-host,bogus-mail-host-in-debian-changelog";
-/// Where things are unpacked, below the folder of what was made.
+/// Where things are unpacked, below the directory of what was made.
 const UNPACKED: &str = "unpacked";
 
 /// Checks each thing that lies there.
 pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
-    let made = folder(root);
+    let made = directory(root);
     let unpacked = made.join(UNPACKED);
     if unpacked.exists() {
         std::fs::remove_dir_all(&unpacked)?;
@@ -110,24 +110,24 @@ fn image(archive: &Path, unpacked: &Path) -> anyhow::Result<()> {
         return Ok(());
     }
     let files = bundle.join("rootfs");
-    let (loader, folders) = linked(&files)?;
+    let (loader, directories) = linked(&files)?;
     let mut node = Command::new(loader);
-    node.arg("--library-path").arg(folders);
+    node.arg("--library-path").arg(directories);
     node.arg(files.join("usr/bin/journeyd")).arg("start");
     serves(node, &unpacked.join("data"))
 }
 
-/// The loader of an unpacked image, and the folders of its libraries.
+/// The loader of an unpacked image, and the directories of its libraries.
 fn linked(files: &Path) -> anyhow::Result<(PathBuf, String)> {
     let mut loader = None;
-    let mut folders = std::collections::BTreeSet::new();
+    let mut directories = std::collections::BTreeSet::new();
     let mut left = vec![
         files.join("lib"),
         files.join("lib64"),
         files.join("usr/lib"),
     ];
-    while let Some(folder) = left.pop() {
-        let Ok(entries) = std::fs::read_dir(&folder) else {
+    while let Some(directory) = left.pop() {
+        let Ok(entries) = std::fs::read_dir(&directory) else {
             continue;
         };
         for entry in entries {
@@ -142,11 +142,14 @@ fn linked(files: &Path) -> anyhow::Result<(PathBuf, String)> {
             {
                 loader = Some(path);
             }
-            folders.insert(folder.display().to_string());
+            directories.insert(directory.display().to_string());
         }
     }
     let loader = loader.context("the image has no loader")?;
-    Ok((loader, folders.into_iter().collect::<Vec<_>>().join(":")))
+    Ok((
+        loader,
+        directories.into_iter().collect::<Vec<_>>().join(":"),
+    ))
 }
 
 /// Starts a node on free ports and stops it once it serves.
@@ -181,10 +184,10 @@ fn serves(mut node: Command, data_dir: &Path) -> anyhow::Result<()> {
 }
 
 /// The manifests as a cluster would get them.
-fn manifests(folder: &Path, unpacked: &Path) -> anyhow::Result<()> {
+fn manifests(directory: &Path, unpacked: &Path) -> anyhow::Result<()> {
     let rendered = unpacked.join("kubernetes.yaml");
     let output = PathBuf::from(format!("--output={}", rendered.display()));
-    if run("kubectl", &["kustomize".as_ref(), folder, &output])? {
+    if run("kubectl", &["kustomize".as_ref(), directory, &output])? {
         run("kubernetes-validate", &["--strict".as_ref(), &rendered])?;
     }
     Ok(())

@@ -47,7 +47,7 @@ const FILES: [(&str, &str, bool); 7] = [
         false,
     ),
 ];
-/// Folders for secrets, readable for the node's group.
+/// Directories for secrets, readable for the node's group.
 const SECRETS: [&str; 2] = ["etc/journeyd/tls", "etc/journeyd/auth"];
 /// Who answers for the package.
 const MAINTAINER: &str = "journeyd authors <journeyd@localhost>";
@@ -91,8 +91,8 @@ pub(super) fn package(sources: &Sources<'_>, machine: Machine) -> anyhow::Result
             &gzip(&text)?,
         )?;
     }
-    for folder in SECRETS {
-        data.folder(folder, 0o750, ROOT)?;
+    for directory in SECRETS {
+        data.directory(directory, 0o750, ROOT)?;
     }
     let data = data.finish()?;
     let mut control = Archive::new("./");

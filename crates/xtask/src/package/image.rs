@@ -121,10 +121,10 @@ fn files(sources: &Sources<'_>) -> anyhow::Result<Vec<u8>> {
     files.file("etc/group", 0o644, group.as_bytes())?;
     // Names are looked up as the runtime says.
     files.file("etc/nsswitch.conf", 0o644, b"hosts: files dns\n")?;
-    for folder in ["etc/journeyd/tls", "etc/journeyd/auth"] {
-        files.folder(folder, 0o755, ROOT)?;
+    for directory in ["etc/journeyd/tls", "etc/journeyd/auth"] {
+        files.directory(directory, 0o755, ROOT)?;
     }
-    files.folder(DATA, 0o700, USER)?;
+    files.directory(DATA, 0o700, USER)?;
     files.finish()
 }
 

@@ -267,9 +267,9 @@ fn quantile(sorted: &[Duration], percent: usize) -> Duration {
 }
 
 fn storm(size: Size) {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let engine = SledEngine::open(SledOptions {
-        path: folder.path().join("state"),
+        path: directory.path().join("state"),
         segment_size_bytes: STATE_SEGMENT_SIZE_BYTES,
         value_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
         cache_capacity_bytes: 64 * 1024 * 1024,

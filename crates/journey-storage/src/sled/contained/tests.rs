@@ -23,9 +23,9 @@ fn a_panic_of_a_writing_thread_does_and_that_of_an_opening_one_does_not() {
 
 #[test]
 fn sled_writes_on_threads_of_that_name() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let engine = SledEngine::open(SledOptions {
-        path: folder.path().to_owned(),
+        path: directory.path().to_owned(),
         segment_size_bytes: crate::limits::STATE_SEGMENT_SIZE_BYTES,
         value_size_bytes_max: crate::limits::LOG_VALUE_SIZE_BYTES_MAX,
         cache_capacity_bytes: 16 * 1_024 * 1_024,

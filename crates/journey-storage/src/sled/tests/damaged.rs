@@ -84,11 +84,11 @@ fn damaged_file_is_refused_or_reads_whole() {
     } else {
         60
     };
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let (database, crashed, left) = (
-        folder.path().join("database"),
-        folder.path().join("crashed"),
-        folder.path().join("left"),
+        directory.path().join("database"),
+        directory.path().join("crashed"),
+        directory.path().join("left"),
     );
     let engine = open_with_segments(&database, SEGMENT_SIZE_BYTES).unwrap();
     (1..=ROUNDS_BEFORE).for_each(|round| crash::write_round(&engine, round).unwrap());

@@ -20,7 +20,7 @@ use crate::scan::Scan;
 use crate::sled::{SledEngine, SledOptions};
 use crate::wal::{WalEngine, WalOptions};
 
-/// What lies in a database's folder beside its indexes, which begin with `snap.`.
+/// What lies in a database's directory beside its indexes, which begin with `snap.`.
 const FILES: [&str; 5] = ["db", "conf", "blobs", "synced", "LOCK"];
 
 /// Makes a write-ahead log that holds, durably, what the database holds.
@@ -39,7 +39,7 @@ pub(super) fn copy(database: &Path, wal: &Path, cache_bytes: u64) -> Result<(), 
     to.flush_durable()
 }
 
-/// Removes what is left of the database, and nothing else of its folder.
+/// Removes what is left of the database, and nothing else of its directory.
 pub(super) fn remove(database: &Path) -> Result<(), StorageError> {
     for entry in fs::read_dir(database).map_err(io_error("listing", database))? {
         let entry = entry.map_err(io_error("listing", database))?;
@@ -61,7 +61,7 @@ pub(super) fn open(database: &Path, cache_capacity_bytes: u64) -> Result<SledEng
     })
 }
 
-/// Removes a file or a folder, if it is there.
+/// Removes a file or a directory, if it is there.
 fn remove_whole(path: &Path) -> Result<(), StorageError> {
     let removed = match path.is_dir() {
         true => fs::remove_dir_all(path),

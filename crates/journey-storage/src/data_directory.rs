@@ -1,7 +1,7 @@
-//! A node's data folder: one process at a time, one format, two databases.
+//! A node's data directory: one process at a time, one format, two databases.
 //!
 //! ```text
-//!   <data>/LOCK     held by the process that uses the folder
+//!   <data>/LOCK     held by the process that uses the directory
 //!   <data>/FORMAT   `journeyd data format 4`
 //!   <data>/KEYS     the keys under which everything of a customer lies in both databases
 //!   <data>/RESTORING there until a restore from backup is whole
@@ -12,8 +12,8 @@
 //! ```
 //!
 //! A restart needs keys and both databases as they are; never restore one without the others.
-//! `FORMAT` gets its name when all are there, so a folder that names a format and lacks one of them
-//! has lost it.
+//! `FORMAT` gets its name when all are there, so a directory that names a format and lacks one of
+//! them has lost it.
 
 mod sled_log;
 
@@ -28,7 +28,7 @@ use crate::encrypted::{EncryptedEngine, EncryptionPass};
 use crate::encryption_keys::EncryptionKeys;
 use crate::engine::Engine;
 use crate::error::StorageError;
-use crate::files::{create_folder, io_error, lock_folder, remove_file, sync_folder};
+use crate::files::{create_directory, io_error, lock_directory, remove_file, sync_directory};
 use crate::limits::{
     ENCRYPTED_ROW_OVERHEAD_BYTES, STATE_SEGMENT_SIZE_BYTES, STATE_VALUE_SIZE_BYTES_MAX,
 };
@@ -55,10 +55,10 @@ const LOG: &str = "log";
 const WAL: &str = "log/wal";
 const STATE: &str = "state";
 
-/// How to open a data folder.
+/// How to open a data directory.
 #[derive(Debug, Clone)]
-pub struct DataFolderOptions {
-    /// The folder, created when it is not there.
+pub struct DataDirectoryOptions {
+    /// The directory, created when it is not there.
     pub path: PathBuf,
     /// Page cache for reading, once, the log that an earlier format kept in sled.
     pub log_cache_bytes: u64,
@@ -66,9 +66,9 @@ pub struct DataFolderOptions {
     pub state_cache_bytes: u64,
 }
 
-/// An open data folder. It is free again when it, its engines and their trees are gone.
+/// An open data directory. It is free again when it, its engines and their trees are gone.
 #[derive(Debug)]
-pub struct DataFolder {
+pub struct DataDirectory {
     path: PathBuf,
     keys: Arc<EncryptionKeys>,
     log: Arc<dyn Engine>,
@@ -76,24 +76,24 @@ pub struct DataFolder {
     _lock: File,
 }
 
-impl DataFolder {
-    /// Opens the folder, creating it and both databases when they are not there.
+impl DataDirectory {
+    /// Opens the directory, creating it and both databases when they are not there.
     ///
     /// # Errors
-    /// [`StorageError::InUse`], [`StorageError::NewerFormat`] or [`StorageError::NotADataFolder`],
-    /// each naming the folder; [`StorageError::UnsyncedBlobs`]; or what the engine or the file
-    /// system says.
-    pub fn open(options: DataFolderOptions) -> Result<Self, StorageError> {
+    /// [`StorageError::InUse`], [`StorageError::NewerFormat`] or
+    /// [`StorageError::NotADataDirectory`], each naming the directory;
+    /// [`StorageError::UnsyncedBlobs`]; or what the engine or the file system says.
+    pub fn open(options: DataDirectoryOptions) -> Result<Self, StorageError> {
         if options.path.join(RESTORING).exists() {
             return Err(StorageError::HalfRestored { path: options.path });
         }
         Self::open_any(options)
     }
 
-    fn open_any(options: DataFolderOptions) -> Result<Self, StorageError> {
+    fn open_any(options: DataDirectoryOptions) -> Result<Self, StorageError> {
         let path = options.path;
-        create_folder(&path)?;
-        let lock = lock_folder(&path)?;
+        create_directory(&path)?;
+        let lock = lock_directory(&path)?;
         let found = check_format(&path)?;
         if found != Some(FORMAT_VERSION) {
             begin_format(&path)?;
@@ -128,18 +128,18 @@ impl DataFolder {
         })
     }
 
-    /// Opens an empty folder for a restore, or one that is not there. Until
-    /// [`DataFolder::finish_restore`] nothing else opens it, so that half of a restore is never
+    /// Opens an empty directory for a restore, or one that is not there. Until
+    /// [`DataDirectory::finish_restore`] nothing else opens it, so that half of a restore is never
     /// taken for a node's data.
     ///
     /// # Errors
-    /// When something lies in it, or as [`DataFolder::open`].
-    pub fn open_for_restore(options: DataFolderOptions) -> Result<Self, StorageError> {
-        create_folder(&options.path)?;
+    /// When something lies in it, or as [`DataDirectory::open`].
+    pub fn open_for_restore(options: DataDirectoryOptions) -> Result<Self, StorageError> {
+        create_directory(&options.path)?;
         let mark = options.path.join(RESTORING);
         check_empty(&options.path)?;
         File::create(&mark).map_err(io_error("creating", &mark))?;
-        sync_folder(&options.path)?;
+        sync_directory(&options.path)?;
         Self::open_any(options)
     }
 
@@ -151,7 +151,7 @@ impl DataFolder {
         remove_file(&self.path.join(RESTORING))
     }
 
-    /// The folder.
+    /// The directory.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
@@ -195,27 +195,27 @@ impl DataFolder {
     }
 }
 
-/// The keys of a folder, which is new, or had none in format 1. What lies in a folder of an earlier
-/// format is marked as such before anything is written.
-fn open_keys(folder: &Path, found: Option<u32>) -> Result<EncryptionKeys, StorageError> {
-    let path = folder.join(KEYS);
+/// The keys of a directory, which is new, or had none in format 1. What lies in a directory of an
+/// earlier format is marked as such before anything is written.
+fn open_keys(directory: &Path, found: Option<u32>) -> Result<EncryptionKeys, StorageError> {
+    let path = directory.join(KEYS);
     if found.is_some_and(|found| found < HASHED_SINCE) {
-        let mark = folder.join(UNSEALED);
+        let mark = directory.join(UNSEALED);
         File::create(&mark).map_err(io_error("creating", &mark))?;
     }
     if found.is_some_and(|found| found >= ENCRYPTED_SINCE) {
-        return EncryptionKeys::open(&path)?.ok_or_else(|| missing(folder, KEYS));
+        return EncryptionKeys::open(&path)?.ok_or_else(|| missing(directory, KEYS));
     }
     EncryptionKeys::open_or_create(&path)
 }
 
-/// Checks that nothing lies in a folder but what file systems put into their own.
-fn check_empty(folder: &Path) -> Result<(), StorageError> {
-    for entry in fs::read_dir(folder).map_err(io_error("listing", folder))? {
-        let name = entry.map_err(io_error("listing", folder))?.file_name();
+/// Checks that nothing lies in a directory but what file systems put into their own.
+fn check_empty(directory: &Path) -> Result<(), StorageError> {
+    for entry in fs::read_dir(directory).map_err(io_error("listing", directory))? {
+        let name = entry.map_err(io_error("listing", directory))?.file_name();
         if name != "lost+found" {
             return Err(StorageError::NotEmpty {
-                path: folder.to_owned(),
+                path: directory.to_owned(),
                 found: name.display().to_string(),
             });
         }
@@ -223,26 +223,28 @@ fn check_empty(folder: &Path) -> Result<(), StorageError> {
     Ok(())
 }
 
-fn missing(folder: &Path, name: &str) -> StorageError {
-    StorageError::NotADataFolder {
-        path: folder.to_owned(),
+fn missing(directory: &Path, name: &str) -> StorageError {
+    StorageError::NotADataDirectory {
+        path: directory.to_owned(),
         reason: format!("its FORMAT file says that data was written, and {name} is missing"),
     }
 }
 
-/// Reads the folder's format and whether its databases are there; `None` for a folder that is new,
-/// or was left while it was made.
-fn check_format(folder: &Path) -> Result<Option<u32>, StorageError> {
-    let path = folder.join(FORMAT);
-    let not_ours = |reason: String| StorageError::NotADataFolder {
-        path: folder.to_owned(),
+/// Reads the directory's format and whether its databases are there; `None` for a directory that is
+/// new, or was left while it was made.
+fn check_format(directory: &Path) -> Result<Option<u32>, StorageError> {
+    let path = directory.join(FORMAT);
+    let not_ours = |reason: String| StorageError::NotADataDirectory {
+        path: directory.to_owned(),
         reason,
     };
     let text = match fs::read(&path) {
         Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            let was_begun = folder.join(FORMAT_BEGUN).exists();
-            let database = [LOG, STATE].iter().find(|name| folder.join(name).exists());
+            let was_begun = directory.join(FORMAT_BEGUN).exists();
+            let database = [LOG, STATE]
+                .iter()
+                .find(|name| directory.join(name).exists());
             return match database.filter(|_| !was_begun) {
                 Some(name) => Err(not_ours(format!("it contains {name} but no FORMAT file"))),
                 None => Ok(None),
@@ -256,7 +258,7 @@ fn check_format(folder: &Path) -> Result<Option<u32>, StorageError> {
         .ok_or_else(|| not_ours("its FORMAT file contains no version".to_owned()))?;
     if found > FORMAT_VERSION {
         return Err(StorageError::NewerFormat {
-            path: folder.to_owned(),
+            path: directory.to_owned(),
             found,
             supported: FORMAT_VERSION,
         });
@@ -266,30 +268,30 @@ fn check_format(folder: &Path) -> Result<Option<u32>, StorageError> {
     } else {
         "log/wal/synced"
     };
-    let is_missing = |name: &&str| !folder.join(name).is_file();
+    let is_missing = |name: &&str| !directory.join(name).is_file();
     match [of_log, "state/db"].into_iter().find(is_missing) {
         None => Ok(Some(found)),
-        Some(name) => Err(missing(folder, name)),
+        Some(name) => Err(missing(directory, name)),
     }
 }
 
-/// Says, before the databases are made, that this folder is being made into a data folder, or into
-/// one of a later format.
-fn begin_format(folder: &Path) -> Result<(), StorageError> {
-    let begun = folder.join(FORMAT_BEGUN);
+/// Says, before the databases are made, that this directory is being made into a data directory, or
+/// into one of a later format.
+fn begin_format(directory: &Path) -> Result<(), StorageError> {
+    let begun = directory.join(FORMAT_BEGUN);
     let mut file = File::create(&begun).map_err(io_error("creating", &begun))?;
     writeln!(file, "{FORMAT_PREFIX}{FORMAT_VERSION}")
         .and_then(|()| file.sync_all())
         .map_err(io_error("writing", &begun))?;
-    sync_folder(folder)
+    sync_directory(directory)
 }
 
 /// Says that the databases are there.
-fn finish_format(folder: &Path) -> Result<(), StorageError> {
-    let path = folder.join(FORMAT);
-    let renamed = fs::rename(folder.join(FORMAT_BEGUN), &path);
+fn finish_format(directory: &Path) -> Result<(), StorageError> {
+    let path = directory.join(FORMAT);
+    let renamed = fs::rename(directory.join(FORMAT_BEGUN), &path);
     renamed.map_err(io_error("renaming to", &path))?;
-    sync_folder(folder)
+    sync_directory(directory)
 }
 
 #[cfg(test)]

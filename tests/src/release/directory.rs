@@ -1,4 +1,4 @@
-//! A packed data folder and what lies beside it.
+//! A packed data directory and what lies beside it.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -15,21 +15,21 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(1);
 
 /// What is kept of one release, in `tests/folders/<release>`.
 #[derive(Debug, Clone)]
-pub struct ReleaseFolder {
+pub struct ReleaseDirectory {
     path: PathBuf,
 }
 
-impl ReleaseFolder {
+impl ReleaseDirectory {
     /// That of a release, by its commit.
     #[must_use]
     pub fn of(release: &str) -> Self {
-        let folders = Path::new(env!("CARGO_MANIFEST_DIR")).join("folders");
+        let directories = Path::new(env!("CARGO_MANIFEST_DIR")).join("folders");
         Self {
-            path: folders.join(release),
+            path: directories.join(release),
         }
     }
 
-    /// That in a folder.
+    /// That in a directory.
     pub(super) fn at(path: &Path) -> Self {
         let path = path.to_path_buf();
         Self { path }
@@ -68,8 +68,8 @@ impl ReleaseFolder {
         unpack(&self.path.join(super::contacts::ARCHIVE))
     }
 
-    /// Programs by whose clock the folder was left so long ago: what a customer waits for does not
-    /// depend on the day on which a test runs.
+    /// Programs by whose clock the directory was left so long ago: what a customer waits for does
+    /// not depend on the day on which a test runs.
     ///
     /// # Errors
     /// When the report does not say when that was.
@@ -84,10 +84,10 @@ impl ReleaseFolder {
     ///
     /// # Errors
     /// When it ends before it serves: with its log.
-    pub fn start(programs: &Programs, folder: &Path) -> anyhow::Result<NodeProcess> {
-        let arguments = arguments(folder)?;
+    pub fn start(programs: &Programs, directory: &Path) -> anyhow::Result<NodeProcess> {
+        let arguments = arguments(directory)?;
         let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
-        NodeProcess::start(programs, &folder.join("data"), &arguments)
+        NodeProcess::start(programs, &directory.join("data"), &arguments)
     }
 
     /// Starts a node on an unpacked copy and kills it when it has written so many bytes; false when
@@ -95,12 +95,14 @@ impl ReleaseFolder {
     ///
     /// # Errors
     /// When it cannot be started, or ends by itself.
-    pub fn kill_start(programs: &Programs, folder: &Path, n_bytes: u64) -> anyhow::Result<bool> {
-        let log = folder.join("start.log");
+    pub fn kill_start(programs: &Programs, directory: &Path, n_bytes: u64) -> anyhow::Result<bool> {
+        let log = directory.join("start.log");
         let mut command = programs.command("journeyd");
         command.args(["start", "--listen", "127.0.0.1:0"]);
         command.args(["--http-listen", "127.0.0.1:0", "--data-dir"]);
-        command.arg(folder.join("data")).args(arguments(folder)?);
+        command
+            .arg(directory.join("data"))
+            .args(arguments(directory)?);
         let mut child = command.stderr(std::fs::File::create(&log)?).spawn()?;
         let io = format!("/proc/{}/io", child.id());
         let is_killed = loop {
@@ -125,27 +127,27 @@ impl ReleaseFolder {
     }
 }
 
-/// Unpacks an archive into a folder of its own.
+/// Unpacks an archive into a directory of its own.
 pub(crate) fn unpack(archive: &Path) -> anyhow::Result<tempfile::TempDir> {
-    let folder = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let mut command = Command::new("tar");
     command.args(["--extract", "--gzip", "--file"]).arg(archive);
-    let status = command.arg("--directory").arg(folder.path()).status()?;
+    let status = command.arg("--directory").arg(directory.path()).status()?;
     anyhow::ensure!(
         status.success(),
         "unpacking {}: {status}",
         archive.display()
     );
-    Ok(folder)
+    Ok(directory)
 }
 
-/// Packs `data` of a folder, the same bytes for the same files.
-pub(super) fn pack(folder: &Path, archive: &Path) -> anyhow::Result<()> {
+/// Packs `data` of a directory, the same bytes for the same files.
+pub(super) fn pack(directory: &Path, archive: &Path) -> anyhow::Result<()> {
     let mut command = Command::new("tar");
     command.args(["--create", "--use-compress-program=gzip -9"]);
     command.args(["--sort=name", "--mtime=@0"]);
     command.args(["--owner=root:0", "--group=root:0", "--file"]);
-    command.arg(archive).arg("--directory").arg(folder);
+    command.arg(archive).arg("--directory").arg(directory);
     let status = command.arg("data").status()?;
     anyhow::ensure!(status.success(), "packing {}: {status}", archive.display());
     Ok(())

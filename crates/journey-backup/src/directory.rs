@@ -1,4 +1,4 @@
-//! Backups in a folder.
+//! Backups in a directory.
 
 use std::fs;
 use std::io;
@@ -12,17 +12,17 @@ use crate::limits::READ_SIZE_BYTES;
 
 /// A file that is being written.
 #[derive(Debug)]
-pub(crate) struct FolderUpload {
+pub(crate) struct DirectoryUpload {
     path: PathBuf,
     file: File,
 }
 
-impl FolderUpload {
+impl DirectoryUpload {
     pub(crate) async fn create(path: PathBuf) -> Result<Self, BackupError> {
-        let folder = path.parent().unwrap_or(Path::new("/")).to_owned();
-        tokio::fs::create_dir_all(&folder)
+        let directory = path.parent().unwrap_or(Path::new("/")).to_owned();
+        tokio::fs::create_dir_all(&directory)
             .await
-            .map_err(BackupError::io("creating the directory", &folder))?;
+            .map_err(BackupError::io("creating the directory", &directory))?;
         let file = File::create_new(&path).await;
         let file = file.map_err(BackupError::io("creating", &path))?;
         Ok(Self { path, file })
@@ -33,7 +33,7 @@ impl FolderUpload {
         written.map_err(BackupError::io("writing", &self.path))
     }
 
-    /// Returns when the file survives a power cut; its name does with the folder's.
+    /// Returns when the file survives a power cut; its name does with the directory's.
     pub(crate) async fn finish(mut self) -> Result<(), BackupError> {
         let flushed = self.file.flush().await;
         flushed.map_err(BackupError::io("writing", &self.path))?;
@@ -44,12 +44,12 @@ impl FolderUpload {
 
 /// A file that is being read.
 #[derive(Debug)]
-pub(crate) struct FolderDownload {
+pub(crate) struct DirectoryDownload {
     path: PathBuf,
     file: File,
 }
 
-impl FolderDownload {
+impl DirectoryDownload {
     /// Opens it; `None` where there is none.
     pub(crate) async fn open(path: PathBuf) -> Result<Option<Self>, BackupError> {
         match File::open(&path).await {
@@ -73,20 +73,20 @@ impl FolderDownload {
 /// power cut.
 pub(crate) async fn publish(path: PathBuf, bytes: Vec<u8>) -> Result<(), BackupError> {
     let publish = move || {
-        // Several nodes may write one file of a shared folder.
+        // Several nodes may write one file of a shared directory.
         let half = path.with_extension(format!("{:08x}.half", rand::random::<u32>()));
         fs::write(&half, &bytes).map_err(BackupError::io("writing", &half))?;
         sync(&half)?;
         fs::rename(&half, &path).map_err(BackupError::io("renaming to", &path))?;
-        let folder = path.parent().unwrap_or(Path::new("/"));
-        sync(folder)?;
-        folder.parent().map_or(Ok(()), sync)
+        let directory = path.parent().unwrap_or(Path::new("/"));
+        sync(directory)?;
+        directory.parent().map_or(Ok(()), sync)
     };
     run(publish).await
 }
 
-/// The names of the folders in a folder; none where there is no such folder.
-pub(crate) async fn folders_in(path: PathBuf) -> Result<Vec<String>, BackupError> {
+/// The names of the directories in a directory; none where there is no such directory.
+pub(crate) async fn directories_in(path: PathBuf) -> Result<Vec<String>, BackupError> {
     let list = move || {
         let failed = |error| BackupError::io("listing", &path)(error);
         let entries = match fs::read_dir(&path) {
@@ -108,10 +108,10 @@ pub(crate) async fn folders_in(path: PathBuf) -> Result<Vec<String>, BackupError
     run(list).await
 }
 
-/// Removes a folder with everything in it, that file first: without it nobody takes the rest for
+/// Removes a directory with everything in it, that file first: without it nobody takes the rest for
 /// whole.
-pub(crate) async fn remove(folder: PathBuf, first: &str) -> Result<(), BackupError> {
-    let first = folder.join(first);
+pub(crate) async fn remove(directory: PathBuf, first: &str) -> Result<(), BackupError> {
+    let first = directory.join(first);
     let remove = move || {
         match fs::remove_file(&first) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
@@ -119,8 +119,8 @@ pub(crate) async fn remove(folder: PathBuf, first: &str) -> Result<(), BackupErr
             }
             Ok(()) | Err(_) => {}
         }
-        sync(&folder)?;
-        fs::remove_dir_all(&folder).map_err(BackupError::io("removing", &folder))
+        sync(&directory)?;
+        fs::remove_dir_all(&directory).map_err(BackupError::io("removing", &directory))
     };
     run(remove).await
 }
