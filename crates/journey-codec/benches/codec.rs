@@ -23,8 +23,8 @@ use journey_customer::{
 };
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_types::{
-    BatchNumber, BirthIndex, CatalogRevision, ClusterKey, CustomerEvent, CustomerId, CustomerKey,
-    EventId, EventName, Lsn, SessionId, SourceName, StoredFormat, Timestamp, Value, WorkspaceId,
+    BatchNumber, CatalogRevision, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EventId,
+    EventName, Generation, Lsn, SessionId, SourceName, StoredFormat, Timestamp, Value, WorkspaceId,
 };
 
 const JOURNEY: &str = "\
@@ -127,7 +127,7 @@ fn turn(state: &CustomerState, name: &str, key: i64) -> Decision {
         stamp: now,
         catalog: &catalog(),
         cluster_key: &ClusterKey::new([1; 16]),
-        birth: BirthIndex::new(7),
+        generation: Generation::new(7),
         workspace_zone: "UTC",
         delivery: &DeliverySettings::default(),
         set_aside_has_room: true,

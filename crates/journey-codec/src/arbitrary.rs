@@ -22,10 +22,10 @@ use journey_customer::{
     TimerKind, WaitState, WorkEmitted, WorkKind,
 };
 use journey_types::{
-    AggregateId, BatchNumber, BirthIndex, CatalogRevision, Channel, ConnectorId, ContentId,
-    ContentVersion, CustomerEvent, CustomerId, CustomerKey, DefinitionVersion, Destination,
-    EventId, EventName, Fingerprint, JourneyId, QueueId, Sequence, SessionId, SourceName, StepId,
-    TimeSpan, Timestamp, Value, WorkspaceId,
+    AggregateId, BatchNumber, CatalogRevision, Channel, ConnectorId, ContentId, ContentVersion,
+    CustomerEvent, CustomerId, CustomerKey, DefinitionVersion, Destination, EventId, EventName,
+    Fingerprint, Generation, JourneyId, QueueId, Sequence, SessionId, SourceName, StepId, TimeSpan,
+    Timestamp, Value, WorkspaceId,
 };
 use proptest::collection::{btree_map, vec};
 use proptest::option::of;
@@ -65,7 +65,7 @@ number_strategies!(
     batch_number: BatchNumber,
     revision: CatalogRevision,
     sequence: Sequence,
-    birth: BirthIndex,
+    generation: Generation,
     aggregate_id: AggregateId,
     version: DefinitionVersion,
     content_version: ContentVersion,
@@ -373,7 +373,7 @@ fn task_overdue() -> impl Strategy<Value = FactBody> {
 
 fn profile_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
     prop_oneof![
-        birth().prop_map(|birth| FactBody::Born { birth }),
+        generation().prop_map(|generation| FactBody::Created { generation }),
         (
             of(fingerprint()),
             customer_event(key),

@@ -27,7 +27,7 @@ pub struct Control {
     pub catalog_revision: CatalogRevision,
     /// The digest of its documents; zeros where none was adopted.
     pub catalog_digest: [u8; 32],
-    /// How many customers were born.
+    /// How many customers were created.
     pub n_customers: u64,
     /// What lies among the dead letters of all customers.
     pub dead_letters: Held,

@@ -23,7 +23,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use journey_customer::{CustomerState, Dedupe, Parking};
-use journey_types::{BirthIndex, CustomerKey, InstanceNumber, Lsn, Sequence, Timestamp};
+use journey_types::{CustomerKey, Generation, InstanceNumber, Lsn, Sequence, Timestamp};
 use xxhash_rust::xxh3::xxh3_64;
 
 pub use self::ids::{decode_id_segment, encode_id_segment};
@@ -107,8 +107,8 @@ pub struct PartRow {
 pub struct Head {
     /// The customer's address.
     pub key: CustomerKey,
-    /// Its life.
-    pub birth: BirthIndex,
+    /// Its generation.
+    pub generation: Generation,
     /// How many facts are reflected.
     pub last_sequence: Sequence,
     /// The stamp of its last turn.
@@ -188,7 +188,7 @@ fn encode_head(state: &CustomerState, list: &HeadList) -> Bytes {
     stored::encode(None, |out| {
         out.message(1, |out| {
             state.key.write(1, out);
-            state.birth.write(2, out);
+            state.generation.write(2, out);
             state.last_sequence.write(3, out);
             state.stamp.write(4, out);
             state.next_instance.write(5, out);
@@ -206,7 +206,7 @@ pub(crate) fn write_state(state: &CustomerState, out: &mut Writer<'_>) {
     // Every field by name: one that is added and forgotten here would let replicas differ unseen.
     let CustomerState {
         key,
-        birth,
+        generation,
         last_sequence,
         stamp,
         next_instance,
@@ -229,7 +229,7 @@ pub(crate) fn write_state(state: &CustomerState, out: &mut Writer<'_>) {
     } = state;
     out.message(HEAD, |out| {
         key.write(1, out);
-        birth.write(2, out);
+        generation.write(2, out);
         last_sequence.write(3, out);
         stamp.write(4, out);
         next_instance.write(5, out);
@@ -294,7 +294,7 @@ impl Head {
         mut row: impl FnMut(PartId, Lsn) -> Option<B>,
     ) -> Result<(CustomerState, HeadList), CodecError> {
         let mut state = CustomerState::new(self.key);
-        state.birth = self.birth;
+        state.generation = self.generation;
         state.last_sequence = self.last_sequence;
         state.stamp = self.stamp;
         state.next_instance = self.next_instance;
@@ -336,7 +336,7 @@ kinds! {
 message! {
     Head as "Head" {
         1 => key,
-        2 => birth,
+        2 => generation,
         3 => last_sequence,
         4 => stamp,
         5 => next_instance,

@@ -21,7 +21,7 @@ use journey_customer::{
     LearningFact, ProfileFact, QuarantinedCommand, RaisedEvent, SetAside, StandingFact,
     SteeringFact, TimerKind, TurnFact, Usage, WaitState,
 };
-use journey_types::BirthIndex;
+use journey_types::Generation;
 
 pub use self::identity::{decode_relay_message, encode_relay_message};
 use crate::error::CodecError;
@@ -29,29 +29,29 @@ use crate::wire::field::Field;
 use crate::wire::message::{Kinds, Message, kinds, message, read_one_kind, read_table, shared};
 use crate::wire::{Fields, Wire, Writer};
 
-/// The number of [`FactBody::Born`].
-const BORN: u32 = 16;
+/// The number of [`FactBody::Created`].
+const CREATED: u32 = 16;
 
 macro_rules! families {
     ($($family:ident($fact:ident)),* $(,)?) => {
         impl Kinds for FactBody {
             #[cfg(test)]
             fn kinds() -> Vec<u32> {
-                let mut kinds = vec![BORN];
+                let mut kinds = vec![CREATED];
                 $(kinds.extend($fact::kinds());)*
                 kinds
             }
 
             fn write_kind(&self, out: &mut Writer<'_>) {
                 match self {
-                    Self::Born { birth } => out.message(BORN, |out| birth.write(1, out)),
+                    Self::Created { generation } => out.message(CREATED, |out| generation.write(1, out)),
                     $(Self::$family(fact) => fact.write_kind(out),)*
                 }
             }
 
             fn read_kind(kind: u32, wire: Wire<'_>) -> Result<Option<Self>, CodecError> {
-                if kind == BORN {
-                    return read_born(wire).map(Some);
+                if kind == CREATED {
+                    return read_created(wire).map(Some);
                 }
                 $(if let Some(fact) = $fact::read_kind(kind, wire)? {
                     return Ok(Some(Self::$family(fact)));
@@ -81,16 +81,16 @@ families! {
     Learning(LearningFact),
 }
 
-fn read_born(wire: Wire<'_>) -> Result<FactBody, CodecError> {
-    const NAME: &str = "CustomerBorn";
-    struct Born {
-        birth: BirthIndex,
+fn read_created(wire: Wire<'_>) -> Result<FactBody, CodecError> {
+    const NAME: &str = "CustomerCreated";
+    struct Created {
+        generation: Generation,
     }
     let fields = wire
         .fields()
-        .map_err(|fault| fault.at(FactBody::NAME, BORN))?;
-    let Born { birth } = read_table!(fields, NAME, Born { 1 => birth });
-    Ok(FactBody::Born { birth })
+        .map_err(|fault| fault.at(FactBody::NAME, CREATED))?;
+    let Created { generation } = read_table!(fields, NAME, Created { 1 => generation });
+    Ok(FactBody::Created { generation })
 }
 
 impl Message for FactBody {

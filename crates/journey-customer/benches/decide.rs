@@ -16,8 +16,8 @@ use journey_customer::{
 };
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_types::{
-    BirthIndex, CatalogRevision, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EventId,
-    EventName, SourceName, StoredFormat, TimeSpan, Timestamp, Value, WorkspaceId,
+    CatalogRevision, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EventId, EventName,
+    Generation, SourceName, StoredFormat, TimeSpan, Timestamp, Value, WorkspaceId,
 };
 
 /// Kind of step, and the step itself: an instance waits before it and the event moves it on.
@@ -217,7 +217,7 @@ impl Customer {
             stamp: self.now,
             catalog: &self.catalog,
             cluster_key: &ClusterKey::new([1; 16]),
-            birth: BirthIndex::new(7),
+            generation: Generation::new(7),
             workspace_zone: "UTC",
             delivery: &DeliverySettings::default(),
             set_aside_has_room: true,

@@ -36,7 +36,7 @@ pub fn apply(state: &mut CustomerState, fact: &Fact) {
     // Before the change, while the instance it speaks of is still there.
     timeline::remember(state, fact);
     match &fact.body {
-        FactBody::Born { birth } => state.birth = *birth,
+        FactBody::Created { generation } => state.generation = *generation,
         FactBody::Profile(fact) => fact.apply(state),
         FactBody::History(fact) => fact.apply(state),
         FactBody::Entry(fact) => fact.apply(state),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use journey_types::{
-    BirthIndex, CustomerEvent, EffectKey, InstanceNumber, JourneyId, Sequence, StepId, Timestamp,
+    CustomerEvent, EffectKey, Generation, InstanceNumber, JourneyId, Sequence, StepId, Timestamp,
     Value,
 };
 
@@ -47,7 +47,7 @@ pub enum Command {
     /// Tells what became of an effect.
     Settle {
         /// The life of the customer it was emitted in.
-        birth: BirthIndex,
+        generation: Generation,
         /// Which effect.
         effect: EffectKey,
         /// Which handing over.
@@ -58,7 +58,7 @@ pub enum Command {
     /// Hands a dead letter over anew, with a fresh retry budget.
     ReplayDeadLetter {
         /// The life of the customer it was emitted in.
-        birth: BirthIndex,
+        generation: Generation,
         /// Which effect.
         effect: EffectKey,
         /// Whether also a message that was withdrawn when its instance exited.
@@ -67,7 +67,7 @@ pub enum Command {
     /// Takes the event or enroll call of a quarantined command in again.
     ReplayQuarantined {
         /// The life of the customer.
-        birth: BirthIndex,
+        generation: Generation,
         /// Which, by the fact that set it aside.
         entry: Sequence,
     },
@@ -79,7 +79,7 @@ pub enum Command {
     /// Gives something up that was set aside.
     Discard {
         /// The life of the customer.
-        birth: BirthIndex,
+        generation: Generation,
         /// What.
         what: SetAside,
     },
@@ -317,7 +317,7 @@ pub enum Reply {
     /// The command panicked and was set aside.
     Quarantined {
         /// The life of the customer.
-        birth: BirthIndex,
+        generation: Generation,
         /// The fact that set it aside: names it within the customer.
         entry: Sequence,
     },

@@ -19,7 +19,7 @@ pub use self::ids::look_up_id;
 
 use journey_model::Catalog;
 use journey_types::limits::CUSTOMER_STATE_SIZE_BYTES_MAX;
-use journey_types::{BirthIndex, ClusterKey, JourneyId, Sequence, StoredFormat, Timestamp};
+use journey_types::{ClusterKey, Generation, JourneyId, Sequence, StoredFormat, Timestamp};
 
 use crate::arbiter::GoalWorths;
 use crate::command::{Command, Rejection, Reply};
@@ -40,9 +40,9 @@ pub struct DecideContext<'a> {
     pub catalog: &'a Catalog,
     /// The cluster's key, for fingerprints.
     pub cluster_key: &'a ClusterKey,
-    /// The birth index a customer gets that is born in this turn: session plus batch number, which
-    /// grows for ever.
-    pub birth: BirthIndex,
+    /// The generation a customer gets that is created in this turn: session plus batch number,
+    /// which grows for ever.
+    pub generation: Generation,
     /// The workspace's zone, `UTC` where none is set.
     pub workspace_zone: &'a str,
     /// How often the effects of a destination are tried.
@@ -172,7 +172,7 @@ fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejectio
             | Command::Release
     );
     if follows_first && turn.state().is_person() {
-        // Nobody is born by a question.
+        // Nobody is created by a question.
         let is_heard_of = turn.state().last_sequence > Sequence::default()
             || matches!(
                 command,
@@ -220,18 +220,18 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
             worker,
         } => claim::decide(turn, *effect, *until, worker),
         Command::Settle {
-            birth,
+            generation,
             effect,
             attempt,
             outcome,
-        } => settle::decide(turn, *birth, (*effect, *attempt), outcome),
+        } => settle::decide(turn, *generation, (*effect, *attempt), outcome),
         Command::ReplayDeadLetter {
-            birth,
+            generation,
             effect,
             even_withdrawn,
-        } => dead_letters::replay_dead_letter(turn, *birth, *effect, *even_withdrawn),
-        Command::ReplayQuarantined { birth, entry } => {
-            quarantine::replay_command(turn, *birth, *entry)
+        } => dead_letters::replay_dead_letter(turn, *generation, *effect, *even_withdrawn),
+        Command::ReplayQuarantined { generation, entry } => {
+            quarantine::replay_command(turn, *generation, *entry)
         }
         Command::Decide(question) => Ok(Reply::Decided(Box::new(turn.answer(question)?))),
         Command::RetryParked(parked) => Ok(retry::decide(turn, parked)),
@@ -241,7 +241,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
             turn.enter_waves();
             Ok(Reply::Continued)
         }
-        Command::Discard { birth, what } => discard::decide(turn, *birth, *what),
+        Command::Discard { generation, what } => discard::decide(turn, *generation, *what),
         Command::Quarantine {
             command,
             reason,

@@ -6,7 +6,7 @@
 //! what they mean to others ([`Traces`]).
 
 use journey_types::{
-    BirthIndex, DefinitionVersion, InstanceNumber, JourneyId, Sequence, Timestamp,
+    DefinitionVersion, Generation, InstanceNumber, JourneyId, Sequence, Timestamp,
 };
 
 use crate::care::CareFact;
@@ -40,9 +40,9 @@ pub struct Fact {
 #[derive(Debug, Clone, PartialEq)]
 pub enum FactBody {
     /// The customer was heard of for the first time. Always its first fact.
-    Born {
+    Created {
         /// Tells its lives apart.
-        birth: BirthIndex,
+        generation: Generation,
     },
     /// What is known of the person changed.
     Profile(ProfileFact),
@@ -83,7 +83,7 @@ impl FactBody {
     #[must_use]
     pub fn traces(&self) -> Traces<'_> {
         match self {
-            Self::Born { .. } => Traces::new(),
+            Self::Created { .. } => Traces::new(),
             Self::Profile(fact) => fact.traces(),
             Self::History(fact) => fact.traces(),
             Self::Entry(fact) => fact.traces(),

@@ -35,7 +35,7 @@ impl CustomerState {
             key: _,
             learning: _,
             care: _,
-            birth: _,
+            generation: _,
             last_sequence: _,
             stamp: _,
             profile: _,

@@ -85,7 +85,7 @@ phrases! {
     DeadLetterClosed "incident" = "dead letter {effect} {how}",
     CommandClosed "incident" = "quarantined command {command} {how}",
     // Below: what no timeline keeps, for the print of the journal.
-    Born "" = "created, generation {birth}",
+    Created "" = "created, generation {birth}",
     Enrolled "" = "enrolled in {journey}",
     Dequeued "" = " dequeued",
     Waits "" = "#{instance} waits",

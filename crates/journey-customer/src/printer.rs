@@ -46,7 +46,9 @@ pub fn describe(body: &FactBody) -> String {
 /// Says what happened.
 pub(crate) fn tell(body: &FactBody, out: &mut Phrases) {
     match body {
-        FactBody::Born { birth } => out.say(Phrase::Born, &[birth.to_string().as_str().into()]),
+        FactBody::Created { generation } => {
+            out.say(Phrase::Created, &[generation.to_string().as_str().into()])
+        }
         FactBody::Profile(fact) => profile(fact, out),
         FactBody::History(fact) => history(fact, out),
         FactBody::Entry(fact) => entry(fact, out),

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_types::{BirthIndex, CustomerKey, InstanceNumber, JourneyId, Sequence, Timestamp};
+use journey_types::{CustomerKey, Generation, InstanceNumber, JourneyId, Sequence, Timestamp};
 
 use crate::address::Addresses;
 use crate::care::Care;
@@ -37,8 +37,8 @@ const SHARED_TEXTS_SIZE_BYTES: usize = 80;
 pub struct CustomerState {
     /// Its address.
     pub key: CustomerKey,
-    /// Its life; 0 before it was born.
-    pub birth: BirthIndex,
+    /// Its generation; 0 before it was created.
+    pub generation: Generation,
     /// How many facts were applied.
     pub last_sequence: Sequence,
     /// The stamp of the last turn.
@@ -85,7 +85,7 @@ impl CustomerState {
     pub fn new(key: CustomerKey) -> Self {
         Self {
             key,
-            birth: BirthIndex::default(),
+            generation: Generation::default(),
             last_sequence: Sequence::default(),
             stamp: Timestamp::EPOCH,
             profile: Part::default(),
@@ -126,7 +126,7 @@ impl CustomerState {
             care,
             learning,
             key: _,
-            birth: _,
+            generation: _,
             last_sequence: _,
             stamp: _,
             dedupe: _,

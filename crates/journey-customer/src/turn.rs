@@ -249,14 +249,14 @@ impl<'a> Turn<'a> {
         self.context.stored_format >= StoredFormat::MESSAGING
     }
 
-    /// Records a fact and applies it at once. The first fact of a customer is that it was born.
+    /// Records a fact and applies it at once. The first fact of a customer is that it was created.
     pub(crate) fn record(&mut self, body: impl Into<FactBody>) -> Sequence {
         let body = body.into();
         if !matches!(
             body,
-            FactBody::Born { .. } | FactBody::Identity(IdentityFact::Exhumed(_))
+            FactBody::Created { .. } | FactBody::Identity(IdentityFact::Exhumed(_))
         ) {
-            self.be_born();
+            self.record_creation();
         }
         let traces = body.traces();
         self.budget.spend_bytes(traces.size_bytes());
@@ -281,10 +281,10 @@ impl<'a> Turn<'a> {
         self.state.record(self.stamp, body)
     }
 
-    fn be_born(&mut self) {
+    fn record_creation(&mut self) {
         if self.state.last_sequence == Sequence::default() {
-            let birth = self.context.birth;
-            self.record(FactBody::Born { birth });
+            let generation = self.context.generation;
+            self.record(FactBody::Created { generation });
         } else if self.state.identity.is_pseudonymized {
             self.record(IdentityFact::Exhumed(Arc::new(Remains::of(&self.state))));
         }

@@ -23,9 +23,9 @@ use journey_partition::{AnsweredEffects, Replica, ReplicaOptions, SoloOptions, S
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{Engine as _, MemoryEngine};
 use journey_types::{
-    BatchNumber, BirthIndex, CatalogRevision, ClusterKey, CustomerEvent, CustomerId, CustomerKey,
-    EventId, EventName, Lsn, PartitionId, SessionId, SourceName, StoredFormat, TimeSpan, Timestamp,
-    WorkspaceId,
+    BatchNumber, CatalogRevision, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EventId,
+    EventName, Generation, Lsn, PartitionId, SessionId, SourceName, StoredFormat, TimeSpan,
+    Timestamp, WorkspaceId,
 };
 
 const JOURNEY: &str = "\
@@ -172,7 +172,7 @@ fn turn(state: &CustomerState, name: &str) -> (CustomerState, Vec<journey_custom
         stamp: start(),
         catalog: &catalog,
         cluster_key: &ClusterKey::new([1; 16]),
-        birth: BirthIndex::new(2),
+        generation: Generation::new(2),
         workspace_zone: "UTC",
         delivery: &DeliverySettings::default(),
         set_aside_has_room: true,

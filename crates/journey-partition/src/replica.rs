@@ -333,7 +333,7 @@ impl Replica {
             }
         };
         self.cache.shrink();
-        let state = match state.filter(|state| reads::was_born(state)) {
+        let state = match state.filter(|state| reads::was_created(state)) {
             None if self.control.n_erasures > 0 => self.tombstone_of(customer)?,
             state => state,
         };

@@ -508,7 +508,7 @@ impl SoloPartition {
             },
         };
         let command = Command::Settle {
-            birth: hand_over.row.birth,
+            generation: hand_over.row.generation,
             effect: hand_over.row.effect,
             attempt: hand_over.row.attempt,
             outcome,

@@ -231,7 +231,7 @@ fn result_of(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wi
                 kept: Some(kept), ..
             } = refusal
             {
-                result.quarantine_id = id_text(origin, &kept.customer, kept.birth, kept.entry);
+                result.quarantine_id = id_text(origin, &kept.customer, kept.generation, kept.entry);
             }
             result
         }

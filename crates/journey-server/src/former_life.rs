@@ -44,7 +44,7 @@ pub(crate) fn check_effect(node: &Node, id: &EffectId) -> Result<(), String> {
     let row = state
         .as_ref()
         .and_then(|state| state.outbox.get(&id.key()))
-        .filter(|row| row.birth == id.birth);
+        .filter(|row| row.generation == id.generation);
     match row {
         Some(row) if node.origin_at(row.created_at) == id.origin => Ok(()),
         Some(_) | None => Err(ELSEWHERE.to_owned()),

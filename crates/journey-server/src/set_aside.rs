@@ -15,7 +15,7 @@ use journey_customer::{CustomerState, DeadLetter, Reply};
 use journey_partition::{Answer, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_types::{
-    BirthIndex, CustomerId, CustomerKey, Destination, EffectId, EffectKey, EffectOrigin, InvalidId,
+    CustomerId, CustomerKey, Destination, EffectId, EffectKey, EffectOrigin, Generation, InvalidId,
     JourneyId, PartitionId, Timestamp, WorkspaceId,
 };
 
@@ -214,14 +214,14 @@ pub(crate) fn sum(held: impl Iterator<Item = Held>, size_bytes_max: u64) -> wire
 pub(crate) fn id_text(
     origin: EffectOrigin,
     customer: &CustomerKey,
-    birth: BirthIndex,
+    generation: Generation,
     key: impl Into<EffectKey>,
 ) -> String {
     let key = key.into();
     let id = EffectId {
         origin,
         customer: customer.clone(),
-        birth,
+        generation,
         sequence: key.sequence,
         ordinal: key.origin.into(),
     };

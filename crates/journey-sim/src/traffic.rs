@@ -210,7 +210,7 @@ pub(crate) fn customer_key(n: u32) -> CustomerKey {
 fn settle(hand_over: &HandOver, outcome: Outcome) -> Command {
     let row = &hand_over.row;
     Command::Settle {
-        birth: row.birth,
+        generation: row.generation,
         effect: row.effect,
         attempt: row.attempt,
         outcome,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::error::InvalidId;
 use crate::ids::{CustomerId, CustomerKey, WorkspaceId};
-use crate::numbers::{BirthIndex, Incarnation, Sequence};
+use crate::numbers::{Generation, Incarnation, Sequence};
 use crate::percent;
 use crate::time::Timestamp;
 
@@ -53,10 +53,11 @@ impl ClusterLives {
     }
 }
 
-/// The permanent ID of an effect: (cluster, incarnation, workspace, customer, birth index,
+/// The permanent ID of an effect: (cluster, incarnation, workspace, customer, generation,
 /// sequence, ordinal). Two effects never share it, and a redelivery never changes it.
 ///
-/// Wire form: `e1~<cluster hex>~<incarnation>~<workspace>~<customer>~<birth>~<sequence>~<ordinal>`,
+/// Wire form:
+/// `e1~<cluster hex>~<incarnation>~<workspace>~<customer>~<generation>~<sequence>~<ordinal>`,
 /// workspace and customer percent-encoded.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EffectId {
@@ -64,8 +65,8 @@ pub struct EffectId {
     pub origin: EffectOrigin,
     /// Whose effect it is.
     pub customer: CustomerKey,
-    /// The customer's life.
-    pub birth: BirthIndex,
+    /// The customer's generation.
+    pub generation: Generation,
     /// The journal event that emitted it.
     pub sequence: Sequence,
     /// 0, but for a dead letter that came with a merge: the origin of its [`EffectKey`].
@@ -129,7 +130,7 @@ impl fmt::Display for EffectId {
             self.origin.incarnation,
             percent::encode(self.customer.workspace.as_str()),
             percent::encode(self.customer.customer.as_str()),
-            self.birth,
+            self.generation,
             self.sequence,
             self.ordinal
         )
@@ -148,7 +149,7 @@ impl FromStr for EffectId {
                 incarnation,
                 workspace,
                 customer,
-                birth,
+                generation,
                 sequence,
                 ordinal,
             ] = parts.as_slice()
@@ -167,7 +168,7 @@ impl FromStr for EffectId {
                     workspace: WorkspaceId::new(percent::decode(workspace)?).ok()?,
                     customer: CustomerId::new(percent::decode(customer)?).ok()?,
                 },
-                birth: BirthIndex::new(birth.parse().ok()?),
+                generation: Generation::new(generation.parse().ok()?),
                 sequence: Sequence::new(sequence.parse().ok()?),
                 ordinal: ordinal.parse().ok()?,
             })

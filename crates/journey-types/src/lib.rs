@@ -59,8 +59,9 @@ pub use message_status::MessageStatus;
 pub use message_token::MessageToken;
 pub use nfc::{names_in_nfc, nfc};
 pub use numbers::{
-    AggregateId, BackupMark, BatchNumber, BirthIndex, CatalogRevision, ConditionId, ContentVersion,
-    DefinitionVersion, Incarnation, InstanceNumber, Lsn, NodeId, PartitionId, Sequence, SessionId,
+    AggregateId, BackupMark, BatchNumber, CatalogRevision, ConditionId, ContentVersion,
+    DefinitionVersion, Generation, Incarnation, InstanceNumber, Lsn, NodeId, PartitionId, Sequence,
+    SessionId,
 };
 pub use panic_words::panic_words;
 pub use percent::{decode as percent_decode, encode as percent_encode};

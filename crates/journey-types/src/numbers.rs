@@ -66,9 +66,9 @@ number!(
     Sequence(u64)
 );
 number!(
-    /// Tells the lives of one customer id apart (an erased customer that comes back is another
-    /// life). Larger for a later life; part of every [`crate::EffectId`].
-    BirthIndex(u64)
+    /// Distinguishes the customers that had one ID: an erased customer who returns is a new
+    /// generation, with a larger number. Part of every [`crate::EffectId`].
+    Generation(u64)
 );
 number!(
     /// Counts one customer's journey instances over all journeys; the first has 1.

@@ -89,7 +89,7 @@ pub(super) fn settle_command(row: &OutboxRow, verdict: Verdict, now: Timestamp) 
         },
     };
     Command::Settle {
-        birth: row.birth,
+        generation: row.generation,
         effect: row.effect,
         attempt: row.attempt,
         outcome,

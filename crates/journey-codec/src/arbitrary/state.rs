@@ -19,8 +19,8 @@ use super::held_back::followed;
 use super::pausing::{raised_event, usage};
 use super::set_aside::{parking, quarantined};
 use super::{
-    aggregate_id, batch_number, birth, content_version, customer_key, destination, effect,
-    entrance, fallback, fingerprint, id, instance_number, instance_ref, nanos, position, rest,
+    aggregate_id, batch_number, content_version, customer_key, destination, effect, entrance,
+    fallback, fingerprint, generation, id, instance_number, instance_ref, nanos, position, rest,
     revision, sequence, session, span, text, timestamp, value, values, work_kind,
 };
 use super::{experiments, skip_reasons};
@@ -237,7 +237,7 @@ fn outbox_row(key: CustomerKey) -> BoxedStrategy<Arc<OutboxRow>> {
         (timestamp(), text()).prop_map(|(until, reason)| EffectStatus::Held { until, reason }),
     ];
     (
-        (effect(), birth(), timestamp(), of(timestamp())),
+        (effect(), generation(), timestamp(), of(timestamp())),
         (instance_ref(), id::<StepId>(), destination()),
         (text(), effect_body(key)),
         (any::<u32>(), status, vec(attempt(), 0..3)),
@@ -245,14 +245,14 @@ fn outbox_row(key: CustomerKey) -> BoxedStrategy<Arc<OutboxRow>> {
     )
         .prop_map(
             |(times, asked, (purpose, body), standing, (not_counted, withdrawn))| {
-                let (effect, birth, created_at, send_by) = times;
+                let (effect, generation, created_at, send_by) = times;
                 let (of, step, destination) = asked;
                 let (attempt, status, attempts) = standing;
                 let (attempts_before_replay, attempts_returned, returned_in_a_row) = not_counted;
                 Arc::new(OutboxRow {
                     emitter: None,
                     effect,
-                    birth,
+                    generation,
                     created_at,
                     position: of.number.into(),
                     journey: of.journey,
@@ -362,7 +362,7 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
         .prop_flat_map(|key| {
             (
                 Just(key.clone()),
-                (birth(), sequence(), timestamp(), instance_number()),
+                (generation(), sequence(), timestamp(), instance_number()),
                 (
                     profile(),
                     super::contact::contact(),
@@ -391,7 +391,7 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
         })
         .prop_map(
             |(key, head, profile, seen, instances, remembered, effects, paused_turn, timeline)| {
-                let (birth, last_sequence, stamp, next_instance) = head;
+                let (generation, last_sequence, stamp, next_instance) = head;
                 let (profile, contact, standing, steering) = profile;
                 let (history, dedupe) = seen;
                 let (journeys, watched_goals) = remembered;
@@ -406,7 +406,7 @@ pub(crate) fn customer() -> BoxedStrategy<CustomerState> {
                     parked,
                 };
                 CustomerState {
-                    birth,
+                    generation,
                     last_sequence,
                     stamp,
                     profile: profile.into(),

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use journey_customer::{CustomerState, IdSegment, Timeline, TimelineMarks, TimelineSegment};
 use journey_types::{
-    BirthIndex, CustomerId, CustomerKey, Fingerprint, InstanceNumber, Sequence, Timestamp,
+    CustomerId, CustomerKey, Fingerprint, Generation, InstanceNumber, Sequence, Timestamp,
     WorkspaceId,
 };
 
@@ -102,7 +102,7 @@ impl PackedCustomer {
         write_bytes(key.workspace.as_str().as_bytes(), &mut out);
         write_bytes(key.customer.as_str().as_bytes(), &mut out);
         Outline::of(state, wake_at).write(&mut out);
-        out.bare_varint(state.birth.get());
+        out.bare_varint(state.generation.get());
         out.bare_varint(state.next_instance.get());
         out.bare_varint(state.dedupe.next_segment);
         out.bare_varint(state.dedupe.open.len() as u64);
@@ -139,7 +139,7 @@ impl PackedCustomer {
         let outline = reader.outline();
         let mut state = CustomerState::new(key.clone());
         (state.last_sequence, state.stamp) = (outline.last_sequence, outline.stamp);
-        state.birth = BirthIndex::new(reader.number());
+        state.generation = Generation::new(reader.number());
         state.next_instance = InstanceNumber::new(reader.number());
         state.dedupe.next_segment = reader.number();
         let open = (0..reader.count::<usize>()).map(|_| reader.id(outline.stamp));

@@ -173,7 +173,7 @@ fn customer() -> CustomerState {
         workspace: "default".parse().unwrap(),
         customer: "c-1".parse().unwrap(),
     });
-    state.birth = BirthIndex::new(1);
+    state.generation = Generation::new(1);
     state.last_sequence = Sequence::new(3);
     state.profile.traits = BTreeMap::from([("city".to_owned(), Value::text("Bonn"))]);
     let stamp = Timestamp::from_unix_ms(5);

@@ -89,7 +89,7 @@ message! {
 message! {
     OutboxRow as "OutboxRow" {
         1 => effect,
-        2 => birth,
+        2 => generation,
         3 => created_at,
         4 => position,
         5 => journey,

@@ -150,7 +150,7 @@ message! { Stretch as "Stretch" {
 }}
 
 message! { Remains as "Remains" {
-    1 => birth,
+    1 => generation,
     2 => next_instance,
     3 => next_id_segment,
     4 => operation,

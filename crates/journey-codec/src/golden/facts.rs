@@ -10,7 +10,7 @@ use journey_customer::{
     TimerKind, TurnFact, WaitState, WorkEmitted, WorkKind,
 };
 use journey_types::{
-    AggregateId, BirthIndex, ContentVersion, DefinitionVersion, EffectKey, Fingerprint,
+    AggregateId, ContentVersion, DefinitionVersion, EffectKey, Fingerprint, Generation,
     InstanceNumber, Sequence, TimeSpan, Value,
 };
 
@@ -178,8 +178,8 @@ fn profile_facts() -> Vec<(&'static str, FactBody)> {
     vec![
         (
             "customer_born",
-            FactBody::Born {
-                birth: BirthIndex::new(13),
+            FactBody::Created {
+                generation: Generation::new(13),
             },
         ),
         ("event_accepted", accepted()),

@@ -164,7 +164,7 @@ fn bodies() -> [RelayBody; 17] {
 
 fn remains() -> Arc<Remains> {
     Arc::new(Remains {
-        birth: customer().birth,
+        generation: customer().generation,
         next_instance: instance().number,
         next_id_segment: 2,
         operation: 3,

@@ -13,7 +13,7 @@ use journey_customer::{
 };
 use journey_proto::durable;
 use journey_types::{
-    AddressId, BirthIndex, ContentVersion, Destination, EffectKey, MessageStatus, Sequence,
+    AddressId, ContentVersion, Destination, EffectKey, Generation, MessageStatus, Sequence,
     StoredFormat, Value,
 };
 
@@ -119,7 +119,7 @@ fn row() -> OutboxRow {
     let granted = granted();
     OutboxRow {
         effect: EffectKey::own(9),
-        birth: BirthIndex::new(2),
+        generation: Generation::new(2),
         emitter: None,
         created_at: at(8),
         position: granted.position,

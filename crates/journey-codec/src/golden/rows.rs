@@ -10,9 +10,9 @@ use journey_customer::{
     PausedTurn, RaisedEvent, WatchedGoal, WorkBody, WorkKind,
 };
 use journey_types::{
-    AggregateId, BackupMark, BatchNumber, BirthIndex, CatalogRevision, ContentVersion,
-    DefinitionVersion, EffectKey, Fingerprint, InstanceNumber, Lsn, Sequence, SessionId,
-    StoredFormat, TimeSpan, Timestamp,
+    AggregateId, BackupMark, BatchNumber, CatalogRevision, ContentVersion, DefinitionVersion,
+    EffectKey, Fingerprint, Generation, InstanceNumber, Lsn, Sequence, SessionId, StoredFormat,
+    TimeSpan, Timestamp,
 };
 
 use super::facts::{enrollment, fallback, rest};
@@ -100,7 +100,7 @@ fn effect(
     let row = OutboxRow {
         emitter: None,
         effect,
-        birth: BirthIndex::new(13),
+        generation: Generation::new(13),
         created_at: at(60),
         position: InstanceNumber::new(4).into(),
         journey: id("cart"),
@@ -160,7 +160,7 @@ fn remembered_ids() -> Dedupe {
 
 pub(super) fn customer() -> CustomerState {
     let mut state = CustomerState::new(key());
-    state.birth = BirthIndex::new(13);
+    state.generation = Generation::new(13);
     state.last_sequence = Sequence::new(40);
     state.stamp = at(1_700_000_000_500);
     state.next_instance = InstanceNumber::new(5);

@@ -1,11 +1,11 @@
 //! The newtypes of `journey-types` as fields.
 
 use journey_types::{
-    AggregateId, BackupMark, BatchNumber, BirthIndex, CapId, CatalogRevision, Channel, ConditionId,
+    AggregateId, BackupMark, BatchNumber, CapId, CatalogRevision, Channel, ConditionId,
     ConnectorId, ContentId, ContentVersion, CustomerId, CustomerKey, DefinitionVersion,
-    EnrollmentId, EventId, EventName, Fingerprint, InstanceNumber, JourneyId, Lsn, ProducerId,
-    QueueId, Sequence, SessionId, SourceName, StepId, StoredFormat, TimeSpan, Timestamp,
-    WorkspaceId,
+    EnrollmentId, EventId, EventName, Fingerprint, Generation, InstanceNumber, JourneyId, Lsn,
+    ProducerId, QueueId, Sequence, SessionId, SourceName, StepId, StoredFormat, TimeSpan,
+    Timestamp, WorkspaceId,
 };
 
 use crate::wire::field::Plain;
@@ -36,7 +36,7 @@ macro_rules! counts {
 counts!(
     BackupMark,
     BatchNumber,
-    BirthIndex,
+    Generation,
     CatalogRevision,
     ContentVersion,
     DefinitionVersion,

@@ -3,7 +3,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use journey_types::{
-    BirthIndex, CustomerId, CustomerKey, InstanceNumber, Sequence, Timestamp, Value, WorkspaceId,
+    CustomerId, CustomerKey, Generation, InstanceNumber, Sequence, Timestamp, Value, WorkspaceId,
 };
 
 use super::apply;
@@ -13,14 +13,14 @@ use crate::limits::{TIMELINE_ENTRIES_MAX, TIMELINE_LINE_SIZE_BYTES_MAX};
 use crate::profile::ProfileFact;
 use crate::state::CustomerState;
 
-fn born() -> CustomerState {
+fn created() -> CustomerState {
     let key = CustomerKey {
         workspace: WorkspaceId::default_workspace(),
         customer: CustomerId::new("anna").unwrap(),
     };
     let mut state = CustomerState::new(key);
-    let birth = BirthIndex::new(3);
-    apply(&mut state, &fact(1, FactBody::Born { birth }));
+    let generation = Generation::new(3);
+    apply(&mut state, &fact(1, FactBody::Created { generation }));
     state
 }
 
@@ -41,7 +41,7 @@ fn trait_changed(value: &str) -> FactBody {
 }
 
 fn is_refused(fact: &Fact) -> bool {
-    let mut state = born();
+    let mut state = created();
     catch_unwind(AssertUnwindSafe(|| apply(&mut state, fact))).is_err()
 }
 
@@ -71,7 +71,7 @@ fn a_fact_about_an_instance_that_does_not_run_is_refused() {
 
 #[test]
 fn the_timeline_keeps_the_newest_entries_cut_to_a_line() {
-    let mut state = born();
+    let mut state = created();
     for sequence in 2..100 {
         apply(&mut state, &fact(sequence, trait_changed(&"ü".repeat(500))));
     }
@@ -87,12 +87,12 @@ fn the_timeline_keeps_the_newest_entries_cut_to_a_line() {
 
 #[test]
 fn what_a_customer_takes_in_memory_is_little_and_grows_by_what_is_added() {
-    let before = born().memory_size_bytes();
+    let before = created().memory_size_bytes();
     assert!(
         before < 600,
         "{before} bytes for a customer that was just born"
     );
-    let mut state = born();
+    let mut state = created();
     let text = "x".repeat(10_000);
     apply(&mut state, &fact(2, trait_changed(&text)));
     let grown = state.memory_size_bytes() - before;

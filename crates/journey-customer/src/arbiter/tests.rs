@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use journey_model::{Catalog, Content, PublishedDocument, Source, StepKind, check};
 use journey_types::{
-    BirthIndex, CatalogRevision, Channel, ClusterKey, CustomerEvent, CustomerId, CustomerKey,
-    EventId, EventName, InstanceNumber, SourceName, StoredFormat, Timestamp, Value, WorkspaceId,
+    CatalogRevision, Channel, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EventId,
+    EventName, Generation, InstanceNumber, SourceName, StoredFormat, Timestamp, Value, WorkspaceId,
 };
 
 use super::{GoalWorths, Intent, IntentOrigin, Reason, Ruling, rule};
@@ -114,7 +114,7 @@ fn ruling(
         stamp: Timestamp::EPOCH,
         catalog: &catalog,
         cluster_key: &ClusterKey::new([1; 16]),
-        birth: BirthIndex::new(1),
+        generation: Generation::new(1),
         workspace_zone: "UTC",
         delivery: &DeliverySettings::default(),
         set_aside_has_room: true,

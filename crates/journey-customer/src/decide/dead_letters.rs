@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_types::{BirthIndex, EffectKey, MessageStatus};
+use journey_types::{EffectKey, Generation, MessageStatus};
 
 use crate::command::{Outcome, Rejection, Reply};
 use crate::effect::{EffectBody, OutboxRow};
@@ -88,12 +88,12 @@ pub(super) fn settle_late(
 /// Hands a dead letter over anew, with a fresh retry budget.
 pub(super) fn replay_dead_letter(
     turn: &mut Turn<'_>,
-    birth: BirthIndex,
+    generation: Generation,
     effect: EffectKey,
     even_withdrawn: bool,
 ) -> Result<Reply, Rejection> {
     let letter = turn.state().incidents.dead_letters.get(&effect).cloned();
-    let letter = letter.filter(|letter| letter.row.birth == birth);
+    let letter = letter.filter(|letter| letter.row.generation == generation);
     let letter = letter.ok_or(Rejection::NotSetAside)?;
     if let Some(send_by) = letter.row.send_by.filter(|send_by| *send_by < turn.stamp) {
         let reason = format!("its send deadline passed at {send_by}; discard it");

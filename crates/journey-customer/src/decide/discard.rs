@@ -1,6 +1,6 @@
 //! `Discard`: an operator gives something up that was set aside.
 
-use journey_types::BirthIndex;
+use journey_types::Generation;
 
 use super::quarantine;
 use crate::command::{Rejection, Reply};
@@ -10,16 +10,16 @@ use crate::turn::Turn;
 /// Gives something up that was set aside.
 pub(super) fn decide(
     turn: &mut Turn<'_>,
-    birth: BirthIndex,
+    generation: Generation,
     what: SetAside,
 ) -> Result<Reply, Rejection> {
     let size_bytes = match what {
         SetAside::DeadLetter(effect) => {
             let letter = turn.state().incidents.dead_letters.get(&effect);
-            let letter = letter.filter(|letter| letter.row.birth == birth);
+            let letter = letter.filter(|letter| letter.row.generation == generation);
             letter.ok_or(Rejection::NotSetAside)?.size_bytes
         }
-        SetAside::Command(entry) => quarantine::of_life(turn, birth, entry)?.size_bytes,
+        SetAside::Command(entry) => quarantine::of_generation(turn, generation, entry)?.size_bytes,
     };
     turn.record(IncidentFact::Closed {
         what,

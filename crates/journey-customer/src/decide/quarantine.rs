@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_types::{BirthIndex, Sequence};
+use journey_types::{Generation, Sequence};
 
 use super::{enroll, ingest};
 use crate::command::{Command, IngestMode, Rejection, Reply};
@@ -13,10 +13,10 @@ use crate::turn::Turn;
 /// Takes a quarantined event or enroll call in again.
 pub(super) fn replay_command(
     turn: &mut Turn<'_>,
-    birth: BirthIndex,
+    generation: Generation,
     entry: Sequence,
 ) -> Result<Reply, Rejection> {
-    let command = of_life(turn, birth, entry)?;
+    let command = of_generation(turn, generation, entry)?;
     if command.event.is_none() && command.enrollment.is_none() {
         let reason = format!(
             "a `{}` is retried automatically if it is still due; discard it",
@@ -69,8 +69,8 @@ pub(super) fn quarantine(
     if parks {
         record_parking(turn, reason);
     }
-    let birth = turn.state().birth;
-    Ok(Reply::Quarantined { birth, entry })
+    let generation = turn.state().generation;
+    Ok(Reply::Quarantined { generation, entry })
 }
 
 /// Parks the customer alone.
@@ -99,12 +99,12 @@ pub(super) fn release(turn: &mut Turn<'_>) -> Reply {
     Reply::Released { was_parked }
 }
 
-pub(super) fn of_life(
+pub(super) fn of_generation(
     turn: &Turn<'_>,
-    birth: BirthIndex,
+    generation: Generation,
     entry: Sequence,
 ) -> Result<Arc<QuarantinedCommand>, Rejection> {
     let command = turn.state().incidents.quarantined.get(&entry).cloned();
-    let command = command.filter(|_| turn.state().birth == birth);
+    let command = command.filter(|_| turn.state().generation == generation);
     command.ok_or(Rejection::NotSetAside)
 }

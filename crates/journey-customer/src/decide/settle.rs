@@ -4,7 +4,7 @@
 //! counts when it says that the message went out or the work is done; a failure of an earlier
 //! attempt says nothing about the current one and is passed over.
 
-use journey_types::{BirthIndex, CustomerId, EffectKey, MessageStatus, Sequence};
+use journey_types::{CustomerId, EffectKey, Generation, MessageStatus, Sequence};
 
 use super::dead_letters;
 use crate::command::{Outcome, Rejection, Reply};
@@ -20,13 +20,13 @@ use crate::turn::Turn;
 /// [`Rejection::OutcomeUnfit`] when a message is said to be done, or work to be sent.
 pub(super) fn decide(
     turn: &mut Turn<'_>,
-    birth: BirthIndex,
+    generation: Generation,
     (effect, attempt): (EffectKey, u32),
     outcome: &Outcome,
 ) -> Result<Reply, Rejection> {
     let state = turn.state();
     let emitter = match effect.origin {
-        0 => Some(&state.key.customer).filter(|_| birth == state.birth),
+        0 => Some(&state.key.customer).filter(|_| generation == state.generation),
         origin => state.identity.merges.emitters.get(&origin),
     };
     match emitter.cloned() {

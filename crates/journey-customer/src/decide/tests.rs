@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use journey_model::Catalog;
 use journey_types::{
-    BirthIndex, ClusterKey, CustomerId, CustomerKey, EffectKey, StoredFormat, Timestamp,
+    ClusterKey, CustomerId, CustomerKey, EffectKey, Generation, StoredFormat, Timestamp,
     WorkspaceId,
 };
 
@@ -29,7 +29,7 @@ fn decide_for(state: &CustomerState, command: &Command) -> Result<(usize, Reply)
         stamp: Timestamp::from_unix_ms(5_000),
         catalog: &Catalog::default(),
         cluster_key: &ClusterKey::new([1; 16]),
-        birth: BirthIndex::new(1),
+        generation: Generation::new(1),
         workspace_zone: "UTC",
         delivery: &DeliverySettings::default(),
         set_aside_has_room: true,
@@ -56,7 +56,7 @@ fn what_changes_nothing_makes_no_facts_and_no_customer() {
     let continued = decide_for(&state, &Command::ContinueTurn);
     assert_eq!(continued, Ok((0, Reply::Continued)));
     let settle = Command::Settle {
-        birth: BirthIndex::new(9),
+        generation: Generation::new(9),
         effect: EffectKey::own(1),
         attempt: 1,
         outcome: Outcome::Sent,

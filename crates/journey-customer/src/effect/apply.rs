@@ -65,7 +65,7 @@ fn grant(state: &mut CustomerState, granted: &MessageGranted) {
     let effect = state.last_sequence.into();
     let row = OutboxRow {
         effect,
-        birth: state.birth,
+        generation: state.generation,
         emitter: None,
         created_at: state.stamp,
         position: granted.position,
@@ -107,7 +107,7 @@ fn emit(state: &mut CustomerState, emitted: &WorkEmitted) {
     let effect = state.last_sequence.into();
     let row = OutboxRow {
         effect,
-        birth: state.birth,
+        generation: state.generation,
         emitter: None,
         created_at: state.stamp,
         position: emitted.position,

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_types::{
-    AddressId, BirthIndex, Channel, ClusterKey, ContentId, ContentVersion, CustomerId, CustomerKey,
-    DefinitionVersion, Destination, EffectId, EffectKey, EffectOrigin, JourneyId, MessageToken,
-    StepId, Timestamp, Value,
+    AddressId, Channel, ClusterKey, ContentId, ContentVersion, CustomerId, CustomerKey,
+    DefinitionVersion, Destination, EffectId, EffectKey, EffectOrigin, Generation, JourneyId,
+    MessageToken, StepId, Timestamp, Value,
 };
 
 use super::{Attempt, MessageRef};
@@ -30,8 +30,8 @@ pub type Outbox = BTreeMap<EffectKey, Arc<OutboxRow>>;
 pub struct OutboxRow {
     /// The fact that emitted it; names it within the customer.
     pub effect: EffectKey,
-    /// The customer's life it was emitted in.
-    pub birth: BirthIndex,
+    /// The customer's generation it was emitted in.
+    pub generation: Generation,
     /// Who emitted it, where that is another identifier.
     pub emitter: Option<CustomerId>,
     /// When.
@@ -80,7 +80,7 @@ impl OutboxRow {
         EffectId {
             origin,
             customer: holder.beside(self.emitter.as_ref().unwrap_or(&holder.customer)),
-            birth: self.birth,
+            generation: self.generation,
             sequence: self.effect.sequence,
             ordinal: 0,
         }

@@ -156,7 +156,7 @@ fn outcome_of<'f>(
             let number = row.position.instance;
             Some((number, journey, *version, Outcome::Withdrawal))
         }
-        FactBody::Born { .. }
+        FactBody::Created { .. }
         | FactBody::Profile(_)
         | FactBody::History(_)
         | FactBody::Entry(_)

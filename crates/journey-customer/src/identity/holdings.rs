@@ -59,7 +59,7 @@ impl Holdings {
             care,
             learning,
             key: _,
-            birth: _,
+            generation: _,
             last_sequence: _,
             stamp: _,
             dedupe: _,

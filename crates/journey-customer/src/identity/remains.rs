@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_types::{
-    BirthIndex, CustomerKey, DefinitionVersion, InstanceNumber, JourneyId, Sequence, Timestamp,
+    CustomerKey, DefinitionVersion, Generation, InstanceNumber, JourneyId, Sequence, Timestamp,
 };
 
 use super::Erasure;
@@ -15,8 +15,8 @@ use crate::CustomerState;
 /// All that a tombstone needs to refuse what comes late, and to go on when it is let in again.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remains {
-    /// Its life.
-    pub birth: BirthIndex,
+    /// Its generation.
+    pub generation: Generation,
     /// The number that its next instance gets.
     pub next_instance: InstanceNumber,
     /// The number that its next segment of event ids gets.
@@ -36,7 +36,7 @@ impl Remains {
     #[must_use]
     pub fn of(state: &CustomerState) -> Self {
         Self {
-            birth: state.birth,
+            generation: state.generation,
             next_instance: state.next_instance,
             next_id_segment: state.dedupe.next_segment,
             operation: state.standing.operation,
@@ -51,7 +51,7 @@ impl Remains {
     pub fn tombstone(&self, key: CustomerKey, as_of: (Sequence, Timestamp)) -> CustomerState {
         let mut state = CustomerState::new(key);
         (state.last_sequence, state.stamp) = as_of;
-        (state.birth, state.next_instance) = (self.birth, self.next_instance);
+        (state.generation, state.next_instance) = (self.generation, self.next_instance);
         state.dedupe.next_segment = self.next_id_segment;
         state.standing.operation = self.operation;
         state.identity.erasure = self.erasure;

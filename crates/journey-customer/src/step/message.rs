@@ -137,6 +137,6 @@ pub(crate) fn effect_named_by(turn: &Turn<'_>, event: &CustomerEvent) -> Option<
     let id: EffectId = text.parse().ok()?;
     let state = turn.state();
     let key = state.effect_key(&id.customer.customer, id.sequence)?;
-    let is_of_this_life = key.origin > 0 || id.birth == state.birth;
-    (id.customer.workspace == state.key.workspace && is_of_this_life).then_some(key)
+    let is_of_this_generation = key.origin > 0 || id.generation == state.generation;
+    (id.customer.workspace == state.key.workspace && is_of_this_generation).then_some(key)
 }

@@ -255,7 +255,7 @@ steps:
     world.script("event start who=Anna \n claim \n advance 2m \n claim");
     let effect = EffectKey::own(4);
     let settle = |attempt: u32, outcome: Outcome| Command::Settle {
-        birth: world.state.birth,
+        generation: world.state.generation,
         effect,
         attempt,
         outcome,

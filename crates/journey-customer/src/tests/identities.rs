@@ -175,13 +175,13 @@ fn a_message_in_a_workers_hands_keeps_its_name_and_counts_for_the_persons_cap() 
     assert_eq!(
         (
             moved.emitter.clone().unwrap().as_str(),
-            moved.birth,
+            moved.generation,
             moved.effect.sequence
         ),
-        ("a", row.birth, row.effect.sequence)
+        ("a", row.generation, row.effect.sequence)
     );
     let settle = Command::Settle {
-        birth: row.birth,
+        generation: row.generation,
         effect: row.effect,
         attempt: 1,
         outcome: Outcome::Sent,

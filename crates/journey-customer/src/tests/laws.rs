@@ -183,7 +183,7 @@ impl World {
         let reason = "because".to_owned();
         let retry_at = self.now.plus(TimeSpan::from_secs(600));
         let command = Command::Settle {
-            birth: row.birth,
+            generation: row.generation,
             effect: row.effect,
             attempt: row.attempt.saturating_sub(u32::try_from(age).unwrap()),
             outcome: match outcome {
@@ -351,7 +351,7 @@ fn the_random_commands_reach_every_kind_of_fact() {
     }
     let expected = [
         "MatchedEarly",
-        "Born",
+        "Created",
         "EnrollmentAccepted",
         "Claimed",
         "Settled",
@@ -397,7 +397,7 @@ fn kind_of(body: &FactBody) -> String {
     };
     let text = format!("{body:?}");
     let name = match text.split_once('(') {
-        Some((_, fact)) if !matches!(body, FactBody::Born { .. }) => word(fact.to_owned()),
+        Some((_, fact)) if !matches!(body, FactBody::Created { .. }) => word(fact.to_owned()),
         _ => word(text),
     };
     match body {

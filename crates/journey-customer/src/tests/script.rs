@@ -22,8 +22,8 @@ use journey_model::{
     Catalog, ContextValue, DocumentKind, Instruction, PublishedDocument, Source, check,
 };
 use journey_types::{
-    BirthIndex, CatalogRevision, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EffectKey,
-    EnrollmentId, EventId, EventName, JourneyId, SourceName, StepId, StoredFormat, TimeSpan,
+    CatalogRevision, ClusterKey, CustomerEvent, CustomerId, CustomerKey, EffectKey, EnrollmentId,
+    EventId, EventName, Generation, JourneyId, SourceName, StepId, StoredFormat, TimeSpan,
     Timestamp, Value, WorkspaceId,
 };
 
@@ -334,9 +334,9 @@ impl World {
             "retry" => self.retry(rest),
             "replay" => self.replay(rest == "withdrawn"),
             "discard" => {
-                let birth = self.state.birth;
+                let generation = self.state.generation;
                 let what = self.set_aside();
-                self.command(&Command::Discard { birth, what });
+                self.command(&Command::Discard { generation, what });
             }
             _ => panic!("unknown line in a script: {line}"),
         }
@@ -471,21 +471,21 @@ impl World {
     }
 
     fn replay(&mut self, even_withdrawn: bool) {
-        let birth = self.state.birth;
+        let generation = self.state.generation;
         self.command(&match self.set_aside() {
             SetAside::DeadLetter(effect) => Command::ReplayDeadLetter {
-                birth,
+                generation,
                 effect,
                 even_withdrawn,
             },
-            SetAside::Command(entry) => Command::ReplayQuarantined { birth, entry },
+            SetAside::Command(entry) => Command::ReplayQuarantined { generation, entry },
         });
     }
 
     fn settle(&mut self, outcome: Outcome) {
         let (effect, attempt) = self.last_claim.unwrap();
         self.command(&Command::Settle {
-            birth: self.state.birth,
+            generation: self.state.generation,
             effect,
             attempt,
             outcome,
@@ -583,7 +583,7 @@ impl World {
             stamp: self.now.max(self.state.stamp),
             catalog: self.catalog.within(&self.state.key.workspace),
             cluster_key: &ClusterKey::new([1; 16]),
-            birth: BirthIndex::new(7),
+            generation: Generation::new(7),
             workspace_zone: "UTC",
             delivery: &self.delivery,
             set_aside_has_room: self.set_aside_has_room,

@@ -57,7 +57,7 @@ impl<'a> Turn<'a> {
         let asked = outstanding(&self.state, self.context.catalog, self.context.n_sweeps);
         let asked: Vec<&'a Operation> = asked.collect();
         if self.state.last_sequence == Sequence::default() {
-            // Whoever is born now was not there when it was asked.
+            // Whoever is created now was not there when it was asked.
             self.followed = asked.first().map_or(0, |newest| newest.number);
         } else {
             self.follow_those(asked.into_iter().rev());

@@ -110,7 +110,7 @@ impl Turn<'_> {
         let (sender, _) = self.last_received(own.customer.as_str());
         let id = EventId::new(format!(
             "{sender:x}-{}-{}",
-            self.state.birth, self.state.last_sequence
+            self.state.generation, self.state.last_sequence
         ))
         .expect("three numbers");
         let source = SourceName::new(EMITTED_SOURCE).expect("a short text");
@@ -144,7 +144,7 @@ impl Turn<'_> {
         // Unique: whatever raises events records a fact before the next ones are raised.
         let id = format!(
             "{}-{}-{name}{mark}{about}",
-            state.birth, state.last_sequence
+            state.generation, state.last_sequence
         );
         let event = CustomerEvent {
             customer: state.key.clone(),

@@ -10,7 +10,7 @@
 
 use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use journey_types::{
-    BirthIndex, CustomerId, CustomerKey, EffectId, EffectOrigin, Incarnation, Sequence, WorkspaceId,
+    CustomerId, CustomerKey, EffectId, EffectOrigin, Generation, Incarnation, Sequence, WorkspaceId,
 };
 
 use crate::idempotency_key::idempotency_key;
@@ -68,7 +68,7 @@ pub(super) fn packed(effect: &EffectId) -> String {
         }
         None => put_text(&mut bytes, customer),
     }
-    put_number(&mut bytes, effect.birth.get());
+    put_number(&mut bytes, effect.generation.get());
     put_number(&mut bytes, effect.sequence.get());
     put_number(&mut bytes, u64::from(effect.ordinal));
     BASE32_NOPAD.encode(&bytes).to_ascii_lowercase()
@@ -103,7 +103,7 @@ pub(super) fn unpacked(text: &str) -> Option<EffectId> {
             workspace,
             customer,
         },
-        birth: BirthIndex::new(rest.number()?),
+        generation: Generation::new(rest.number()?),
         sequence: Sequence::new(rest.number()?),
         ordinal: rest.number()?.try_into().ok()?,
     };

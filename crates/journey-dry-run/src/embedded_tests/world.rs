@@ -252,7 +252,7 @@ impl World {
 
     fn settle(&mut self, hand_over: &HandOver, outcome: Outcome) -> Result<(), PartitionError> {
         let command = Command::Settle {
-            birth: hand_over.row.birth,
+            generation: hand_over.row.generation,
             effect: hand_over.row.effect,
             attempt: hand_over.row.attempt,
             outcome,

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use journey_customer::{Command, Learned, OutboxRow, Rejection, RelayLane, Reply};
 use journey_model::Catalog;
 use journey_types::{
-    Advance, BackupMark, BirthIndex, CustomerKey, Destination, Lsn, Sequence, TimeSpan, Timestamp,
+    Advance, BackupMark, CustomerKey, Destination, Generation, Lsn, Sequence, TimeSpan, Timestamp,
     WorkspaceId,
 };
 
@@ -385,7 +385,7 @@ pub struct QuarantineEntry {
     /// With whom it lies.
     pub customer: CustomerKey,
     /// In which life.
-    pub birth: BirthIndex,
+    pub generation: Generation,
     /// The fact that set it aside.
     pub entry: Sequence,
 }

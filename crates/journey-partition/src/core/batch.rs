@@ -7,7 +7,7 @@ use std::time::Instant;
 use journey_codec::{BatchWriter, Record, Turn};
 use journey_customer::{Fact, Reply};
 use journey_model::Catalog;
-use journey_types::{BatchNumber, BirthIndex, CustomerKey, SessionId};
+use journey_types::{BatchNumber, CustomerKey, Generation, SessionId};
 
 use crate::body::Body;
 use crate::core::active_customer::{Mail, Origin};
@@ -43,7 +43,7 @@ pub(crate) struct OpenBatch {
     pub(crate) turns: Vec<DecidedTurn>,
     pub(crate) writer: BatchWriter,
     pub(crate) number: BatchNumber,
-    birth: BirthIndex,
+    generation: Generation,
     n_fires: usize,
     fires_size_bytes: usize,
     /// What the facts in it say.
@@ -61,17 +61,17 @@ impl OpenBatch {
             is_crowded: None,
             writer: BatchWriter::new(session, number),
             number,
-            birth: BirthIndex::new(session.get() + number.get()),
+            generation: Generation::new(session.get() + number.get()),
             n_fires: 0,
             fires_size_bytes: 0,
             figures: FactFigures::default(),
         }
     }
 
-    /// The birth index of customers born in it: session plus number. It grows for ever, since a
+    /// The generation of customers created in it: session plus number. It grows for ever, since a
     /// later session's id is beyond the place of every batch before it.
-    pub(crate) const fn birth(&self) -> BirthIndex {
-        self.birth
+    pub(crate) const fn generation(&self) -> Generation {
+        self.generation
     }
 
     pub(crate) const fn is_empty(&self) -> bool {

@@ -125,7 +125,7 @@ impl PartitionCore {
             Leadership::Waiting { .. } | Leadership::Opening { .. } | Leadership::Leading(_) => {}
         }
         let command = Command::Settle {
-            birth: row.birth,
+            generation: row.generation,
             effect: row.effect,
             attempt: row.attempt,
             outcome: Outcome::Returned { retry_at: None },

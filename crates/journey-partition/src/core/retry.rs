@@ -4,7 +4,7 @@
 use std::hash::Hasher as _;
 
 use journey_customer::{CustomerState, Outcome, RetryBudget};
-use journey_types::{BirthIndex, CustomerKey, EffectKey, TimeSpan, Timestamp};
+use journey_types::{CustomerKey, EffectKey, Generation, TimeSpan, Timestamp};
 use xxhash_rust::xxh3::Xxh3;
 
 use crate::core::PartitionCore;
@@ -17,12 +17,12 @@ impl PartitionCore {
     pub(crate) fn paused(
         &self,
         outcome: Outcome,
-        (state, birth, effect, attempt): (&CustomerState, BirthIndex, EffectKey, u32),
+        (state, generation, effect, attempt): (&CustomerState, Generation, EffectKey, u32),
         stamp: Timestamp,
     ) -> Outcome {
         let of_attempts = |n_attempts| FailedAttempt {
             customer: &state.key,
-            birth,
+            generation,
             effect,
             attempt,
             n_attempts,
@@ -62,7 +62,7 @@ impl PartitionCore {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FailedAttempt<'a> {
     pub(crate) customer: &'a CustomerKey,
-    pub(crate) birth: BirthIndex,
+    pub(crate) generation: Generation,
     pub(crate) effect: EffectKey,
     /// 1 for the first.
     pub(crate) attempt: u32,
@@ -102,7 +102,7 @@ fn jitter(failed: FailedAttempt<'_>) -> u64 {
     let mut hasher = Xxh3::new();
     hasher.update(failed.customer.workspace.as_str().as_bytes());
     hasher.update(failed.customer.customer.as_str().as_bytes());
-    hasher.write_u64(failed.birth.get());
+    hasher.write_u64(failed.generation.get());
     hasher.write_u64(failed.effect.sequence.get());
     hasher.write_u32(failed.attempt);
     hasher.digest()

@@ -320,7 +320,7 @@ impl PartitionCore {
         }
     }
 
-    /// Why nobody is born by the command, who would be one customer too many.
+    /// Why nobody is created by the command, who would be one customer too many.
     fn refusal_of_new(&self, idx: ActiveIdx, command: &Command) -> Option<Refusal> {
         if !matches!(
             command,

@@ -96,11 +96,14 @@ impl PartitionCore {
             Origin::Caller { ticket, position } => {
                 self.counters.n_accepted += u64::from(reply == Reply::Accepted);
                 let answer = match (reply, mail.command) {
-                    (Reply::Quarantined { birth, entry }, Command::Quarantine { reason, .. }) => {
+                    (
+                        Reply::Quarantined { generation, entry },
+                        Command::Quarantine { reason, .. },
+                    ) => {
                         let customer = after.key();
                         let kept = Some(Box::new(QuarantineEntry {
                             customer,
-                            birth,
+                            generation,
                             entry,
                         }));
                         Answer::Refused(Refusal::Quarantined { reason, kept })

@@ -78,7 +78,7 @@ impl PartitionCore {
             stamp: turn_stamp,
             catalog: self.catalog.within(&state.key.workspace),
             cluster_key: &self.options.cluster_key,
-            birth: batch.birth(),
+            generation: batch.generation(),
             workspace_zone: WORKSPACE_ZONE,
             delivery: &self.options.delivery,
             set_aside_has_room,
@@ -173,8 +173,8 @@ impl PartitionCore {
             self.activations.loaded();
             self.counters.n_cold_activations += 1;
         }
-        let unborn = || Arc::new(CustomerState::new(active.key.clone()));
-        let state = loaded.state.unwrap_or_else(unborn);
+        let blank = || Arc::new(CustomerState::new(active.key.clone()));
+        let state = loaded.state.unwrap_or_else(blank);
         self.customers.measure(idx, &state);
         drop(self.customers.get_mut(idx).set_head(Body::of(state)));
         self.counters.n_activations += 1;
@@ -201,16 +201,16 @@ impl PartitionCore {
             }
             (
                 Command::Settle {
-                    birth,
+                    generation,
                     effect,
                     attempt,
                     outcome,
                 },
                 _,
             ) => {
-                let outcome = self.paused(outcome, (state, birth, effect, attempt), stamp);
+                let outcome = self.paused(outcome, (state, generation, effect, attempt), stamp);
                 Command::Settle {
-                    birth,
+                    generation,
                     effect,
                     attempt,
                     outcome,

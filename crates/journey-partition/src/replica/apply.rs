@@ -204,11 +204,11 @@ impl Replica {
         if self.passed.is_some_and(|it| it.covers(lsn, place.slot)) {
             return Ok(());
         }
-        let may_have_rows = self.reach.covers(lsn, place.slot) || !begins_life(turn);
+        let may_have_rows = self.reach.covers(lsn, place.slot) || !begins_generation(turn);
         let is_new = !may_have_rows && self.cache.find(&place).is_none();
         let idx = if is_new {
             debug_assert!(!matches!(self.rows.head_index(&place), Ok(Some(_))));
-            self.keep_unborn(&place)
+            self.keep_blank(&place)
         } else {
             self.at_hand(&place)?
         };
@@ -275,22 +275,22 @@ impl Replica {
         }
         Ok(match self.rows.read_customer(place)? {
             Some(read) => self.cache.keep(place, read.state, Some(read.written)),
-            None => self.keep_unborn(place),
+            None => self.keep_blank(place),
         })
     }
 
-    fn keep_unborn(&mut self, place: &Place) -> CacheIdx {
-        let unborn = Arc::new(CustomerState::new(place.customer.clone()));
-        self.cache.keep(place, unborn, None)
+    fn keep_blank(&mut self, place: &Place) -> CacheIdx {
+        let blank = Arc::new(CustomerState::new(place.customer.clone()));
+        self.cache.keep(place, blank, None)
     }
 
     /// What the partition itself learns from a fact. It has no part in the customer's row mark:
     /// control is as of the checkpoint index, and counts have marks of their own.
     fn note(&mut self, lsn: Lsn, customer: &CustomerKey, event: &Fact) {
         self.control.stamp = self.control.stamp.max(event.stamp);
-        if matches!(event.body, FactBody::Born { .. }) && !customer.is_address_record() {
+        if matches!(event.body, FactBody::Created { .. }) && !customer.is_address_record() {
             self.control.n_customers += 1;
-            self.note_birth(customer);
+            self.note_creation(customer);
         }
         if let FactBody::Standing(StandingFact::Reviewed { begun, ended, .. }) = &event.body {
             self.control.count_met(begun, ended);
@@ -340,7 +340,7 @@ fn check_order(turn: &Turn, mut last: Sequence) -> Result<(), Sequence> {
     Ok(())
 }
 
-fn begins_life(turn: &Turn) -> bool {
+fn begins_generation(turn: &Turn) -> bool {
     let first = turn.events.first();
     first.is_some_and(|first| first.sequence == Sequence::default().next())
 }

@@ -140,14 +140,14 @@ impl Replica {
 }
 
 /// Whether the customer was ever heard of.
-pub(super) fn was_born(state: &CustomerState) -> bool {
+pub(super) fn was_created(state: &CustomerState) -> bool {
     state.last_sequence.get() > 0
 }
 
 /// Whether it is part of the partition's state. One that is pseudonymized is so under its
 /// pseudonym, and each replica removes the rows of its id when it comes to that.
 pub(super) fn is_in_state(state: &CustomerState) -> bool {
-    was_born(state) && !state.identity.is_pseudonymized
+    was_created(state) && !state.identity.is_pseudonymized
 }
 
 /// Two ascending rows of things as one. What both hold comes once.

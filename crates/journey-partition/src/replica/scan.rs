@@ -19,7 +19,7 @@ use journey_customer::CustomerState;
 use journey_types::{CustomerKey, N_SLOTS};
 
 use super::place::Place;
-use super::reads::was_born;
+use super::reads::was_created;
 use super::rows::{Rows, is_whole};
 use super::{Replica, SharedReplica};
 use crate::body::Body;
@@ -224,7 +224,7 @@ impl ScannedCustomer {
                 replica.state_as_it_lies(&self.place)?
             }
         };
-        Ok(state.filter(|state| was_born(state)))
+        Ok(state.filter(|state| was_created(state)))
     }
 }
 

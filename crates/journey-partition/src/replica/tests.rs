@@ -467,7 +467,7 @@ fn checkpoint_index_moves_only_when_a_pass_is_finished() {
 }
 
 #[test]
-fn restart_looks_for_rows_only_of_those_born_before_a_pass_began() {
+fn restart_looks_for_rows_only_of_those_created_before_a_pass_began() {
     let mut world = small_world();
     let began_at = world.replica.lock().applied();
     world.act(Act::Checkpoint { n_steps: 1 });

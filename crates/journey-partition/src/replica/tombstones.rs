@@ -15,7 +15,7 @@ use journey_types::{CustomerKey, Lsn, Sequence};
 
 use super::Replica;
 use super::place::Place;
-use super::reads::was_born;
+use super::reads::was_created;
 use crate::body::Body;
 use crate::error::PartitionError;
 
@@ -26,7 +26,7 @@ impl Replica {
         customer: &CustomerKey,
     ) -> Result<Option<Arc<CustomerState>>, PartitionError> {
         let place = Place::of(&self.cluster_key, &customer.pseudonym(&self.cluster_key));
-        let tombstone = self.state_as_it_lies(&place)?.filter(|it| was_born(it));
+        let tombstone = self.state_as_it_lies(&place)?.filter(|it| was_created(it));
         Ok(tombstone.map(|tombstone| {
             let as_of = (tombstone.last_sequence, tombstone.stamp);
             let mut state = Remains::of(&tombstone).tombstone(customer.clone(), as_of);

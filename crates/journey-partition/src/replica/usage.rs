@@ -45,7 +45,7 @@ impl UsageLook {
         self.has_changed = true;
     }
 
-    fn note_birth(&mut self, place: &Place, size_bytes: u64) {
+    fn note_creation(&mut self, place: &Place, size_bytes: u64) {
         let is_passed = place.slot.get() < self.next_slot;
         let found = self.found.as_mut().filter(|_| is_passed);
         for usages in self.known.iter_mut().chain(found) {
@@ -137,14 +137,14 @@ impl Replica {
         self.usage.known.as_ref()
     }
 
-    /// Counts somebody who was just born.
-    pub(super) fn note_birth(&mut self, customer: &CustomerKey) {
+    /// Counts somebody who was just created.
+    pub(super) fn note_creation(&mut self, customer: &CustomerKey) {
         if self.usage.known.is_none() && self.usage.found.is_none() {
             return;
         }
         let place = Place::of(&self.cluster_key, customer);
         let state = self.state_as_it_lies(&place).ok().flatten();
         let size_bytes = state.map_or(0, |state| state.size_bytes() as u64);
-        self.usage.note_birth(&place, size_bytes);
+        self.usage.note_creation(&place, size_bytes);
     }
 }

@@ -156,7 +156,7 @@ fn task_of(node: &Node, state: &CustomerState, row: &OutboxRow) -> Option<(Strin
         .and_then(|plan| Some(plan.step(plan.step_idx(&row.step)?)));
     let pause = pause_of(node, state, row);
     let task = wire::Task {
-        id: id_text(node.origin(), &state.key, row.birth, row.effect),
+        id: id_text(node.origin(), &state.key, row.generation, row.effect),
         customer_id: state.key.customer.to_string(),
         journey: row.journey.to_string(),
         step: step
@@ -324,7 +324,7 @@ async fn complete_here(
         return Err(gone());
     };
     ask(Command::Settle {
-        birth: row.birth,
+        generation: row.generation,
         effect,
         attempt: row.attempt,
         outcome: Outcome::Completed { result },

@@ -52,7 +52,7 @@ pub(super) fn event_result(
                 kept: Some(kept), ..
             } = refusal
             {
-                result.quarantine_id = id_text(origin, &kept.customer, kept.birth, kept.entry);
+                result.quarantine_id = id_text(origin, &kept.customer, kept.generation, kept.entry);
             }
             result
         }

@@ -237,7 +237,7 @@ impl<'t> Trial<'t> {
             stamp: self.node.now(),
             catalog: self.catalog.within(&state.key.workspace),
             cluster_key: self.node.cluster_key(),
-            birth: state.birth,
+            generation: state.generation,
             workspace_zone: "UTC",
             delivery: &self.delivery,
             set_aside_has_room: true,

@@ -90,7 +90,7 @@ impl DeadLetterApi {
         let state = handle.customer(&id.customer).map_err(internal)?;
         let letter = state.as_ref().and_then(|state| {
             let letter = state.incidents.dead_letters.get(&id.key());
-            letter.filter(|letter| letter.row.birth == id.birth)
+            letter.filter(|letter| letter.row.generation == id.generation)
         });
         let letter = letter.ok_or(ServerError::NotFound {
             kind: "dead letter",
@@ -233,7 +233,7 @@ fn summary(node: &Node, customer: &CustomerKey, letter: &DeadLetter) -> wire::De
     let row = &letter.row;
     let origin = node.origin_at(row.created_at);
     wire::DeadLetter {
-        effect_id: id_text(origin, customer, row.birth, row.effect),
+        effect_id: id_text(origin, customer, row.generation, row.effect),
         kind: row.kind().to_owned(),
         destination: row.destination.to_string(),
         workspace: customer.workspace.to_string(),

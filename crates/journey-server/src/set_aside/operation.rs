@@ -36,23 +36,23 @@ type Meant = (Vec<String>, bool);
 
 impl SetAsideOperation {
     fn command(self, id: &EffectId) -> Command {
-        let (birth, sequence) = (id.birth, id.sequence);
+        let (generation, sequence) = (id.generation, id.sequence);
         match self {
             Self::ReplayDeadLetters { even_withdrawn } => Command::ReplayDeadLetter {
-                birth,
+                generation,
                 effect: id.key(),
                 even_withdrawn,
             },
             Self::DiscardDeadLetters => Command::Discard {
-                birth,
+                generation,
                 what: SetAside::DeadLetter(id.key()),
             },
             Self::ReplayQuarantined => Command::ReplayQuarantined {
-                birth,
+                generation,
                 entry: sequence,
             },
             Self::DiscardQuarantined => Command::Discard {
-                birth,
+                generation,
                 what: SetAside::Command(sequence),
             },
         }
@@ -64,13 +64,13 @@ impl SetAsideOperation {
         match self {
             Self::ReplayDeadLetters { .. } | Self::DiscardDeadLetters => {
                 let rows = filter.dead_letters_of(state).map(|letter| &letter.row);
-                rows.map(|row| id_text(origin, &state.key, row.birth, row.effect))
+                rows.map(|row| id_text(origin, &state.key, row.generation, row.effect))
                     .collect()
             }
             Self::ReplayQuarantined | Self::DiscardQuarantined => {
                 let entries = state.incidents.quarantined.keys();
                 entries
-                    .map(|entry| id_text(origin, &state.key, state.birth, *entry))
+                    .map(|entry| id_text(origin, &state.key, state.generation, *entry))
                     .collect()
             }
         }

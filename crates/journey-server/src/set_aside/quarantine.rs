@@ -77,7 +77,7 @@ impl QuarantineApi {
             (partition, Target::Nowhere) => return Err(self.node.not_leader(partition).into()),
         };
         let state = handle.customer(&id.customer).map_err(internal)?;
-        let state = state.filter(|state| state.birth == id.birth);
+        let state = state.filter(|state| state.generation == id.generation);
         let found = state.as_ref().and_then(|state| {
             let command = state.incidents.quarantined.get(&id.sequence)?;
             let mut wire = summary(&self.node, state, id.sequence, command);
@@ -257,7 +257,7 @@ fn summary(
 ) -> wire::QuarantinedCommand {
     let key = &state.key;
     let mut wire = wire::QuarantinedCommand {
-        id: id_text(node.origin(), key, state.birth, entry),
+        id: id_text(node.origin(), key, state.generation, entry),
         workspace: key.workspace.to_string(),
         customer_id: key.customer.to_string(),
         kind: command.kind.clone(),

@@ -50,8 +50,8 @@ async fn effect_id(
     token: &MessageToken,
     holder: &CustomerState,
 ) -> Result<Option<EffectId>, Status> {
-    let (customer, birth) = if token.effect.origin == 0 {
-        (holder.key.clone(), holder.birth)
+    let (customer, generation) = if token.effect.origin == 0 {
+        (holder.key.clone(), holder.generation)
     } else {
         let Some(emitter) = holder.identity.merges.emitters.get(&token.effect.origin) else {
             return Ok(None);
@@ -60,7 +60,7 @@ async fn effect_id(
         let Some(emitter) = emitter.filter(|it| !it.identity.erasure.is_tombstone) else {
             return Ok(None);
         };
-        (emitter.key.clone(), emitter.birth)
+        (emitter.key.clone(), emitter.generation)
     };
     Ok(Some(EffectId {
         origin: EffectOrigin {
@@ -68,7 +68,7 @@ async fn effect_id(
             ..node.origin()
         },
         customer,
-        birth,
+        generation,
         sequence: token.effect.sequence,
         ordinal: 0,
     }))

@@ -75,7 +75,7 @@ fn judge(
             .outbox
             .get(&state.effect_key(&effect.customer.customer, effect.sequence)?)
     });
-    let Some(row) = row.filter(|row| row.birth == effect.birth) else {
+    let Some(row) = row.filter(|row| row.generation == effect.generation) else {
         return no("the effect already has an outcome, was withdrawn, or never existed");
     };
     let EffectStatus::Claimed { until } = row.status else {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use journey_customer::{EffectStatus, OutboxRow};
 use journey_partition::{HandOver, WorkerCredit};
-use journey_types::{BirthIndex, CustomerKey, EffectKey, TimeSpan, Timestamp};
+use journey_types::{CustomerKey, EffectKey, Generation, TimeSpan, Timestamp};
 
 use crate::limits::{CREDIT_LOST_AFTER, WORKER_CREDIT_MAX};
 
@@ -14,7 +14,7 @@ use crate::limits::{CREDIT_LOST_AFTER, WORKER_CREDIT_MAX};
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Attempt {
     pub(super) customer: CustomerKey,
-    pub(super) birth: BirthIndex,
+    pub(super) generation: Generation,
     pub(super) effect: EffectKey,
     pub(super) attempt: u32,
 }
@@ -22,7 +22,7 @@ pub(super) struct Attempt {
 impl Attempt {
     pub(super) fn of(hand_over: &HandOver) -> Self {
         let OutboxRow {
-            birth,
+            generation,
             effect,
             attempt,
             ..
@@ -30,7 +30,7 @@ impl Attempt {
         let customer = hand_over.customer.clone();
         Self {
             customer,
-            birth,
+            generation,
             effect,
             attempt,
         }

@@ -233,7 +233,7 @@ fn outcome_to_wire(
     command: &Command,
 ) -> Option<wire::Outcome> {
     let Command::Settle {
-        birth,
+        generation,
         effect,
         attempt,
         outcome,
@@ -242,7 +242,7 @@ fn outcome_to_wire(
         return None;
     };
     let mut settled = wire::Outcome {
-        effect_id: id_text(node.origin(), customer, *birth, *effect),
+        effect_id: id_text(node.origin(), customer, *generation, *effect),
         attempt: *attempt,
         ..Default::default()
     };
@@ -339,13 +339,13 @@ fn read(node: &Node, outcome: &wire::Outcome) -> Result<(Attempt, Command), Unus
         }
     };
     let command = Command::Settle {
-        birth: effect.birth,
+        generation: effect.generation,
         effect: effect.key(),
         attempt: outcome.attempt,
         outcome: outcome_of_customer,
     };
     let attempt = Attempt {
-        birth: effect.birth,
+        generation: effect.generation,
         effect: effect.key(),
         customer: effect.customer,
         attempt: outcome.attempt,

@@ -47,7 +47,7 @@ impl Unsent {
         let back = id.zip(until).map(|(id, until)| {
             let attempt = Attempt {
                 customer: id.customer,
-                birth: id.birth,
+                generation: id.generation,
                 effect: id.sequence.into(),
                 attempt: effect.attempt,
             };
@@ -84,7 +84,7 @@ impl Drop for Unsent {
 /// Says so until it is recorded, or the claim has run out.
 async fn give_back(node: Arc<Node>, attempt: Attempt, until: Timestamp) {
     let command = Command::Settle {
-        birth: attempt.birth,
+        generation: attempt.generation,
         effect: attempt.effect,
         attempt: attempt.attempt,
         outcome: Outcome::Returned { retry_at: None },

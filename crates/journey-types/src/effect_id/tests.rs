@@ -1,7 +1,7 @@
 //! The effect id is a contract with workers: its text is golden.
 
 use super::{EffectId, EffectOrigin};
-use crate::{BirthIndex, CustomerId, CustomerKey, Incarnation, Sequence, WorkspaceId};
+use crate::{CustomerId, CustomerKey, Generation, Incarnation, Sequence, WorkspaceId};
 
 #[test]
 fn text_form_is_golden_and_reads_back() {
@@ -14,7 +14,7 @@ fn text_form_is_golden_and_reads_back() {
             workspace: WorkspaceId::default_workspace(),
             customer: CustomerId::new("ann~o'neil é").unwrap(),
         },
-        birth: BirthIndex::new(12),
+        generation: Generation::new(12),
         sequence: Sequence::new(5),
         ordinal: 0,
     };

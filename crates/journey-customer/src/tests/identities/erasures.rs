@@ -99,9 +99,9 @@ fn whoever_of_the_two_is_erased_the_other_keeps_no_id_and_no_message_that_quotes
             };
             let reply = people.command("z", &claim).unwrap();
             if matches!(reply, Reply::Claimed { .. }) {
-                let (birth, outcome) = (row.birth, crate::Outcome::Sent);
+                let (generation, outcome) = (row.generation, crate::Outcome::Sent);
                 let settle = Command::Settle {
-                    birth,
+                    generation,
                     effect,
                     attempt: 1,
                     outcome,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use journey_model::Catalog;
 use journey_types::{
-    BirthIndex, ClusterKey, CustomerEvent, CustomerKey, StoredFormat, TimeSpan, Timestamp,
+    ClusterKey, CustomerEvent, CustomerKey, Generation, StoredFormat, TimeSpan, Timestamp,
     WorkspaceId,
 };
 
@@ -119,7 +119,7 @@ impl People {
             stamp: self.now,
             catalog: &self.catalog,
             cluster_key: &KEY,
-            birth: BirthIndex::new(id.len() as u64),
+            generation: Generation::new(id.len() as u64),
             workspace_zone: "UTC",
             delivery: &DeliverySettings::default(),
             set_aside_has_room: true,

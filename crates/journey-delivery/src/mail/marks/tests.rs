@@ -7,8 +7,8 @@ use super::{effect_of_message_id, message_id, packed, unpacked};
 
 fn effect(customer: &str, workspace: &str, numbers: (u64, u64)) -> EffectId {
     let customer = customer.bytes().map(|byte| format!("%{byte:02X}"));
-    let (customer, (birth, sequence)) = (customer.collect::<String>(), numbers);
-    let id = format!("e1~00000000c0ffee01~1~{workspace}~{customer}~{birth}~{sequence}~0");
+    let (customer, (generation, sequence)) = (customer.collect::<String>(), numbers);
+    let id = format!("e1~00000000c0ffee01~1~{workspace}~{customer}~{generation}~{sequence}~0");
     id.parse().unwrap()
 }
 

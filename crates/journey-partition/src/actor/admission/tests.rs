@@ -2,7 +2,7 @@
 
 use journey_customer::{Command, IngestMode, Outcome};
 use journey_types::{
-    BirthIndex, CustomerEvent, CustomerId, CustomerKey, EffectKey, EventId, EventName, SourceName,
+    CustomerEvent, CustomerId, CustomerKey, EffectKey, EventId, EventName, Generation, SourceName,
     Timestamp, WorkspaceId,
 };
 
@@ -31,7 +31,7 @@ fn event(workspace: &str) -> Vec<(CustomerKey, Command)> {
 fn settlement(workspace: &str) -> Vec<(CustomerKey, Command)> {
     let (customer, _) = event(workspace).remove(0);
     let command = Command::Settle {
-        birth: BirthIndex::default(),
+        generation: Generation::default(),
         effect: EffectKey::default(),
         attempt: 1,
         outcome: Outcome::Sent,

@@ -2,7 +2,7 @@
 
 use journey_customer::RetryBudget;
 use journey_types::{
-    BirthIndex, CustomerId, CustomerKey, EffectKey, TimeSpan, Timestamp, WorkspaceId,
+    CustomerId, CustomerKey, EffectKey, Generation, TimeSpan, Timestamp, WorkspaceId,
 };
 
 use super::{FailedAttempt, backoff_until};
@@ -14,7 +14,7 @@ fn pause_ms(effect: u64, attempt: u32, budget: RetryBudget) -> i64 {
     };
     let failed = FailedAttempt {
         customer: &customer,
-        birth: BirthIndex::new(1),
+        generation: Generation::new(1),
         effect: EffectKey::own(effect),
         attempt,
         n_attempts: attempt,

@@ -42,11 +42,11 @@ fn a_dead_letter_unblocks_its_channel_and_a_replay_is_handed_over_anew() {
     assert!(second.row.effect > first);
     harness.settle(&second, Outcome::Sent);
     harness.commit_all();
-    let (birth, effect) = (ann.birth, first);
+    let (generation, effect) = (ann.generation, first);
     let replayed = harness.submit(vec![(
         key("ann"),
         Command::ReplayDeadLetter {
-            birth,
+            generation,
             effect,
             even_withdrawn: false,
         },
@@ -135,12 +135,12 @@ fn a_customer_with_as_many_dead_letters_as_may_lie_with_one_is_told_of() {
     let customer = stopped[0].customer.as_ref().map(ToString::to_string);
     assert_eq!(customer.as_deref(), Some("ann"));
     let ann = harness.state("ann");
-    let (birth, effect) = (
-        ann.birth,
+    let (generation, effect) = (
+        ann.generation,
         *ann.incidents.dead_letters.keys().next().unwrap(),
     );
     let what = SetAside::DeadLetter(effect);
-    harness.submit(vec![(key("ann"), Command::Discard { birth, what })]);
+    harness.submit(vec![(key("ann"), Command::Discard { generation, what })]);
     harness.commit_all();
     assert!(harness.core.status(harness.now).stopped_queues.is_empty());
 }

@@ -83,11 +83,11 @@ impl Committed {
                 Record::Advanced(advance) => self.producers.advance(advance),
                 Record::Taken(taken) => self.producers.take(taken),
                 Record::Turn(turn) => {
-                    let unborn = || Arc::new(CustomerState::new(turn.customer.clone()));
+                    let blank = || Arc::new(CustomerState::new(turn.customer.clone()));
                     let state = self
                         .customers
                         .entry(turn.customer.clone())
-                        .or_insert_with(unborn);
+                        .or_insert_with(blank);
                     let wake_at = |state: &CustomerState| {
                         let place = IndexPlace::of(&CLUSTER_KEY, &state.key);
                         state.next_wake_at().map(|at| (at, place))
@@ -475,7 +475,7 @@ impl CoreHarness {
     /// Says what became of the effect handed over last.
     pub(super) fn settle(&mut self, hand_over: &HandOver, outcome: Outcome) -> TicketId {
         let command = Command::Settle {
-            birth: hand_over.row.birth,
+            generation: hand_over.row.generation,
             effect: hand_over.row.effect,
             attempt: hand_over.row.attempt,
             outcome,

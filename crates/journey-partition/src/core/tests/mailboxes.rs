@@ -179,7 +179,7 @@ fn a_turn_that_paused_goes_on_before_other_commands() {
     harness.commit_all();
     let committed = harness.committed.lock();
     let kinds = committed.facts.iter().map(|(_, fact)| match &fact.body {
-        FactBody::Born { .. } => "born",
+        FactBody::Created { .. } => "born",
         FactBody::History(HistoryFact::EventAccepted { .. }) => "accepted",
         FactBody::Turn(TurnFact::Paused { .. }) => "paused",
         FactBody::Turn(TurnFact::Resumed) => "resumed",

@@ -24,12 +24,12 @@ fn a_poison_event_is_quarantined_and_its_customer_goes_on() {
         panic!("{answers:?}");
     };
     let kept = kept.as_ref().unwrap();
-    let (birth, entry) = (kept.birth, kept.entry);
+    let (generation, entry) = (kept.generation, kept.entry);
     assert_eq!(reason, "poisoned");
     assert!(matches!(answers[1], Answer::Done { .. }));
     assert!(matches!(answers[2], Answer::Done { .. }));
     let ann = harness.state("ann");
-    assert_eq!(birth, ann.birth);
+    assert_eq!(generation, ann.generation);
     let command = &ann.incidents.quarantined[&entry];
     assert_eq!(
         (command.kind.as_str(), command.reason.as_str()),
@@ -54,9 +54,12 @@ fn a_command_that_panicked_is_answered_when_it_is_kept_and_outlives_the_core() {
     harness.input(Input::LeadershipGained);
     harness.commit_all();
     let ann = harness.state("ann");
-    let (entry, birth) = (*ann.incidents.quarantined.keys().next().unwrap(), ann.birth);
+    let (entry, generation) = (
+        *ann.incidents.quarantined.keys().next().unwrap(),
+        ann.generation,
+    );
     // By the law itself, which has nothing against this event.
-    let replay = Command::ReplayQuarantined { birth, entry };
+    let replay = Command::ReplayQuarantined { generation, entry };
     let replayed = harness.submit(vec![(key("ann"), replay)]);
     harness.commit_all();
     assert!(matches!(

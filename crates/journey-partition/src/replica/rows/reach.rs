@@ -1,4 +1,4 @@
-//! Who may have rows, so that nobody looks for those of the newly born.
+//! Who may have rows, so that nobody looks for those of the newly created.
 //!
 //! ```text
 //!   m reach   the entry at which the pass before began (8), that of this pass (8), its last slot (2)
@@ -13,10 +13,10 @@ use journey_types::{Lsn, Slot};
 use super::Rows;
 use crate::error::PartitionError;
 
-/// How far passes may have written, by the entries in which customers were born.
+/// How far passes may have written, by the entries in which customers were created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::replica) struct Reach {
-    /// Whoever was born up to here may have rows.
+    /// Whoever was created up to here may have rows.
     everywhere: Lsn,
     /// And up to here in the slots up to and with `slot`.
     through: Lsn,
@@ -33,9 +33,9 @@ impl Reach {
         }
     }
 
-    /// Whether a customer of that slot who was born in that entry may have rows.
-    pub(in crate::replica) fn covers(self, born: Lsn, slot: Slot) -> bool {
-        born <= self.everywhere || born <= self.through && slot <= self.slot
+    /// Whether a customer of that slot who was created in that entry may have rows.
+    pub(in crate::replica) fn covers(self, created: Lsn, slot: Slot) -> bool {
+        created <= self.everywhere || created <= self.through && slot <= self.slot
     }
 
     /// With what a pass that began at that entry writes up to and with that slot. It never shrinks,
@@ -102,18 +102,18 @@ mod tests {
             for (n_before, (through, slot)) in steps.iter().enumerate() {
                 reach = reach.with(*through, *slot);
                 prop_assert_eq!(Reach::parse(&reach.put().value.unwrap()), Some(reach));
-                for (born, slot) in &steps[..=n_before] {
-                    prop_assert!(reach.covers(*born, *slot));
-                    prop_assert!(reach.covers(*born, Slot::of_hash(0)));
+                for (created, slot) in &steps[..=n_before] {
+                    prop_assert!(reach.covers(*created, *slot));
+                    prop_assert!(reach.covers(*created, Slot::of_hash(0)));
                 }
             }
         }
     }
 
     #[test]
-    fn slots_ahead_of_a_pass_and_later_births_are_not_covered() {
+    fn slots_ahead_of_a_pass_and_later_creations_are_not_covered() {
         let reach = Reach::of_rows_through(Lsn::new(3)).with(Lsn::new(9), Slot::of_hash(5));
-        let covers = |born, slot| reach.covers(Lsn::new(born), Slot::of_hash(slot));
+        let covers = |created, slot| reach.covers(Lsn::new(created), Slot::of_hash(slot));
         assert!(covers(3, 6) && covers(9, 5));
         assert!(!covers(4, 6) && !covers(10, 0));
     }

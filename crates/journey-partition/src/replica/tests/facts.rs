@@ -10,8 +10,8 @@ use journey_customer::{
     TurnFact, WaitState,
 };
 use journey_types::{
-    AggregateId, BirthIndex, Channel, ContentId, ContentVersion, CustomerEvent, CustomerKey,
-    DefinitionVersion, EventId, EventName, Fingerprint, JourneyId, SourceName, StepId, TimeSpan,
+    AggregateId, Channel, ContentId, ContentVersion, CustomerEvent, CustomerKey, DefinitionVersion,
+    EventId, EventName, Fingerprint, Generation, JourneyId, SourceName, StepId, TimeSpan,
     Timestamp, Value,
 };
 
@@ -46,8 +46,8 @@ pub(super) fn draw_turn(state: &mut CustomerState, stamp: Timestamp, draw: &mut 
     let n_facts = 1 + draw.below(5);
     while (events.len() as u64) < n_facts {
         let body = if state.last_sequence.get() == 0 {
-            FactBody::Born {
-                birth: BirthIndex::new(draw.next() >> 8),
+            FactBody::Created {
+                generation: Generation::new(draw.next() >> 8),
             }
         } else {
             draw_body(state, stamp, draw)

@@ -80,8 +80,8 @@ pub(super) fn draw_busy_turn(
     let mut events = Vec::new();
     for _ in 0..=draw.below(100) {
         let body = if state.last_sequence.get() == 0 {
-            let birth = journey_types::BirthIndex::new(draw.next() >> 8);
-            FactBody::Born { birth }
+            let generation = journey_types::Generation::new(draw.next() >> 8);
+            FactBody::Created { generation }
         } else {
             accepted(state, stamp, draw)
         };

@@ -621,8 +621,8 @@ impl<E: Engine + Clone> World<E> {
         // What is decided on something else is void.
         let first = turn.events.first().map(|event| event.sequence);
         let committed = committed.filter(|state| Some(state.last_sequence.next()) == first);
-        let unborn = || Arc::new(CustomerState::new(key.clone()));
-        let mut state = committed.unwrap_or_else(unborn).as_ref().clone();
+        let blank = || Arc::new(CustomerState::new(key.clone()));
+        let mut state = committed.unwrap_or_else(blank).as_ref().clone();
         for event in &turn.events {
             journey_customer::apply(&mut state, event);
         }

@@ -413,7 +413,7 @@ impl Run {
         }
         let id = taken.row.id(ORIGIN, &taken.customer);
         let command = Command::Settle {
-            birth: id.birth,
+            generation: id.generation,
             effect: id.key(),
             attempt: taken.row.attempt,
             outcome,

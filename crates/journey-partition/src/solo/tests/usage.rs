@@ -6,7 +6,7 @@ use crate::replica::{Replica, Usage};
 const N_CUSTOMERS: usize = 50;
 
 #[test]
-fn whoever_is_born_while_others_are_counted_counts_once() {
+fn a_customer_created_during_a_count_counts_once() {
     for n_at_once in [1, 7, 100] {
         let mut solo = solo(AnsweredEffects::Nothing);
         let usage = |solo: &super::SoloPartition| {
@@ -18,16 +18,16 @@ fn whoever_is_born_while_others_are_counted_counts_once() {
             })
         };
         assert_eq!(usage(&solo), None);
-        let mut n_born = 0;
+        let mut n_created = 0;
         let mut has_more = true;
-        while n_born < N_CUSTOMERS || has_more {
-            if n_born < N_CUSTOMERS {
-                buy(&mut solo, &format!("c{n_born}"), "1");
-                n_born += 1;
+        while n_created < N_CUSTOMERS || has_more {
+            if n_created < N_CUSTOMERS {
+                buy(&mut solo, &format!("c{n_created}"), "1");
+                n_created += 1;
             }
             has_more = Replica::measure_on(solo.replica(), n_at_once).unwrap();
             if let Some(usage) = usage(&solo) {
-                assert_eq!(usage.n_customers, n_born as u64, "{n_at_once} at once");
+                assert_eq!(usage.n_customers, n_created as u64, "{n_at_once} at once");
             }
         }
         // The last look may have begun before the last of them came.

@@ -15,7 +15,7 @@ fn hand_over(effect: u64, until: Timestamp) -> HandOver {
     let row = OutboxRow {
         emitter: None,
         effect: EffectKey::own(effect),
-        birth: BirthIndex::new(1),
+        generation: Generation::new(1),
         created_at: at(0),
         position: InstanceNumber::new(1).into(),
         journey: "j".parse().unwrap(),

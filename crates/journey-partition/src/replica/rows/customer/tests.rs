@@ -8,8 +8,8 @@ use journey_customer::{
 };
 use journey_storage::{CrashPoint, Engine as _, MemoryEngine};
 use journey_types::{
-    BirthIndex, ClusterKey, CustomerEvent, CustomerId, DefinitionVersion, EventId, EventName,
-    Fingerprint, InstanceNumber, JourneyId, PartitionId, SourceName, StepId, TimeSpan, Timestamp,
+    ClusterKey, CustomerEvent, CustomerId, DefinitionVersion, EventId, EventName, Fingerprint,
+    Generation, InstanceNumber, JourneyId, PartitionId, SourceName, StepId, TimeSpan, Timestamp,
     Value, WorkspaceId,
 };
 
@@ -134,8 +134,8 @@ fn enter(state: &mut CustomerState) {
 /// of a row at least.
 fn life() -> Vec<Arc<CustomerState>> {
     let mut state = CustomerState::new(place().customer);
-    let birth = BirthIndex::new(9);
-    apply(&mut state, FactBody::Born { birth });
+    let generation = Generation::new(9);
+    apply(&mut state, FactBody::Created { generation });
     let mut states = vec![Arc::new(state.clone())];
     let mut then = |change: &dyn Fn(&mut CustomerState)| {
         change(&mut state);
