@@ -37,8 +37,8 @@ const WEIGHT: u32 = 100;
 
 /// Memory for customers while their hash is checked: they are read one after the other.
 const CHECK_SIZE_BYTES: usize = 8 * 1024 * 1024;
-/// Ids that the former life may have given to nodes and replicas behind the backup. The new ones are
-/// larger, so that a node which comes back from that life is nobody here.
+/// Ids that the former incarnation may have given to nodes and replicas behind the backup. The new
+/// ones are larger, so that a node which comes back from that incarnation is nobody here.
 const FORMER_IDS_MAX: u64 = 1_000_000;
 
 /// What to restore, and where.
@@ -56,7 +56,7 @@ struct Restoring {
     directory: DataDirectory,
     log: LogStorage,
     records: ClusterRecords,
-    /// Of the founder's node and replicas: larger than any that the former life gave.
+    /// Of the founder's node and replicas: larger than any that the former incarnation gave.
     first_id: u64,
 }
 
@@ -184,8 +184,8 @@ impl Restoring {
 
     fn restored_cluster(&self, last_stamp: Timestamp) -> anyhow::Result<RestoredCluster> {
         let cluster = &self.records.state;
-        let former_lives = cluster.former_lives_ms.iter();
-        let former_lives = former_lives.map(|ms| Timestamp::from_unix_ms(*ms));
+        let former_incarnations = cluster.former_lives_ms.iter();
+        let former_incarnations = former_incarnations.map(|ms| Timestamp::from_unix_ms(*ms));
         let settings = cluster.settings.iter().map(|setting| {
             let mut kinds = SettingKind::ALL.into_iter();
             let kind = kinds.find(|kind| kind.word() == setting.kind);
@@ -214,7 +214,7 @@ impl Restoring {
                 n_partitions: cluster.n_partitions,
                 founded_at_ms: cluster.founded_at_ms,
             },
-            former_lives: former_lives.chain([last_stamp]).collect(),
+            former_incarnations: former_incarnations.chain([last_stamp]).collect(),
             revision: cluster.revision,
             documents: by_name.into_values().collect(),
             audit: audit.collect::<anyhow::Result<_>>()?,

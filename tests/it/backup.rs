@@ -189,14 +189,14 @@ async fn backup_under_load_is_restored_into_a_cluster_of_another_size() -> anyho
             "{customer}: {known:?}, {id}"
         );
     }
-    let life = |customer: &str| {
+    let incarnation = |customer: &str| {
         now.by_customer[customer]
             .split('~')
             .nth(2)
             .map(str::to_owned)
     };
     assert_eq!(
-        life("new").as_deref(),
+        incarnation("new").as_deref(),
         Some("2"),
         "{:?}",
         now.by_customer["new"]

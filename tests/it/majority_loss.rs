@@ -96,8 +96,8 @@ async fn one_directory_goes_on_when_two_nodes_are_lost_with_their_disks() -> any
             break effect;
         }
     };
-    let life = effect.effect_id.split('~').nth(2);
-    assert_eq!(life, Some("2"), "{}", effect.effect_id);
+    let incarnation = effect.effect_id.split('~').nth(2);
+    assert_eq!(incarnation, Some("2"), "{}", effect.effect_id);
     let audit = ctl.run(&["audit", "list"])?;
     assert!(audit.stdout.contains("journeyd recover"), "{audit:?}");
 

@@ -48,8 +48,9 @@ pub(crate) struct ClusterClock {
     /// What a test puts on the machine's clock.
     ahead_ms: i64,
     median: RwLock<Option<ClockReading>>,
-    /// The last stamp of the cluster's life before a restore: nothing is stamped like that again.
-    former_life: OnceLock<Timestamp>,
+    /// The last stamp of the cluster's incarnation before a restore: nothing is stamped like that
+    /// again.
+    former_incarnation: OnceLock<Timestamp>,
 }
 
 /// What a clock said, and when.
@@ -70,8 +71,8 @@ impl ClockReading {
 impl Clock for ClusterClock {
     fn now(&self) -> Timestamp {
         let now = self.bounded(self.own_now(), monotonic_now());
-        let former_life = self.former_life.get().copied();
-        former_life.map_or(now, |last| now.max(last.plus(TimeSpan::from_ms(1))))
+        let former_incarnation = self.former_incarnation.get().copied();
+        former_incarnation.map_or(now, |last| now.max(last.plus(TimeSpan::from_ms(1))))
     }
 
     fn monotonic_now(&self) -> Instant {
@@ -89,13 +90,13 @@ impl ClusterClock {
         Self {
             ahead_ms,
             median: RwLock::default(),
-            former_life: OnceLock::new(),
+            former_incarnation: OnceLock::new(),
         }
     }
 
-    /// Goes on behind the last stamp of a former life of the cluster.
-    pub(crate) fn go_on_behind(&self, former_life: Timestamp) {
-        self.former_life.get_or_init(|| former_life);
+    /// Goes on behind the last stamp of a former incarnation of the cluster.
+    pub(crate) fn go_on_behind(&self, former_incarnation: Timestamp) {
+        self.former_incarnation.get_or_init(|| former_incarnation);
     }
 
     /// What this machine's clock says, whatever the others say.

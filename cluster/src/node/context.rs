@@ -130,7 +130,7 @@ impl NodeContext {
                 "the number of partitions was fixed when the cluster was created"
             );
         }
-        if let Some(last) = metadata.current().former_lives().last() {
+        if let Some(last) = metadata.current().former_incarnations().last() {
             clock.go_on_behind(*last);
         }
         let catalog = Arc::new(compile_catalog(&metadata.current())?);

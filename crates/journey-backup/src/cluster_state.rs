@@ -18,7 +18,7 @@ pub struct ClusterRecords {
 pub struct ClusterState {
     /// Its id.
     pub cluster_id: u64,
-    /// Its life.
+    /// Its incarnation.
     pub incarnation: u32,
     /// Its key, by which customers have their slots.
     pub key: [u8; 16],
@@ -26,7 +26,7 @@ pub struct ClusterState {
     pub n_partitions: u32,
     /// When it was founded, UTC milliseconds.
     pub founded_at_ms: i64,
-    /// The last stamp of each life before this one, UTC milliseconds.
+    /// The last stamp of each incarnation before this one, UTC milliseconds.
     #[serde(default)]
     pub former_lives_ms: Vec<i64>,
     /// How many publishes changed something.

@@ -63,7 +63,7 @@ pub struct Manifest {
     pub name: BackupName,
     /// The cluster's id, hexadecimal.
     pub cluster: String,
-    /// Which life of the cluster it is of.
+    /// Which incarnation of the cluster it is of.
     pub incarnation: u32,
     /// Its mark.
     pub mark: u64,

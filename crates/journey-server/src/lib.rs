@@ -36,7 +36,7 @@ mod discovery;
 mod documents;
 mod enroll;
 mod error;
-mod former_life;
+mod former_incarnation;
 mod graph;
 mod hosted;
 mod identity;

@@ -16,7 +16,7 @@ use journey_partition::{
 };
 use journey_transport::Dialer;
 use journey_types::{
-    Channel, ClusterKey, ClusterLives, ConnectorId, CustomerKey, EffectOrigin, N_SLOTS,
+    Channel, ClusterIncarnations, ClusterKey, ConnectorId, CustomerKey, EffectOrigin, N_SLOTS,
     PartitionId, StoredFormat, Timestamp, WorkspaceId, slot_of,
 };
 use tokio::sync::oneshot;
@@ -245,21 +245,21 @@ impl Node {
         &self.parts.metadata
     }
 
-    /// The cluster and its life.
+    /// The cluster and its incarnation.
     #[must_use]
     pub fn origin(&self) -> EffectOrigin {
-        self.lives().origin()
+        self.incarnations().origin()
     }
 
-    /// The cluster in the life that something of that stamp is of.
+    /// The cluster in the incarnation that something of that stamp is of.
     #[must_use]
     pub fn origin_at(&self, stamp: Timestamp) -> EffectOrigin {
-        self.lives().origin_at(stamp)
+        self.incarnations().origin_at(stamp)
     }
 
-    fn lives(&self) -> ClusterLives {
-        let lives = self.metadata().current().lives();
-        lives.expect("a node serves once its cluster is founded")
+    fn incarnations(&self) -> ClusterIncarnations {
+        let incarnations = self.metadata().current().incarnations();
+        incarnations.expect("a node serves once its cluster is founded")
     }
 
     /// Where the services' tasks run.

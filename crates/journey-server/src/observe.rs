@@ -45,8 +45,8 @@ impl Observe {
         }
     }
 
-    /// The caller's id where it is short and plain, else one that is unique in this life of the
-    /// node.
+    /// The caller's id where it is short and plain, else one that is unique in this incarnation of
+    /// the node.
     fn request_id(&self, given: Option<&HeaderValue>) -> HeaderValue {
         let is_usable = |id: &&HeaderValue| {
             let is_plain =

@@ -26,7 +26,7 @@ pub use self::quarantine::QuarantineApi;
 use crate::convert::workspace_id;
 use crate::customers::internal;
 use crate::error::ServerError;
-use crate::former_life::check_origin;
+use crate::former_incarnation::check_origin;
 use crate::limits::SET_ASIDE_CUSTOMERS_AT_ONCE;
 use crate::node::Node;
 use crate::paging::{token_parts, token_text};

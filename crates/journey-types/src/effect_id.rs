@@ -10,7 +10,7 @@ use crate::numbers::{Generation, Incarnation, Sequence};
 use crate::percent;
 use crate::time::Timestamp;
 
-/// Which cluster, and which life of it, effects come from.
+/// Which cluster, and which incarnation of it, effects come from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EffectOrigin {
     /// The cluster's id, drawn once when it was founded.
@@ -19,16 +19,16 @@ pub struct EffectOrigin {
     pub incarnation: Incarnation,
 }
 
-/// The lives of a cluster: whatever may have lost something that was acknowledged ends one and
-/// begins the next. What was emitted in an earlier one keeps its id.
+/// The incarnations of a cluster: whatever may have lost something that was acknowledged ends one
+/// and begins the next. What was emitted in an earlier one keeps its id.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ClusterLives {
+pub struct ClusterIncarnations {
     origin: EffectOrigin,
     former: Arc<[Timestamp]>,
 }
 
-impl ClusterLives {
-    /// The present life, and the last stamp of each before it, the first one first.
+impl ClusterIncarnations {
+    /// The present incarnation, and the last stamp of each before it, the first one first.
     #[must_use]
     pub const fn new(origin: EffectOrigin, former: Arc<[Timestamp]>) -> Self {
         Self { origin, former }
@@ -61,7 +61,7 @@ impl ClusterLives {
 /// workspace and customer percent-encoded.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EffectId {
-    /// The cluster and its life.
+    /// The cluster and its incarnation.
     pub origin: EffectOrigin,
     /// Whose effect it is.
     pub customer: CustomerKey,

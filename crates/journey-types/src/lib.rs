@@ -42,7 +42,7 @@ pub use customer_event::{CustomerEvent, DEFAULT_SOURCE, EventRefused};
 pub use decimal::Decimal;
 pub use destination::Destination;
 pub use draw::draw;
-pub use effect_id::{ClusterLives, EffectId, EffectKey, EffectOrigin};
+pub use effect_id::{ClusterIncarnations, EffectId, EffectKey, EffectOrigin};
 pub use error::InvalidId;
 pub use histogram::{COUNT_BOUNDS, DURATION_BOUNDS_US, Histogram, HistogramCounts};
 pub use identifiers::{

@@ -101,6 +101,7 @@ number!(
     ConditionId(u64)
 );
 number!(
-    /// Raised by a restore from backup, so that effect ids of the two lives of a cluster differ.
+    /// Raised by a restore from backup, so that effect ids of the two incarnations of a cluster
+    /// differ.
     Incarnation(u32)
 );

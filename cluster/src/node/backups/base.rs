@@ -18,8 +18,8 @@ pub(super) struct Base {
 }
 
 impl Base {
-    /// The newest backup of this life of the cluster at a place, where another one may go on from
-    /// it.
+    /// The newest backup of this incarnation of the cluster at a place, where another one may go on
+    /// from it.
     pub(super) async fn find(
         place: &BackupPlace,
         cluster: &ClusterIdentity,
@@ -50,7 +50,7 @@ impl Base {
     }
 }
 
-/// Whether a backup is of this cluster, and of this life of it.
+/// Whether a backup is of this cluster, and of this incarnation of it.
 pub(super) fn is_of(cluster: &ClusterIdentity, backup: &Manifest) -> bool {
     let origin = cluster.origin;
     backup.cluster == format!("{:016x}", origin.cluster_id)

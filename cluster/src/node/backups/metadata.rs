@@ -15,14 +15,14 @@ pub(super) fn of(metadata: &MetadataState) -> ClusterRecords {
             name: name.to_owned(),
             value: setting.value.clone(),
         });
-    let former_lives = metadata.former_lives().iter();
+    let former_incarnations = metadata.former_incarnations().iter();
     let state = ClusterState {
         cluster_id: identity.origin.cluster_id,
         incarnation: identity.origin.incarnation.get(),
         key: *identity.key.bytes(),
         n_partitions: identity.n_partitions,
         founded_at_ms: identity.founded_at_ms,
-        former_lives_ms: former_lives.map(|at| at.unix_ms()).collect(),
+        former_lives_ms: former_incarnations.map(|at| at.unix_ms()).collect(),
         revision: metadata.revision(),
         settings: settings.collect(),
     };

@@ -17,9 +17,9 @@ use crate::clock::SystemClock;
 use crate::node::error::NodeError;
 use crate::node::members::LocalMember;
 
-/// The next life begins so much later than now: every node has heard of it by then, and gives
-/// effects the same ids.
-const LIFE_BEGINS_AFTER: TimeSpan = TimeSpan::from_ms(2_000);
+/// The next incarnation begins so much later than now: every node has heard of it by then, and
+/// gives effects the same ids.
+const INCARNATION_BEGINS_AFTER: TimeSpan = TimeSpan::from_ms(2_000);
 
 /// Returns when the cluster knows it; at once where there is nothing to tell.
 pub(super) async fn tell(
@@ -38,7 +38,7 @@ pub(super) async fn tell(
         let reason = format!("reporting the recovery to the cluster: {error}");
         wait.goes_on(local_member, reason);
     };
-    while let Err(error) = begin_life(metadata, &loss).await {
+    while let Err(error) = begin_incarnation(metadata, &loss).await {
         said(error);
         tokio::time::sleep(ASK_INTERVAL).await;
     }
@@ -54,9 +54,12 @@ pub(super) async fn tell(
     Ok(())
 }
 
-/// Records what was done, and begins the next life of the cluster: a worker may know the ids of
-/// effects that are lost, so no other effect gets them again.
-async fn begin_life(metadata: &MetadataHandle, loss: &MajorityLoss) -> Result<(), MetadataError> {
+/// Records what was done, and begins the next incarnation of the cluster: a worker may know the ids
+/// of effects that are lost, so no other effect gets them again.
+async fn begin_incarnation(
+    metadata: &MetadataHandle,
+    loss: &MajorityLoss,
+) -> Result<(), MetadataError> {
     // Releases before could not read it.
     if metadata.latest().await?.stored_format() < StoredFormat::CALLERS {
         return Ok(());
@@ -69,7 +72,9 @@ async fn begin_life(metadata: &MetadataHandle, loss: &MajorityLoss) -> Result<()
         subject: loss.recovered.clone(),
     };
     metadata.audit(note).await?;
-    metadata.begin_life(now.plus(LIFE_BEGINS_AFTER)).await
+    metadata
+        .begin_incarnation(now.plus(INCARNATION_BEGINS_AFTER))
+        .await
 }
 
 /// Takes out of the table what the recovered groups have let go of, and says which nodes are down.

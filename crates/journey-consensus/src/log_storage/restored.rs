@@ -10,7 +10,7 @@ use crate::raft_types::{LeaderId, LogId, Membership, StoredMembership, Vote};
 use crate::record::Position;
 use crate::{ConsensusError, GroupId, ReplicaId};
 
-/// The term that the restored group counts on from. Nobody of its former life votes in it.
+/// The term that the restored group counts on from. Nobody of its former incarnation votes in it.
 const TERM: u64 = 1;
 
 impl LogStorage {

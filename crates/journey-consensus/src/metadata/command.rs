@@ -35,8 +35,8 @@ pub(super) enum Command {
     Change(ClusterChange),
     /// Records who asked for a change.
     Audit(AuditNote),
-    /// Begins the next life of the cluster: what is stamped later is of it.
-    BeginLife { former_ends_at: Timestamp },
+    /// Begins the next incarnation of the cluster: what is stamped later is of it.
+    BeginIncarnation { former_ends_at: Timestamp },
 }
 
 /// Fields: then one of [`CommandBody`].
@@ -47,7 +47,7 @@ struct CommandRecord {
 }
 
 /// Fields: 1 bootstrap, 2 publish, 3 allocate an id, 4 change of the cluster's map, 5 note for
-/// the audit chain, 6 when the present life ends and the next one begins (UTC ms).
+/// the audit chain, 6 when the present incarnation ends and the next one begins (UTC ms).
 #[derive(Clone, PartialEq, Eq, prost::Oneof)]
 enum CommandBody {
     #[prost(message, tag = "1")]
@@ -61,7 +61,7 @@ enum CommandBody {
     #[prost(message, tag = "5")]
     Audit(AuditNote),
     #[prost(int64, tag = "6")]
-    BeginLife(i64),
+    BeginIncarnation(i64),
 }
 
 /// Fields: 1 identity, 2 the first node.
@@ -177,7 +177,7 @@ impl Command {
             Some(CommandBody::AllocateId(_)) => Self::AllocateId,
             Some(CommandBody::Change(change)) => Self::Change(cluster_wire::change_of(change)?),
             Some(CommandBody::Audit(note)) => Self::Audit(note),
-            Some(CommandBody::BeginLife(ended_ms)) => Self::BeginLife {
+            Some(CommandBody::BeginIncarnation(ended_ms)) => Self::BeginIncarnation {
                 former_ends_at: Timestamp::from_unix_ms(ended_ms),
             },
             None => return Err("this release does not support the command".to_owned()),
@@ -203,7 +203,9 @@ impl Command {
             Self::AllocateId => CommandBody::AllocateId(true),
             Self::Change(change) => CommandBody::Change(cluster_wire::change_record(change)),
             Self::Audit(note) => CommandBody::Audit(note.clone()),
-            Self::BeginLife { former_ends_at } => CommandBody::BeginLife(former_ends_at.unix_ms()),
+            Self::BeginIncarnation { former_ends_at } => {
+                CommandBody::BeginIncarnation(former_ends_at.unix_ms())
+            }
         };
         CommandRecord { body: Some(body) }
     }

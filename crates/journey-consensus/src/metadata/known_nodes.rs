@@ -154,7 +154,7 @@ fn foresee(map: &mut ClusterMap, entry: &Entry) {
             Command::Publish { .. }
             | Command::AllocateId
             | Command::Audit(_)
-            | Command::BeginLife { .. },
+            | Command::BeginIncarnation { .. },
         )
         | Err(_) => {}
     }

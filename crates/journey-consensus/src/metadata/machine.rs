@@ -80,8 +80,8 @@ impl MetadataMachine {
             }
             Command::AllocateId => return ApplyOutcome::Applied,
             Command::Audit(note) => state.audit_mut().add(note.clone()),
-            Command::BeginLife { former_ends_at } => {
-                if !state.begin_life(*former_ends_at) {
+            Command::BeginIncarnation { former_ends_at } => {
+                if !state.begin_incarnation(*former_ends_at) {
                     return ApplyOutcome::Superseded;
                 }
             }

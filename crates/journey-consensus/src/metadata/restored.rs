@@ -1,5 +1,5 @@
-//! A cluster founded from a backup: the same customers, documents and settings, another life of the
-//! cluster, and one node with fresh ids that holds the only voter of everything.
+//! A cluster founded from a backup: the same customers, documents and settings, another incarnation
+//! of the cluster, and one node with fresh ids that holds the only voter of everything.
 
 use std::sync::Arc;
 
@@ -19,10 +19,10 @@ use crate::{ConsensusError, GroupId, LogStorage, ReplicaId};
 /// What a cluster is founded with that goes on from a backup.
 #[derive(Debug, Clone)]
 pub struct RestoredCluster {
-    /// Who it is, in its new life.
+    /// Who it is, in its new incarnation.
     pub identity: ClusterIdentity,
-    /// The last stamp of each of its lives before this one.
-    pub former_lives: Vec<Timestamp>,
+    /// The last stamp of each of its incarnations before this one.
+    pub former_incarnations: Vec<Timestamp>,
     /// The catalog's revision.
     pub revision: u64,
     /// Every version of every document, by kind and id, the first one first.
@@ -33,7 +33,7 @@ pub struct RestoredCluster {
     pub restored: AuditNote,
     /// Quotas and gates.
     pub settings: Vec<(SettingKind, String, String)>,
-    /// Larger than every id that the former life gave to a node or a replica: the founder's.
+    /// Larger than every id that the former incarnation gave to a node or a replica: the founder's.
     pub first_id: u64,
 }
 
@@ -110,7 +110,7 @@ impl RestoredCluster {
         });
         let mut state = MetadataState::default();
         state.set_identity(self.identity);
-        state.set_former_lives(self.former_lives.into());
+        state.set_former_incarnations(self.former_incarnations.into());
         state.restore(
             self.revision,
             self.documents.into_iter().map(Arc::new).collect(),

@@ -37,7 +37,7 @@ const AUDIT: u8 = 5;
 
 /// Fields: 1 checkpoint index, 2 consensus' blob as of it, 3 revision, 4 identity, 5 version of the
 /// map, 0 for none, 6 whether there is a list of the revision's documents, 7 the last stamp of each
-/// former life (UTC ms), 8 the first entry of the audit chain, 9 the last, 0 for none.
+/// former incarnation (UTC ms), 8 the first entry of the audit chain, 9 the last, 0 for none.
 #[derive(Clone, PartialEq, Eq, Message)]
 struct HeadRecord {
     #[prost(uint64, tag = "1")]
@@ -53,7 +53,7 @@ struct HeadRecord {
     #[prost(bool, tag = "6")]
     is_listed: bool,
     #[prost(int64, repeated, tag = "7")]
-    former_lives: Vec<i64>,
+    former_incarnations: Vec<i64>,
     #[prost(uint64, tag = "8")]
     audit_first: u64,
     #[prost(uint64, tag = "9")]
@@ -119,9 +119,9 @@ impl Rows {
         if let Some(identity) = &head.identity {
             state.set_identity(command::identity_of(identity).map_err(damaged)?);
         }
-        let former_lives = head.former_lives.iter();
-        state.set_former_lives(
-            former_lives
+        let former_incarnations = head.former_incarnations.iter();
+        state.set_former_incarnations(
+            former_incarnations
                 .map(|ms| Timestamp::from_unix_ms(*ms))
                 .collect(),
         );
@@ -176,7 +176,11 @@ impl Rows {
             identity: state.identity().map(command::identity_record),
             map_version,
             is_listed: true,
-            former_lives: state.former_lives().iter().map(|at| at.unix_ms()).collect(),
+            former_incarnations: state
+                .former_incarnations()
+                .iter()
+                .map(|at| at.unix_ms())
+                .collect(),
             audit_first: *audit.start(),
             audit_last: *audit.end(),
         });

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_types::{
-    ClusterKey, ClusterLives, EffectOrigin, Incarnation, NodeId, PartitionId, Timestamp,
+    ClusterIncarnations, ClusterKey, EffectOrigin, Incarnation, NodeId, PartitionId, Timestamp,
 };
 
 use super::audit::AuditChain;
@@ -19,7 +19,7 @@ use crate::{GroupId, ReplicaId};
 /// incarnation, which a restore from backup and a recovery without a majority raise.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClusterIdentity {
-    /// Its id and which life of it this is; part of every effect id.
+    /// Its id and which incarnation of it this is; part of every effect id.
     pub origin: EffectOrigin,
     /// Its secret: salts placement and keys the fingerprints of event ids.
     pub key: ClusterKey,
@@ -66,7 +66,7 @@ type Name = (String, String);
 #[derive(Debug, Clone, Default)]
 pub struct MetadataState {
     identity: Option<ClusterIdentity>,
-    former_lives: Arc<[Timestamp]>,
+    former_incarnations: Arc<[Timestamp]>,
     revision: u64,
     by_name: BTreeMap<Name, Vec<Arc<StoredDocument>>>,
     size_bytes: usize,
@@ -81,20 +81,21 @@ impl MetadataState {
         self.identity.as_ref()
     }
 
-    /// The cluster and its lives; `None` until its first node has bootstrapped it.
+    /// The cluster and its incarnations; `None` until its first node has bootstrapped it.
     #[must_use]
-    pub fn lives(&self) -> Option<ClusterLives> {
+    pub fn incarnations(&self) -> Option<ClusterIncarnations> {
         let identity = self.identity?;
-        Some(ClusterLives::new(
+        Some(ClusterIncarnations::new(
             identity.origin,
-            Arc::clone(&self.former_lives),
+            Arc::clone(&self.former_incarnations),
         ))
     }
 
-    /// The last stamp of each life of the cluster before the present one, the first one first.
+    /// The last stamp of each incarnation of the cluster before the present one, the first one
+    /// first.
     #[must_use]
-    pub const fn former_lives(&self) -> &Arc<[Timestamp]> {
-        &self.former_lives
+    pub const fn former_incarnations(&self) -> &Arc<[Timestamp]> {
+        &self.former_incarnations
     }
 
     /// The catalog's revision: how many publishes changed something. 0 is the empty catalog.
@@ -240,15 +241,15 @@ impl MetadataState {
         self.identity = Some(identity);
     }
 
-    pub(super) fn set_former_lives(&mut self, former_lives: Arc<[Timestamp]>) {
-        self.former_lives = former_lives;
+    pub(super) fn set_former_incarnations(&mut self, former_incarnations: Arc<[Timestamp]>) {
+        self.former_incarnations = former_incarnations;
     }
 
-    /// Ends the present life of the cluster at that stamp; false where it began later, or where
-    /// there is no cluster.
-    pub(super) fn begin_life(&mut self, former_ends_at: Timestamp) -> bool {
+    /// Ends the present incarnation of the cluster at that stamp; false where it began later, or
+    /// where there is no cluster.
+    pub(super) fn begin_incarnation(&mut self, former_ends_at: Timestamp) -> bool {
         let began_before = self
-            .former_lives
+            .former_incarnations
             .last()
             .is_none_or(|last| *last < former_ends_at);
         let Some(identity) = self.identity.as_mut().filter(|_| began_before) else {
@@ -256,8 +257,8 @@ impl MetadataState {
         };
         let incarnation = identity.origin.incarnation.get() + 1;
         identity.origin.incarnation = Incarnation::new(incarnation);
-        let former = self.former_lives.iter().copied();
-        self.former_lives = former.chain([former_ends_at]).collect();
+        let former = self.former_incarnations.iter().copied();
+        self.former_incarnations = former.chain([former_ends_at]).collect();
         true
     }
 

@@ -18,7 +18,7 @@ use tonic::{Code, Status};
 use super::credit::Attempt;
 use crate::convert::read_value;
 use crate::error::ServerError;
-use crate::former_life::{check_effect, check_origin};
+use crate::former_incarnation::{check_effect, check_origin};
 use crate::limits::{FORWARD_ANSWER_SIZE_BYTES_MAX, OUTCOMES_PER_MESSAGE_MAX};
 use crate::node::Node;
 use crate::refusals::CallFailure;

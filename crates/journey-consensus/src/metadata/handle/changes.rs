@@ -185,16 +185,16 @@ impl MetadataHandle {
         self.propose(Command::Audit(note)).await.map(|_| ())
     }
 
-    /// Ends the present life of the cluster at that stamp: effects of what is stamped later have
-    /// ids that none had before. Void where it has ended later already.
+    /// Ends the present incarnation of the cluster at that stamp: effects of what is stamped later
+    /// have ids that none had before. Void where it has ended later already.
     ///
     /// # Errors
     /// As [`MetadataHandle::audit`]: then it may have begun.
     ///
     /// # Cancel safety
     /// When dropped before it returns it may begin.
-    pub async fn begin_life(&self, former_ends_at: Timestamp) -> Result<(), MetadataError> {
-        let command = Command::BeginLife { former_ends_at };
+    pub async fn begin_incarnation(&self, former_ends_at: Timestamp) -> Result<(), MetadataError> {
+        let command = Command::BeginIncarnation { former_ends_at };
         self.propose(command).await.map(|_| ())
     }
 

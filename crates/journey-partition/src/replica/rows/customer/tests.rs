@@ -132,7 +132,7 @@ fn enter(state: &mut CustomerState) {
 
 /// States one after the other, so that every form follows every other one, at one of the two sizes
 /// of a row at least.
-fn life() -> Vec<Arc<CustomerState>> {
+fn history() -> Vec<Arc<CustomerState>> {
     let mut state = CustomerState::new(place().customer);
     let generation = Generation::new(9);
     apply(&mut state, FactBody::Created { generation });
@@ -210,7 +210,7 @@ fn every_form_reads_back_and_leaves_nothing_of_the_one_before() {
         let engine = MemoryEngine::new(row_size_bytes_max);
         let rows = rows(&engine, row_size_bytes_max);
         let mut forms = Vec::new();
-        for (mark, state) in (1..).zip(life()) {
+        for (mark, state) in (1..).zip(history()) {
             write(&rows, &state, mark, Tidying::NotNeeded);
             let read = rows.read_customer(&place()).unwrap().unwrap();
             assert_eq!(
@@ -243,16 +243,16 @@ fn every_form_reads_back_and_leaves_nothing_of_the_one_before() {
 
 #[test]
 fn crash_at_any_write_leaves_one_whole_customer_and_the_next_write_mends_the_rest() {
-    let life = life();
+    let history = history();
     for row_size_bytes_max in [SHORT_ROW_SIZE_BYTES, 4_096] {
-        for (old_idx, pair) in life.windows(2).enumerate() {
+        for (old_idx, pair) in history.windows(2).enumerate() {
             let mark = old_idx as u64 + 1;
             let engine = MemoryEngine::new(row_size_bytes_max);
             let before = rows(&engine, row_size_bytes_max);
             write(&before, &pair[0], mark, Tidying::NotNeeded);
             engine.flush_durable().unwrap();
             write(&before, &pair[1], mark + 1, Tidying::NotNeeded);
-            let next = life.get(old_idx + 2).unwrap_or(&life[0]);
+            let next = history.get(old_idx + 2).unwrap_or(&history[0]);
             for n_writes in 0..=engine.n_unflushed() {
                 let survivor = engine.survivor(CrashPoint::Writes(n_writes));
                 let rows = rows(&survivor, row_size_bytes_max);
@@ -284,13 +284,13 @@ fn crash_at_any_write_leaves_one_whole_customer_and_the_next_write_mends_the_res
 fn timer_row_far_ahead_stays_when_its_timer_moves_further_and_is_filed_anew_without_a_gap() {
     let engine = MemoryEngine::new(4_096);
     let before = rows(&engine, 4_096);
-    let life = life();
+    let history = history();
     // Due at 2,000,000 and then at 3,000,000.
-    write(&before, &life[4], 1, Tidying::NotNeeded);
+    write(&before, &history[4], 1, Tidying::NotNeeded);
     let mut puts = Vec::new();
     let further = Taken {
         timers_far_from: Timestamp::from_unix_ms(1_999_999),
-        ..taken(&before, &life[6], 2)
+        ..taken(&before, &history[6], 2)
     };
     let written = before.write_customer(&further, Tidying::NotNeeded, &mut puts);
     assert!(written.unwrap().0.index.is_filed_early());
@@ -299,7 +299,7 @@ fn timer_row_far_ahead_stays_when_its_timer_moves_further_and_is_filed_anew_with
     before.put(&puts).unwrap();
     engine.flush_durable().unwrap();
     let filed = before.file_timer(&place()).unwrap().unwrap();
-    assert_eq!(filed.filed_at, life[6].next_wake_at());
+    assert_eq!(filed.filed_at, history[6].next_wake_at());
     let key = |ms| timer_key(Timestamp::from_unix_ms(ms), &place().in_index());
     for n_writes in 0..=engine.n_unflushed() {
         let survivor = engine.survivor(CrashPoint::Writes(n_writes));
@@ -308,7 +308,7 @@ fn timer_row_far_ahead_stays_when_its_timer_moves_further_and_is_filed_anew_with
         let filed_at = index.filed_at.unwrap();
         let row = timer_key(filed_at, &place().in_index());
         assert!(rows.tree().get(&row).unwrap().is_some(), "{n_writes}");
-        assert_eq!(index.due_at, life[6].next_wake_at());
+        assert_eq!(index.due_at, history[6].next_wake_at());
         // What is left over is told from the other by the head, and removed.
         let place_of = |_: &CustomerKey| place();
         let both = [key(2_000_000), key(3_000_000)];
@@ -320,7 +320,7 @@ fn timer_row_far_ahead_stays_when_its_timer_moves_further_and_is_filed_anew_with
     // Nearer than that, the row goes with its timer.
     let near = Taken {
         timers_far_from: Timestamp::from_unix_ms(3_000_000),
-        ..taken(&before, &life[12], 3)
+        ..taken(&before, &history[12], 3)
     };
     let written = before.write_customer(&near, Tidying::NotNeeded, &mut puts);
     assert!(!written.unwrap().0.index.is_filed_early());
@@ -330,7 +330,7 @@ fn timer_row_far_ahead_stays_when_its_timer_moves_further_and_is_filed_anew_with
 fn packed_customer_is_written_as_its_state_is() {
     let engine = MemoryEngine::new(4_096);
     let rows = rows(&engine, 4_096);
-    for (mark, state) in (1..).zip(life()) {
+    for (mark, state) in (1..).zip(history()) {
         let live = taken(&rows, &state, mark);
         let mut body = live.body.clone();
         body.pack();
@@ -348,15 +348,15 @@ fn packed_customer_is_written_as_its_state_is() {
 
 #[test]
 fn unchanged_parts_are_not_written_again() {
-    let life = life();
+    let history = history();
     let engine = MemoryEngine::new(4_096);
     let rows = rows(&engine, 4_096);
     // Trait and 190 ids in rows of their own; then only the instance changes.
-    write(&rows, &life[8], 1, Tidying::NotNeeded);
-    let segments = life[8].dedupe.unwritten.iter();
+    write(&rows, &history[8], 1, Tidying::NotNeeded);
+    let segments = history[8].dedupe.unwritten.iter();
     segments.for_each(|segment| segment.mark_written());
     let mut puts = Vec::new();
-    let changed = taken(&rows, &life[9], 2);
+    let changed = taken(&rows, &history[9], 2);
     rows.write_customer(&changed, Tidying::NotNeeded, &mut puts)
         .unwrap();
     let size_bytes: usize = puts

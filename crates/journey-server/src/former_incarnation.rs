@@ -20,9 +20,9 @@ pub(crate) fn check_origin(node: &Node, id: &EffectId) -> Result<(), String> {
     }
 }
 
-/// The same, but of an id of a former life only where this node holds the effect and it is of that
-/// life: what came behind the backup then may have the same number as another effect now. Whoever
-/// leads the customer's partition knows.
+/// The same, but of an id of a former incarnation only where this node holds the effect and it is
+/// of that incarnation: what came behind the backup then may have the same number as another effect
+/// now. Whoever leads the customer's partition knows.
 pub(crate) fn check_effect(node: &Node, id: &EffectId) -> Result<(), String> {
     check_origin(node, id)?;
     if id.origin == node.origin() {
