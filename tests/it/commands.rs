@@ -828,19 +828,19 @@ const SHOWN_BY: &[(&str, &str)] = &[
     ),
     (
         "journeyctl source list",
-        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+        "sources/folder::rejected_records_are_shown_everywhere_and_kept_nowhere",
     ),
     (
         "journeyctl source show",
-        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+        "sources/folder::rejected_records_are_shown_everywhere_and_kept_nowhere",
     ),
     (
         "journeyctl source record",
-        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+        "sources/folder::rejected_records_are_shown_everywhere_and_kept_nowhere",
     ),
     (
         "journeyctl source forget",
-        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+        "sources/folder::rejected_records_are_shown_everywhere_and_kept_nowhere",
     ),
     (
         "journeyctl source resume",
@@ -848,15 +848,15 @@ const SHOWN_BY: &[(&str, &str)] = &[
     ),
     (
         "SourceService/ListSources",
-        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+        "sources/folder::rejected_records_are_shown_everywhere_and_kept_nowhere",
     ),
     (
         "SourceService/ReadSourceRecord",
-        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+        "sources/folder::rejected_records_are_shown_everywhere_and_kept_nowhere",
     ),
     (
         "SourceService/ForgetSource",
-        "sources/folder::what_is_set_aside_is_shown_everywhere_and_kept_nowhere",
+        "sources/folder::rejected_records_are_shown_everywhere_and_kept_nowhere",
     ),
     (
         "SourceService/ResumeSource",

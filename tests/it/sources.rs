@@ -120,10 +120,10 @@ async fn wait_for_problem(client: &Client, state: SourceState, words: &str) -> a
 async fn wait_until_read(client: &Client, feed: &mut impl Feed, n: u64) -> anyhow::Result<()> {
     feed.write(&[0, 1, 2].map(|customer| (customer, "[]".to_owned())))
         .await?;
-    let n_set_aside = |it: &wire::Source| it.producer.as_ref().map_or(0, |it| it.set_aside_total);
-    let is_through = |it: &wire::Source| n_set_aside(it) >= n && it.lag == 0;
+    let n_rejected = |it: &wire::Source| it.producer.as_ref().map_or(0, |it| it.set_aside_total);
+    let is_through = |it: &wire::Source| n_rejected(it) >= n && it.lag == 0;
     let source = wait_for(client, "all to be read", is_through).await?;
-    assert_eq!(n_set_aside(&source), n, "{source:#?}");
+    assert_eq!(n_rejected(&source), n, "{source:#?}");
     Ok(())
 }
 

@@ -13,13 +13,13 @@ mod document;
 mod event;
 mod given;
 mod help;
+mod incidents;
 mod journey;
 mod mail;
 mod operation;
 mod queue;
 mod schema;
 mod segment;
-mod set_aside;
 mod source;
 mod suppression;
 mod token;
@@ -52,6 +52,9 @@ pub(crate) use self::discover::{
 pub(crate) use self::document::DocumentCommand;
 pub(crate) use self::event::{EventCommand, ExportArguments, ExportFormat, PastInstant};
 pub(crate) use self::given::{Given, Said};
+pub(crate) use self::incidents::{
+    DeadLetterCommand, DeadLetterFilter, IncidentArguments, QuarantineCommand,
+};
 pub(crate) use self::journey::{
     ControlArguments, EnrollArguments, JourneyCommand, JsonObject, PreviewArguments,
     RetryArguments, SimulateArguments,
@@ -64,9 +67,6 @@ pub(crate) use self::operation::{
 pub(crate) use self::queue::QueueCommand;
 pub(crate) use self::schema::{SchemaCommand, SeenArguments};
 pub(crate) use self::segment::SegmentCommand;
-pub(crate) use self::set_aside::{
-    DeadLetterCommand, DeadLetterFilter, QuarantineCommand, SetAsideArguments,
-};
 pub(crate) use self::source::{ResumeFrom, SourceCommand};
 pub(crate) use self::suppression::{
     SuppressionCommand, SuppressionDefaults, SuppressionFilter, SuppressionReason,

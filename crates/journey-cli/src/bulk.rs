@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use journey_client::{ClientError, wire};
 
-use crate::arguments::SetAsideArguments;
+use crate::arguments::IncidentArguments;
 use crate::output::{Output, must_confirm};
 
 /// Things of one page of a list.
@@ -39,7 +39,7 @@ where
 /// Calls until everything that is meant is done, and prints what was; the exit code is 1 when
 /// something was not.
 pub(crate) async fn carry_out<F>(
-    what: &SetAsideArguments,
+    what: &IncidentArguments,
     filter: Option<wire::SetAsideFilter>,
     (done, output): (&str, Output),
     call: impl Fn(wire::SetAsideRequest) -> F,
@@ -70,7 +70,7 @@ where
 /// Answers whether a filter is meant rather than ids. Everything at once takes `--yes`,
 /// `--dry-run`, or a yes typed.
 pub(crate) fn confirm(
-    what: &SetAsideArguments,
+    what: &IncidentArguments,
     is_everything: bool,
     verb: &str,
 ) -> anyhow::Result<bool> {

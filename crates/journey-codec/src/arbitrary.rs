@@ -4,10 +4,10 @@ mod contact;
 pub(crate) mod entrance;
 pub(crate) mod experiments;
 mod held_back;
+mod incidents;
 mod journal;
 pub(crate) mod pausing;
 mod places;
-mod set_aside;
 pub(crate) mod skip_reasons;
 mod standing;
 pub(crate) mod state;
@@ -530,7 +530,7 @@ fn effect_fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
                 reason,
             })
         }),
-        set_aside::claimed(),
+        incidents::claimed(),
         skip_reasons::withdrawn(),
         (effect(), any::<u32>(), outcome()).prop_map(|(effect, attempt, outcome)| {
             FactBody::Effect(EffectFact::Settled {
@@ -551,7 +551,7 @@ pub(crate) fn body(key: &CustomerKey) -> BoxedStrategy<FactBody> {
         moving_fact(),
         ending_fact(),
         effect_fact(key.clone()),
-        set_aside::fact(key.clone()),
+        incidents::fact(key.clone()),
         held_back::fact(key.clone()),
         pausing::fact(key.clone()),
         skip_reasons::conditions_unmet(),

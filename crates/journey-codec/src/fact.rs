@@ -17,8 +17,8 @@ mod words;
 use journey_customer::{
     AddressFact, ArmedTimer, BranchFact, CareFact, ContactFact, Departure, EffectFact,
     EndedJourney, Ending, Enrollment, EntryFact, EntrySource, ExperimentFact, FactBody, Feed,
-    HistoryFact, IdentityFact, IncidentFact, InstanceEntered, InstanceFact, InstanceRef,
-    LearningFact, ProfileFact, QuarantinedCommand, RaisedEvent, SetAside, StandingFact,
+    HistoryFact, IdentityFact, IncidentFact, IncidentRef, InstanceEntered, InstanceFact,
+    InstanceRef, LearningFact, ProfileFact, QuarantinedCommand, RaisedEvent, StandingFact,
     SteeringFact, TimerKind, TurnFact, Usage, WaitState,
 };
 use journey_types::Generation;
@@ -277,7 +277,7 @@ kinds! {
                 2 => reason,
                 3 => size_bytes,
             },
-            28 => Closed as "SetAsideClosed" {
+            28 => Closed as "IncidentClosed" {
                 1 => what,
                 2 => how,
                 3 => size_bytes,
@@ -364,7 +364,7 @@ message! {
 }
 
 kinds! {
-    SetAside as "SetAside" {
+    IncidentRef as "IncidentRef" {
         newtypes {
             1 => DeadLetter,
             2 => Command,

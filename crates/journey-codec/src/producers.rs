@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use journey_types::{
-    Advance, Position, Producer, ProducerId, Producers, SetAsideRecord, Taken, Track, Watermark,
+    Advance, Position, Producer, ProducerId, Producers, RejectedRecord, Taken, Track, Watermark,
 };
 
 use crate::wire::field::Field;
@@ -28,7 +28,7 @@ message! {
 }
 
 message! {
-    SetAsideRecord as "SetAsideRecord" {
+    RejectedRecord as "RejectedRecord" {
         1 => track,
         2 => position,
         3 => place,
@@ -41,7 +41,7 @@ message! {
     Advance as "Advance" {
         1 => producer,
         2 => watermarks,
-        3 => set_aside,
+        3 => rejected,
         4 => forgets,
     }
 }
@@ -65,8 +65,8 @@ message! {
 message! {
     Producer as "Producer" {
         1 => tracks,
-        2 => set_aside,
-        3 => n_set_aside,
+        2 => rejected,
+        3 => n_rejected,
     }
 }
 

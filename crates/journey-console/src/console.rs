@@ -15,8 +15,8 @@ use crate::limits::{ANALYSES_AT_ONCE_MAX, STREAMS_MAX};
 use crate::notices::Notices;
 use crate::pages::{self, Pages};
 use crate::{
-    assets, atlas, cluster, customers, discovery, guard, journeys, own_view, policies, queues,
-    segments, set_aside, sign_in, write,
+    assets, atlas, cluster, customers, discovery, guard, incidents, journeys, own_view, policies,
+    queues, segments, sign_in, write,
 };
 
 /// What a console needs to know.
@@ -92,7 +92,7 @@ fn make_pages(app: App) -> Router {
         .merge(policies::routes())
         .merge(cluster::routes())
         .merge(crate::sources::routes())
-        .merge(set_aside::routes())
+        .merge(incidents::routes())
         .merge(write::routes())
         .with_state(app)
 }

@@ -38,8 +38,8 @@ mod segments;
 
 mod own_view;
 
+mod incidents;
 mod queues;
-mod set_aside;
 mod sign_in;
 mod sources;
 mod visit;

@@ -122,10 +122,10 @@ pub(crate) const TRAITS_SHOWN: usize = 20;
 pub(crate) const MOVES_SHOWN_MAX: usize = 20;
 /// Page size for dead letters and quarantined commands: more than one screen, and as many as a user
 /// selects by hand.
-pub(crate) const SET_ASIDE_PER_PAGE: u32 = 50;
+pub(crate) const INCIDENTS_PER_PAGE: u32 = 50;
 /// How long a form waits while dead letters or quarantined commands are replayed or discarded.
 /// After that, it reports the progress so far.
-pub(crate) const SET_ASIDE_WAIT_MAX: Duration = Duration::from_secs(10);
+pub(crate) const INCIDENT_WAIT_MAX: Duration = Duration::from_secs(10);
 /// Maximum number of replayed dead letters whose progress one page tracks. Each costs one API call
 /// at every refresh. The rest are replayed but not tracked.
 pub(crate) const FOLLOWED_MAX: usize = 25;

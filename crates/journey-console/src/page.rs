@@ -19,7 +19,7 @@ pub(crate) enum Section {
     Policies,
     Cluster,
     Sources,
-    SetAside,
+    DeadLetters,
 }
 
 /// Sections in the order in which they are shown.
@@ -33,7 +33,11 @@ const SECTIONS: [(Section, &str, &str); 10] = [
     (Section::Policies, "Policies", "/console/policies"),
     (Section::Cluster, "Cluster", "/console/cluster"),
     (Section::Sources, "Sources", "/console/sources"),
-    (Section::SetAside, "Dead letters", "/console/dead-letters"),
+    (
+        Section::DeadLetters,
+        "Dead letters",
+        "/console/dead-letters",
+    ),
 ];
 
 /// A page, without its frame.

@@ -50,14 +50,14 @@ fn render(listed: &ListSourcesResponse, chosen: &str) -> Markup {
 }
 
 fn row(source: &Source) -> Markup {
-    let n_set_aside = source.producer.as_ref().map_or(0, |it| it.set_aside_total);
+    let n_rejected = source.producer.as_ref().map_or(0, |it| it.set_aside_total);
     html! { tr {
         th scope="row" { a href=(with_query(SOURCES, &[("source", &source.name)])) { (source.name) } }
         td data-label="Input" { (source.nodes.first().map_or("–", |on| &on.reads)) }
         td data-label="State" { (state(source.state())) }
         td.n data-label="Lag" { (count(source.lag)) }
         td.n data-label="Errors" { (count(source.errors)) }
-        td.n data-label="Dead-lettered" { (count(n_set_aside)) }
+        td.n data-label="Dead-lettered" { (count(n_rejected)) }
     } }
 }
 

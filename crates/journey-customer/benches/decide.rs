@@ -220,7 +220,7 @@ impl Customer {
             generation: Generation::new(7),
             workspace_zone: "UTC",
             delivery: &DeliverySettings::default(),
-            set_aside_has_room: true,
+            has_incident_room: true,
             rows_of_ids: journey_customer::RowsOfIds::NotAsked,
             may_be_behind: false,
             n_sweeps: 0,

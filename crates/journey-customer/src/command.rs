@@ -11,7 +11,7 @@ use crate::effect::OutboxRow;
 use crate::entry::Enrollment;
 use crate::history::EarlierEvents;
 use crate::identity::RelayMessage;
-use crate::incident::SetAside;
+use crate::incident::IncidentRef;
 use crate::instance::Instance;
 use crate::measure::Measure;
 
@@ -81,7 +81,7 @@ pub enum Command {
         /// The life of the customer.
         generation: Generation,
         /// What.
-        what: SetAside,
+        what: IncidentRef,
     },
     /// Sets a command aside whose deciding panicked. Comes from the partition alone.
     Quarantine {
@@ -373,7 +373,7 @@ pub enum Rejection {
     #[error(
         "no such dead letter or quarantined command: it was replayed, was discarded, has expired or never existed"
     )]
-    NotSetAside,
+    NoSuchIncident,
     /// It is there, but to try it again makes no sense.
     #[error("it cannot be replayed: {reason}")]
     NotReplayable {

@@ -48,7 +48,7 @@ pub struct DecideContext<'a> {
     /// How often the effects of a destination are tried.
     pub delivery: &'a DeliverySettings,
     /// Whether the partition has room for what the command may set aside.
-    pub set_aside_has_room: bool,
+    pub has_incident_room: bool,
     /// What is known of the event id that the command brings, where [`look_up_id`] gives one.
     pub rows_of_ids: RowsOfIds,
     /// Whether the customer may not have been visited since something was last asked of everybody.

@@ -7,7 +7,7 @@ mod state;
 
 use journey_types::EffectKey;
 
-pub use self::state::{Closing, DeadLetter, Incidents, Parking, QuarantinedCommand, SetAside};
+pub use self::state::{Closing, DeadLetter, IncidentRef, Incidents, Parking, QuarantinedCommand};
 use crate::traces::Traces;
 
 /// Something went wrong and was set aside. Sizes stand in the facts, so that the partition's sums
@@ -32,10 +32,10 @@ pub enum IncidentFact {
     },
     /// An operator let the customer go on.
     CustomerReleased,
-    /// Something that was set aside came to its end.
+    /// An incident came to its end.
     Closed {
         /// What.
-        what: SetAside,
+        what: IncidentRef,
         /// How.
         how: Closing,
         /// What it took of the partition's budget.

@@ -117,7 +117,7 @@ pub use identity::{
     RelayLane, RelayMessage, Remains, Share, Stretch, Transfer,
 };
 pub use incident::{
-    Closing, DeadLetter, IncidentFact, Incidents, Parking, QuarantinedCommand, SetAside,
+    Closing, DeadLetter, IncidentFact, IncidentRef, Incidents, Parking, QuarantinedCommand,
 };
 pub use instance::{
     ArmedTimer, BranchFact, Departure, EarlyMatch, Ending, HeldBack, Instance, InstanceEntered,

@@ -118,7 +118,7 @@ pub const RETRY_PAUSE_FIRST_DEFAULT: TimeSpan = TimeSpan::from_secs(1);
 pub const RETRY_PAUSE_MAX_DEFAULT: TimeSpan = TimeSpan::from_secs(30 * 60);
 /// Retention of dead letters and quarantined commands. After it, they expire and cannot be
 /// replayed.
-pub const SET_ASIDE_SPAN: TimeSpan = TimeSpan::from_days(14);
+pub const INCIDENT_RETENTION: TimeSpan = TimeSpan::from_days(14);
 /// Maximum number of dead letters per customer, because they count toward the state size. Further
 /// failed effects stay in their queues and are retried infrequently.
 pub const DEAD_LETTERS_MAX: usize = 64;

@@ -20,7 +20,7 @@ use crate::command::IngestMode;
 use crate::entry::{EntryFact, EntrySource};
 use crate::fact::{Fact, FactBody, InstanceRef};
 use crate::history::HistoryFact;
-use crate::incident::{IncidentFact, SetAside};
+use crate::incident::{IncidentFact, IncidentRef};
 use crate::instance::{
     ArmedTimer, Departure, Ending, InstanceEntered, InstanceFact, TimerKind, WaitState,
 };
@@ -467,8 +467,10 @@ fn incident(fact: &IncidentFact, out: &mut Phrases) {
         IncidentFact::CustomerReleased => out.say(Phrase::CustomerReleased, &[]),
         IncidentFact::Closed { what, how, .. } => {
             let (phrase, of) = match what {
-                SetAside::DeadLetter(effect) => (Phrase::DeadLetterClosed, effect_number(*effect)),
-                SetAside::Command(entry) => {
+                IncidentRef::DeadLetter(effect) => {
+                    (Phrase::DeadLetterClosed, effect_number(*effect))
+                }
+                IncidentRef::Command(entry) => {
                     (Phrase::CommandClosed, PhraseValue::Number(entry.get()))
                 }
             };

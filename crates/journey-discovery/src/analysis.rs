@@ -48,7 +48,7 @@ pub struct Analysis<S> {
 }
 
 impl<S: Study> Analysis<S> {
-    /// Lays events aside in temporary files beyond so many bytes.
+    /// Spills events to temporary files beyond so many bytes.
     pub fn new(study: S, sort_size_bytes_max: usize) -> Self {
         Self {
             study,
@@ -62,7 +62,7 @@ impl<S: Study> Analysis<S> {
     /// Takes an event, also a repeat.
     ///
     /// # Errors
-    /// When it cannot be laid aside, or brings one name too many.
+    /// When it cannot be spilled to disk, or brings one name too many.
     pub fn push(&mut self, event: &CustomerEvent) -> Result<(), DiscoveryError> {
         self.end = self.end.max(event.occurred_at);
         let Some(seen) = self.study.look_at(event, &mut self.names) else {
@@ -80,7 +80,7 @@ impl<S: Study> Analysis<S> {
     /// Answers the question.
     ///
     /// # Errors
-    /// When what was laid aside does not read, or the sums grow beyond their bounds.
+    /// When what was spilled to disk does not read, or the sums grow beyond their bounds.
     pub fn finish(mut self) -> Result<S::Report, DiscoveryError> {
         let mut person: Vec<Sighting> = Vec::new();
         let mut known = HashSet::new();

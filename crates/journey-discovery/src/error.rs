@@ -9,7 +9,7 @@ pub enum DiscoveryError {
     #[error(
         "cannot write sorted events to the temporary directory (set TMPDIR to use another one)"
     )]
-    LayingAside(#[from] io::Error),
+    Spill(#[from] io::Error),
     /// The sums would grow with the events.
     #[error(
         "there are more than {n_max} distinct {what}; select fewer events, or a field with fewer values"

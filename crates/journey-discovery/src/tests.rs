@@ -56,7 +56,7 @@ fn crowd(scripts: &[(usize, &str)]) -> Vec<CustomerEvent> {
         .collect()
 }
 
-/// With so little memory that events are laid aside.
+/// With so little memory that events are spilled to disk.
 fn analysis<S: Study>(study: S, events: &[CustomerEvent]) -> S::Report {
     let mut analysis = Analysis::new(study, 32 * 1024);
     events.iter().for_each(|it| analysis.push(it).unwrap());

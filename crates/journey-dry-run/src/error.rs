@@ -18,7 +18,7 @@ pub enum DryRunError {
     #[error(
         "cannot write sorted events to the temporary directory (set TMPDIR to use another one)"
     )]
-    LayingAside(#[source] io::Error),
+    Spill(#[source] io::Error),
     /// The partition failed.
     #[error(transparent)]
     Partition(#[from] PartitionError),

@@ -105,10 +105,7 @@ pub fn play(
         lines,
         names,
     } = recorded;
-    let mut events = sorter
-        .finish()
-        .map_err(DryRunError::LayingAside)?
-        .peekable();
+    let mut events = sorter.finish().map_err(DryRunError::Spill)?.peekable();
     let start = match events.peek() {
         Some(Ok(placed)) => placed.event.occurred_at,
         // A run that cannot be read back is told below.
@@ -120,7 +117,7 @@ pub fn play(
     let (mut n_played, mut now) = (0, None);
     let run = || {
         for placed in events {
-            let placed = placed.map_err(DryRunError::LayingAside)?;
+            let placed = placed.map_err(DryRunError::Spill)?;
             if let Some(baseline) = &mut baseline {
                 // Within one instant it makes no difference which event led to something.
                 let at = placed.event.occurred_at;
@@ -162,13 +159,13 @@ pub fn follow(
     observer: FactObserver,
 ) -> Result<LineCounts, DryRunError> {
     let events = recorded.sorter.finish();
-    let mut events = events.map_err(DryRunError::LayingAside)?.peekable();
+    let mut events = events.map_err(DryRunError::Spill)?.peekable();
     let first = events.peek().and_then(|placed| placed.as_ref().ok());
     let start = first.map_or(Timestamp::EPOCH, |placed| placed.event.occurred_at);
     let mut replay = Replay::begin(&compiled.catalog, start, options, recorded.lines)?;
     replay.observe(observer);
     for placed in events {
-        let placed = placed.map_err(DryRunError::LayingAside)?;
+        let placed = placed.map_err(DryRunError::Spill)?;
         replay.play(placed.event, placed.mode)?;
     }
     Ok(replay.finish()?.0.lines)

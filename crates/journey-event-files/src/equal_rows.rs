@@ -42,23 +42,23 @@ impl EqualRows {
             if let (Ok((Kind::Row, row)), Some(MappedRows(reader))) = (text, rows) {
                 n_rows += 1;
                 if let Some(hash) = reader.row_hash(line, row) {
-                    by_hash.push((hash, n_rows)).map_err(aside)?;
+                    by_hash.push((hash, n_rows)).map_err(spill_error)?;
                 }
             }
             Ok::<(), ReadError>(())
         })?;
         let mut repeated = Sorter::<(u64, u64)>::new(SORT_SIZE_BYTES_MAX);
         let (mut last, mut n_before) = (None, 0);
-        for pair in by_hash.finish().map_err(aside)? {
-            let (hash, row) = pair.map_err(aside)?;
+        for pair in by_hash.finish().map_err(spill_error)? {
+            let (hash, row) = pair.map_err(spill_error)?;
             n_before = if last == Some(hash) { n_before + 1 } else { 0 };
             last = Some(hash);
             if n_before > 0 {
-                repeated.push((row, n_before)).map_err(aside)?;
+                repeated.push((row, n_before)).map_err(spill_error)?;
             }
         }
         Ok(Self {
-            repeated: repeated.finish().map_err(aside)?.peekable(),
+            repeated: repeated.finish().map_err(spill_error)?.peekable(),
             n_rows: 0,
         })
     }
@@ -70,40 +70,44 @@ impl EqualRows {
             Ok((row, _)) => *row == self.n_rows,
             Err(_) => true,
         };
-        let found = self.repeated.next_if(is_next).transpose().map_err(aside)?;
+        let found = self
+            .repeated
+            .next_if(is_next)
+            .transpose()
+            .map_err(spill_error)?;
         Ok(found.map_or(0, |(_, n_before)| n_before))
     }
 }
 
-fn aside(source: io::Error) -> ReadError {
-    ReadError::LayingAside(source)
+fn spill_error(source: io::Error) -> ReadError {
+    ReadError::Spill(source)
 }
 
-/// A file that can be read twice: standard input is laid aside for that.
+/// A file that can be read twice: standard input is spilled to disk for that.
 #[derive(Debug)]
 pub(crate) struct Rereadable<'f> {
     file: &'f InputFile,
-    laid_aside: Option<File>,
+    spilled: Option<File>,
 }
 
 impl<'f> Rereadable<'f> {
     pub(crate) fn open(file: &'f InputFile) -> Result<Self, ReadError> {
-        let mut laid_aside = None;
+        let mut spilled = None;
         if file.is_standard_input() {
-            let mut copy = tempfile::tempfile().map_err(aside)?;
-            io::copy(&mut file.open()?, &mut copy).map_err(aside)?;
-            laid_aside = Some(copy);
+            let mut copy = tempfile::tempfile().map_err(spill_error)?;
+            io::copy(&mut file.open()?, &mut copy).map_err(spill_error)?;
+            spilled = Some(copy);
         }
-        Ok(Self { file, laid_aside })
+        Ok(Self { file, spilled })
     }
 
     /// The file from its start; the window before must not be used any more.
     pub(crate) fn window(&self) -> Result<Window, ReadError> {
-        let Some(copy) = &self.laid_aside else {
+        let Some(copy) = &self.spilled else {
             return Window::open(self.file);
         };
-        let mut copy = copy.try_clone().map_err(aside)?;
-        copy.rewind().map_err(aside)?;
+        let mut copy = copy.try_clone().map_err(spill_error)?;
+        copy.rewind().map_err(spill_error)?;
         Window::of(Arc::clone(self.file.name()), Box::new(copy))
     }
 }

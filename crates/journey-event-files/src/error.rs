@@ -46,5 +46,5 @@ pub enum ReadError {
     },
     /// What does not fit into memory could not be written.
     #[error("cannot write rows to the temporary directory (set TMPDIR to use another one)")]
-    LayingAside(#[source] io::Error),
+    Spill(#[source] io::Error),
 }

@@ -10,12 +10,12 @@ use std::io::{self, BufRead as _, BufReader, BufWriter, Read, Seek as _, Write};
 /// become one.
 const RUNS_MAX: usize = 64;
 
-/// What can be laid aside and read back.
+/// What can be spilled to disk and read back.
 pub trait Sortable: Ord + Sized {
     /// About what it takes in memory.
     fn size_bytes(&self) -> usize;
 
-    /// Lays it aside.
+    /// Spills it to disk.
     ///
     /// # Errors
     /// Those of `out`.

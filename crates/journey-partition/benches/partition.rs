@@ -175,7 +175,7 @@ fn turn(state: &CustomerState, name: &str) -> (CustomerState, Vec<journey_custom
         generation: Generation::new(2),
         workspace_zone: "UTC",
         delivery: &DeliverySettings::default(),
-        set_aside_has_room: true,
+        has_incident_room: true,
         rows_of_ids: journey_customer::RowsOfIds::NotAsked,
         may_be_behind: false,
         n_sweeps: 0,

@@ -14,11 +14,11 @@ use tonic::Status;
 
 use crate::convert::{customer_key, read_map, workspace_id};
 use crate::error::ServerError;
+use crate::incidents::id_text;
 use crate::limits::{ENROLLMENTS_PER_CALL_MAX, RETRY_AFTER_DEFAULT};
 use crate::node::Node;
 use crate::refusals::{CallFailure, rejection_code, retry_after};
 use crate::router::{Leader, RequestScope, peer_request};
-use crate::set_aside::id_text;
 use crate::shares::Shares;
 
 /// Enrolls the customers of a call: each partition's here, or by one hop at the node that leads it.

@@ -66,9 +66,9 @@ pub const WORKER_MESSAGES_QUEUED_MAX: usize = 1_024;
 /// Maximum number of dead letters or quarantined commands that one call replays or discards: a few
 /// batches of work, and a response of a few hundred KiB. A longer list of IDs is rejected. A call
 /// with a filter reports that more items remain.
-pub const SET_ASIDE_PER_CALL_MAX: usize = 1_000;
+pub const INCIDENTS_PER_CALL_MAX: usize = 1_000;
 /// Page size for scanning the customers that have dead letters or quarantined commands.
-pub const SET_ASIDE_CUSTOMERS_AT_ONCE: usize = 64;
+pub const INCIDENT_CUSTOMERS_AT_ONCE: usize = 64;
 /// Suggested retry delay when no better estimate exists: a few commits, or one election.
 pub const RETRY_AFTER_DEFAULT: Duration = Duration::from_millis(200);
 /// How long a publish waits for every partition to adopt the new catalog. After that, the response

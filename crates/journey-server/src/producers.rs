@@ -15,7 +15,7 @@ use journey_types::{Advance, PartitionId, StoredFormat};
 use tonic::{Request, Response, Status};
 
 pub(crate) use self::convert::{
-    position_from_wire, position_to_wire, producer_id, set_aside_to_wire, watermark_from_wire,
+    position_from_wire, position_to_wire, producer_id, rejected_to_wire, watermark_from_wire,
     watermark_to_wire,
 };
 
@@ -25,7 +25,7 @@ use crate::ingest::produce;
 use crate::node::{Node, within};
 use crate::router::RequestScope;
 
-/// The partition that keeps the records which producers have set aside.
+/// The partition that keeps the records which producers have rejected.
 const KEEPER: PartitionId = PartitionId::new(0);
 
 /// The gRPC service.

@@ -22,7 +22,7 @@ pub(crate) const fn rejection_code(rejection: &Rejection) -> (&'static str, bool
         Rejection::EnrollRefused { .. } => ("ENROLL_REFUSED", false),
         Rejection::NotClaimable { .. } => ("NOT_CLAIMABLE", false),
         Rejection::OutcomeUnfit { .. } => ("OUTCOME_UNFIT", false),
-        Rejection::NotSetAside => ("NOT_SET_ASIDE", false),
+        Rejection::NoSuchIncident => ("NOT_SET_ASIDE", false),
         Rejection::NotReplayable { .. } => ("NOT_REPLAYABLE", false),
         Rejection::Erased { .. } | Rejection::BeforeErasure { .. } => ("ERASED", false),
         Rejection::NotNow { .. } => ("IDENTITY_BUSY", true),

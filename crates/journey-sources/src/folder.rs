@@ -155,12 +155,12 @@ impl Reader for Folder {
         Ok(reading)
     }
 
-    async fn note_set_aside(&mut self) -> Result<(), SourceError> {
+    async fn note_rejected(&mut self) -> Result<(), SourceError> {
         let (Stage::Reading(file, _) | Stage::Read(file, _)) = &self.stage else {
             return Ok(());
         };
         let file = file.clone();
-        self.with_tray(move |_| file.mark_set_aside()).await
+        self.with_tray(move |_| file.mark_rejected()).await
     }
 
     async fn find(&mut self, place: &str) -> Result<Vec<Record>, SourceError> {

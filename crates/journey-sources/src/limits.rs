@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use journey_types::limits::SET_ASIDE_PER_ADVANCE_MAX;
+use journey_types::limits::REJECTED_PER_ADVANCE_MAX;
 
 /// Maximum number of events sent, and of records fetched, at a time: one API request. Further
 /// events go into the next request.
@@ -25,7 +25,7 @@ pub(crate) const KAFKA_ANSWER_SIZE_BYTES_MAX: usize = 100 * 1024 * 1024;
 /// Maximum number of events and rejected records between two watermark advances. Reaching it forces
 /// an advance. Each advance costs an entry in every partition, and until then the partitions
 /// remember every position.
-pub(crate) const ITEMS_PER_ADVANCE_MAX: usize = SET_ASIDE_PER_ADVANCE_MAX;
+pub(crate) const ITEMS_PER_ADVANCE_MAX: usize = REJECTED_PER_ADVANCE_MAX;
 /// Interval between watermark advances while a source delivers records.
 pub(crate) const ADVANCE_INTERVAL: Duration = Duration::from_secs(1);
 /// Timeout of the final watermark advance when a source stops. Without that advance, some records

@@ -23,8 +23,8 @@ pub struct Progress {
     pub n_accepted: u64,
     /// Events that had before.
     pub n_duplicates: u64,
-    /// Records and events that were set aside.
-    pub n_set_aside: u64,
+    /// Records and events that were rejected.
+    pub n_rejected: u64,
     /// Attempts that failed.
     pub n_errors: u64,
     /// The latest of them.

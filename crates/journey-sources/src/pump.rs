@@ -11,7 +11,7 @@ mod delivery;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_types::{SetAsideRecord, Watermark};
+use journey_types::{RejectedRecord, Watermark};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -69,7 +69,7 @@ struct Pump<'p> {
     /// Items that lie between the two.
     n_between: usize,
     /// Those of them that gave no event.
-    set_aside: Vec<SetAsideRecord>,
+    rejected: Vec<RejectedRecord>,
     /// Whether a read has gone all the way.
     has_carried: bool,
 }
@@ -88,7 +88,7 @@ impl<'p> Pump<'p> {
             advanced: Bookmarks::new(),
             advanced_at: Instant::now(),
             n_between: 0,
-            set_aside: Vec::new(),
+            rejected: Vec::new(),
             has_carried: false,
         }
     }
@@ -155,21 +155,21 @@ impl<'p> Pump<'p> {
             return Ok(());
         }
         patiently(|| async {
-            let advanced = self.sink.advance(moved.clone(), self.set_aside.clone());
+            let advanced = self.sink.advance(moved.clone(), self.rejected.clone());
             advanced.await.map_err(SourceError::Failed)
         })
         .await?;
-        if let Some(first) = self.set_aside.first() {
+        if let Some(first) = self.rejected.first() {
             tracing::warn!(
                 source = %self.options.name,
-                n_records = self.set_aside.len(),
+                n_records = self.rejected.len(),
                 first = first.place,
                 reason = first.reason,
                 "records dead-lettered; `journeyctl source show` lists them"
             );
         }
-        self.progress.lock().n_set_aside += self.set_aside.len() as u64;
-        self.set_aside.clear();
+        self.progress.lock().n_rejected += self.rejected.len() as u64;
+        self.rejected.clear();
         self.n_between = 0;
         self.advanced.clone_from(&self.answered);
         self.advanced_at = Instant::now();

@@ -31,8 +31,8 @@ pub(crate) trait Reader: Send {
         now: Timestamp,
     ) -> Result<Reading, SourceError>;
 
-    /// Something of what was read last is set aside; told before the watermarks pass it.
-    async fn note_set_aside(&mut self) -> Result<(), SourceError> {
+    /// Something of what was read last is rejected; told before the watermarks pass it.
+    async fn note_rejected(&mut self) -> Result<(), SourceError> {
         Ok(())
     }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use journey_types::{CustomerEvent, Position, SetAsideRecord, Timestamp, Watermark};
+use journey_types::{CustomerEvent, Position, RejectedRecord, Timestamp, Watermark};
 
 /// The cluster, as one source sees it. Errors are words for people; every call may be repeated.
 #[async_trait]
@@ -22,7 +22,7 @@ pub trait Sink: Send + Sync {
     async fn advance(
         &self,
         watermarks: Vec<Watermark>,
-        set_aside: Vec<SetAsideRecord>,
+        rejected: Vec<RejectedRecord>,
     ) -> Result<(), String>;
 }
 

@@ -31,9 +31,9 @@ pub enum Table {
     Dedupe,
     /// Decisions of customers, kept for people.
     Timeline,
-    /// Customers with something set aside (dead letters, quarantined commands), which lies in the
+    /// Customers with an incident (dead letters, quarantined commands), which lies in the
     /// customer.
-    SetAside,
+    Incident,
     /// Control state of the partition.
     Control,
     /// Customers with effects that have no outcome yet; the effects lie in the customer.
@@ -54,7 +54,7 @@ impl Table {
         Self::Aggregate,
         Self::Dedupe,
         Self::Timeline,
-        Self::SetAside,
+        Self::Incident,
         Self::Control,
         Self::Outbox,
         Self::Producer,
@@ -70,7 +70,7 @@ impl Table {
             Self::Aggregate => b'a',
             Self::Dedupe => b'd',
             Self::Timeline => b'h',
-            Self::SetAside => b'l',
+            Self::Incident => b'l',
             Self::Control => b'm',
             Self::Outbox => b'o',
             Self::Producer => b'p',
@@ -96,7 +96,7 @@ impl Table {
             Self::Dedupe | Self::Timeline | Self::CustomerPart | Self::Customer | Self::Outbox => {
                 Some(TABLE + SLOT)
             }
-            Self::SetAside => Some(TABLE + INSTANT),
+            Self::Incident => Some(TABLE + INSTANT),
             Self::Timer => Some(TABLE + INSTANT + SLOT),
         }
     }
@@ -179,11 +179,11 @@ pub fn timer_key(due_at: Timestamp, place: &IndexPlace) -> Vec<u8> {
     key.index_place(place).finish()
 }
 
-/// The key that marks a customer with something set aside; rows lie in the order of `(Timestamp,
+/// The key that marks a customer with an incident; rows lie in the order of `(Timestamp,
 /// CustomerKey)`.
 #[must_use]
-pub fn set_aside_key(since: Timestamp, customer: &CustomerKey) -> Vec<u8> {
-    let key = Table::SetAside.key().timestamp(since);
+pub fn incident_key(since: Timestamp, customer: &CustomerKey) -> Vec<u8> {
+    let key = Table::Incident.key().timestamp(since);
     key.address(customer).finish()
 }
 

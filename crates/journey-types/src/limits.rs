@@ -78,10 +78,10 @@ pub const POSITIONS_TAKEN_MAX: usize = 100_000;
 pub const NOTE_SIZE_BYTES_MAX: usize = 320;
 /// Maximum number of rejected source records that are listed per producer: enough to see what they
 /// have in common. The oldest is evicted first.
-pub const SET_ASIDE_RECORDS_MAX: usize = 100;
+pub const REJECTED_RECORDS_MAX: usize = 100;
 /// Maximum size of a rejected record's location and of its reason. An advance with a longer text is
 /// rejected.
-pub const SET_ASIDE_TEXT_SIZE_BYTES_MAX: usize = 64;
+pub const REJECTED_TEXT_SIZE_BYTES_MAX: usize = 64;
 /// Maximum number of rejected records in one watermark advance: about 400 KiB of a log entry. A
 /// larger advance is rejected.
-pub const SET_ASIDE_PER_ADVANCE_MAX: usize = 2_000;
+pub const REJECTED_PER_ADVANCE_MAX: usize = 2_000;

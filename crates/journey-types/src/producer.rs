@@ -12,7 +12,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::ids::ProducerId;
-use crate::limits::{PRODUCERS_MAX, SET_ASIDE_RECORDS_MAX, TRACKS_MAX};
+use crate::limits::{PRODUCERS_MAX, REJECTED_RECORDS_MAX, TRACKS_MAX};
 use crate::time::Timestamp;
 
 /// The place of an event in a track, ordered field by field. There may be gaps.
@@ -41,7 +41,7 @@ pub struct Watermark {
 
 /// A record that gave no event. Holds nothing of its content, which no erasure could find.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SetAsideRecord {
+pub struct RejectedRecord {
     /// Of which track.
     pub track: u64,
     /// Where in it.
@@ -62,7 +62,7 @@ pub struct Advance {
     /// One that lies behind what is known changes nothing.
     pub watermarks: Vec<Watermark>,
     /// What it has passed on the way.
-    pub set_aside: Vec<SetAsideRecord>,
+    pub rejected: Vec<RejectedRecord>,
     /// Whether all that is known of it goes instead.
     pub forgets: bool,
 }
@@ -94,10 +94,10 @@ pub struct Track {
 pub struct Producer {
     /// Its tracks.
     pub tracks: BTreeMap<u64, Track>,
-    /// The latest records that it has set aside, oldest first.
-    pub set_aside: VecDeque<SetAsideRecord>,
+    /// The latest records that it has rejected, oldest first.
+    pub rejected: VecDeque<RejectedRecord>,
     /// How many it ever has.
-    pub n_set_aside: u64,
+    pub n_rejected: u64,
 }
 
 /// All producers of a partition.
@@ -147,16 +147,16 @@ impl Producers {
             return;
         }
         let producer = self.0.entry(advance.producer.clone()).or_default();
-        for record in &advance.set_aside {
+        for record in &advance.rejected {
             let track = producer.tracks.get(&record.track);
             if track.is_none_or(|track| record.position >= track.next) {
-                producer.n_set_aside += 1;
-                producer.set_aside.push_back(record.clone());
+                producer.n_rejected += 1;
+                producer.rejected.push_back(record.clone());
             }
         }
-        let n_beyond = producer.set_aside.len();
-        let n_beyond = n_beyond.saturating_sub(SET_ASIDE_RECORDS_MAX);
-        producer.set_aside.drain(..n_beyond);
+        let n_beyond = producer.rejected.len();
+        let n_beyond = n_beyond.saturating_sub(REJECTED_RECORDS_MAX);
+        producer.rejected.drain(..n_beyond);
         for watermark in &advance.watermarks {
             let track = producer.tracks.entry(watermark.track).or_default();
             if watermark.next >= track.next {

@@ -67,7 +67,7 @@ const ROWS: &str = "customer;day;kind\r\nann;2026-01-05;paid\r\nbob;zelda@exampl
 const UNFIT: &str = r#"{"customer_id":"a","id":"1","name":"refund","occurred_at":"2026-01-05T09:00:00Z","properties":{"amount":"zelda"}}"#;
 
 #[tokio::test]
-async fn what_is_set_aside_is_shown_everywhere_and_kept_nowhere() -> anyhow::Result<()> {
+async fn rejected_records_are_shown_everywhere_and_kept_nowhere() -> anyhow::Result<()> {
     let (feed, maps) = (Folder::new()?, tempfile::tempdir()?);
     let map = write_file(maps.path(), "map.yaml", MAP)?;
     let mut world =
@@ -138,8 +138,8 @@ async fn what_is_set_aside_is_shown_everywhere_and_kept_nowhere() -> anyhow::Res
     ] {
         assert!(told.contains(words), "{told}");
     }
-    let n_set_aside = metric(&world.node, "journey_source_set_aside_total")?;
-    assert_eq!(n_set_aside.to_string(), "4");
+    let n_rejected = metric(&world.node, "journey_source_set_aside_total")?;
+    assert_eq!(n_rejected.to_string(), "4");
     let kept = format!("{shown} {page} {:?}", world.node.log());
     assert!(!kept.contains("zelda"), "{kept}");
 

@@ -25,7 +25,7 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode) {
         .values()
         .filter(|local| local.group.leadership().borrow().is_leader);
     let led: Vec<&Arc<LocalPartition>> = led.collect();
-    set_aside(text, &led, watched.node.now());
+    incidents(text, &led, watched.node.now());
     let mut figures: BTreeMap<JourneyId, InstanceFigures> = BTreeMap::new();
     for local in &led {
         for (journey, more) in local.probe.instances() {
@@ -131,7 +131,7 @@ pub(super) fn bounded(
     named
 }
 
-fn set_aside(text: &mut Exposition, led: &[&Arc<LocalPartition>], now: Timestamp) {
+fn incidents(text: &mut Exposition, led: &[&Arc<LocalPartition>], now: Timestamp) {
     let statuses = led.iter().filter_map(|local| local.probe.latest());
     let (mut n_letters, mut letter_bytes, mut n_quarantined, mut n_stopped) = (0, 0, 0, 0);
     for status in statuses {

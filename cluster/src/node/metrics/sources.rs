@@ -25,7 +25,7 @@ pub(super) fn export(text: &mut Exposition, sources: &HostedSources) {
             (&names::SOURCE_LAG, progress.lag),
             (&names::SOURCE_ACCEPTED, progress.n_accepted),
             (&names::SOURCE_DUPLICATES, progress.n_duplicates),
-            (&names::SOURCE_SET_ASIDE, progress.n_set_aside),
+            (&names::SOURCE_SET_ASIDE, progress.n_rejected),
             (&names::SOURCE_ERRORS, progress.n_errors),
         ];
         for (metric, n) in figures {

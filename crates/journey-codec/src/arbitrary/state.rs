@@ -16,8 +16,8 @@ use proptest::option::of;
 use proptest::prelude::*;
 
 use super::held_back::followed;
+use super::incidents::{parking, quarantined};
 use super::pausing::{raised_event, usage};
-use super::set_aside::{parking, quarantined};
 use super::{
     aggregate_id, batch_number, content_version, customer_key, destination, effect, entrance,
     fallback, fingerprint, generation, id, instance_number, instance_ref, nanos, position, rest,

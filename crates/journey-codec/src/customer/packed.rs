@@ -54,7 +54,7 @@ pub struct Outline {
     /// After which instant it has something to do by itself.
     pub wake_at: Option<Timestamp>,
     /// Since when the oldest of what is set aside lies there.
-    pub set_aside_since: Option<Timestamp>,
+    pub incident_since: Option<Timestamp>,
     /// Whether effects have no outcome yet.
     pub has_open_effects: bool,
 }
@@ -67,7 +67,7 @@ impl Outline {
             last_sequence: state.last_sequence,
             stamp: state.stamp,
             wake_at,
-            set_aside_since: state.incidents.oldest_since(),
+            incident_since: state.incidents.oldest_since(),
             has_open_effects: !state.outbox.is_empty(),
         }
     }
@@ -75,7 +75,7 @@ impl Outline {
     fn write(&self, out: &mut Writer<'_>) {
         out.bare_varint(self.last_sequence.get());
         write_instant(self.stamp, Timestamp::EPOCH, out);
-        for instant in [self.wake_at, self.set_aside_since] {
+        for instant in [self.wake_at, self.incident_since] {
             out.bare_varint(instant.map_or(0, |at| zigzag(at.since(self.stamp).ms()) + 1));
         }
         out.bare_varint(u64::from(self.has_open_effects));
@@ -308,7 +308,7 @@ impl<'a> Reader<'a> {
             last_sequence,
             stamp,
             wake_at: self.instant_if_any(stamp),
-            set_aside_since: self.instant_if_any(stamp),
+            incident_since: self.instant_if_any(stamp),
             has_open_effects: self.number() > 0,
         }
     }

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use journey_customer::{
     ArmedTimer, Closing, Departure, EffectFact, Ending, Enrollment, EntryFact, EntrySource,
-    FactBody, FallbackScope, Feed, HistoryFact, IncidentFact, IngestMode, InstanceEntered,
-    InstanceFact, MessageGranted, Outcome, ProfileFact, QuarantinedCommand, RaisedEvent, SetAside,
-    TimerKind, TurnFact, WaitState, WorkEmitted, WorkKind,
+    FactBody, FallbackScope, Feed, HistoryFact, IncidentFact, IncidentRef, IngestMode,
+    InstanceEntered, InstanceFact, MessageGranted, Outcome, ProfileFact, QuarantinedCommand,
+    RaisedEvent, TimerKind, TurnFact, WaitState, WorkEmitted, WorkKind,
 };
 use journey_types::{
     AggregateId, ContentVersion, DefinitionVersion, EffectKey, Fingerprint, Generation,
@@ -401,7 +401,7 @@ pub(super) fn quarantined() -> QuarantinedCommand {
     }
 }
 
-fn set_aside_facts() -> Vec<(&'static str, FactBody)> {
+fn incident_facts() -> Vec<(&'static str, FactBody)> {
     let closed = |what, how| {
         FactBody::Incident(IncidentFact::Closed {
             what,
@@ -409,8 +409,8 @@ fn set_aside_facts() -> Vec<(&'static str, FactBody)> {
             size_bytes: 480,
         })
     };
-    let letter = SetAside::DeadLetter(EffectKey::own(5));
-    let command = SetAside::Command(Sequence::new(39));
+    let letter = IncidentRef::DeadLetter(EffectKey::own(5));
+    let command = IncidentRef::Command(Sequence::new(39));
     vec![
         (
             "effect_dead_lettered",
@@ -453,7 +453,7 @@ pub(super) fn facts() -> Vec<(&'static str, FactBody)> {
     facts.extend(moving_facts());
     facts.extend(ending_facts());
     facts.extend(effect_facts());
-    facts.extend(set_aside_facts());
+    facts.extend(incident_facts());
     facts.push((
         "turn_paused",
         FactBody::Turn(TurnFact::Paused {

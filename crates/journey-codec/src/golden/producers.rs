@@ -1,7 +1,7 @@
 //! Producers that number their events.
 
 use bytes::Bytes;
-use journey_types::{Advance, Position, SetAsideRecord, Taken, Watermark};
+use journey_types::{Advance, Position, RejectedRecord, Taken, Watermark};
 
 use super::{at, batch_of, id};
 use crate::journal::Record;
@@ -21,7 +21,7 @@ pub(super) fn all() -> Vec<(&'static str, Bytes)> {
             next: position(300),
             note: "topic orders".to_owned(),
         }],
-        set_aside: vec![SetAsideRecord {
+        rejected: vec![RejectedRecord {
             track: 4,
             position: position(299),
             place: "4/299".to_owned(),

@@ -117,7 +117,7 @@ fn ruling(
         generation: Generation::new(1),
         workspace_zone: "UTC",
         delivery: &DeliverySettings::default(),
-        set_aside_has_room: true,
+        has_incident_room: true,
         rows_of_ids: crate::RowsOfIds::NotAsked,
         may_be_behind: false,
         n_sweeps: 0,

@@ -6,7 +6,7 @@ use journey_types::{EffectKey, Generation, MessageStatus};
 
 use crate::command::{Outcome, Rejection, Reply};
 use crate::effect::{EffectBody, OutboxRow};
-use crate::incident::{Closing, DeadLetter, IncidentFact, SetAside};
+use crate::incident::{Closing, DeadLetter, IncidentFact, IncidentRef};
 use crate::step::{message, work};
 use crate::turn::Turn;
 
@@ -16,7 +16,7 @@ use crate::turn::Turn;
 pub(super) fn dead_letter_if_exhausted(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) -> bool {
     let budget = turn.context.delivery.budget(&row.destination);
     let has_room =
-        turn.context.set_aside_has_room && turn.state().incidents.has_room_for_dead_letter();
+        turn.context.has_incident_room && turn.state().incidents.has_room_for_dead_letter();
     if budget.allows_another(row.n_attempts()) || !has_room {
         return false;
     }
@@ -64,7 +64,7 @@ pub(super) fn settle_late(
         return false;
     };
     turn.record(IncidentFact::Closed {
-        what: SetAside::DeadLetter(effect),
+        what: IncidentRef::DeadLetter(effect),
         how: Closing::Settled,
         size_bytes: letter.size_bytes,
     });
@@ -94,7 +94,7 @@ pub(super) fn replay_dead_letter(
 ) -> Result<Reply, Rejection> {
     let letter = turn.state().incidents.dead_letters.get(&effect).cloned();
     let letter = letter.filter(|letter| letter.row.generation == generation);
-    let letter = letter.ok_or(Rejection::NotSetAside)?;
+    let letter = letter.ok_or(Rejection::NoSuchIncident)?;
     if let Some(send_by) = letter.row.send_by.filter(|send_by| *send_by < turn.stamp) {
         let reason = format!("its send deadline passed at {send_by}; discard it");
         return Err(Rejection::NotReplayable { reason });
@@ -110,7 +110,7 @@ pub(super) fn replay_dead_letter(
         }
     };
     turn.record(IncidentFact::Closed {
-        what: SetAside::DeadLetter(effect),
+        what: IncidentRef::DeadLetter(effect),
         how: Closing::Replayed,
         size_bytes: letter.size_bytes,
     });

@@ -4,22 +4,24 @@ use journey_types::Generation;
 
 use super::quarantine;
 use crate::command::{Rejection, Reply};
-use crate::incident::{Closing, IncidentFact, SetAside};
+use crate::incident::{Closing, IncidentFact, IncidentRef};
 use crate::turn::Turn;
 
 /// Gives something up that was set aside.
 pub(super) fn decide(
     turn: &mut Turn<'_>,
     generation: Generation,
-    what: SetAside,
+    what: IncidentRef,
 ) -> Result<Reply, Rejection> {
     let size_bytes = match what {
-        SetAside::DeadLetter(effect) => {
+        IncidentRef::DeadLetter(effect) => {
             let letter = turn.state().incidents.dead_letters.get(&effect);
             let letter = letter.filter(|letter| letter.row.generation == generation);
-            letter.ok_or(Rejection::NotSetAside)?.size_bytes
+            letter.ok_or(Rejection::NoSuchIncident)?.size_bytes
         }
-        SetAside::Command(entry) => quarantine::of_generation(turn, generation, entry)?.size_bytes,
+        IncidentRef::Command(entry) => {
+            quarantine::of_generation(turn, generation, entry)?.size_bytes
+        }
     };
     turn.record(IncidentFact::Closed {
         what,

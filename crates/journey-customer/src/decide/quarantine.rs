@@ -6,7 +6,7 @@ use journey_types::{Generation, Sequence};
 
 use super::{enroll, ingest};
 use crate::command::{Command, IngestMode, Rejection, Reply};
-use crate::incident::{Closing, IncidentFact, QuarantinedCommand, SetAside};
+use crate::incident::{Closing, IncidentFact, IncidentRef, QuarantinedCommand};
 use crate::measure::Measure as _;
 use crate::turn::Turn;
 
@@ -25,7 +25,7 @@ pub(super) fn replay_command(
         return Err(Rejection::NotReplayable { reason });
     }
     turn.record(IncidentFact::Closed {
-        what: SetAside::Command(entry),
+        what: IncidentRef::Command(entry),
         how: Closing::Replayed,
         size_bytes: command.size_bytes,
     });
@@ -51,7 +51,7 @@ pub(super) fn quarantine(
     reason: &str,
     parks: bool,
 ) -> Result<Reply, Rejection> {
-    if !turn.context.set_aside_has_room || !turn.state().incidents.has_room_in_quarantine() {
+    if !turn.context.has_incident_room || !turn.state().incidents.has_room_in_quarantine() {
         return Err(Rejection::QuarantineFull);
     }
     let (event, mode) = command.event().unzip();
@@ -106,5 +106,5 @@ pub(super) fn of_generation(
 ) -> Result<Arc<QuarantinedCommand>, Rejection> {
     let command = turn.state().incidents.quarantined.get(&entry).cloned();
     let command = command.filter(|_| turn.state().generation == generation);
-    command.ok_or(Rejection::NotSetAside)
+    command.ok_or(Rejection::NoSuchIncident)
 }

@@ -32,7 +32,7 @@ fn decide_for(state: &CustomerState, command: &Command) -> Result<(usize, Reply)
         generation: Generation::new(1),
         workspace_zone: "UTC",
         delivery: &DeliverySettings::default(),
-        set_aside_has_room: true,
+        has_incident_room: true,
         rows_of_ids: crate::RowsOfIds::NotAsked,
         may_be_behind: false,
         n_sweeps: 0,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use journey_types::EffectKey;
 
-use super::{Closing, DeadLetter, IncidentFact, Parking, SetAside};
+use super::{Closing, DeadLetter, IncidentFact, IncidentRef, Parking};
 use crate::effect::EffectStatus;
 use crate::state::CustomerState;
 
@@ -57,9 +57,9 @@ fn dead_letter(state: &mut CustomerState, effect: EffectKey, reason: &str, size_
 }
 
 /// Lets go of something; a replayed dead letter is an effect again, with a fresh budget.
-fn close(state: &mut CustomerState, what: SetAside, how: Closing) {
+fn close(state: &mut CustomerState, what: IncidentRef, how: Closing) {
     match what {
-        SetAside::DeadLetter(effect) => {
+        IncidentRef::DeadLetter(effect) => {
             let letter = state.incidents.dead_letters.remove(&effect);
             assert!(
                 letter.is_some(),
@@ -75,7 +75,7 @@ fn close(state: &mut CustomerState, what: SetAside, how: Closing) {
                 state.outbox.insert(effect, Arc::new(row));
             }
         }
-        SetAside::Command(entry) => {
+        IncidentRef::Command(entry) => {
             let command = state.incidents.quarantined.remove(&entry);
             assert!(
                 command.is_some(),

@@ -8,7 +8,7 @@ use journey_types::{CustomerEvent, EffectKey, Sequence, Timestamp};
 use crate::command::IngestMode;
 use crate::effect::OutboxRow;
 use crate::entry::Enrollment;
-use crate::limits::{DEAD_LETTERS_MAX, QUARANTINED_COMMANDS_MAX, SET_ASIDE_SPAN};
+use crate::limits::{DEAD_LETTERS_MAX, INCIDENT_RETENTION, QUARANTINED_COMMANDS_MAX};
 use crate::measure::{EVENT_MEMORY_SIZE_BYTES, Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 
@@ -65,16 +65,16 @@ pub struct Parking {
     pub reason: String,
 }
 
-/// Names something that was set aside.
+/// Identifies a dead letter or a quarantined command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum SetAside {
+pub enum IncidentRef {
     /// A dead letter, by the fact that emitted the effect.
     DeadLetter(EffectKey),
     /// A quarantined command, by the fact that set it aside.
     Command(Sequence),
 }
 
-/// How something that was set aside came to its end.
+/// How an incident came to its end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Closing {
     /// Tried again.
@@ -106,13 +106,13 @@ impl Incidents {
     #[must_use]
     pub fn oldest_since(&self) -> Option<Timestamp> {
         let parked = self.parked.as_ref().map(|parking| parking.since);
-        [parked, self.oldest_set_aside()]
+        [parked, self.oldest_replayable()]
             .into_iter()
             .flatten()
             .min()
     }
 
-    fn oldest_set_aside(&self) -> Option<Timestamp> {
+    fn oldest_replayable(&self) -> Option<Timestamp> {
         let letters = self.dead_letters.values().map(|letter| letter.since);
         let commands = self.quarantined.values().map(|command| command.since);
         letters.chain(commands).min()
@@ -121,21 +121,21 @@ impl Incidents {
     /// After which instant the oldest of it expires.
     #[must_use]
     pub(crate) fn next_expiry_at(&self) -> Option<Timestamp> {
-        self.oldest_set_aside()
-            .map(|since| since.plus(SET_ASIDE_SPAN))
+        self.oldest_replayable()
+            .map(|since| since.plus(INCIDENT_RETENTION))
     }
 
     /// What expired before the stamp, with its size.
-    pub(crate) fn expired(&self, stamp: Timestamp) -> Vec<(SetAside, u32)> {
-        let is_over = |since: Timestamp| since.plus(SET_ASIDE_SPAN) < stamp;
+    pub(crate) fn expired(&self, stamp: Timestamp) -> Vec<(IncidentRef, u32)> {
+        let is_over = |since: Timestamp| since.plus(INCIDENT_RETENTION) < stamp;
         let letters = self.dead_letters.iter();
         let letters = letters.filter(|(_, letter)| is_over(letter.since));
         let letters =
-            letters.map(|(effect, letter)| (SetAside::DeadLetter(*effect), letter.size_bytes));
+            letters.map(|(effect, letter)| (IncidentRef::DeadLetter(*effect), letter.size_bytes));
         let commands = self.quarantined.iter();
         let commands = commands.filter(|(_, command)| is_over(command.since));
         let commands =
-            commands.map(|(entry, command)| (SetAside::Command(*entry), command.size_bytes));
+            commands.map(|(entry, command)| (IncidentRef::Command(*entry), command.size_bytes));
         letters.chain(commands).collect()
     }
 

@@ -264,7 +264,7 @@ fn where_there_is_no_room_the_effect_stays_in_its_queue() {
 }
 
 #[test]
-fn what_is_set_aside_expires_after_fourteen_days() {
+fn incidents_expire_after_fourteen_days() {
     let script = "
         budget 1
         event start

@@ -4,14 +4,14 @@
 //! event once more), `advance 2h`, `day 2026-03-28`, `claim [DESTINATION]` (`claim-next`: the one
 //! after the first), `ack`, `deliver`, `done VALUE`, `fail`, `nack 5m`, `return`, `budget 3`,
 //! `full`, `poison NAME`, `park NAME`, `release`, `replay [withdrawn]`, `discard` (both of the
-//! oldest thing set aside), `pause JOURNEY`, `resume JOURNEY`, `close JOURNEY`, `end JOURNEY` (what
+//! oldest incident), `pause JOURNEY`, `resume JOURNEY`, `close JOURNEY`, `end JOURNEY` (what
 //! operators say of it), `set FACT VALUE [2h]` (of the world), `visit` (the customer follows),
 //! `retry JOURNEY [STEP]`, and the lines of `script/operations.rs`.
 //! A time of day moves the clock there; timers that fall due on the way
 //! fire 1 ms after their instant. After every command the laws are held against what was decided.
-//! Address lookups are answered at once. The journal leaves them and status changes out, and numbers
-//! effects by their line.
-//! Versions that the customer does not need are retired before every command.
+//! Address lookups are answered at once. The journal leaves them and status changes out, and
+//! numbers effects by their line. Versions that the customer does not need are retired before every
+//! command.
 
 mod operations;
 
@@ -32,8 +32,8 @@ use crate::delivery::DeliverySettings;
 use crate::fact::{Fact, FactBody};
 use crate::instance::InstanceFact;
 use crate::{
-    Command, CustomerState, DecideContext, Decision, Enrollment, GoalWorths, IngestMode, Outcome,
-    ParkedInstances, Rejection, Reply, SetAside, apply, cap_uses, decide, printer,
+    Command, CustomerState, DecideContext, Decision, Enrollment, GoalWorths, IncidentRef,
+    IngestMode, Outcome, ParkedInstances, Rejection, Reply, apply, cap_uses, decide, printer,
 };
 
 /// Runs a script and gives the journal it makes, one line a fact. The journal is the same when
@@ -82,7 +82,7 @@ pub(super) struct World {
     n_events: usize,
     trouble: Trouble,
     delivery: DeliverySettings,
-    set_aside_has_room: bool,
+    has_incident_room: bool,
     /// Something was published since the last turn.
     may_be_behind: bool,
     /// Up to which sweep the customer was visited.
@@ -129,7 +129,7 @@ impl World {
             n_events: 0,
             trouble: Trouble::None,
             delivery: DeliverySettings::default(),
-            set_aside_has_room: true,
+            has_incident_room: true,
             may_be_behind: false,
             n_sweeps: 0,
             records: Records::default(),
@@ -308,7 +308,7 @@ impl World {
                 self.settle(Outcome::Returned { retry_at });
             }
             "budget" => self.delivery.default.attempts_max = rest.parse().unwrap(),
-            "full" => self.set_aside_has_room = false,
+            "full" => self.has_incident_room = false,
             "set" => self.set(rest),
             "poison" | "park" => {
                 let event = self.new_event(rest);
@@ -335,7 +335,7 @@ impl World {
             "replay" => self.replay(rest == "withdrawn"),
             "discard" => {
                 let generation = self.state.generation;
-                let what = self.set_aside();
+                let what = self.oldest_incident();
                 self.command(&Command::Discard { generation, what });
             }
             _ => panic!("unknown line in a script: {line}"),
@@ -459,26 +459,26 @@ impl World {
         self.last_claim.is_some()
     }
 
-    /// The oldest thing set aside; a dead letter that is not there if there is none.
-    fn set_aside(&self) -> SetAside {
+    /// The oldest incident; a dead letter that is not there if there is none.
+    fn oldest_incident(&self) -> IncidentRef {
         let letters = self.state.incidents.dead_letters.keys().copied();
         let commands = self.state.incidents.quarantined.keys().copied();
         let mut all = letters
-            .map(SetAside::DeadLetter)
-            .chain(commands.map(SetAside::Command));
+            .map(IncidentRef::DeadLetter)
+            .chain(commands.map(IncidentRef::Command));
         all.next()
-            .unwrap_or(SetAside::DeadLetter(EffectKey::own(999)))
+            .unwrap_or(IncidentRef::DeadLetter(EffectKey::own(999)))
     }
 
     fn replay(&mut self, even_withdrawn: bool) {
         let generation = self.state.generation;
-        self.command(&match self.set_aside() {
-            SetAside::DeadLetter(effect) => Command::ReplayDeadLetter {
+        self.command(&match self.oldest_incident() {
+            IncidentRef::DeadLetter(effect) => Command::ReplayDeadLetter {
                 generation,
                 effect,
                 even_withdrawn,
             },
-            SetAside::Command(entry) => Command::ReplayQuarantined { generation, entry },
+            IncidentRef::Command(entry) => Command::ReplayQuarantined { generation, entry },
         });
     }
 
@@ -586,7 +586,7 @@ impl World {
             generation: Generation::new(7),
             workspace_zone: "UTC",
             delivery: &self.delivery,
-            set_aside_has_room: self.set_aside_has_room,
+            has_incident_room: self.has_incident_room,
             rows_of_ids: crate::RowsOfIds::NotAsked,
             may_be_behind: self.may_be_behind,
             n_sweeps: self.n_sweeps,

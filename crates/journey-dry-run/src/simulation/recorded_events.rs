@@ -33,7 +33,7 @@ impl RecordedEvents {
     /// Takes the next event of that place.
     ///
     /// # Errors
-    /// When what does not fit into memory cannot be laid aside.
+    /// When what does not fit into memory cannot be spilled to disk.
     pub fn push(&mut self, event: CustomerEvent, mode: IngestMode) -> Result<(), DryRunError> {
         self.lines.read += 1;
         let placed = PlacedEvent {
@@ -42,7 +42,7 @@ impl RecordedEvents {
             event,
             mode,
         };
-        self.sorter.push(placed).map_err(DryRunError::LayingAside)
+        self.sorter.push(placed).map_err(DryRunError::Spill)
     }
 
     /// Reads every file.
@@ -78,7 +78,7 @@ impl RecordedEvents {
                             event,
                             mode: IngestMode::Live,
                         };
-                        sorter.push(placed).map_err(DryRunError::LayingAside)?;
+                        sorter.push(placed).map_err(DryRunError::Spill)?;
                     }
                     Err(bad) => {
                         lines.rejected += 1;

@@ -415,18 +415,22 @@ impl PartitionHandle {
         receiver.await.map_err(|_| Closed)
     }
 
-    /// Customers with something set aside, dead letters or quarantined commands, and those that are
+    /// Customers with an incident, dead letters or quarantined commands, and those that are
     /// parked, after the given one, in the order of (since when the oldest of it lies there,
     /// customer).
     ///
     /// # Errors
     /// A failing disk.
-    pub fn set_aside(
+    pub fn incident_customers(
         &self,
         after: Option<&(Timestamp, CustomerKey)>,
         n_max: usize,
     ) -> Result<Vec<(Timestamp, CustomerKey)>, PartitionError> {
-        self.shared.options.replica.lock().set_aside(after, n_max)
+        self.shared
+            .options
+            .replica
+            .lock()
+            .incident_customers(after, n_max)
     }
 
     /// What lies among the dead letters, and what in the quarantines.
@@ -438,7 +442,7 @@ impl PartitionHandle {
     }
 
     /// Since when the oldest dead letter lies there (`dlq_oldest_age_seconds` is its age).
-    /// Customers whose oldest thing set aside is a quarantined command are looked through up to a
+    /// Customers whose oldest incident is a quarantined command are looked through up to a
     /// bound; beyond it the answer may be somewhat young.
     ///
     /// # Errors
@@ -446,7 +450,7 @@ impl PartitionHandle {
     pub fn oldest_dead_letter(&self) -> Result<Option<Timestamp>, PartitionError> {
         let mut replica = self.shared.options.replica.lock();
         let mut oldest: Option<Timestamp> = None;
-        for (since, key) in replica.set_aside(None, OLDEST_LOOKS_MAX)? {
+        for (since, key) in replica.incident_customers(None, OLDEST_LOOKS_MAX)? {
             if oldest.is_some_and(|oldest| oldest <= since) {
                 break;
             }

@@ -171,7 +171,7 @@ impl PartitionCore {
         };
         let held = self.reader.control().quarantined;
         let context = DecideContext {
-            set_aside_has_room: held.size_bytes < QUARANTINE_SIZE_BYTES_MAX,
+            has_incident_room: held.size_bytes < QUARANTINE_SIZE_BYTES_MAX,
             ..context
         };
         // The law itself, not the one that has just panicked in a test's place.

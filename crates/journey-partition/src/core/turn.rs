@@ -73,7 +73,7 @@ impl PartitionCore {
                 return Err(error);
             }
         };
-        let set_aside_has_room = self.has_room_for(&command, &state, stamp);
+        let has_incident_room = self.has_room_for(&command, &state, stamp);
         let context = DecideContext {
             stamp: turn_stamp,
             catalog: self.catalog.within(&state.key.workspace),
@@ -81,7 +81,7 @@ impl PartitionCore {
             generation: batch.generation(),
             workspace_zone: WORKSPACE_ZONE,
             delivery: &self.options.delivery,
-            set_aside_has_room,
+            has_incident_room,
             rows_of_ids,
             may_be_behind: self.sweep.is_wanted(),
             n_sweeps: self.sweep.done(),

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_codec::{BackupMarked, Batch, JournalEntry, Outline, Record, Turn};
 use journey_customer::{
-    CustomerState, Fact, FactBody, IdentityFact, IncidentFact, SetAside, StandingFact,
+    CustomerState, Fact, FactBody, IdentityFact, IncidentFact, IncidentRef, StandingFact,
 };
 use journey_types::{
     BatchNumber, CustomerKey, Lsn, Sequence, SessionId, customer_hash, panic_words,
@@ -298,13 +298,13 @@ impl Replica {
         if let FactBody::Identity(IdentityFact::HoldingsSet { holdings, .. }) = &event.body {
             self.unused_versions.look_anew_for(holdings.versions());
         }
-        self.note_set_aside(&event.body);
+        self.note_incident(&event.body);
         let format = self.control.stored_format;
         self.counts.count(lsn, (customer, event), format);
     }
 
     /// What lies set aside, from the facts alone.
-    fn note_set_aside(&mut self, fact: &FactBody) {
+    fn note_incident(&mut self, fact: &FactBody) {
         let control = &mut self.control;
         if let FactBody::Incident(IncidentFact::DeadLettered { size_bytes, .. }) = fact {
             control.dead_letters.add(*size_bytes);
@@ -322,8 +322,8 @@ impl Replica {
         }) = fact
         {
             match what {
-                SetAside::DeadLetter(_) => control.dead_letters.remove(*size_bytes),
-                SetAside::Command(_) => control.quarantined.remove(*size_bytes),
+                IncidentRef::DeadLetter(_) => control.dead_letters.remove(*size_bytes),
+                IncidentRef::Command(_) => control.quarantined.remove(*size_bytes),
             }
         }
     }

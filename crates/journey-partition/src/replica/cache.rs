@@ -391,12 +391,12 @@ impl ReplicaCache {
         }
     }
 
-    /// Dirty customers with something set aside behind the given one, oldest first.
-    pub(super) fn set_aside_after(
+    /// Dirty customers with an incident behind the given one, oldest first.
+    pub(super) fn incidents_after(
         &self,
         after: Option<&(Timestamp, CustomerKey)>,
     ) -> impl Iterator<Item = &(Timestamp, CustomerKey)> {
-        self.indexes.set_aside_after(after)
+        self.indexes.incidents_after(after)
     }
 
     /// Dirty customers with open effects behind the given one.

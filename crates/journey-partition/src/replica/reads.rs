@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use journey_customer::CustomerState;
 use journey_storage::keys::prefix_bounds;
-use journey_storage::tables::{outbox_key, set_aside_key};
+use journey_storage::tables::{incident_key, outbox_key};
 use journey_storage::{IndexPlace, Scan, StorageError, Table};
 use journey_types::{CustomerKey, Timestamp};
 
@@ -56,26 +56,26 @@ impl Replica {
         merged(rows, dirty).take(n_max).collect()
     }
 
-    /// Customers with something set aside, dead letters or quarantined commands: behind `after`, in
+    /// Customers with an incident, dead letters or quarantined commands: behind `after`, in
     /// the order of (since when the oldest of it lies there, customer), at most `n_max`.
     ///
     /// # Errors
     /// When the replica is stopped or rows cannot be read.
-    pub fn set_aside(
+    pub fn incident_customers(
         &self,
         after: Option<&(Timestamp, CustomerKey)>,
         n_max: usize,
     ) -> Result<Vec<(Timestamp, CustomerKey)>, PartitionError> {
         self.check_running()?;
         let start = match after {
-            Some((since, customer)) => Bound::Excluded(set_aside_key(*since, customer)),
-            None => Bound::Included(Table::SetAside.key().finish()),
+            Some((since, customer)) => Bound::Excluded(incident_key(*since, customer)),
+            None => Bound::Included(Table::Incident.key().finish()),
         };
-        let (_, end) = prefix_bounds(&Table::SetAside.key().finish());
+        let (_, end) = prefix_bounds(&Table::Incident.key().finish());
         let tree = self.rows.tree();
         let rows = Scan::new(tree, start, end).map(|row| {
             let (key, _) = row?;
-            let mut reader = Table::SetAside
+            let mut reader = Table::Incident
                 .read(&key)
                 .map_err(|bad| bad.in_tree(tree.name()))?;
             let parts = reader
@@ -87,9 +87,9 @@ impl Replica {
         let rows = self.settled_rows(
             rows,
             |(_, customer)| customer,
-            |found, index| (index.set_aside_since == Some(found.0)).then_some(found),
+            |found, index| (index.incident_since == Some(found.0)).then_some(found),
         );
-        let dirty = self.cache.set_aside_after(after).cloned();
+        let dirty = self.cache.incidents_after(after).cloned();
         merged(rows, dirty).take(n_max).collect()
     }
 

@@ -57,7 +57,7 @@ audited! {
     IdentifierRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     ImportRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     MergeRequest: it => Some(format!("two customers of workspace {}", named(&it.workspace)));
-    SetAsideRequest: it => (!it.dry_run).then(|| set_aside(it));
+    SetAsideRequest: it => (!it.dry_run).then(|| incidents_subject(it));
 }
 
 /// The reason comes first, since a long subject is cut.
@@ -87,7 +87,7 @@ fn names_of(files: &[wire::SourceFile]) -> String {
     names.join(", ")
 }
 
-fn set_aside(request: &wire::SetAsideRequest) -> String {
+fn incidents_subject(request: &wire::SetAsideRequest) -> String {
     let Some(filter) = &request.filter else {
         return format!("{} by id", request.ids.len());
     };

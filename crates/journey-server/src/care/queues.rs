@@ -15,13 +15,13 @@ use tonic::Status;
 use crate::convert::workspace_id;
 use crate::customers::internal;
 use crate::error::ServerError;
+use crate::incidents::id_text;
 use crate::limits::{
     CUSTOMERS_READ_AT_ONCE, TASK_CLAIM_SPAN, TASK_HOLDERS_LOOKED_AT_MAX, TASK_LINE_SIZE_BYTES_MAX,
     TASK_LINES_MAX, TASKS_LISTED_MAX,
 };
 use crate::node::Node;
 use crate::router::{RequestScope, Target, peer_request};
-use crate::set_aside::id_text;
 use crate::waits_for::held_by_operation;
 
 pub(super) async fn list(

@@ -10,9 +10,9 @@ use journey_proto::v1::event_result::Status as EventStatus;
 use journey_types::{CustomerEvent, EffectOrigin, PartitionId};
 use tonic::Status;
 
+use crate::incidents::id_text;
 use crate::refusals::{CallFailure, rejection_code, retry_after};
 use crate::router::hint_of;
-use crate::set_aside::id_text;
 
 pub(super) fn event_result(
     origin: EffectOrigin,

@@ -240,7 +240,7 @@ impl<'t> Trial<'t> {
             generation: state.generation,
             workspace_zone: "UTC",
             delivery: &self.delivery,
-            set_aside_has_room: true,
+            has_incident_room: true,
             rows_of_ids: RowsOfIds::NotNeeded { is_known: false },
             may_be_behind: true,
             n_sweeps: self.n_sweeps,

@@ -2,10 +2,10 @@
 
 use journey_proto::v1 as wire;
 use journey_types::limits::{
-    NOTE_SIZE_BYTES_MAX, SET_ASIDE_PER_ADVANCE_MAX, SET_ASIDE_TEXT_SIZE_BYTES_MAX, TRACKS_MAX,
+    NOTE_SIZE_BYTES_MAX, REJECTED_PER_ADVANCE_MAX, REJECTED_TEXT_SIZE_BYTES_MAX, TRACKS_MAX,
 };
 use journey_types::{
-    Advance, Position, Producer, ProducerId, SetAsideRecord, Timestamp, Watermark,
+    Advance, Position, Producer, ProducerId, RejectedRecord, Timestamp, Watermark,
 };
 use journey_wire::{timestamp_from_wire, timestamp_to_wire};
 
@@ -51,7 +51,7 @@ pub(crate) fn watermark_to_wire(watermark: Watermark) -> wire::Watermark {
     }
 }
 
-pub(crate) fn set_aside_to_wire(record: &SetAsideRecord) -> wire::SetAsideRecord {
+pub(crate) fn rejected_to_wire(record: &RejectedRecord) -> wire::SetAsideRecord {
     wire::SetAsideRecord {
         track: record.track,
         position: Some(position_to_wire(record.position)),
@@ -70,8 +70,8 @@ pub(super) fn producer_to_wire((name, producer): (&ProducerId, &Producer)) -> wi
     wire::Producer {
         name: name.to_string(),
         watermarks: watermarks.collect(),
-        set_aside_total: producer.n_set_aside,
-        set_aside: producer.set_aside.iter().map(set_aside_to_wire).collect(),
+        set_aside_total: producer.n_rejected,
+        set_aside: producer.rejected.iter().map(rejected_to_wire).collect(),
     }
 }
 
@@ -86,19 +86,19 @@ pub(super) fn advance_from_wire(request: &wire::AdvanceRequest) -> Result<Advanc
         ("watermarks", "tracks", n_tracks, TRACKS_MAX),
         ("watermarks", "bytes in a note", note, NOTE_SIZE_BYTES_MAX),
         ("watermarks", "bytes", size_bytes, ADVANCE_SIZE_BYTES_MAX),
-        ("set_aside", "records", n_records, SET_ASIDE_PER_ADVANCE_MAX),
+        ("set_aside", "records", n_records, REJECTED_PER_ADVANCE_MAX),
         (
             "set_aside",
             "bytes in a text",
             text,
-            SET_ASIDE_TEXT_SIZE_BYTES_MAX,
+            REJECTED_TEXT_SIZE_BYTES_MAX,
         ),
     ];
     if let Some((field, what, n, n_max)) = bounds.into_iter().find(|(.., n, n_max)| n > n_max) {
         let text = format!("has {n} {what}, at most {n_max} are allowed");
         return Err(ServerError::invalid(field, text));
     }
-    let set_aside = request.set_aside.iter().map(|record| SetAsideRecord {
+    let rejected = request.set_aside.iter().map(|record| RejectedRecord {
         track: record.track,
         position: position_from_wire(record.position),
         place: record.place.clone(),
@@ -112,7 +112,7 @@ pub(super) fn advance_from_wire(request: &wire::AdvanceRequest) -> Result<Advanc
     Ok(Advance {
         producer: producer_id(&request.producer)?,
         watermarks: watermarks.map(watermark_from_wire).collect(),
-        set_aside: set_aside.collect(),
+        rejected: rejected.collect(),
         forgets: request.forget,
     })
 }

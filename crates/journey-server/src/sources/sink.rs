@@ -5,14 +5,14 @@ use std::time::Duration;
 use journey_proto::v1 as wire;
 use journey_proto::v1::event_result::Status as EventStatus;
 use journey_sources::{NumberedEvent, Sink, SourceOptions, Verdict};
-use journey_types::{SetAsideRecord, Timestamp, Watermark};
+use journey_types::{RejectedRecord, Timestamp, Watermark};
 use journey_wire::event_to_wire;
 use tonic::Status;
 
 use crate::ingest::produce;
 use crate::node::Node;
 use crate::producers::{
-    advance, list, position_to_wire, set_aside_to_wire, watermark_from_wire, watermark_to_wire,
+    advance, list, position_to_wire, rejected_to_wire, watermark_from_wire, watermark_to_wire,
 };
 use crate::router::RequestScope;
 
@@ -72,12 +72,12 @@ impl Sink for ClusterSink<'_> {
     async fn advance(
         &self,
         watermarks: Vec<Watermark>,
-        set_aside: Vec<SetAsideRecord>,
+        rejected: Vec<RejectedRecord>,
     ) -> Result<(), String> {
         let request = wire::AdvanceRequest {
             producer: self.source.name.to_string(),
             watermarks: watermarks.into_iter().map(watermark_to_wire).collect(),
-            set_aside: set_aside.iter().map(set_aside_to_wire).collect(),
+            set_aside: rejected.iter().map(rejected_to_wire).collect(),
             forget: false,
         };
         let advanced = advance(self.node, &self.scope, request).await;

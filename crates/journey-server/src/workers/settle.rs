@@ -19,11 +19,11 @@ use super::credit::Attempt;
 use crate::convert::read_value;
 use crate::error::ServerError;
 use crate::former_incarnation::{check_effect, check_origin};
+use crate::incidents::id_text;
 use crate::limits::{FORWARD_ANSWER_SIZE_BYTES_MAX, OUTCOMES_PER_MESSAGE_MAX};
 use crate::node::Node;
 use crate::refusals::CallFailure;
 use crate::router::{Leader, RequestScope, Target, peer_request};
-use crate::set_aside::id_text;
 use crate::shares::Shares;
 
 /// What became of outcomes.

@@ -39,7 +39,7 @@ pub(super) fn place(serial: u64, number: u64) -> String {
 
 /// Sends all of a file, until nobody listens.
 pub(super) fn send(file: &TakenFile, format: &LineFormat, lines: &mpsc::Sender<Line>) {
-    // What cannot be hashed cannot be read either, and is set aside for that.
+    // What cannot be hashed cannot be read either, and is rejected for that.
     let (digest, size_bytes) = digest_of(&file.path).unwrap_or_default();
     let is_repeat = file.was_done(&digest);
     if is_repeat {

@@ -16,7 +16,7 @@ const LOCK: &str = ".journeyd";
 const READING: &str = "reading";
 const DONE: &str = "done";
 const SET_ASIDE: &str = "set-aside";
-/// Beside a file of which something is set aside.
+/// Beside a file of which something is rejected.
 const MARK: &str = ".set-aside";
 
 /// A file in a directory of its own, which is called as its serial.
@@ -53,7 +53,7 @@ impl TakenFile {
         !digest.is_empty() && self.done.join(digest).is_dir()
     }
 
-    pub(super) fn mark_set_aside(&self) -> io::Result<()> {
+    pub(super) fn mark_rejected(&self) -> io::Result<()> {
         File::create(self.own_directory.join(MARK))?;
         sync(&self.own_directory)
     }
@@ -173,7 +173,7 @@ impl Tray {
         Ok(())
     }
 
-    /// The file with that serial, where something of it is set aside.
+    /// The file with that serial, where something of it is rejected.
     pub(super) fn find(&self, serial: u64) -> io::Result<Option<TakenFile>> {
         for directory in [SET_ASIDE, READING] {
             if self.path.join(directory).join(serial.to_string()).is_dir() {

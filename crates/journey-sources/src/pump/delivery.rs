@@ -1,6 +1,6 @@
 //! Sends events until each has its final answer; nothing of the source goes on meanwhile.
 
-use journey_types::{CustomerEvent, Position, SetAsideRecord};
+use journey_types::{CustomerEvent, Position, RejectedRecord};
 use tokio::time::{Instant, sleep};
 
 use super::Pump;
@@ -27,7 +27,7 @@ impl Pump<'_> {
             }
             let reasons = self.send(now).await?;
             if reasons.iter().any(Option::is_some) {
-                reader.note_set_aside().await?;
+                reader.note_rejected().await?;
             }
             for (item, reason) in now.iter().zip(reasons) {
                 self.pass(item, reason);
@@ -36,7 +36,7 @@ impl Pump<'_> {
         Ok(())
     }
 
-    /// Answers for each item why it is set aside, if it is.
+    /// Answers for each item why it is rejected, if it is.
     async fn send(&self, items: &[Item]) -> Result<Vec<Option<String>>, SourceError> {
         let problems = items.iter().map(|item| item.event.as_ref().err());
         let mut reasons: Vec<_> = problems.map(|it| it.map(|it| reason_of(it))).collect();
@@ -80,7 +80,7 @@ impl Pump<'_> {
     }
 
     /// An item has its final answer, and so has everything before it.
-    fn pass(&mut self, item: &Item, set_aside_for: Option<String>) {
+    fn pass(&mut self, item: &Item, rejection: Option<String>) {
         self.n_between += 1;
         if let Some(bookmark) = self.answered.get_mut(&item.track) {
             bookmark.next = bookmark.next.max(Position {
@@ -88,8 +88,8 @@ impl Pump<'_> {
                 ..item.position
             });
         }
-        if let Some(reason) = set_aside_for {
-            self.set_aside.push(SetAsideRecord {
+        if let Some(reason) = rejection {
+            self.rejected.push(RejectedRecord {
                 track: item.track,
                 position: item.position,
                 place: item.place.clone(),

@@ -10,7 +10,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use journey_event_files::LineFormat;
 use journey_types::{
-    Advance, ProducerId, Producers, SetAsideRecord, Taken, Timestamp, Watermark, WorkspaceId,
+    Advance, ProducerId, Producers, RejectedRecord, Taken, Timestamp, Watermark, WorkspaceId,
 };
 use parking_lot::Mutex;
 use rand::rngs::StdRng;
@@ -78,12 +78,12 @@ impl Sink for Mutex<Cluster> {
     async fn advance(
         &self,
         watermarks: Vec<Watermark>,
-        set_aside: Vec<SetAsideRecord>,
+        rejected: Vec<RejectedRecord>,
     ) -> Result<(), String> {
         self.lock().producers.advance(&Advance {
             producer: name(),
             watermarks,
-            set_aside,
+            rejected,
             forgets: false,
         });
         Ok(())
@@ -183,7 +183,7 @@ async fn cut_off_again_and_again_it_carries_each_event_once_and_in_order() {
             .collect();
         assert_eq!(cluster.applied[&customer.to_string()], ids);
     }
-    assert_eq!(cluster.producers.0["drop"].n_set_aside, 1);
+    assert_eq!(cluster.producers.0["drop"].n_rejected, 1);
     assert_eq!((rig.n_in("set-aside"), rig.n_in("reading")), (1, 0));
 }
 

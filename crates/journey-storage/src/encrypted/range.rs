@@ -35,7 +35,7 @@ const SECTIONS: [Section; 12] = [
     section(b"e", b"h", None),
     section(b"h", b"i", Some(Table::Timeline)),
     section(b"i", b"l", None),
-    section(b"l", b"m", Some(Table::SetAside)),
+    section(b"l", b"m", Some(Table::Incident)),
     section(b"m", b"o", None),
     section(b"o", b"p", Some(Table::Outbox)),
     section(b"p", b"r", None),

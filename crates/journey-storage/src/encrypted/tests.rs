@@ -15,7 +15,7 @@ use crate::keys::prefix_bounds;
 use crate::limits::ENCRYPTED_ROW_OVERHEAD_BYTES;
 use crate::memory::{CrashPoint, MemoryEngine};
 use crate::scan::Scan;
-use crate::tables::{IndexPlace, outbox_key, set_aside_key, timer_key};
+use crate::tables::{IndexPlace, incident_key, outbox_key, timer_key};
 
 const SAID: &[u8] = b"she lives here";
 /// In every customer's id, and so long that no encrypted bytes hold it by chance.
@@ -70,7 +70,7 @@ fn key_of_row((kind, number, part): (u8, u8, u8)) -> Vec<u8> {
         1 => of_parts(Table::CustomerPart),
         2 => of_parts(Table::Dedupe),
         3 => of_parts(Table::Timeline),
-        4 => set_aside_key(at, &customer),
+        4 => incident_key(at, &customer),
         5 => outbox_key(&place),
         6 => timer_key(at, &place),
         7 => Table::Aggregate.key().u64(u64::from(part)).finish(),

@@ -122,7 +122,7 @@ impl People {
             generation: Generation::new(id.len() as u64),
             workspace_zone: "UTC",
             delivery: &DeliverySettings::default(),
-            set_aside_has_room: true,
+            has_incident_room: true,
             rows_of_ids: RowsOfIds::NotAsked,
             may_be_behind: false,
             n_sweeps: 0,

@@ -8,8 +8,8 @@ use journey_types::{CustomerId, MessageStatus, Sequence, Timestamp};
 
 use crate::turn::Turn;
 use crate::{
-    Closing, EffectFact, Ending, Erasure, Holdings, IdentityFact, IncidentFact, Incidents,
-    Rejection, RelayBody, RelayMessage, Remains, SetAside,
+    Closing, EffectFact, Ending, Erasure, Holdings, IdentityFact, IncidentFact, IncidentRef,
+    Incidents, Rejection, RelayBody, RelayMessage, Remains,
 };
 
 impl Turn<'_> {
@@ -48,7 +48,7 @@ impl Turn<'_> {
             self.track(row, MessageStatus::Withdrawn, Ending::ERASED);
         }
         self.unlearn();
-        self.discard_set_aside();
+        self.discard_incidents();
         self.ask_to_disown();
         let members = self.state.identity.merges.members.clone();
         self.set_holdings(Holdings::default(), self.state.next_instance);
@@ -145,7 +145,7 @@ impl Turn<'_> {
         {
             self.erase();
         } else {
-            self.discard_set_aside();
+            self.discard_incidents();
             self.forget_past(self.state.identity.erasure);
         }
     }
@@ -172,7 +172,7 @@ impl Turn<'_> {
         }
     }
 
-    fn discard_set_aside(&mut self) {
+    fn discard_incidents(&mut self) {
         self.discard(&self.state.incidents.clone());
     }
 
@@ -180,11 +180,11 @@ impl Turn<'_> {
         let letters = incidents
             .dead_letters
             .iter()
-            .map(|(effect, it)| (SetAside::DeadLetter(*effect), it.size_bytes));
+            .map(|(effect, it)| (IncidentRef::DeadLetter(*effect), it.size_bytes));
         let commands = incidents
             .quarantined
             .iter()
-            .map(|(entry, it)| (SetAside::Command(*entry), it.size_bytes));
+            .map(|(entry, it)| (IncidentRef::Command(*entry), it.size_bytes));
         for (what, size_bytes) in letters.chain(commands) {
             self.record(IncidentFact::Closed {
                 what,

@@ -10,8 +10,8 @@ use crate::limits::SPLIT_WITHIN;
 use crate::turn::Turn;
 use crate::turn::changes::Changes;
 use crate::{
-    Closing, Holdings, IdentityChange, IdentityFact, IncidentFact, Instance, Link, Member,
-    Rejection, RelayBody, SetAside, Share, Transfer,
+    Closing, Holdings, IdentityChange, IdentityFact, IncidentFact, IncidentRef, Instance, Link,
+    Member, Rejection, RelayBody, Share, Transfer,
 };
 
 impl Turn<'_> {
@@ -33,7 +33,7 @@ impl Turn<'_> {
         for (effect, letter) in self.state.incidents.dead_letters.clone() {
             holdings.outbox.insert(effect, Arc::new(letter.row.clone()));
             holdings.dead_letters.insert(effect, letter.reason.clone());
-            let (what, size_bytes) = (SetAside::DeadLetter(effect), letter.size_bytes);
+            let (what, size_bytes) = (IncidentRef::DeadLetter(effect), letter.size_bytes);
             self.record(IncidentFact::Closed {
                 what,
                 how: Closing::Discarded,

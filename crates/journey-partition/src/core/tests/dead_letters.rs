@@ -1,7 +1,7 @@
 //! Effects whose retry budget is used up.
 
 use journey_customer::limits::DEAD_LETTERS_MAX;
-use journey_customer::{Command, Outcome, Reply, SetAside};
+use journey_customer::{Command, IncidentRef, Outcome, Reply};
 use journey_types::TimeSpan;
 
 use super::harness::{CoreHarness, key};
@@ -139,7 +139,7 @@ fn a_customer_with_as_many_dead_letters_as_may_lie_with_one_is_told_of() {
         ann.generation,
         *ann.incidents.dead_letters.keys().next().unwrap(),
     );
-    let what = SetAside::DeadLetter(effect);
+    let what = IncidentRef::DeadLetter(effect);
     harness.submit(vec![(key("ann"), Command::Discard { generation, what })]);
     harness.commit_all();
     assert!(harness.core.status(harness.now).stopped_queues.is_empty());

@@ -1,9 +1,9 @@
 //! Numbered events take effect once, however late they come again.
 
 use journey_customer::Reply;
-use journey_types::limits::{PRODUCERS_MAX, SET_ASIDE_RECORDS_MAX};
+use journey_types::limits::{PRODUCERS_MAX, REJECTED_RECORDS_MAX};
 use journey_types::{
-    Advance, Position, ProducerId, SetAsideRecord, StoredFormat, Taken, TimeSpan, Timestamp,
+    Advance, Position, ProducerId, RejectedRecord, StoredFormat, Taken, TimeSpan, Timestamp,
     Watermark,
 };
 
@@ -26,7 +26,7 @@ fn advance_to(next: Position) -> Advance {
             next,
             ..Watermark::default()
         }],
-        set_aside: Vec::new(),
+        rejected: Vec::new(),
         forgets: false,
     }
 }
@@ -136,9 +136,9 @@ fn an_event_of_an_epoch_that_is_over_is_refused_and_not_called_a_repeat() {
 }
 
 #[test]
-fn records_set_aside_are_counted_once_and_all_is_bounded() {
+fn rejected_records_are_counted_once_and_all_is_bounded() {
     let mut harness = begun();
-    let record = |serial| SetAsideRecord {
+    let record = |serial| RejectedRecord {
         track: 0,
         position: position(1, serial),
         place: String::new(),
@@ -147,7 +147,7 @@ fn records_set_aside_are_counted_once_and_all_is_bounded() {
     };
     for end in [150, 150, 160] {
         let mut said = advance_to(position(1, end));
-        said.set_aside = (0..end).map(record).collect();
+        said.rejected = (0..end).map(record).collect();
         advance(&mut harness, said);
     }
     for n in 0..PRODUCERS_MAX {
@@ -157,6 +157,6 @@ fn records_set_aside_are_counted_once_and_all_is_bounded() {
     }
     let producers = harness.committed.lock().producers.0.clone();
     assert_eq!(producers.len(), PRODUCERS_MAX);
-    assert_eq!(producers["orders"].n_set_aside, 160);
-    assert_eq!(producers["orders"].set_aside.len(), SET_ASIDE_RECORDS_MAX);
+    assert_eq!(producers["orders"].n_rejected, 160);
+    assert_eq!(producers["orders"].rejected.len(), REJECTED_RECORDS_MAX);
 }

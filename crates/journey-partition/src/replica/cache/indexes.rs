@@ -20,7 +20,7 @@ pub(super) struct DirtyIndexes {
     /// Nearly every customer stands here, so none does by its key: those of one instant and slot are
     /// put in order when they are read.
     due: BTreeSet<(Timestamp, Option<Slot>, CacheIdx)>,
-    set_aside: BTreeSet<(Timestamp, CustomerKey)>,
+    incidents: BTreeSet<(Timestamp, CustomerKey)>,
     open: BTreeSet<IndexPlace>,
 }
 
@@ -44,12 +44,12 @@ impl DirtyIndexes {
 
     /// Moves it in the other indexes from what one outline says to what another does.
     pub(super) fn follow(&mut self, cached: &CachedCustomer, (from, to): (&Outline, &Outline)) {
-        if from.set_aside_since != to.set_aside_since {
+        if from.incident_since != to.incident_since {
             let key_at = |since| (since, cached.body.key());
-            if let Some(since) = from.set_aside_since {
-                self.set_aside.remove(&key_at(since));
+            if let Some(since) = from.incident_since {
+                self.incidents.remove(&key_at(since));
             }
-            self.set_aside.extend(to.set_aside_since.map(key_at));
+            self.incidents.extend(to.incident_since.map(key_at));
         }
         if from.has_open_effects != to.has_open_effects {
             let place = IndexPlace::new(cached.slot(), cached.body.key());
@@ -86,13 +86,13 @@ impl DirtyIndexes {
         })
     }
 
-    /// Those with something set aside behind the given one, oldest first.
-    pub(super) fn set_aside_after(
+    /// Those with an incident behind the given one, oldest first.
+    pub(super) fn incidents_after(
         &self,
         after: Option<&(Timestamp, CustomerKey)>,
     ) -> impl Iterator<Item = &(Timestamp, CustomerKey)> {
         let after = after.map_or(Bound::Unbounded, Bound::Excluded);
-        self.set_aside.range((after, Bound::Unbounded))
+        self.incidents.range((after, Bound::Unbounded))
     }
 
     /// Those with open effects behind the given one.

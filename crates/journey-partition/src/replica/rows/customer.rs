@@ -16,7 +16,7 @@ use bytes::Bytes;
 use journey_codec::{CustomerRows, Head, HeadList, PartId, decode_head, encode_customer};
 use journey_customer::CustomerState;
 use journey_storage::keys::MalformedKey;
-use journey_storage::tables::{outbox_key, set_aside_key, timer_key};
+use journey_storage::tables::{incident_key, outbox_key, timer_key};
 use journey_storage::{IndexPlace, Put, Scan, Table, chunked};
 use journey_types::{CustomerKey, Lsn, Timestamp};
 
@@ -363,7 +363,7 @@ impl Rows {
 /// An index row, by its key.
 enum IndexRow {
     Timer(Timestamp, IndexPlace),
-    SetAside(Timestamp, CustomerKey),
+    Incident(Timestamp, CustomerKey),
     Outbox(IndexPlace),
 }
 
@@ -372,8 +372,8 @@ impl IndexRow {
         if let Ok(mut reader) = Table::Timer.read(key) {
             return Ok(Self::Timer(reader.timestamp()?, reader.index_place()?));
         }
-        if let Ok(mut reader) = Table::SetAside.read(key) {
-            return Ok(Self::SetAside(reader.timestamp()?, reader.address()?));
+        if let Ok(mut reader) = Table::Incident.read(key) {
+            return Ok(Self::Incident(reader.timestamp()?, reader.address()?));
         }
         Ok(Self::Outbox(Table::Outbox.read(key)?.index_place()?))
     }
@@ -381,14 +381,14 @@ impl IndexRow {
     const fn customer(&self) -> &CustomerKey {
         match self {
             Self::Timer(_, place) | Self::Outbox(place) => &place.customer,
-            Self::SetAside(_, customer) => customer,
+            Self::Incident(_, customer) => customer,
         }
     }
 
     fn is_called_for(&self, index: &HeadIndex) -> bool {
         match self {
             Self::Timer(filed_at, _) => index.filed_at == Some(*filed_at),
-            Self::SetAside(since, _) => index.set_aside_since == Some(*since),
+            Self::Incident(since, _) => index.incident_since == Some(*since),
             Self::Outbox(_) => index.has_open_effects,
         }
     }
@@ -416,9 +416,9 @@ fn remove_index_rows(old: Option<&HeadIndex>, new: &HeadIndex, place: &Place, pu
     if let Some(filed_at) = old.filed_at.filter(|_| old.filed_at != new.filed_at) {
         puts.push(Put::remove(timer_key(filed_at, &place.in_index())));
     }
-    let since = old.set_aside_since;
-    if let Some(since) = since.filter(|_| since != new.set_aside_since) {
-        puts.push(Put::remove(set_aside_key(since, &place.customer)));
+    let since = old.incident_since;
+    if let Some(since) = since.filter(|_| since != new.incident_since) {
+        puts.push(Put::remove(incident_key(since, &place.customer)));
     }
     if old.has_open_effects && !new.has_open_effects {
         puts.push(Put::remove(outbox_key(&place.in_index())));
@@ -430,8 +430,8 @@ fn put_index_rows(new: &HeadIndex, place: &Place, puts: &mut Vec<Put>) {
     if let Some(filed_at) = new.filed_at {
         puts.push(Put::set(timer_key(filed_at, &place.in_index()), Vec::new()));
     }
-    if let Some(since) = new.set_aside_since {
-        puts.push(Put::set(set_aside_key(since, &place.customer), Vec::new()));
+    if let Some(since) = new.incident_since {
+        puts.push(Put::set(incident_key(since, &place.customer), Vec::new()));
     }
     if new.has_open_effects {
         puts.push(Put::set(outbox_key(&place.in_index()), Vec::new()));

@@ -30,7 +30,7 @@ pub(in crate::replica) struct HeadIndex {
     pub(in crate::replica) due_at: Option<Timestamp>,
     /// Where its timer row lies: at `due_at`, or before it.
     pub(in crate::replica) filed_at: Option<Timestamp>,
-    pub(in crate::replica) set_aside_since: Option<Timestamp>,
+    pub(in crate::replica) incident_since: Option<Timestamp>,
     /// The lowest segment of event ids that may have a row.
     pub(in crate::replica) first_segment: u64,
     pub(in crate::replica) has_open_effects: bool,
@@ -67,7 +67,7 @@ impl HeadIndex {
             mark,
             due_at,
             filed_at: due_at,
-            set_aside_since: state.incidents.oldest_since(),
+            incident_since: state.incidents.oldest_since(),
             first_segment: state.dedupe.first_segment(),
             has_open_effects: !state.outbox.is_empty(),
         }
@@ -89,7 +89,7 @@ impl HeadIndex {
 
     pub(super) fn calls_for_the_same(&self, other: &Self) -> bool {
         self.filed_at == other.filed_at
-            && self.set_aside_since == other.set_aside_since
+            && self.incident_since == other.incident_since
             && self.has_open_effects == other.has_open_effects
     }
 }
@@ -152,7 +152,7 @@ impl HeadRow {
         if filed_at.is_some() != due_at.is_some() || filed_at > due_at {
             return Err("its timer row does not match its timer".to_owned());
         }
-        let set_aside_since = instant(row.get_u64())?;
+        let incident_since = instant(row.get_u64())?;
         let first_segment = row.get_u64();
         let has_open_effects = row.get_u8() != 0;
         let form = match row.get_u8() {
@@ -165,7 +165,7 @@ impl HeadRow {
             mark,
             due_at,
             filed_at,
-            set_aside_since,
+            incident_since,
             first_segment,
             has_open_effects,
         };
@@ -211,7 +211,7 @@ fn push_header(row: &mut Vec<u8>, index: &HeadIndex, form: Form) {
     row.extend(index.mark.get().to_be_bytes());
     row.extend(instant_bytes(index.due_at));
     row.extend(instant_bytes(index.filed_at));
-    row.extend(instant_bytes(index.set_aside_since));
+    row.extend(instant_bytes(index.incident_since));
     row.extend(index.first_segment.to_be_bytes());
     row.push(u8::from(index.has_open_effects));
     row.push(match form {

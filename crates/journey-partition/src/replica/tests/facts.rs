@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use journey_customer::{
     ArmedTimer, Closing, CustomerState, Departure, EffectFact, EffectStatus, Ending, EntrySource,
-    Fact, FactBody, Feed, HistoryFact, IncidentFact, IngestMode, InstanceEntered, InstanceFact,
-    InstanceRef, MessageGranted, Outcome, ProfileFact, QuarantinedCommand, SetAside, TimerKind,
+    Fact, FactBody, Feed, HistoryFact, IncidentFact, IncidentRef, IngestMode, InstanceEntered,
+    InstanceFact, InstanceRef, MessageGranted, Outcome, ProfileFact, QuarantinedCommand, TimerKind,
     TurnFact, WaitState,
 };
 use journey_types::{
@@ -86,7 +86,7 @@ fn draw_body(state: &CustomerState, stamp: Timestamp, draw: &mut Draw) -> FactBo
             usage: BTreeMap::new(),
             depth: 0,
         }),
-        10 => about_set_aside(state, stamp, draw).unwrap_or_else(|| accepted(state, stamp, draw)),
+        10 => about_incident(state, stamp, draw).unwrap_or_else(|| accepted(state, stamp, draw)),
         11 => granted(state, draw).unwrap_or_else(|| entered(state, stamp, draw)),
         _ => about_effect(state, stamp, draw).unwrap_or_else(|| accepted(state, stamp, draw)),
     }
@@ -242,7 +242,7 @@ fn granted(state: &CustomerState, draw: &mut Draw) -> Option<FactBody> {
     ))))
 }
 
-fn about_set_aside(state: &CustomerState, stamp: Timestamp, draw: &mut Draw) -> Option<FactBody> {
+fn about_incident(state: &CustomerState, stamp: Timestamp, draw: &mut Draw) -> Option<FactBody> {
     let letter = state.incidents.dead_letters.iter().next();
     let command = state.incidents.quarantined.iter().next();
     let how = match draw.below(3) {
@@ -252,12 +252,12 @@ fn about_set_aside(state: &CustomerState, stamp: Timestamp, draw: &mut Draw) -> 
     };
     match (letter, command, draw.below(3)) {
         (Some((effect, letter)), _, 0) => Some(FactBody::Incident(IncidentFact::Closed {
-            what: SetAside::DeadLetter(*effect),
+            what: IncidentRef::DeadLetter(*effect),
             how,
             size_bytes: letter.size_bytes,
         })),
         (_, Some((entry, command)), 1) => Some(FactBody::Incident(IncidentFact::Closed {
-            what: SetAside::Command(*entry),
+            what: IncidentRef::Command(*entry),
             how,
             size_bytes: command.size_bytes,
         })),

@@ -743,13 +743,13 @@ impl<E: Engine + Clone> World<E> {
             open
         );
         let heads = self.heads.values();
-        let set_aside =
+        let incidents =
             heads.filter_map(|head| Some((head.incidents.oldest_since()?, head.key.clone())));
-        let mut set_aside: Vec<_> = set_aside.collect();
-        set_aside.sort();
+        let mut incidents: Vec<_> = incidents.collect();
+        incidents.sort();
         assert_eq!(
-            paged(2, |after| replica.set_aside(after, 2).unwrap()),
-            set_aside
+            paged(2, |after| replica.incident_customers(after, 2).unwrap()),
+            incidents
         );
         let letters = self
             .heads

@@ -7,7 +7,7 @@ fn index(due_ms: Option<i64>) -> HeadIndex {
         mark: Lsn::new(300),
         due_at: due_ms.map(Timestamp::from_unix_ms),
         filed_at: due_ms.map(|ms| Timestamp::from_unix_ms(ms - 2)),
-        set_aside_since: due_ms.map(|ms| Timestamp::from_unix_ms(ms - 7)),
+        incident_since: due_ms.map(|ms| Timestamp::from_unix_ms(ms - 7)),
         first_segment: 24,
         has_open_effects: due_ms.is_some(),
     }

@@ -1,9 +1,9 @@
-//! What an operator does to things set aside: each in its customer's partition, here or one hop
+//! What an operator does to incidents: each in its customer's partition, here or one hop
 //! away.
 
 use std::collections::BTreeSet;
 
-use journey_customer::{Command, CustomerState, SetAside};
+use journey_customer::{Command, CustomerState, IncidentRef};
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::dead_letter_service_client::DeadLetterServiceClient;
@@ -14,14 +14,14 @@ use tonic::{Request, Response, Status};
 
 use super::{Customers, Filter, id_text, parsed_id, partitions_meant, put_answer};
 use crate::error::ServerError;
-use crate::limits::SET_ASIDE_PER_CALL_MAX;
+use crate::limits::INCIDENTS_PER_CALL_MAX;
 use crate::node::Node;
 use crate::router::{RequestScope, Target, peer_request};
 use crate::shares::Shares;
 
 /// What is done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum SetAsideOperation {
+pub(crate) enum IncidentOperation {
     ReplayDeadLetters {
         /// Also messages that were withdrawn.
         even_withdrawn: bool,
@@ -34,7 +34,7 @@ pub(crate) enum SetAsideOperation {
 /// The ids that are meant; the flag: there are more.
 type Meant = (Vec<String>, bool);
 
-impl SetAsideOperation {
+impl IncidentOperation {
     fn command(self, id: &EffectId) -> Command {
         let (generation, sequence) = (id.generation, id.sequence);
         match self {
@@ -45,7 +45,7 @@ impl SetAsideOperation {
             },
             Self::DiscardDeadLetters => Command::Discard {
                 generation,
-                what: SetAside::DeadLetter(id.key()),
+                what: IncidentRef::DeadLetter(id.key()),
             },
             Self::ReplayQuarantined => Command::ReplayQuarantined {
                 generation,
@@ -53,7 +53,7 @@ impl SetAsideOperation {
             },
             Self::DiscardQuarantined => Command::Discard {
                 generation,
-                what: SetAside::Command(sequence),
+                what: IncidentRef::Command(sequence),
             },
         }
     }
@@ -106,7 +106,7 @@ impl SetAsideOperation {
 /// Does it, or says what would be done.
 pub(crate) async fn carry_out(
     node: &Node,
-    operation: SetAsideOperation,
+    operation: IncidentOperation,
     request: Request<wire::SetAsideRequest>,
 ) -> Result<Response<wire::SetAsideReport>, Status> {
     let scope = RequestScope::of(request.metadata())?;
@@ -134,7 +134,7 @@ pub(crate) async fn carry_out(
 async fn meant(
     node: &Node,
     scope: &RequestScope,
-    operation: SetAsideOperation,
+    operation: IncidentOperation,
     asked: wire::SetAsideRequest,
 ) -> Result<Meant, Status> {
     if asked.ids.is_empty() == asked.filter.is_none() {
@@ -142,9 +142,9 @@ async fn meant(
             "specify either ids or a filter (an empty filter selects everything in the workspace)";
         return Err(ServerError::invalid("filter", text).into());
     }
-    if asked.ids.len() > SET_ASIDE_PER_CALL_MAX {
+    if asked.ids.len() > INCIDENTS_PER_CALL_MAX {
         let text = format!(
-            "contains {}, at most {SET_ASIDE_PER_CALL_MAX} are allowed",
+            "contains {}, at most {INCIDENTS_PER_CALL_MAX} are allowed",
             asked.ids.len()
         );
         return Err(ServerError::invalid("ids", text).into());
@@ -171,8 +171,8 @@ async fn meant(
             }
             Target::Nowhere => return Err(node.not_leader(partition).into()),
         }
-        if ids.len() > SET_ASIDE_PER_CALL_MAX {
-            ids.truncate(SET_ASIDE_PER_CALL_MAX);
+        if ids.len() > INCIDENTS_PER_CALL_MAX {
+            ids.truncate(INCIDENTS_PER_CALL_MAX);
             return Ok((ids, true));
         }
     }
@@ -183,14 +183,14 @@ async fn meant(
 fn found_here(
     node: &Node,
     handle: &PartitionHandle,
-    operation: SetAsideOperation,
+    operation: IncidentOperation,
     filter: &Filter,
 ) -> Result<Vec<String>, ServerError> {
     let mut ids = Vec::new();
     let mut customers = Customers::of(handle, filter, "")?;
     while let Some((_, state)) = customers.next()? {
         ids.extend(operation.ids_of(node, filter, &state));
-        if ids.len() > SET_ASIDE_PER_CALL_MAX {
+        if ids.len() > INCIDENTS_PER_CALL_MAX {
             break;
         }
     }
@@ -201,7 +201,7 @@ fn found_here(
 async fn do_to(
     node: &Node,
     scope: &RequestScope,
-    operation: SetAsideOperation,
+    operation: IncidentOperation,
     (ids, more): Meant,
 ) -> wire::SetAsideReport {
     let mut results: Vec<wire::SetAsideResult> = Vec::with_capacity(ids.len());

@@ -20,7 +20,7 @@ use axum::routing::post;
 use journey_client::wire::SetAsideSum;
 use maud::{Markup, html};
 
-use self::operation::SetAsideOperation;
+use self::operation::IncidentOperation;
 use crate::app::App;
 use crate::format::{count, counted, size};
 use crate::live::{change, view};
@@ -37,7 +37,7 @@ pub(crate) fn routes() -> Router<App> {
         .route(AFTERWARDS, view(afterwards::show))
         .route(COMMANDS, view(commands::show))
         .route("/console/quarantine/{id}", view(command::show));
-    for operation in SetAsideOperation::ALL {
+    for operation in IncidentOperation::ALL {
         let ask = async move |State(app): State<App>, sent: Sent| {
             confirmation::ask(operation, app, sent).await
         };

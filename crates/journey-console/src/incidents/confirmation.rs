@@ -6,7 +6,7 @@ use journey_types::EffectId;
 use maud::{Markup, html};
 
 use super::choice;
-use super::operation::SetAsideOperation;
+use super::operation::IncidentOperation;
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::{count, counted};
@@ -17,7 +17,7 @@ use crate::visit::Sent;
 
 /// A list of which some can be chosen, and what can be done to these or to all that its filter finds.
 pub(super) fn chooser(
-    operations: [SetAsideOperation; 2],
+    operations: [IncidentOperation; 2],
     filter: &SetAsideFilter,
     may_change: bool,
     list: Markup,
@@ -53,7 +53,7 @@ pub(super) fn tick(id: &str, customer: &str) -> Markup {
 }
 
 /// What can be done to a single one.
-pub(super) fn buttons(operations: &[SetAsideOperation], id: &str) -> Markup {
+pub(super) fn buttons(operations: &[IncidentOperation], id: &str) -> Markup {
     html! {
         form.tools method="post" {
             input type="hidden" name="id" value=(id);
@@ -67,14 +67,14 @@ fn capital(verb: &str) -> String {
     first.to_uppercase() + rest
 }
 
-pub(super) async fn ask(operation: SetAsideOperation, app: App, sent: Sent) -> Response {
+pub(super) async fn ask(operation: IncidentOperation, app: App, sent: Sent) -> Response {
     match try_ask(operation, &app, &sent).await {
         Ok(page) => page.into_html(None, true).into_response(),
         Err(fault) => fault.into_response(),
     }
 }
 
-async fn try_ask(operation: SetAsideOperation, app: &App, sent: &Sent) -> Result<Page, Fault> {
+async fn try_ask(operation: IncidentOperation, app: &App, sent: &Sent) -> Result<Page, Fault> {
     let request = choice::sent(sent)?;
     let dry = SetAsideRequest {
         dry_run: true,
@@ -83,21 +83,21 @@ async fn try_ask(operation: SetAsideOperation, app: &App, sent: &Sent) -> Result
     let report = operation.call(&app.client, dry).await?;
     let main = render(operation, request, &report);
     Ok(Page::new(
-        Section::SetAside,
+        Section::DeadLetters,
         title(operation, &report),
         main,
     ))
 }
 
 /// `Replay 12 dead letters?`
-fn title(operation: SetAsideOperation, report: &SetAsideReport) -> String {
+fn title(operation: IncidentOperation, report: &SetAsideReport) -> String {
     let more_than = if report.more { "more than " } else { "" };
     let things = counted(report.matched, operation.noun());
     format!("{} {more_than}{things}?", capital(operation.verb()))
 }
 
 pub(super) fn render(
-    operation: SetAsideOperation,
+    operation: IncidentOperation,
     mut request: SetAsideRequest,
     report: &SetAsideReport,
 ) -> Markup {
@@ -124,7 +124,7 @@ pub(super) fn render(
             p { (operation.consequence()) }
             form method="post" action=(operation.sure_address()) {
                 (choice::hidden(&request))
-                @if operation == SetAsideOperation::ReplayLetters {
+                @if operation == IncidentOperation::ReplayLetters {
                     p { label {
                         input type="checkbox" name="withdrawn" value="yes";
                         "Include messages that were withdrawn because the customer's journey ended"

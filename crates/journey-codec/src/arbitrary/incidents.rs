@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use journey_customer::{
-    Closing, EffectFact, FactBody, IncidentFact, IngestMode, Parking, QuarantinedCommand, SetAside,
+    Closing, EffectFact, FactBody, IncidentFact, IncidentRef, IngestMode, Parking,
+    QuarantinedCommand,
 };
 use journey_types::CustomerKey;
 use journey_types::EffectKey;
@@ -29,9 +30,9 @@ pub(super) fn fact(key: CustomerKey) -> BoxedStrategy<FactBody> {
         (sequence(), any::<bool>(), 0..4_usize, any::<u32>()).prop_map(
             |(number, is_letter, how, size_bytes)| {
                 let what = if is_letter {
-                    SetAside::DeadLetter(EffectKey::own(number.get() >> 16))
+                    IncidentRef::DeadLetter(EffectKey::own(number.get() >> 16))
                 } else {
-                    SetAside::Command(number)
+                    IncidentRef::Command(number)
                 };
                 let ends = [
                     Closing::Replayed,

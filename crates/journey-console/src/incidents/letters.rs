@@ -7,12 +7,12 @@ use journey_client::wire::{
 use maud::{Markup, html};
 
 use super::letter::address_of;
-use super::operation::SetAsideOperation;
+use super::operation::IncidentOperation;
 use super::{COMMANDS, LETTERS, choice, confirmation, held};
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::{counted, instant};
-use crate::limits::SET_ASIDE_PER_PAGE;
+use crate::limits::INCIDENTS_PER_PAGE;
 use crate::links;
 use crate::page::{Page, Section};
 use crate::prose::prose;
@@ -22,7 +22,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let filter = choice::asked(&visit);
     let request = ListSetAsideRequest {
         filter: Some(filter.clone()),
-        page_size: SET_ASIDE_PER_PAGE,
+        page_size: INCIDENTS_PER_PAGE,
         page_token: visit.asked("from").to_owned(),
     };
     // For its sum alone, which is that of everybody: the list of one costs nothing.
@@ -39,7 +39,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     )?;
     let n_commands = quarantine.held.unwrap_or_default().count;
     let main = render(&page, (&filter, n_commands), visit.may_change());
-    let page = Page::new(Section::SetAside, "Dead letters", main);
+    let page = Page::new(Section::DeadLetters, "Dead letters", main);
     // The node goes through all of them to find those of a filter: too much for every second.
     Ok(match choice::is_everything(&filter) {
         true => page.live(),
@@ -74,7 +74,7 @@ pub(super) fn render(
             }
         } @else {
             @let list = table(&page.dead_letters, may_change);
-            (confirmation::chooser([SetAsideOperation::ReplayLetters, SetAsideOperation::DiscardLetters], filter, may_change, list))
+            (confirmation::chooser([IncidentOperation::ReplayLetters, IncidentOperation::DiscardLetters], filter, may_change, list))
         }
         @if !page.next_page_token.is_empty() { p { a href=(more) rel="next" { "Next page" } } }
     }

@@ -7,12 +7,12 @@ use journey_client::wire::{
 use maud::{Markup, html};
 
 use super::command::{address_of, what};
-use super::operation::SetAsideOperation;
+use super::operation::IncidentOperation;
 use super::{COMMANDS, LETTERS, choice, confirmation, held};
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::instant;
-use crate::limits::SET_ASIDE_PER_PAGE;
+use crate::limits::INCIDENTS_PER_PAGE;
 use crate::links;
 use crate::page::{Page, Section};
 use crate::visit::Visit;
@@ -26,13 +26,13 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     };
     let request = ListSetAsideRequest {
         filter: Some(filter.clone()),
-        page_size: SET_ASIDE_PER_PAGE,
+        page_size: INCIDENTS_PER_PAGE,
         page_token: visit.asked("from").to_owned(),
     };
     let page = app.client.list_quarantined(request).await?;
     let main = render(&page, &filter, visit.may_change());
     // Not followed: the node goes through everybody who has a dead letter to find these.
-    Ok(Page::new(Section::SetAside, "Quarantine", main))
+    Ok(Page::new(Section::DeadLetters, "Quarantine", main))
 }
 
 pub(super) fn render(
@@ -63,7 +63,7 @@ pub(super) fn render(
             }
         } @else {
             @let list = table(&page.commands, may_change);
-            (confirmation::chooser([SetAsideOperation::ReplayCommands, SetAsideOperation::DiscardCommands], filter, may_change, list))
+            (confirmation::chooser([IncidentOperation::ReplayCommands, IncidentOperation::DiscardCommands], filter, may_change, list))
         }
         @if !page.next_page_token.is_empty() { p { a href=(more) rel="next" { "Next page" } } }
     }

@@ -5,7 +5,7 @@ use journey_client::wire::{DeadLetter, DeliveryAttempt, GetDeadLetterRequest};
 use journey_types::json_of_map;
 use maud::{Markup, html};
 
-use super::operation::SetAsideOperation;
+use super::operation::IncidentOperation;
 use super::{LETTERS, afterwards, confirmation};
 use crate::address::path;
 use crate::app::App;
@@ -29,7 +29,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         Err(error) if error.is_not_found() => afterwards::of_one(&app.client, &effect_id).await?,
         Err(error) => return Err(error.into()),
     };
-    Ok(Page::new(Section::SetAside, "Dead letter", main).live())
+    Ok(Page::new(Section::DeadLetters, "Dead letter", main).live())
 }
 
 pub(super) fn render(letter: &DeadLetter, may_change: bool) -> Markup {
@@ -37,7 +37,7 @@ pub(super) fn render(letter: &DeadLetter, may_change: bool) -> Markup {
         p { a href=(LETTERS) { "Back to list" } }
         h1 { "Not delivered: " (what(letter)) }
         p.bad { "Failure reason: " (letter.reason) }
-        @if may_change { (confirmation::buttons(&[SetAsideOperation::ReplayLetters, SetAsideOperation::DiscardLetters], &letter.effect_id)) }
+        @if may_change { (confirmation::buttons(&[IncidentOperation::ReplayLetters, IncidentOperation::DiscardLetters], &letter.effect_id)) }
         div.columns {
             div { (facts(letter)) (attempts(letter)) }
             div { (content(letter)) }

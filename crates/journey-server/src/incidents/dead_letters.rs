@@ -14,7 +14,7 @@ use journey_types::WorkspaceId;
 use tonic::{Request, Response, Status};
 
 use super::{
-    Filter, Listing, SetAsideOperation, add_sum, carry_out, id_text, list_page, parsed_id, sum,
+    Filter, IncidentOperation, Listing, add_sum, carry_out, id_text, list_page, parsed_id, sum,
     sums_elsewhere, target_of_id,
 };
 use crate::access::Workspaces;
@@ -216,7 +216,7 @@ impl DeadLetterService for DeadLetterApi {
     ) -> Result<Response<wire::SetAsideReport>, Status> {
         self.node.audit("ReplayDeadLetters", &request).await?;
         let even_withdrawn = request.get_ref().even_withdrawn;
-        let replay = SetAsideOperation::ReplayDeadLetters { even_withdrawn };
+        let replay = IncidentOperation::ReplayDeadLetters { even_withdrawn };
         carry_out(&self.node, replay, request).await
     }
 
@@ -225,7 +225,7 @@ impl DeadLetterService for DeadLetterApi {
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
         self.node.audit("DiscardDeadLetters", &request).await?;
-        carry_out(&self.node, SetAsideOperation::DiscardDeadLetters, request).await
+        carry_out(&self.node, IncidentOperation::DiscardDeadLetters, request).await
     }
 }
 

@@ -14,7 +14,7 @@ use journey_types::Sequence;
 use tonic::{Request, Response, Status};
 
 use super::{
-    Filter, Listing, SetAsideOperation, add_sum, carry_out, id_text, list_page, parsed_id, sum,
+    Filter, IncidentOperation, Listing, add_sum, carry_out, id_text, list_page, parsed_id, sum,
     sums_elsewhere, target_of_id,
 };
 use crate::convert::{exact_text, requested_customer, struct_from_map, timestamp_to_wire};
@@ -50,7 +50,7 @@ impl QuarantineApi {
 
     async fn carry_out(
         &self,
-        operation: SetAsideOperation,
+        operation: IncidentOperation,
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
         refuse_letters_only(request.get_ref().filter.as_ref())?;
@@ -168,7 +168,7 @@ impl QuarantineService for QuarantineApi {
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
         self.node.audit("ReplayQuarantined", &request).await?;
-        self.carry_out(SetAsideOperation::ReplayQuarantined, request)
+        self.carry_out(IncidentOperation::ReplayQuarantined, request)
             .await
     }
 
@@ -177,7 +177,7 @@ impl QuarantineService for QuarantineApi {
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
         self.node.audit("DiscardQuarantined", &request).await?;
-        self.carry_out(SetAsideOperation::DiscardQuarantined, request)
+        self.carry_out(IncidentOperation::DiscardQuarantined, request)
             .await
     }
 

@@ -1,4 +1,4 @@
-//! Which of the things set aside are meant: some by id, or all that a filter finds.
+//! Which of the incidents are meant: some by id, or all that a filter finds.
 
 use journey_client::wire::{SetAsideFilter, SetAsideRequest};
 use maud::{Markup, html};

@@ -4,7 +4,7 @@ use journey_client::read_map;
 use journey_client::wire::{GetQuarantinedRequest, QuarantinedCommand};
 use maud::{Markup, html};
 
-use super::operation::SetAsideOperation;
+use super::operation::IncidentOperation;
 use super::{COMMANDS, confirmation};
 use crate::address::path;
 use crate::app::App;
@@ -25,7 +25,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         .get_quarantined(GetQuarantinedRequest { id })
         .await?;
     let main = render(&found.command.unwrap_or_default(), visit.may_change());
-    Ok(Page::new(Section::SetAside, "Quarantined command", main))
+    Ok(Page::new(Section::DeadLetters, "Quarantined command", main))
 }
 
 /// What was to be decided.
@@ -49,10 +49,10 @@ pub(super) fn render(command: &QuarantinedCommand, may_change: bool) -> Markup {
     let is_replayable = !command.event_id.is_empty() || !command.enroll_id.is_empty();
     let operations = match is_replayable {
         true => &[
-            SetAsideOperation::ReplayCommands,
-            SetAsideOperation::DiscardCommands,
+            IncidentOperation::ReplayCommands,
+            IncidentOperation::DiscardCommands,
         ][..],
-        false => &[SetAsideOperation::DiscardCommands],
+        false => &[IncidentOperation::DiscardCommands],
     };
     html! {
         p { a href=(COMMANDS) { "Back to list" } }

@@ -1,4 +1,4 @@
-//! What is done to things set aside: each goes back to where it came from, or is given up.
+//! What is done to incidents: each goes back to where it came from, or is given up.
 
 use std::collections::BTreeMap;
 
@@ -10,19 +10,19 @@ use crate::address::with_query;
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::{count, counted};
-use crate::limits::{FOLLOWED_MAX, REMARKS_SHOWN_MAX, SET_ASIDE_WAIT_MAX};
+use crate::limits::{FOLLOWED_MAX, INCIDENT_WAIT_MAX, REMARKS_SHOWN_MAX};
 use crate::live::Done;
 use crate::visit::Sent;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum SetAsideOperation {
+pub(super) enum IncidentOperation {
     ReplayLetters,
     DiscardLetters,
     ReplayCommands,
     DiscardCommands,
 }
 
-impl SetAsideOperation {
+impl IncidentOperation {
     pub(super) const ALL: [Self; 4] = [
         Self::ReplayLetters,
         Self::DiscardLetters,
@@ -134,7 +134,7 @@ impl SetAsideOperation {
         client: &Client,
         request: &SetAsideRequest,
     ) -> Result<SetAsideReport, ClientError> {
-        let until = tokio::time::Instant::now() + SET_ASIDE_WAIT_MAX;
+        let until = tokio::time::Instant::now() + INCIDENT_WAIT_MAX;
         let mut sum = SetAsideReport::default();
         loop {
             let report = self.call(client, request.clone()).await?;

@@ -31,7 +31,7 @@ pub enum DeadLetterCommand {
         filter: DeadLetterFilter,
         /// The IDs and the confirmation options.
         #[command(flatten)]
-        what: SetAsideArguments,
+        what: IncidentArguments,
         /// Also send messages that were withdrawn when their instance exited. The customer may have
         /// unsubscribed.
         #[arg(long)]
@@ -47,7 +47,7 @@ pub enum DeadLetterCommand {
         filter: DeadLetterFilter,
         /// The IDs and the confirmation options.
         #[command(flatten)]
-        what: SetAsideArguments,
+        what: IncidentArguments,
     },
 }
 
@@ -75,7 +75,7 @@ impl DeadLetterFilter {
 
 /// The arguments that replay and discard share.
 #[derive(Debug, Args)]
-pub struct SetAsideArguments {
+pub struct IncidentArguments {
     /// IDs from `list`. Without IDs or a filter, the command applies to the whole workspace and
     /// asks for confirmation.
     pub ids: Vec<String>,
@@ -116,7 +116,7 @@ pub enum QuarantineCommand {
         customer: Option<String>,
         /// The IDs and the confirmation options.
         #[command(flatten)]
-        what: SetAsideArguments,
+        what: IncidentArguments,
     },
     /// Discard quarantined commands.
     #[command(after_help = "Examples:
@@ -127,7 +127,7 @@ pub enum QuarantineCommand {
         customer: Option<String>,
         /// The IDs and the confirmation options.
         #[command(flatten)]
-        what: SetAsideArguments,
+        what: IncidentArguments,
     },
     /// Release a customer who was parked after three failures in one minute.
     #[command(after_help = "Examples:

@@ -21,18 +21,18 @@ use journey_types::{
 
 pub use self::dead_letters::DeadLetterApi;
 use self::list::{Listing, list_page, sums_elsewhere};
-use self::operation::{SetAsideOperation, carry_out};
+use self::operation::{IncidentOperation, carry_out};
 pub use self::quarantine::QuarantineApi;
 use crate::convert::workspace_id;
 use crate::customers::internal;
 use crate::error::ServerError;
 use crate::former_incarnation::check_origin;
-use crate::limits::SET_ASIDE_CUSTOMERS_AT_ONCE;
+use crate::limits::INCIDENT_CUSTOMERS_AT_ONCE;
 use crate::node::Node;
 use crate::paging::{token_parts, token_text};
 use crate::router::{RequestScope, Target};
 
-/// Which of the things set aside are meant.
+/// Which of the incidents are meant.
 #[derive(Debug, Clone)]
 pub(crate) struct Filter {
     workspace: WorkspaceId,
@@ -105,7 +105,7 @@ fn list_start(token: &str) -> Result<(PartitionId, String), ServerError> {
     Ok((PartitionId::new(partition), last))
 }
 
-/// Customers of one partition with something set aside, the oldest first.
+/// Customers of one partition with an incident, the oldest first.
 struct Customers<'f> {
     handle: PartitionHandle,
     filter: &'f Filter,
@@ -163,7 +163,7 @@ impl<'f> Customers<'f> {
             }
             let page = self
                 .handle
-                .set_aside(self.after.as_ref(), SET_ASIDE_CUSTOMERS_AT_ONCE);
+                .incident_customers(self.after.as_ref(), INCIDENT_CUSTOMERS_AT_ONCE);
             self.found.extend(page.map_err(internal)?);
             if self.found.is_empty() {
                 return Ok(None);

@@ -108,7 +108,7 @@ fn what_is_shown_before_is_what_is_done() {
     };
     let mut dry = report(&["", ""]);
     let asked =
-        confirmation::render(SetAsideOperation::DiscardLetters, all.clone(), &dry).into_string();
+        confirmation::render(IncidentOperation::DiscardLetters, all.clone(), &dry).into_string();
     assert!(asked.contains("Discard 2 dead letters?"), "{asked}");
     assert!(asked.contains("Affects 1 customer: "), "{asked}");
     assert!(
@@ -119,7 +119,7 @@ fn what_is_shown_before_is_what_is_done() {
     assert!(!asked.contains(r#"name="all""#), "{asked}");
     // Of more than one answer holds, the filter is meant.
     dry.more = true;
-    let asked = confirmation::render(SetAsideOperation::DiscardLetters, all, &dry).into_string();
+    let asked = confirmation::render(IncidentOperation::DiscardLetters, all, &dry).into_string();
     assert!(
         asked.contains("Discard more than 2 dead letters?"),
         "{asked}"
@@ -134,15 +134,15 @@ fn what_is_shown_before_is_what_is_done() {
 fn what_became_of_many_is_told_by_what_was_said_of_them() {
     let ended = "its instance has ended";
     assert_eq!(
-        SetAsideOperation::ReplayLetters.told(&report(&["", "", ended, ended, "expired"])),
+        IncidentOperation::ReplayLetters.told(&report(&["", "", ended, ended, "expired"])),
         "2 of 5 dead letters replayed.\n1 of them: expired.\n2 of them: its instance has ended."
     );
     assert_eq!(
-        SetAsideOperation::DiscardCommands.told(&report(&[""])),
+        IncidentOperation::DiscardCommands.told(&report(&[""])),
         "1 quarantined command discarded."
     );
     assert_eq!(
-        SetAsideOperation::ReplayLetters.told(&report(&[])),
+        IncidentOperation::ReplayLetters.told(&report(&[])),
         "There was no dead letter left to replay."
     );
 }
