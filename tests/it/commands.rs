@@ -74,27 +74,27 @@ const SHOWN_BY: &[(&str, &str)] = &[
     ),
     (
         "journeyctl customer link",
-        "identities/own_view::a_person_sees_switches_pauses_corrects_exports_and_erases",
+        "identities/privacy_page::a_person_sees_switches_pauses_corrects_exports_and_erases",
     ),
     (
         "IdentityService/CreateLink",
-        "identities/own_view::a_person_sees_switches_pauses_corrects_exports_and_erases",
+        "identities/privacy_page::a_person_sees_switches_pauses_corrects_exports_and_erases",
     ),
     (
         "OwnViewService/GetOwnView",
-        "identities/own_view::a_person_sees_switches_pauses_corrects_exports_and_erases",
+        "identities/privacy_page::a_person_sees_switches_pauses_corrects_exports_and_erases",
     ),
     (
         "journeyctl customer import",
-        "identities/own_view::an_export_is_imported_elsewhere_once_and_only_unchanged",
+        "identities/privacy_page::an_export_is_imported_elsewhere_once_and_only_unchanged",
     ),
     (
         "IdentityService/Export",
-        "identities/own_view::an_export_is_imported_elsewhere_once_and_only_unchanged",
+        "identities/privacy_page::an_export_is_imported_elsewhere_once_and_only_unchanged",
     ),
     (
         "IdentityService/Import",
-        "identities/own_view::an_export_is_imported_elsewhere_once_and_only_unchanged",
+        "identities/privacy_page::an_export_is_imported_elsewhere_once_and_only_unchanged",
     ),
     (
         "journeyctl customer candidates",

@@ -2,7 +2,7 @@
 
 mod candidates;
 mod erasure;
-mod own_view;
+mod privacy_page;
 
 use journey_client::{Client, WorkerMessage, wire};
 use tests::{ClusterProcess, Ctl, http_get, wait_until};

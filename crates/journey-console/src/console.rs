@@ -15,8 +15,8 @@ use crate::limits::{ANALYSES_AT_ONCE_MAX, STREAMS_MAX};
 use crate::notices::Notices;
 use crate::pages::{self, Pages};
 use crate::{
-    assets, atlas, cluster, customers, discovery, guard, incidents, journeys, own_view, policies,
-    queues, segments, sign_in, write,
+    assets, atlas, cluster, customers, discovery, guard, incidents, journeys, policies,
+    privacy_page, queues, segments, sign_in, write,
 };
 
 /// What a console needs to know.
@@ -66,7 +66,7 @@ impl Console {
             .fallback(pages::show)
             .layer(from_fn_with_state(self.app.clone(), guard::admit))
             .with_state(Arc::clone(&self.pages))
-            .merge(own_view::routes(self.app.client.clone()))
+            .merge(privacy_page::routes(self.app.client.clone()))
     }
 
     /// The path of an address at which somebody may change things: it can be opened once, soon, and

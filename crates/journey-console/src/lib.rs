@@ -36,7 +36,7 @@ mod policies;
 mod prose;
 mod segments;
 
-mod own_view;
+mod privacy_page;
 
 mod incidents;
 mod queues;

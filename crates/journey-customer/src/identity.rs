@@ -54,7 +54,7 @@ use crate::timeline::{Timeline, TimelineItem};
 /// The trait that lists identifiers which may be this person's, and are not merged.
 pub const ALSO_KNOWN_AS: &str = "also_known_as";
 
-/// The source of what a customer says in her own view.
+/// The source of what a customer says in her privacy page.
 pub const OWN_SOURCE: &str = "customer";
 
 /// The part of a customer's state.

@@ -4,7 +4,7 @@
 mod erasures;
 mod export;
 mod import;
-mod own_view;
+mod privacy_page;
 mod relay;
 mod relay_task;
 mod secret;
@@ -18,7 +18,7 @@ use journey_types::{CustomerKey, StoredFormat};
 use tonic::{Request, Response, Status};
 
 pub use self::erasures::erase_from_backups;
-pub(crate) use self::own_view::OwnViewApi;
+pub(crate) use self::privacy_page::PrivacyPageApi;
 use self::relay::until;
 pub use self::relay_task::run_relay;
 use crate::convert::requested_customer;
@@ -142,7 +142,7 @@ impl IdentityService for IdentityApi {
     ) -> Answer<wire::CreateLinkResponse> {
         let asked = request.get_ref();
         let key = self.admit(&request, &asked.workspace, &asked.customer_id)?;
-        own_view::create_link(&self.0, &key, asked)
+        privacy_page::create_link(&self.0, &key, asked)
             .await
             .map(Response::new)
     }

@@ -310,7 +310,7 @@ pub const LINK_SIZE_BYTES_MAX: usize = 1_900;
 
 /// Maximum number of concurrent privacy page requests per node. These requests need no API token,
 /// so anyone can send them. Further requests are rejected.
-pub const OWN_VIEWS_AT_ONCE: usize = 64;
+pub const PRIVACY_PAGES_AT_ONCE: usize = 64;
 
 /// Maximum number of messages listed on the privacy page. The export contains all retained
 /// messages.

@@ -48,7 +48,7 @@ use crate::customers::CustomerApi;
 use crate::decisions::DecisionApi;
 use crate::diagnostics::DiagnosticsApi;
 use crate::discovery::DiscoveryApi;
-use crate::identity::{IdentityApi, OwnViewApi};
+use crate::identity::{IdentityApi, PrivacyPageApi};
 use crate::incidents::{DeadLetterApi, QuarantineApi};
 use crate::ingest::IngestApi;
 use crate::ingest_admission::IngestAdmission;
@@ -215,7 +215,7 @@ async fn tell_health(reporter: &HealthReporter, serves: bool) {
         DecisionServiceServer::<DecisionApi>::NAME,
         CareServiceServer::<CareApi>::NAME,
         IdentityServiceServer::<IdentityApi>::NAME,
-        OwnViewServiceServer::<OwnViewApi>::NAME,
+        OwnViewServiceServer::<PrivacyPageApi>::NAME,
         ProducerServiceServer::<ProducerApi>::NAME,
         SourceServiceServer::<SourceApi>::NAME,
         SuppressionServiceServer::<SuppressionApi>::NAME,
@@ -266,7 +266,7 @@ fn services(node: &Arc<Node>) -> Routes {
                 .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),
         )
         .add_service(
-            OwnViewServiceServer::new(OwnViewApi::new(node()))
+            OwnViewServiceServer::new(PrivacyPageApi::new(node()))
                 .max_decoding_message_size(2 * LINK_SIZE_BYTES_MAX),
         )
 }

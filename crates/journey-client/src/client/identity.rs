@@ -1,4 +1,4 @@
-//! Merges, erasures, exports, and the customer's own view.
+//! Merges, erasures, exports, and the customer's privacy page.
 
 use journey_proto::v1 as wire;
 use journey_proto::v1::identity_service_client::IdentityServiceClient;
@@ -49,7 +49,7 @@ impl Client {
         import, identity_service, ImportRequest => Person
     );
     unary!(
-        /// Makes a link to a person's own view.
+        /// Makes a link to a person's privacy page.
         create_link, identity_service, CreateLinkRequest => CreateLinkResponse
     );
     unary!(

@@ -127,7 +127,7 @@ where
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         let asks = !self.node.access().is_open();
-        // Health and reflection tell nothing of anybody, and an own view asks for its link.
+        // Health and reflection tell nothing of anybody, and a privacy page asks for its link.
         let Some(call) = asks.then(|| call_of(request.uri().path())).flatten() else {
             return Box::pin(self.inner.call(request));
         };

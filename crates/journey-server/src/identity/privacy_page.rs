@@ -24,23 +24,25 @@ pub(super) use self::link::create_link;
 use super::{erasures, export};
 use crate::error::ServerError;
 use crate::ingest::IngestApi;
-use crate::limits::{CORRECTION_SIZE_BYTES_MAX, OWN_VIEWS_AT_ONCE};
+use crate::limits::{CORRECTION_SIZE_BYTES_MAX, PRIVACY_PAGES_AT_ONCE};
 use crate::node::Node;
 
-pub(crate) struct OwnViewApi {
+pub(crate) struct PrivacyPageApi {
     node: Arc<Node>,
     places: Semaphore,
 }
 
 #[tonic::async_trait]
-impl OwnViewService for OwnViewApi {
+impl OwnViewService for PrivacyPageApi {
     async fn get_own_view(
         &self,
         request: Request<wire::GetOwnViewRequest>,
     ) -> Result<Response<wire::OwnView>, Status> {
         let (node, request) = (&self.node, request.into_inner());
         let reason = || {
-            format!("{OWN_VIEWS_AT_ONCE} privacy page requests are in progress, which is the limit")
+            format!(
+                "{PRIVACY_PAGES_AT_ONCE} privacy page requests are in progress, which is the limit"
+            )
         };
         let _place = self
             .places
@@ -89,11 +91,11 @@ impl OwnViewService for OwnViewApi {
     }
 }
 
-impl OwnViewApi {
+impl PrivacyPageApi {
     pub(crate) fn new(node: Arc<Node>) -> Self {
         Self {
             node,
-            places: Semaphore::new(OWN_VIEWS_AT_ONCE),
+            places: Semaphore::new(PRIVACY_PAGES_AT_ONCE),
         }
     }
 

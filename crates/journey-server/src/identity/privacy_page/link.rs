@@ -1,4 +1,4 @@
-//! A link to somebody's own view. It is encrypted, not only signed: addresses end up in logs.
+//! A link to somebody's privacy page. It is encrypted, not only signed: addresses end up in logs.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! The sentences of the own view in each language that it speaks; `{}` stands for a name or a time.
+//! The sentences of the privacy page in each language that it speaks; `{}` stands for a name or a
+//! time.
 
 pub(super) struct Words {
     pub(super) lang: &'static str,

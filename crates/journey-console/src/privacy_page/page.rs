@@ -1,4 +1,4 @@
-//! The own view as HTML: headings, lists and forms that work without anything else.
+//! The privacy page as HTML: headings, lists and forms that work without anything else.
 
 use jiff::tz::TimeZone;
 use journey_client::wire;
