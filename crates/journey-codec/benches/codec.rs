@@ -18,7 +18,7 @@ use journey_codec::{
     encode_customer, encode_entry,
 };
 use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, DeliverySettings, GoalWorths, IngestMode,
+    Command, CustomerState, DecideContext, Decision, DeliverySettings, ExpectedValues, IngestMode,
     decide,
 };
 use journey_model::{Catalog, PublishedDocument, Source, check};
@@ -135,7 +135,7 @@ fn turn(state: &CustomerState, name: &str, key: i64) -> Decision {
         may_be_behind: false,
         n_sweeps: 0,
         waves: &[],
-        worths: &GoalWorths::default(),
+        expected_values: &ExpectedValues::default(),
         canary_places: &journey_customer::CanaryPlaces::default(),
         dwell_norms: &journey_customer::DwellNorms::default(),
         learned: &journey_customer::Learned::default(),

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use divan::{Bencher, black_box};
 use journey_customer::{
-    Command, CustomerState, DecideContext, Decision, DeliverySettings, GoalWorths, IngestMode,
+    Command, CustomerState, DecideContext, Decision, DeliverySettings, ExpectedValues, IngestMode,
     apply, decide,
 };
 use journey_model::{Catalog, PublishedDocument, Source, check};
@@ -225,7 +225,7 @@ impl Customer {
             may_be_behind: false,
             n_sweeps: 0,
             waves: &[],
-            worths: &GoalWorths::default(),
+            expected_values: &ExpectedValues::default(),
             canary_places: &journey_customer::CanaryPlaces::default(),
             dwell_norms: &journey_customer::DwellNorms::default(),
             learned: &journey_customer::Learned::default(),

@@ -15,12 +15,12 @@ mod caps;
 mod channel;
 mod consent;
 mod exclusive;
+mod expected_value;
 mod gate;
 mod moment;
 mod quiet_hours;
 mod recipient;
 mod recovery;
-mod worth;
 
 use std::sync::Arc;
 
@@ -29,9 +29,9 @@ use journey_types::{CapId, Channel, EffectKey, Timestamp};
 
 pub(crate) use self::caps::counted_until;
 pub use self::caps::{CapUse, cap_uses};
+pub use self::expected_value::ExpectedValues;
 pub(crate) use self::gate::{Clearance, Dispatch, gate, permission};
 pub(crate) use self::recipient::{address_on, address_traits, addresses_of, normalized_address_on};
-pub use self::worth::GoalWorths;
 use crate::contact::GatheredMessage;
 use crate::effect::{FallbackScope, Request, UNREACHABLE};
 use crate::fact::InstanceRef;

@@ -21,7 +21,7 @@ use journey_model::Catalog;
 use journey_types::limits::CUSTOMER_STATE_SIZE_BYTES_MAX;
 use journey_types::{ClusterKey, Generation, JourneyId, Sequence, StoredFormat, Timestamp};
 
-use crate::arbiter::GoalWorths;
+use crate::arbiter::ExpectedValues;
 use crate::command::{Command, Rejection, Reply};
 use crate::dedupe::RowsOfIds;
 use crate::delivery::DeliverySettings;
@@ -56,7 +56,7 @@ pub struct DecideContext<'a> {
     /// Up to which of the catalog's sweeps everybody was visited.
     pub n_sweeps: u64,
     /// What messages of journeys are worth: of equal priority the dearest comes first.
-    pub worths: &'a GoalWorths,
+    pub expected_values: &'a ExpectedValues,
     /// What is left in canaries for a number of customers.
     pub canary_places: &'a CanaryPlaces,
     /// How long others stay on each page.

@@ -84,7 +84,7 @@ pub use address::{
     AddressStatus, AddressSuppression, Addresses, Holder, Restrictions, SuppressionReason,
 };
 pub use apply::apply;
-pub use arbiter::{CapUse, GoalWorths, cap_uses};
+pub use arbiter::{CapUse, ExpectedValues, cap_uses};
 pub use care::{
     Care, CareCounts, CareFact, CurvePoint, DwellNorms, Emotion, Episode, Evidence, IntentScore,
     Level, NextMove, Sighting, StepCare, Struggles, SurveyCounts,

@@ -16,7 +16,7 @@ use divan::Bencher;
 use divan::counter::ItemsCount;
 use journey_codec::{Batch, CatalogAdopted, JournalEntry, Record, SessionOpened, Turn};
 use journey_customer::{
-    Command, CustomerState, DecideContext, DeliverySettings, GoalWorths, IngestMode, decide,
+    Command, CustomerState, DecideContext, DeliverySettings, ExpectedValues, IngestMode, decide,
 };
 use journey_model::{Catalog, PublishedDocument, Source, check};
 use journey_partition::{AnsweredEffects, Replica, ReplicaOptions, SoloOptions, SoloPartition};
@@ -180,7 +180,7 @@ fn turn(state: &CustomerState, name: &str) -> (CustomerState, Vec<journey_custom
         may_be_behind: false,
         n_sweeps: 0,
         waves: &[],
-        worths: &GoalWorths::default(),
+        expected_values: &ExpectedValues::default(),
         canary_places: &journey_customer::CanaryPlaces::default(),
         dwell_norms: &journey_customer::DwellNorms::default(),
         learned: &journey_customer::Learned::default(),

@@ -50,7 +50,7 @@ use std::time::Instant;
 
 use journey_customer::{
     CanaryPlaces, Command, CustomerState, DecideContext, Decision, DeliverySettings, DwellNorms,
-    GoalWorths, Learned, Rejection,
+    ExpectedValues, Learned, Rejection,
 };
 use journey_model::Catalog;
 use journey_types::{ClusterKey, CustomerKey, Lsn, Producers, StoredFormat, TimeSpan, Timestamp};
@@ -126,9 +126,9 @@ pub struct PartitionCore {
     timers: TimerHeap,
     offers: Offers,
     /// What messages of journeys are worth, by what was counted a while ago.
-    worths: GoalWorths,
+    expected_values: ExpectedValues,
     /// When that is looked at again.
-    worths_until: Timestamp,
+    expected_values_until: Timestamp,
     /// What is left in canaries, as of the turns that are decided.
     canary_places: CanaryPlaces,
     dwell_norms: DwellNorms,
@@ -194,8 +194,8 @@ impl PartitionCore {
             is_stepping_down: false,
             is_journal_local: false,
             offers: Offers::new(),
-            worths: GoalWorths::default(),
-            worths_until: Timestamp::EPOCH,
+            expected_values: ExpectedValues::default(),
+            expected_values_until: Timestamp::EPOCH,
             canary_places: CanaryPlaces::default(),
             dwell_norms: DwellNorms::default(),
             learned: Arc::default(),

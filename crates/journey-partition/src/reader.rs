@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_codec::Held;
-use journey_customer::{CanaryPlaces, CustomerState, GoalWorths, IdPlace};
+use journey_customer::{CanaryPlaces, CustomerState, ExpectedValues, IdPlace};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
 use journey_types::{
@@ -65,7 +65,7 @@ pub trait CommittedReader: Send {
     fn producers(&self) -> Producers;
 
     /// What the goals of journeys have brought.
-    fn goal_worths(&self, catalog: &Catalog) -> GoalWorths;
+    fn expected_values(&self, catalog: &Catalog) -> ExpectedValues;
 
     /// What is left in canaries for this partition, as one of so many.
     fn canary_places(&self, catalog: &Catalog, n_partitions: u32) -> CanaryPlaces;
@@ -169,8 +169,8 @@ impl CommittedReader for SharedReplica {
         self.lock().control().waves.clone()
     }
 
-    fn goal_worths(&self, catalog: &Catalog) -> GoalWorths {
-        GoalWorths::of(catalog, self.lock().counts())
+    fn expected_values(&self, catalog: &Catalog) -> ExpectedValues {
+        ExpectedValues::of(catalog, self.lock().counts())
     }
 
     fn canary_places(&self, catalog: &Catalog, n_partitions: u32) -> CanaryPlaces {

@@ -9,7 +9,7 @@ use journey_types::{
     EventName, Generation, InstanceNumber, SourceName, StoredFormat, Timestamp, Value, WorkspaceId,
 };
 
-use super::{GoalWorths, Intent, IntentOrigin, Reason, Ruling, rule};
+use super::{ExpectedValues, Intent, IntentOrigin, Reason, Ruling, rule};
 use crate::decide::DecideContext;
 use crate::delivery::DeliverySettings;
 use crate::effect::FallbackScope;
@@ -122,7 +122,7 @@ fn ruling(
         may_be_behind: false,
         n_sweeps: 0,
         waves: &[],
-        worths: &GoalWorths::default(),
+        expected_values: &ExpectedValues::default(),
         canary_places: &crate::CanaryPlaces::default(),
         dwell_norms: &crate::DwellNorms::default(),
         learned: &crate::Learned::default(),

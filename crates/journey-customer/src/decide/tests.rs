@@ -11,7 +11,7 @@ use journey_types::{
 };
 
 use super::{DecideContext, decide};
-use crate::arbiter::GoalWorths;
+use crate::arbiter::ExpectedValues;
 use crate::command::{Command, Outcome, Rejection, Reply};
 use crate::delivery::DeliverySettings;
 use crate::paused_turn::PausedTurn;
@@ -37,7 +37,7 @@ fn decide_for(state: &CustomerState, command: &Command) -> Result<(usize, Reply)
         may_be_behind: false,
         n_sweeps: 0,
         waves: &[],
-        worths: &GoalWorths::default(),
+        expected_values: &ExpectedValues::default(),
         canary_places: &crate::CanaryPlaces::default(),
         dwell_norms: &crate::DwellNorms::default(),
         learned: &crate::Learned::default(),

@@ -116,18 +116,18 @@ fn words_of_estimate(expected: f64, error: f64, cases: f64) -> String {
 
 fn votes(learn: Learn, arms: &[RankedArm], chance: &mut Chance) -> Vec<f64> {
     let mut votes = vec![0.0; arms.len()];
-    let mut worths = votes.clone();
+    let mut values = votes.clone();
     // Equals share: while no window has closed, all arms are.
     let mut vote = |errors: &mut dyn FnMut() -> f64| {
-        worths
+        values
             .iter_mut()
             .zip(arms)
-            .for_each(|(worth, it)| *worth = it.score + errors() * it.uncertainty);
-        let most = worths.iter().copied().fold(f64::MIN, f64::max);
+            .for_each(|(value, it)| *value = it.score + errors() * it.uncertainty);
+        let most = values.iter().copied().fold(f64::MIN, f64::max);
         votes
             .iter_mut()
-            .zip(&worths)
-            .for_each(|(votes, worth)| *votes += f64::from(*worth >= most));
+            .zip(&values)
+            .for_each(|(votes, value)| *votes += f64::from(*value >= most));
     };
     match learn {
         Learn::None => votes[0] = 1.0,

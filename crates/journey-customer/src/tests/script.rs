@@ -32,7 +32,7 @@ use crate::delivery::DeliverySettings;
 use crate::fact::{Fact, FactBody};
 use crate::instance::InstanceFact;
 use crate::{
-    Command, CustomerState, DecideContext, Decision, Enrollment, GoalWorths, IncidentRef,
+    Command, CustomerState, DecideContext, Decision, Enrollment, ExpectedValues, IncidentRef,
     IngestMode, Outcome, ParkedInstances, Rejection, Reply, apply, cap_uses, decide, printer,
 };
 
@@ -591,7 +591,7 @@ impl World {
             may_be_behind: self.may_be_behind,
             n_sweeps: self.n_sweeps,
             waves: &[],
-            worths: &GoalWorths::default(),
+            expected_values: &ExpectedValues::default(),
             canary_places: &crate::CanaryPlaces::default(),
             dwell_norms: &crate::DwellNorms::default(),
             learned: &self.learned,

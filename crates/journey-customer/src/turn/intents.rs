@@ -39,13 +39,14 @@ impl<'a> Turn<'a> {
         let mut intents = std::mem::take(&mut self.intents);
         intents.retain(|intent| self.still_stands(intent));
         intents.sort_by(|one, other| {
-            let worth = |intent: &Intent<'a>| self.context.worths.of_plan(intent.plan);
+            let expected_value =
+                |intent: &Intent<'a>| self.context.expected_values.of_plan(intent.plan);
             let steering = &self.state.steering;
             let priority =
                 |it: &Intent<'a>| steering.priority_of(it.instance.number, it.plan.policy.priority);
             priority(other)
                 .cmp(&priority(one))
-                .then_with(|| worth(other).total_cmp(&worth(one)))
+                .then_with(|| expected_value(other).total_cmp(&expected_value(one)))
                 .then_with(|| one.instance.number.cmp(&other.instance.number))
         });
         for intent in intents {

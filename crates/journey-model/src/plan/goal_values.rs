@@ -16,7 +16,7 @@ impl Goal {
         reason = "a value for people; none comes near what a double holds exactly"
     )]
     #[must_use]
-    pub fn worth(&self) -> Option<f64> {
+    pub fn numeric_value(&self) -> Option<f64> {
         match self.value.as_ref()? {
             Value::Int(number) => Some(*number as f64),
             Value::Double(number) => Some(*number),
@@ -26,19 +26,19 @@ impl Goal {
 }
 
 impl Plan {
-    /// The worth of goals that were reached so many times, by id. Goals without a `value` are left
+    /// The value of goals that were reached so many times, by id. Goals without a `value` are left
     /// out.
     #[must_use]
     pub fn goal_values(&self, n_reached: &BTreeMap<String, u64>) -> BTreeMap<String, f64> {
-        let worth = |goal: &Goal| {
+        let value = |goal: &Goal| {
             #[expect(
                 clippy::cast_precision_loss,
                 reason = "a sum for people; no count comes near what a double holds exactly"
             )]
             let n_reached = n_reached.get(&goal.id).copied().unwrap_or(0) as f64;
-            Some((goal.id.clone(), goal.worth()? * n_reached))
+            Some((goal.id.clone(), goal.numeric_value()? * n_reached))
         };
-        self.goals.iter().filter_map(worth).collect()
+        self.goals.iter().filter_map(value).collect()
     }
 
     /// What a goal is worth each time, in millionths, so that results of experiments add up without
@@ -46,8 +46,8 @@ impl Plan {
     #[must_use]
     pub fn goal_value_micros(&self, id: &str) -> i64 {
         let goal = self.goals.iter().find(|goal| goal.id == id);
-        let worth = goal.and_then(Goal::worth).unwrap_or(0.0);
-        let micros = (worth * 1e6).round();
+        let value = goal.and_then(Goal::numeric_value).unwrap_or(0.0);
+        let micros = (value * 1e6).round();
         #[expect(
             clippy::cast_possible_truncation,
             reason = "it lies between the bounds"

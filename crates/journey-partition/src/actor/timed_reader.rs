@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
-use journey_customer::{CanaryPlaces, CustomerState, GoalWorths, IdPlace};
+use journey_customer::{CanaryPlaces, CustomerState, ExpectedValues, IdPlace};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
 use journey_types::{CustomerKey, DefinitionVersion, Fingerprint, JourneyId, Timestamp};
@@ -39,8 +39,8 @@ impl CommittedReader for TimedReader {
         CommittedReader::canary_places(&self.0.options.replica, catalog, n_partitions)
     }
 
-    fn goal_worths(&self, catalog: &Catalog) -> GoalWorths {
-        CommittedReader::goal_worths(&self.0.options.replica, catalog)
+    fn expected_values(&self, catalog: &Catalog) -> ExpectedValues {
+        CommittedReader::expected_values(&self.0.options.replica, catalog)
     }
 
     fn control(&self) -> CommittedControl {

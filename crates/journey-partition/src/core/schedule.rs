@@ -78,9 +78,9 @@ impl PartitionCore {
     /// Looks now and then at what the goals of journeys have brought.
     fn weigh_goals(&mut self, now: Timestamp) {
         let stamp = self.clock.peek(now);
-        if stamp >= self.worths_until {
-            self.worths = self.reader.goal_worths(&self.catalog);
-            self.worths_until = stamp.plus(GOALS_WEIGHED_FOR);
+        if stamp >= self.expected_values_until {
+            self.expected_values = self.reader.expected_values(&self.catalog);
+            self.expected_values_until = stamp.plus(GOALS_WEIGHED_FOR);
         }
     }
 

@@ -86,7 +86,7 @@ impl PartitionCore {
             may_be_behind: self.sweep.is_wanted(),
             n_sweeps: self.sweep.done(),
             waves: self.sweep.waves(),
-            worths: &self.worths,
+            expected_values: &self.expected_values,
             canary_places: &self.canary_places,
             dwell_norms: &self.dwell_norms,
             learned: &self.learned,

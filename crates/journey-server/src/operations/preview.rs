@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_customer::{
-    CanaryPlaces, Command, CustomerState, DecideContext, DeliverySettings, GoalWorths,
+    CanaryPlaces, Command, CustomerState, DecideContext, DeliverySettings, ExpectedValues,
     OperationCounts, RowsOfIds, preview_operation,
 };
 use journey_model::{Catalog, Operation, OperationDraft, Verb};
@@ -245,7 +245,7 @@ impl<'t> Trial<'t> {
             may_be_behind: true,
             n_sweeps: self.n_sweeps,
             waves: &[],
-            worths: &GoalWorths::default(),
+            expected_values: &ExpectedValues::default(),
             canary_places: &CanaryPlaces::default(),
             dwell_norms: &journey_customer::DwellNorms::default(),
             learned: &journey_customer::Learned::default(),

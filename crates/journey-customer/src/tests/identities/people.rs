@@ -13,8 +13,8 @@ use journey_types::{
 use crate::tests::records::Records;
 use crate::tests::script::{World, read_value};
 use crate::{
-    CanaryPlaces, Command, CustomerState, DecideContext, DeliverySettings, GoalWorths, IngestMode,
-    JourneyCounts, Rejection, RelayBody, RelayMessage, Reply, RowsOfIds, apply, decide,
+    CanaryPlaces, Command, CustomerState, DecideContext, DeliverySettings, ExpectedValues,
+    IngestMode, JourneyCounts, Rejection, RelayBody, RelayMessage, Reply, RowsOfIds, apply, decide,
 };
 
 #[derive(Clone)]
@@ -127,7 +127,7 @@ impl People {
             may_be_behind: false,
             n_sweeps: 0,
             waves: &[],
-            worths: &GoalWorths::default(),
+            expected_values: &ExpectedValues::default(),
             canary_places: &CanaryPlaces::default(),
             dwell_norms: &crate::DwellNorms::default(),
             learned: &crate::Learned::default(),

@@ -8,7 +8,7 @@ use std::time::Duration;
 use journey_codec::{Held, JournalEntry, Record};
 use journey_customer::{
     CanaryPlaces, Command, CustomerState, DecideContext, Decision, DeliverySettings, EffectFact,
-    Fact, FactBody, GoalWorths, HistoryFact, IdPlace, IncidentFact, IngestMode, InstanceFact,
+    ExpectedValues, Fact, FactBody, HistoryFact, IdPlace, IncidentFact, IngestMode, InstanceFact,
     MessageGranted, Outcome, ProfileFact, Rejection, TurnFact, apply, decide,
 };
 use journey_model::{Catalog, PublishedDocument, Source, check};
@@ -137,8 +137,8 @@ impl CommittedReader for FakeReplica {
         CanaryPlaces::default()
     }
 
-    fn goal_worths(&self, _catalog: &Catalog) -> GoalWorths {
-        GoalWorths::default()
+    fn expected_values(&self, _catalog: &Catalog) -> ExpectedValues {
+        ExpectedValues::default()
     }
 
     fn retired_versions(&self, _catalog: &Catalog) -> Vec<(JourneyId, DefinitionVersion)> {

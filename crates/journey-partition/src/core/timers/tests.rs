@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use journey_codec::Held;
-use journey_customer::{CanaryPlaces, CustomerState, GoalWorths, IdPlace};
+use journey_customer::{CanaryPlaces, CustomerState, ExpectedValues, IdPlace};
 use journey_model::Catalog;
 use journey_storage::IndexPlace;
 use journey_types::{
@@ -71,8 +71,8 @@ impl CommittedReader for Rows {
         CanaryPlaces::default()
     }
 
-    fn goal_worths(&self, _catalog: &Catalog) -> GoalWorths {
-        GoalWorths::default()
+    fn expected_values(&self, _catalog: &Catalog) -> ExpectedValues {
+        ExpectedValues::default()
     }
 
     fn retired_versions(&self, _catalog: &Catalog) -> Vec<(JourneyId, DefinitionVersion)> {

@@ -9,22 +9,22 @@ use crate::counts::JourneyCounts;
 
 /// What each version of a journey has brought for everyone who entered it.
 #[derive(Debug, Clone, Default)]
-pub struct GoalWorths(BTreeMap<(JourneyId, DefinitionVersion), f64>);
+pub struct ExpectedValues(BTreeMap<(JourneyId, DefinitionVersion), f64>);
 
-impl GoalWorths {
+impl ExpectedValues {
     /// By what was counted so far.
     #[must_use]
     pub fn of<'c>(
         catalog: &Catalog,
         counts: impl IntoIterator<Item = (&'c (JourneyId, DefinitionVersion), &'c JourneyCounts)>,
     ) -> Self {
-        let worths = counts.into_iter().filter_map(|(key, counts)| {
+        let values = counts.into_iter().filter_map(|(key, counts)| {
             let plan = catalog.plan(&key.0, key.1)?;
             let n_entered = counts.entered.saturating_sub(counts.held_out);
-            let worth = worth_of(plan, |goal| (counts.goals.get(goal).copied(), n_entered));
-            (worth > 0.0).then(|| (key.clone(), worth))
+            let expected = value_of(plan, |goal| (counts.goals.get(goal).copied(), n_entered));
+            (expected > 0.0).then(|| (key.clone(), expected))
         });
-        Self(worths.collect())
+        Self(values.collect())
     }
 
     /// What one more message of that version is worth.
@@ -32,14 +32,14 @@ impl GoalWorths {
         let known = self.0.get(&(plan.journey.clone(), plan.version));
         known
             .copied()
-            .unwrap_or_else(|| worth_of(plan, |_| (None, 0)))
+            .unwrap_or_else(|| value_of(plan, |_| (None, 0)))
     }
 }
 
 /// The best of its goals: its value times the share of customers who reached it. Of few customers
 /// little is known: one half, with the weight of two.
-fn worth_of(plan: &Plan, counted: impl Fn(&str) -> (Option<u64>, u64)) -> f64 {
-    let worths = plan.goals.iter().filter_map(|goal| {
+fn value_of(plan: &Plan, counted: impl Fn(&str) -> (Option<u64>, u64)) -> f64 {
+    let values = plan.goals.iter().filter_map(|goal| {
         let (n_reached, n_entered) = counted(&goal.id);
         let n_reached = n_reached.unwrap_or(0);
         #[expect(
@@ -47,9 +47,9 @@ fn worth_of(plan: &Plan, counted: impl Fn(&str) -> (Option<u64>, u64)) -> f64 {
             reason = "no count comes near what a double holds exactly"
         )]
         let rate = (n_reached + 1) as f64 / (n_entered.max(n_reached) + 2) as f64;
-        Some(goal.worth()? * rate)
+        Some(goal.numeric_value()? * rate)
     });
-    worths.fold(0.0, f64::max)
+    values.fold(0.0, f64::max)
 }
 
 #[cfg(test)]
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_reached_often_is_worth_more_than_what_is_dear() {
+    fn a_frequent_goal_outweighs_a_rare_one_of_higher_value() {
         let journey = |id: &str, value: u32| {
             format!(
                 "journey: {id}\nentry: [{{ event: e }}]\ngoals: [{{ id: g, event: g, value: {value} }}]\nsteps: {{ s: {{ delay: 1d }} }}\n"
@@ -80,13 +80,16 @@ mod tests {
         let key = |id: &str| (JourneyId::new(id).unwrap(), DefinitionVersion::new(1));
         let counts = BTreeMap::from([(key("cheap"), counted(499)), (key("dear"), counted(4))]);
         let plan = |id: &str| catalog.newest_plan(&JourneyId::new(id).unwrap()).unwrap();
-        let worth = |worths: &GoalWorths, id| worths.of_plan(plan(id));
-        let unknown = GoalWorths::default();
+        let expected = |values: &ExpectedValues, id| values.of_plan(plan(id));
+        let unknown = ExpectedValues::default();
         assert_eq!(
-            (worth(&unknown, "cheap"), worth(&unknown, "dear")),
+            (expected(&unknown, "cheap"), expected(&unknown, "dear")),
             (1.0, 50.0)
         );
-        let known = GoalWorths::of(&catalog, &counts);
-        assert_eq!((worth(&known, "cheap"), worth(&known, "dear")), (1.0, 0.5));
+        let known = ExpectedValues::of(&catalog, &counts);
+        assert_eq!(
+            (expected(&known, "cheap"), expected(&known, "dear")),
+            (1.0, 0.5)
+        );
     }
 }
