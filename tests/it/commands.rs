@@ -422,23 +422,23 @@ const SHOWN_BY: &[(&str, &str)] = &[
     ),
     (
         "journeyctl context list",
-        "segments::a_fact_of_the_world_is_set_and_moves_whoever_waits",
+        "segments::a_global_variable_is_set_and_moves_whoever_waits",
     ),
     (
         "journeyctl context set",
-        "segments::a_fact_of_the_world_is_set_and_moves_whoever_waits",
+        "segments::a_global_variable_is_set_and_moves_whoever_waits",
     ),
     (
         "journeyctl context clear",
-        "segments::a_fact_of_the_world_is_set_and_moves_whoever_waits",
+        "segments::a_global_variable_is_set_and_moves_whoever_waits",
     ),
     (
         "JourneyService/SetContext",
-        "segments::a_fact_of_the_world_is_set_and_moves_whoever_waits",
+        "segments::a_global_variable_is_set_and_moves_whoever_waits",
     ),
     (
         "JourneyService/ListContext",
-        "segments::a_fact_of_the_world_is_set_and_moves_whoever_waits",
+        "segments::a_global_variable_is_set_and_moves_whoever_waits",
     ),
     (
         "journeyctl cluster health",

@@ -1,5 +1,5 @@
-//! Segments on a node: counted from the publish on, listed by member, heard by journeys; and facts
-//! of the world.
+//! Segments on a node: counted from the publish on, listed by member, heard by journeys; and global
+//! variables.
 
 use journey_types::Value;
 use serde_json::json;
@@ -89,7 +89,7 @@ steps:
 ";
 
 #[tokio::test]
-async fn a_fact_of_the_world_is_set_and_moves_whoever_waits() -> anyhow::Result<()> {
+async fn a_global_variable_is_set_and_moves_whoever_waits() -> anyhow::Result<()> {
     let mut world = World::with_journeys(HELP).await?;
     let set = ["context", "set", "call_centre_wait"];
     let said = world

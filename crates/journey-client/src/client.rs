@@ -268,11 +268,11 @@ impl Client {
         list_journeys, journey_service, ListJourneysRequest => ListJourneysResponse
     );
     unary!(
-        /// Says what holds of a fact of the world.
+        /// Says what holds of a global variable.
         set_context, journey_service, SetContextRequest => ContextFact
     );
     unary!(
-        /// Lists facts of the world.
+        /// Lists global variables.
         list_context, journey_service, ListContextRequest => ListContextResponse
     );
     unary!(

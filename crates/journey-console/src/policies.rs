@@ -1,8 +1,8 @@
-//! Policies: what they hold back, the rules themselves, and facts of the world that journeys read.
+//! Policies: what they hold back, the rules themselves, and global variables that journeys read.
 
+mod global_variables;
 mod held_back;
 pub(crate) mod rules;
-mod world;
 
 use axum::Router;
 use futures::join;
@@ -23,14 +23,14 @@ pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route(POLICIES, view(show))
         .route(HELD_BACK, file(held_back::download))
-        .route(FACTS, change(world::set))
+        .route(FACTS, change(global_variables::set))
 }
 
 /// Each part stands for itself: one that cannot be had now says so.
 async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let (held_back, facts, published) = join!(
         held_back::today(&app.client),
-        world::facts(&app.client),
+        global_variables::facts(&app.client),
         rules::published(&app.client),
     );
     let main = html! {
@@ -42,7 +42,7 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         }
         h2 { "Global variables" }
         @match &facts {
-            Ok(facts) => (world::section(facts, visit.may_change())),
+            Ok(facts) => (global_variables::section(facts, visit.may_change())),
             Err(error) => p.trouble { (error) }
         }
         h2 { "Rules" }

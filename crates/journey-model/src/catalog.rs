@@ -78,7 +78,7 @@ pub struct Catalog {
     pub identity_documents: Arc<BTreeMap<IdentityId, IdentityRules>>,
     /// What they say together.
     pub identity: IdentityRules,
-    /// Facts of the world.
+    /// Global variables.
     pub context: Arc<Context>,
     /// What operators have said of journeys; a journey that is not here was always left alone.
     pub controls: Arc<BTreeMap<JourneyId, JourneyControl>>,

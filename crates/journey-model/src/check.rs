@@ -145,7 +145,7 @@ pub fn check_within(
             .flat_map(|file| file.ids(DocumentKind::Segment, workspace));
         known.segments.get_or_insert_default().extend(ids);
     }
-    // Schemas and facts of the world say what the rest may name, contents what journeys may say:
+    // Schemas and global variables say what the rest may name, contents what journeys may say:
     // they are read first.
     for kind in [
         DocumentKind::Schema,

@@ -1,4 +1,4 @@
-//! Facts of the world, such as "the call centre is busy": declared by the `context` document, set
+//! Global variables, such as "the call centre is busy": declared by the `context` document, set
 //! by operators, read by conditions as `context.<name>`.
 
 mod said;
@@ -27,7 +27,7 @@ pub struct ContextDocument {
     pub facts: BTreeMap<String, ContextFact>,
 }
 
-/// A declared fact of the world.
+/// A declared global variable.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ContextFact {
     /// Its type.

@@ -36,11 +36,11 @@ pub enum DocumentKind {
     Policy,
     /// A condition with a name, kept for every customer.
     Segment,
-    /// The declared facts of the world.
+    /// The declared global variables.
     Context,
     /// What operators have said of a journey. No author writes it.
     Control,
-    /// What operators have said of a fact of the world. No author writes it.
+    /// What operators have said of a global variable. No author writes it.
     ContextValue,
     /// What operators ask of many customers at once. No author writes it.
     Operations,

@@ -19,7 +19,7 @@ pub(crate) struct Known {
     pub(crate) is_new: bool,
     pub(crate) journeys: Option<BTreeSet<JourneyId>>,
     pub(crate) segments: Option<BTreeSet<SegmentId>>,
-    /// Names of facts of the world.
+    /// Names of global variables.
     pub(crate) context: Option<BTreeSet<String>>,
     pub(crate) intents: Option<BTreeSet<String>>,
     /// Of each content its channels, with what each cannot be rendered without.

@@ -88,7 +88,7 @@ pub trait DerivedReader {
     fn segments(&self) -> &[Value];
     /// `customer.interests`: by name, how strong each is now.
     fn interests(&self) -> &BTreeMap<String, Value>;
-    /// `context`: facts of the world as they are now.
+    /// `context`: global variables as they are now.
     fn context(&self) -> &BTreeMap<String, Value>;
     /// `messages`, which only the content of a digest has: what it gathers.
     fn messages(&self) -> &[Value] {

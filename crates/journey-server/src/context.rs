@@ -1,4 +1,4 @@
-//! Facts of the world: what operators say of them, and what holds now.
+//! Global variables: what operators say of them, and what holds now.
 
 use journey_model::{Context, ContextValue, DocumentKind, Instruction};
 use journey_proto::v1 as wire;

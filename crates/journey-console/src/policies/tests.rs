@@ -2,7 +2,7 @@
 
 use journey_client::wire::{ContextFact, Document, Instruction, JourneyObstacle, ObstacleCount};
 
-use super::{held_back, rules, world};
+use super::{global_variables, held_back, rules};
 use crate::download::Row;
 
 const TYPED: &str = "<script>=1+1</script>";
@@ -96,7 +96,7 @@ fn what_was_held_back_leads_to_those_who_wait() {
 }
 
 #[test]
-fn facts_of_the_world_say_who_said_them() {
+fn global_variables_say_who_said_them() {
     let fact = ContextFact {
         name: "call_centre_wait".to_owned(),
         r#type: "text".to_owned(),
@@ -108,17 +108,20 @@ fn facts_of_the_world_say_who_said_them() {
             by: TYPED.to_owned(),
         }),
     };
-    let html = world::section(std::slice::from_ref(&fact), true).into_string();
+    let html = global_variables::section(std::slice::from_ref(&fact), true).into_string();
     assert!(
         html.contains("&lt;script&gt;=1+1") && !html.contains("<script"),
         "{html}"
     );
     assert!(html.contains("method=\"post\""));
     assert!(
-        !world::section(&[fact], false)
+        !global_variables::section(&[fact], false)
             .into_string()
             .contains("method=\"post\"")
     );
-    assert_eq!(world::json("text", "007 \"x\""), r#""007 \"x\"""#);
-    assert_eq!(world::json("int", " 7 "), "7");
+    assert_eq!(
+        global_variables::json("text", "007 \"x\""),
+        r#""007 \"x\"""#
+    );
+    assert_eq!(global_variables::json("int", " 7 "), "7");
 }

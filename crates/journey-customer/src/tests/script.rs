@@ -233,7 +233,7 @@ impl World {
         self.store((DocumentKind::Control, journey), changed.to_document());
     }
 
-    /// An operator says something of a fact of the world.
+    /// An operator says something of a global variable.
     fn set(&mut self, words: &str) {
         let words: Vec<&str> = words.split(' ').collect();
         let span = words.get(2).map(|span| TimeSpan::parse(span).unwrap());

@@ -175,7 +175,7 @@ steps:
 "#;
 
 #[test]
-fn a_fact_of_the_world_moves_whoever_waits_for_it() {
+fn a_global_variable_moves_whoever_waits_for_it() {
     let mut world = World::new(WORLD);
     world.script("set call_centre_wait long \n event failed \n advance 1d \n set call_centre_wait short \n visit");
     assert!(

@@ -19,7 +19,7 @@ pub(super) struct Changes {
     segments: bool,
     interests: bool,
     care: bool,
-    /// Facts of the world, which may have changed since the customer's last turn.
+    /// Global variables, which may have changed since the customer's last turn.
     context: bool,
     aggregates: BTreeSet<AggregateId>,
     journeys: BTreeSet<JourneyId>,
@@ -77,7 +77,7 @@ impl Changes {
         }
     }
 
-    /// Has what reads facts of the world looked at.
+    /// Has what reads global variables looked at.
     pub(super) const fn note_context(&mut self) {
         self.context = true;
     }

@@ -199,7 +199,7 @@ impl Turn<'_> {
             turn: self,
             windows: &windows,
             interests: OnceCell::new(),
-            facts_of_world: OnceCell::new(),
+            global_variables: OnceCell::new(),
             care: OnceCell::new(),
             subject: &subject,
             learned: Default::default(),
@@ -368,7 +368,7 @@ struct DerivedView<'a> {
     turn: &'a Turn<'a>,
     windows: &'a Cell<WindowsRead>,
     interests: OnceCell<BTreeMap<String, Value>>,
-    facts_of_world: OnceCell<BTreeMap<String, Value>>,
+    global_variables: OnceCell<BTreeMap<String, Value>>,
     care: OnceCell<Box<[OnceCell<Value>; CareField::PATHS.len()]>>,
     subject: &'a EvaluationSubject<'a>,
     /// `prediction` and `habits`.
@@ -430,7 +430,7 @@ impl DerivedReader for DerivedView<'_> {
     }
 
     fn context(&self) -> &BTreeMap<String, Value> {
-        self.facts_of_world.get_or_init(|| {
+        self.global_variables.get_or_init(|| {
             let workspace = Some(&self.turn.state.key.workspace);
             let context = &self.turn.context.catalog.context;
             let (facts, ends_at) = context.at(self.turn.stamp, workspace);

@@ -34,7 +34,7 @@ struct Review {
 
 impl<'a> Turn<'a> {
     /// Takes note of what is asked since the customer was visited, or heard of, and forgets what is
-    /// asked no longer. Facts of the world may have changed since, too.
+    /// asked no longer. Global variables may have changed since, too.
     pub(crate) fn meet_conditions(&mut self) {
         let is_new = self.state.last_sequence == Sequence::default();
         if is_new || self.context.may_be_behind {
@@ -75,7 +75,7 @@ impl<'a> Turn<'a> {
         self.changes = Changes::default();
     }
 
-    /// Whether an instance may wait for a fact of the world.
+    /// Whether an instance may wait for a global variable.
     fn may_wait_for_context(&self) -> bool {
         let declared = &self.context.catalog.context.declared;
         !declared.facts.is_empty() && !self.state.instances.is_empty()

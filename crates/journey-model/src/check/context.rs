@@ -1,4 +1,4 @@
-//! Facts of the world that published journeys read, and that a new `context` document lacks.
+//! Global variables that published journeys read, and that a new `context` document lacks.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! What an operator said of a fact of the world, as it is stored: JSON that no author writes.
+//! What an operator said of a global variable, as it is stored: JSON that no author writes.
 
 use journey_types::{Timestamp, Value, read_json};
 use serde::{Deserialize, Serialize};

@@ -8,7 +8,7 @@ use crate::check::check;
 use crate::control::Instruction;
 use crate::source::Source;
 
-const WORLD: &str = "context:
+const GLOBAL_VARIABLES: &str = "context:
   call_centre_wait: { type: text, default: short }
   storm: { type: bool, default: false }
   level: { type: int, default: 1 }
@@ -32,7 +32,7 @@ fn said(value: Value, until: Option<i64>) -> ContextValue {
 
 #[test]
 fn what_was_said_holds_until_it_ends() {
-    let mut context = Context::clone(&published(WORLD).context);
+    let mut context = Context::clone(&published(GLOBAL_VARIABLES).context);
     let values = [
         ("call_centre_wait", said(Value::text("long"), Some(1_000))),
         ("storm", said(Value::Null, None)),
@@ -73,7 +73,7 @@ fn conditions_read_only_what_is_declared_and_it_stays_as_long_as_they_do() {
 entry: [{ event: e, where: context.storm }]
 steps: { s: { delay: 1d } }
 ";
-    let both = published(&format!("{WORLD}---\n{journey}"));
+    let both = published(&format!("{GLOBAL_VARIABLES}---\n{journey}"));
     let misspelt = journey.replace("storm", "strom");
     assert!(told(&misspelt, &both).contains("did you mean `storm`?"));
     assert!(told(journey, &Catalog::default()).contains("no `context` document declares `storm`"));

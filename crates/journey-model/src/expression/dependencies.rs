@@ -43,10 +43,10 @@ pub struct Dependencies {
     pub prediction: bool,
     /// `habits`.
     pub habits: bool,
-    /// Facts of the world that it reads; `*` when it reads them all.
+    /// Global variables that it reads; `*` when it reads them all.
     pub context: BTreeSet<String>,
     /// Whether time alone can change the value: through a window of a `history` call, an interest
-    /// that fades or a fact of the world that ends.
+    /// that fades or a global variable that ends.
     pub ages: bool,
     /// Journeys whose state it reads.
     pub journeys: BTreeSet<JourneyId>,
@@ -140,7 +140,7 @@ impl Dependencies {
         }
     }
 
-    /// Takes note of one trait, or one fact of the world; answers whether it is one.
+    /// Takes note of one trait, or one global variable; answers whether it is one.
     fn name(&mut self, place: &Node, name: &str) -> bool {
         match place {
             Node::Place(Place::CustomerTraits) => {

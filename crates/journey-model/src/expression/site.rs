@@ -72,7 +72,7 @@ pub struct Site<'a> {
     pub journeys: Option<&'a BTreeSet<JourneyId>>,
     /// Segments that there are. `None`: not checked.
     pub segments: Option<&'a BTreeSet<SegmentId>>,
-    /// Facts of the world that are declared. `None`: not checked.
+    /// Global variables that are declared. `None`: not checked.
     pub context: Option<&'a BTreeSet<String>>,
     /// Intents that policies declare. `None`: not checked.
     pub intents: Option<&'a BTreeSet<String>>,

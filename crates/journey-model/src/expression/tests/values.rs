@@ -506,7 +506,7 @@ fn evaluation_cannot_run_away() {
 }
 
 #[test]
-fn segments_interests_and_facts_of_the_world_are_read() {
+fn segments_interests_and_global_variables_are_read() {
     gives(&[
         ("'vip' in customer.segments", "true"),
         ("'new' in customer.segments", "false"),

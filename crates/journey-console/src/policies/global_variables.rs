@@ -1,4 +1,4 @@
-//! Facts of the world: what holds now, who said so, and saying something else for a time.
+//! Global variables: what holds now, who said so, and saying something else for a time.
 
 use journey_client::wire::{ContextFact, ListContextRequest, SetContextRequest};
 use journey_client::{Client, ClientError};
