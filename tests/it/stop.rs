@@ -190,8 +190,8 @@ fn errors_of(node: &NodeProcess) -> Vec<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_of_the_others_notice_nothing_when_each_node_in_turn_is_stopped()
 -> anyhow::Result<()> {
-    // The callers leave no core idle, and two nodes must both answer each heartbeat in time. Nothing
-    // here waits for an election: leaderships are handed over.
+    // The callers leave no core idle, and two nodes must both answer each heartbeat in time.
+    // Nothing here waits for an election: leaderships are transferred.
     let patient = programs()
         .with_environment("JOURNEY__RAFT__HEARTBEAT_INTERVAL", "500ms")
         .with_environment("JOURNEY__RAFT__ELECTION_TIMEOUT_MIN", "2500ms")

@@ -11,14 +11,14 @@ use journey_proto::internal::DrainLeadersAnswer;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::TaskTracker;
 
-use crate::node::handover::{Handover, TransferTargets};
+use crate::node::bulk_transfer::{BulkTransfer, TransferTargets};
 use crate::node::members::LocalMember;
 
 /// How long whoever asks for it is let wait until others lead everything.
 pub(crate) const DRAINED_WAIT_MAX: Duration = Duration::from_secs(10);
 /// Pause between two looks at what this node leads.
 const LOOK_PAUSE: Duration = Duration::from_millis(50);
-/// Pause after a hand-over that did not take everything: nobody else may be there.
+/// Pause after a transfer that did not take everything: nobody else may be there.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Gives leaderships away while the node is to have none, until the tasks are closed.
@@ -37,12 +37,12 @@ pub(crate) fn spawn(tasks: &TaskTracker, own: &Arc<LocalMember>) {
             let Some(partitions) = own.partitions.get().and_then(Weak::upgrade) else {
                 return;
             };
-            let n_handed_over = match Handover::of(&own, &partitions) {
-                Some(handover) => handover.run(TransferTargets::Willing).await,
+            let n_transferred = match BulkTransfer::of(&own, &partitions) {
+                Some(bulk_transfer) => bulk_transfer.run(TransferTargets::Willing).await,
                 None => 0,
             };
             tracing::info!(
-                n_handed_over,
+                n_handed_over = n_transferred,
                 "leaderships transferred because this node is excluded from leadership"
             );
             if n_led(&own) > 0 {

@@ -44,10 +44,10 @@ pub(crate) async fn transfer(
             "transferring leadership with commands still in flight"
         );
     }
-    let handed_over = local.group.transfer_leadership(to).await;
-    if handed_over.is_err() {
+    let transferred = local.group.transfer_leadership(to).await;
+    if transferred.is_err() {
         local.handle.lead_on();
-        return handed_over;
+        return transferred;
     }
     if timeout(SEEN_MAX, partitions.led_elsewhere(local.id()))
         .await

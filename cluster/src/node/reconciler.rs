@@ -34,7 +34,7 @@ use crate::node::local_partitions::{LocalPartition, LocalPartitions};
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
 /// After a step that failed its partition is left alone for so long.
 const FAILED_PAUSE: Duration = Duration::from_secs(2);
-/// After the leadership could not be handed over, or was, it stays where it is for so long.
+/// After the leadership could not be transferred, or was, it stays where it is for so long.
 const TRANSFER_PAUSE: Duration = Duration::from_secs(10);
 
 /// What the reconciler works on.
@@ -48,7 +48,7 @@ struct Reconciler {
     transfer_pauses: TransferPauses,
 }
 
-/// When leaderships may be handed over: while one is nobody decides, so it happens seldom, and
+/// When leaderships may be transferred: while one is nobody decides, so it happens seldom, and
 /// never in a time in which leaders come and go.
 #[derive(Debug, Default)]
 struct TransferPauses {

@@ -70,8 +70,8 @@ impl StatusSource for LocalMember {
                 return Err("this node no longer has a replica of it".to_owned());
             };
             may_lead(&dialer, &known, (local.group.group(), to)).await?;
-            let handed_over = transfer(partitions, &local, to).await;
-            handed_over.map_err(|error| error.to_string())
+            let transferred = transfer(partitions, &local, to).await;
+            transferred.map_err(|error| error.to_string())
         }
         .boxed()
     }

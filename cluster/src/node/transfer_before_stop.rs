@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
 
-use crate::node::handover::{Handover, TransferTargets};
+use crate::node::bulk_transfer::{BulkTransfer, TransferTargets};
 use crate::node::local_partitions::LocalPartitions;
 use crate::node::members::LocalMember;
 
@@ -17,17 +17,19 @@ const TRANSFER_ALL_MAX: Duration = Duration::from_secs(5);
 /// another.
 const TOGETHER_MAX: Duration = Duration::from_millis(100);
 
-/// Hands over everything that this node leads.
+/// Transfers everything that this node leads.
 pub(crate) async fn transfer_all(own: &LocalMember, partitions: &LocalPartitions) {
-    let Some(handover) = Handover::of(own, partitions) else {
+    let Some(bulk_transfer) = BulkTransfer::of(own, partitions) else {
         return;
     };
-    let handed_over = async {
+    let transferred = async {
         sleep(TOGETHER_MAX).await;
-        handover.run(TransferTargets::Anybody).await
+        bulk_transfer.run(TransferTargets::Anybody).await
     };
-    match timeout(TRANSFER_ALL_MAX, handed_over).await {
-        Ok(n_handed_over) => tracing::info!(n_handed_over, "leaderships transferred"),
+    match timeout(TRANSFER_ALL_MAX, transferred).await {
+        Ok(n_transferred) => {
+            tracing::info!(n_handed_over = n_transferred, "leaderships transferred")
+        }
         Err(_) => tracing::warn!("not all leaderships were transferred in time"),
     }
 }

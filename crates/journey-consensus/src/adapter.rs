@@ -146,7 +146,7 @@ impl Adapter {
         CommittedEntry { index, payload }
     }
 
-    async fn hand_over(&self, mut batch: Batch) -> io::Result<()> {
+    async fn submit(&self, mut batch: Batch) -> io::Result<()> {
         let Some(last) = batch.entries.last().map(|entry| entry.index) else {
             return Ok(());
         };
@@ -176,10 +176,10 @@ impl RaftStateMachine<Types> for Adapter {
         while let Some((entry, responder)) = entries.try_next().await? {
             batch.push(self.take(entry), responder);
             if batch.is_full() {
-                self.hand_over(std::mem::take(&mut batch)).await?;
+                self.submit(std::mem::take(&mut batch)).await?;
             }
         }
-        self.hand_over(batch).await
+        self.submit(batch).await
     }
 
     async fn get_snapshot_builder(&mut self) -> CheckpointBuilder {

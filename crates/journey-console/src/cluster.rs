@@ -22,7 +22,7 @@ const UPGRADE: &str = "/console/cluster/upgrade";
 
 pub(crate) fn routes() -> Router<App> {
     let node = view(node::show).merge(change(node_change::carry_out));
-    let partition = view(partition::show).merge(change(leadership::hand_over));
+    let partition = view(partition::show).merge(change(leadership::transfer));
     let upgrade = view(upgrade::show).merge(change(upgrade::finalize));
     Router::new()
         .route(CLUSTER, view(overview::show))

@@ -88,7 +88,7 @@ impl HostedPartitions {
         self.shared.handles.subscribe()
     }
 
-    /// Leaderships that are being handed over.
+    /// Leaderships that are being transferred.
     #[must_use]
     pub fn leadership_transfers(&self) -> &LeadershipTransfers {
         &self.shared.leadership_transfers

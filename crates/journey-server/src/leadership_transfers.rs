@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use tokio::sync::{OwnedRwLockReadGuard, RwLock};
 use tokio::time::Instant;
 
-/// The partitions whose leadership this node hands over now. Clones are the same set.
+/// The partitions whose leadership this node transfers now. Clones are the same set.
 #[derive(Debug, Clone, Default)]
 pub struct LeadershipTransfers {
     pub(crate) moving: Arc<RwLock<BTreeSet<PartitionId>>>,
@@ -25,7 +25,7 @@ pub struct LeadershipTransfers {
 /// Held from the look at who decides until the commands are on their way there.
 pub(crate) type Pass = OwnedRwLockReadGuard<BTreeSet<PartitionId>>;
 
-/// A leadership that is being handed over. Dropping it ends the wait of whoever waits for it.
+/// A leadership that is being transferred. Dropping it ends the wait of whoever waits for it.
 #[derive(Debug)]
 pub struct LeadershipTransfer {
     leadership_transfers: LeadershipTransfers,

@@ -143,8 +143,8 @@ impl View<'_> {
             return Some(Step::Table(PlacementChange::Retired(left.replica)));
         }
         let preferred = self.row.preferred;
-        let should_hand_over =
+        let should_transfer =
             preferred != self.own && voters.contains(&preferred) && is_near(preferred);
-        should_hand_over.then_some(Step::Transfer(preferred))
+        should_transfer.then_some(Step::Transfer(preferred))
     }
 }

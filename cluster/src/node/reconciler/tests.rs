@@ -363,7 +363,7 @@ fn leadership_goes_to_the_preferred_replica_when_all_else_is_done_and_it_has_cau
     let behind = super::step::PROMOTE_LAG_MAX + 1;
     assert_eq!(with_lag(&model, Some(behind)), None);
     assert_eq!(with_lag(&model, Some(0)), Some(Step::Transfer(id(3))));
-    // While a replica joins nothing is handed over.
+    // While a replica joins nothing is transferred.
     model.row.replicas.push(placed(20, Joining));
     model.membership.learners.insert(id(20));
     let joins = Some(Step::SetVoters([1, 2, 3, 20].map(id).into()));
@@ -373,7 +373,7 @@ fn leadership_goes_to_the_preferred_replica_when_all_else_is_done_and_it_has_cau
 }
 
 #[test]
-fn leaderships_are_handed_over_seldom_and_not_right_after_an_election() {
+fn leaderships_are_transferred_seldom_and_not_right_after_an_election() {
     let (one, other) = (PartitionId::new(1), PartitionId::new(2));
     let (mut transfer_pauses, start) = (TransferPauses::default(), monotonic_now());
     transfer_pauses.lead(one, 3, start);

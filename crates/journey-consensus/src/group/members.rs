@@ -90,10 +90,10 @@ impl Running {
         to: ReplicaId,
     ) -> BoxFuture<'static, Result<(), ConsensusError>> {
         let (group, raft) = (self.group, self.raft.clone());
-        let handed_over_in = Arc::clone(&self.handed_over_in);
+        let transferred_in = Arc::clone(&self.transferred_in);
         let task = self
             .runtime
-            .spawn(transfer(group, raft, to, handed_over_in));
+            .spawn(transfer(group, raft, to, transferred_in));
         async move {
             task.await.unwrap_or_else(|error| {
                 let reason = error.to_string();
@@ -183,7 +183,7 @@ async fn transfer(
     group: GroupId,
     raft: RaftGroup,
     to: ReplicaId,
-    handed_over_in: Arc<AtomicU64>,
+    transferred_in: Arc<AtomicU64>,
 ) -> Result<(), ConsensusError> {
     must_lead(group, &raft)?;
     if *raft.node_id() == to.get() {
@@ -193,8 +193,8 @@ async fn transfer(
     if !membership_of(&raft).voters.contains(&to) {
         return refused(format!("replica {to} is not a voter, so it cannot lead"));
     }
-    // A leader that hands over takes no proposals until somebody else leads: not to one that has
-    // far to go.
+    // A leader that transfers leadership takes no proposals until somebody else leads: not to one
+    // that has far to go.
     if !was_heard_lately(&raft, to) {
         return refused(format!(
             "replica {to} has not answered for {HEARD_AGE_MAX:?}"
@@ -207,18 +207,18 @@ async fn transfer(
     }
     // First, since from that moment on the other one may lead.
     let term = raft.server_metrics().borrow_watched().vote.leader_id.term;
-    handed_over_in.store(term, Ordering::Release);
+    transferred_in.store(term, Ordering::Release);
     let triggered = raft.trigger().transfer_leader(to.get()).await;
     triggered.map_err(|fatal| ConsensusError::Stopped {
         group,
         reason: fatal.to_string(),
     })?;
     let wait = raft.wait(Some(TRANSFER_WAIT_MAX));
-    let handed_over = wait.metrics(
+    let transferred = wait.metrics(
         |metrics| metrics.current_leader == Some(to.get()),
         "leadership transferred",
     );
-    match handed_over.await {
+    match transferred.await {
         Ok(_) => Ok(()),
         Err(_) => Err(ConsensusError::TimedOut {
             group,

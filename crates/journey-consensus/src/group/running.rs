@@ -52,7 +52,7 @@ pub(super) struct Running {
     /// Holding while the membership is changed.
     pub(super) changing: Arc<tokio::sync::Mutex<()>>,
     /// The latest term in which this replica began to hand its leadership over.
-    pub(super) handed_over_in: Arc<AtomicU64>,
+    pub(super) transferred_in: Arc<AtomicU64>,
     /// For receiving snapshots, one at a time.
     pub(super) snapshots: WeakApplier,
     pub(super) receiving: Arc<Semaphore>,
@@ -119,9 +119,9 @@ impl GroupCore for Running {
         // applied here.
         let first_entry = metrics.last_applied.as_ref();
         let has_all = first_entry.is_some_and(|id| *id.committed_leader_id() == leader);
-        // Whoever it hands over to is elected whether or not the lease has run out.
-        let hands_over = self.handed_over_in.load(Ordering::Acquire) == leader.term;
-        if !has_all || hands_over {
+        // Whoever it transfers leadership to is elected whether or not the lease has run out.
+        let is_transferring = self.transferred_in.load(Ordering::Acquire) == leader.term;
+        if !has_all || is_transferring {
             return false;
         }
         let voters = metrics.membership_config.membership().voter_ids();

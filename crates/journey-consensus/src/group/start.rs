@@ -129,7 +129,7 @@ async fn start_on(
         heard,
         peers: start.peers.clone(),
         changing: Arc::default(),
-        handed_over_in: Arc::default(),
+        transferred_in: Arc::default(),
         snapshots,
         receiving: Arc::new(Semaphore::new(1)),
         log: Arc::clone(log),

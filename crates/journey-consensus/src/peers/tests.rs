@@ -459,7 +459,7 @@ async fn nothing_is_read_by_lease_before_the_first_entry_of_the_term_is_applied(
 }
 
 #[tokio::test]
-async fn nothing_is_read_by_lease_while_the_leadership_is_handed_over() {
+async fn nothing_is_read_by_lease_while_the_leadership_is_transferred() {
     let cluster = TestCluster::with_voters(3).await;
     let leader = cluster.leader_among(&[1, 2, 3]).await;
     let group = cluster.group(leader).clone();

@@ -37,7 +37,7 @@ pub(super) fn form(partition: &Partition) -> Markup {
 }
 
 /// Returns when the other node leads.
-pub(super) async fn hand_over(app: App, sent: Sent) -> Result<Done, Fault> {
+pub(super) async fn transfer(app: App, sent: Sent) -> Result<Done, Fault> {
     let partition = asked(&sent.visit)?;
     let to_node = sent.field("node").parse();
     let to_node = to_node.map_err(|_| Fault::unusable("Select a node."))?;

@@ -50,8 +50,8 @@ pub(super) async fn transfer(
             if from == Some(to) {
                 return Ok(unchanged(to));
             }
-            let handed_over = source.transfer(partition, target.replica).await;
-            if let Err(reason) = handed_over
+            let transferred = source.transfer(partition, target.replica).await;
+            if let Err(reason) = transferred
                 && !is_led_by(node, partition, to).await
             {
                 let reason = format!(

@@ -16,7 +16,7 @@ use crate::node::local_partitions::{LocalPartition, LocalPartitions};
 use crate::node::member_calls;
 use crate::node::members::LocalMember;
 
-/// Partitions that are handed over at once: their commands wait meanwhile.
+/// Partitions that are transferred at once: their commands wait meanwhile.
 const AT_ONCE_MAX: usize = 2;
 /// Pause between two looks whether the others know who leads.
 const LOOK_PAUSE: Duration = Duration::from_millis(20);
@@ -32,8 +32,8 @@ pub(crate) enum TransferTargets {
     Anybody,
 }
 
-/// One hand-over of everything that a node leads.
-pub(crate) struct Handover<'a> {
+/// One transfer of everything that a node leads.
+pub(crate) struct BulkTransfer<'a> {
     own: &'a LocalMember,
     partitions: &'a LocalPartitions,
     metadata: &'a MetadataHandle,
@@ -41,19 +41,19 @@ pub(crate) struct Handover<'a> {
     known: Arc<MetadataState>,
 }
 
-impl<'a> Handover<'a> {
+impl<'a> BulkTransfer<'a> {
     /// Of a node that is in a cluster with others.
     pub(crate) fn of(own: &'a LocalMember, partitions: &'a LocalPartitions) -> Option<Self> {
         let (metadata, node) = own.metadata.get().zip(own.node.get())?;
-        let handover = Self {
+        let bulk_transfer = Self {
             own,
             partitions,
             metadata,
             node: *node,
             known: metadata.current(),
         };
-        let has_others = handover.others().next().is_some();
-        has_others.then_some(handover)
+        let has_others = bulk_transfer.others().next().is_some();
+        has_others.then_some(bulk_transfer)
     }
 
     /// Returns how many leaderships others have now.
@@ -68,24 +68,24 @@ impl<'a> Handover<'a> {
             .filter(|local| local.group.leadership().borrow().is_leader);
         let led: Vec<Arc<LocalPartition>> = led.cloned().collect();
         let staying_nodes = &staying;
-        let handed_over = futures::stream::iter(led)
+        let transferred = futures::stream::iter(led)
             .map(|local| async move { self.transfer(&local, staying_nodes).await })
             .buffer_unordered(AT_ONCE_MAX)
-            .filter(|is_handed_over| std::future::ready(*is_handed_over));
-        let mut n_handed_over = handed_over.count().await;
+            .filter(|is_transferred| std::future::ready(*is_transferred));
+        let mut n_transferred = transferred.count().await;
         let metadata = self.metadata.group();
         if metadata.leadership().borrow().is_leader {
             for target in self.transfer_targets(metadata, &staying) {
                 if metadata.transfer_leadership(target).await.is_ok() {
-                    n_handed_over += 1;
+                    n_transferred += 1;
                     break;
                 }
             }
         }
-        if n_handed_over > 0 && timeout(KNOWN_MAX, self.known_to(&staying)).await.is_err() {
+        if n_transferred > 0 && timeout(KNOWN_MAX, self.known_to(&staying)).await.is_err() {
             tracing::debug!("not all nodes know the new leader yet");
         }
-        n_handed_over
+        n_transferred
     }
 
     fn others(&self) -> impl Iterator<Item = &NodeRecord> {
