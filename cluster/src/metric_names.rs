@@ -91,7 +91,7 @@ pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
             "Effects dispatched to workers under an applied claim.",
         ),
         &[],
-        |c| c.n_handed_over,
+        |c| c.n_dispatched,
     ),
     (
         MetricName::counter(

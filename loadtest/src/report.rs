@@ -185,7 +185,7 @@ pub(crate) struct Lateness {
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct EffectCounts {
     pub(crate) distinct: u64,
-    /// Hand-overs of effects that had been handed over before.
+    /// Dispatches of effects that had been dispatched before.
     pub(crate) again: u64,
     pub(crate) recorded: u64,
 }

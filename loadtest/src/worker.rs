@@ -35,7 +35,7 @@ pub(crate) struct EffectTally {
     ids: HashSet<u128>,
     /// Distinct effects by content.
     pub(crate) by_content: BTreeMap<String, u64>,
-    /// Hand-overs of effects that had been handed over before.
+    /// Dispatches of effects that had been dispatched before.
     pub(crate) n_again: u64,
     /// Outcomes that the node recorded.
     pub(crate) n_recorded: u64,

@@ -560,11 +560,11 @@ const SHOWN_BY: &[(&str, &str)] = &[
     ),
     (
         "WorkerService/Settle",
-        "effects::a_hand_over_is_confirmed_until_it_is_settled",
+        "effects::a_dispatch_is_confirmed_until_it_is_settled",
     ),
     (
         "WorkerService/Confirm",
-        "effects::a_hand_over_is_confirmed_until_it_is_settled",
+        "effects::a_dispatch_is_confirmed_until_it_is_settled",
     ),
     (
         "journeyctl deadletter list",

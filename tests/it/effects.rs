@@ -331,7 +331,7 @@ async fn calls_and_tasks_are_answered_over_queues() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn a_hand_over_is_confirmed_until_it_is_settled() -> anyhow::Result<()> {
+async fn a_dispatch_is_confirmed_until_it_is_settled() -> anyhow::Result<()> {
     let world = World::with_journeys(HELLO).await?;
     accept(&world.client, event("ann", "1", "signed_up")).await?;
     let mut session = Worker::subscribe(&world, wire::Subscribe::default()).await?;

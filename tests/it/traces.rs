@@ -123,7 +123,7 @@ async fn the_path_of_an_event_arrives_in_the_trace_of_its_caller() -> anyhow::Re
     let took = |name: &str| spans[name].end_time_unix_nano - spans[name].start_time_unix_nano;
     assert!(took("propose") > took("apply"), "{spans:#?}");
     assert!(took("request") > took("propose"), "{spans:#?}");
-    // A hand-over is a trace of its own. The id of its effect holds that of the customer.
+    // A dispatch is a trace of its own. The id of its effect holds that of the customer.
     let mut worker = world.client.work(wire::Subscribe::default()).await?;
     worker.next().await?;
     let delivered = || async {

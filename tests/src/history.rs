@@ -44,7 +44,7 @@ struct Record {
     next: BTreeMap<u32, u32>,
     /// Ids of each effect that is to be: a content for a run.
     effects: BTreeMap<(String, Nth), BTreeSet<String>>,
-    hand_overs: BTreeMap<(String, u32), u32>,
+    dispatches: BTreeMap<(String, u32), u32>,
     /// Serials of `first` messages of each customer, in the order in which they were first seen.
     order: BTreeMap<u32, Vec<u32>>,
     hashes: BTreeMap<(u32, u64), (String, Vec<u8>)>,
@@ -196,7 +196,7 @@ impl History {
         self.record().n_calls_given_up += 1;
     }
 
-    fn handed_over(&self, effect: &wire::Effect) {
+    fn dispatched(&self, effect: &wire::Effect) {
         let body = effect.rendered.get("body").map(String::as_str);
         let now = Instant::now();
         let mut record = self.record();
@@ -208,7 +208,7 @@ impl History {
             return;
         };
         let attempt = (effect.effect_id.clone(), effect.attempt);
-        let n_times = record.hand_overs.entry(attempt).or_default();
+        let n_times = record.dispatches.entry(attempt).or_default();
         *n_times += 1;
         if *n_times > 1 {
             record.wrong.push(format!(
@@ -254,7 +254,7 @@ impl History {
     #[must_use]
     pub fn figures(&self) -> String {
         let record = self.record();
-        let again = record.hand_overs.len() - record.effects.len().min(record.hand_overs.len());
+        let again = record.dispatches.len() - record.effects.len().min(record.dispatches.len());
         format!(
             "{} events, {} repeats, {} calls failed and {} given up, refused for now: {:?}; {} effects, \
              {again} handed over again; {} hashes compared",

@@ -1,12 +1,12 @@
 //! The connectors of a node: one in-process worker each, which takes effects as a worker stream
 //! does.
 //!
-//! Nothing bypasses claims: a connector subscribes at every partition, gets hand-overs of applied
+//! Nothing bypasses claims: a connector subscribes at every partition, gets dispatches of applied
 //! claims, and settles each by a command. What it may not send now, by rate or breaker, it gives no
 //! credit for: the effect stays in its outbox.
 //!
 //! ```text
-//!   Flow ─ credit ─► partitions ─ HandOver ─► ConnectorWorker ─► attempt: deliver, settle ─► FinishedAttempt ─► Flow
+//!   Flow ─ credit ─► partitions ─ Dispatch ─► ConnectorWorker ─► attempt: deliver, settle ─► FinishedAttempt ─► Flow
 //! ```
 
 mod attempt;
@@ -72,11 +72,11 @@ impl Connectors {
                 .open()
                 .map_err(|error| unusable(error.to_string()))?;
             let status = SharedStatus::new(name);
-            let (worker, hand_overs) =
+            let (worker, dispatches) =
                 ConnectorWorker::subscribe((name, config), endpoint, node, status.clone())
                     .map_err(|error| unusable(error.to_string()))?;
             tracing::info!(connector = name, channels = ?config.channels, "connector started");
-            let task = node.tasks().spawn(worker.run(hand_overs, stop.clone()));
+            let task = node.tasks().spawn(worker.run(dispatches, stop.clone()));
             running.push((status, task));
         }
         Ok(Self { running, stop })

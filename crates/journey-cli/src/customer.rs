@@ -239,7 +239,7 @@ async fn show(client: &Client, workspace: &str, id: String, output: Output) -> a
     )
 }
 
-/// What the timeline tells of effects that were not, or not again, handed over.
+/// What the timeline tells of effects that were not, or not again, dispatched.
 async fn withdrawals(
     client: &Client,
     workspace: &str,

@@ -516,7 +516,7 @@ impl Client {
         settle, worker_service, SettleRequest => SettleResponse
     );
     unary!(
-        /// Asks whether a hand-over still stands.
+        /// Asks whether a dispatch still stands.
         confirm, worker_service, ConfirmRequest => ConfirmResponse
     );
 

@@ -50,7 +50,7 @@ pub enum Command {
         generation: Generation,
         /// Which effect.
         effect: EffectKey,
-        /// Which handing over.
+        /// Which dispatch.
         attempt: u32,
         /// What became of it.
         outcome: Outcome,
@@ -280,17 +280,17 @@ pub enum Reply {
     },
     /// The turn went on.
     Continued,
-    /// The effect may be handed over, once this is applied.
+    /// The effect may be dispatched, once this is applied.
     Claimed {
         /// The row, with its attempt and `until`.
         row: Box<OutboxRow>,
     },
-    /// The effect is not to be handed over any more.
+    /// The effect is not to be dispatched any more.
     Withdrawn {
         /// Why.
         reason: String,
     },
-    /// The effect may be handed over at a later hour only.
+    /// The effect may be dispatched at a later hour only.
     Held {
         /// From when on.
         until: Timestamp,

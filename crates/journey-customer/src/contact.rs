@@ -33,7 +33,7 @@ pub struct Contact {
     /// Suppressions of channels on which the customer has no address. Before stored format 4, also
     /// those of addresses.
     pub suppressed: BTreeMap<Channel, Suppression>,
-    /// Messages that were handed over and that some cap counts still, by effect.
+    /// Messages that were dispatched and that some cap counts still, by effect.
     pub counted: BTreeMap<EffectKey, CountedMessage>,
     /// Messages that caps have gathered.
     pub digests: BTreeMap<CapId, Digest>,
@@ -55,7 +55,7 @@ pub struct Suppression {
 /// A message as caps count it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CountedMessage {
-    /// When it was last handed over.
+    /// When it was last dispatched.
     pub at: Timestamp,
     /// From when on no cap counts it any more.
     pub until: Timestamp,
@@ -160,7 +160,7 @@ pub enum ContactFact {
         /// Which.
         channel: Channel,
     },
-    /// A message was handed over, and caps count it from now on.
+    /// A message was dispatched, and caps count it from now on.
     MessageCounted {
         /// Which.
         effect: EffectKey,

@@ -83,14 +83,14 @@ pub enum EffectFact {
     Claimed {
         /// Which.
         effect: EffectKey,
-        /// 1 for the first handing over.
+        /// 1 for the first dispatch.
         attempt: u32,
         /// From when it may be offered again.
         until: Timestamp,
         /// The name its worker gave, for people.
         worker: String,
     },
-    /// It will not be handed over (any more).
+    /// It will not be dispatched (any more).
     Withdrawn {
         /// Which.
         effect: EffectKey,
@@ -102,11 +102,11 @@ pub enum EffectFact {
         /// The message that it was; `None` for calls and tasks, and in facts of earlier releases.
         message: Option<MessageRef>,
     },
-    /// The outcome of a handing over; terminal ones remove the row.
+    /// The outcome of a dispatch; terminal ones remove the row.
     Settled {
         /// Which.
         effect: EffectKey,
-        /// Which handing over.
+        /// Which dispatch.
         attempt: u32,
         /// What became of it.
         outcome: Outcome,

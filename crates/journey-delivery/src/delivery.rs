@@ -78,7 +78,7 @@ pub struct Delivery {
 /// What tells the attempts at one effect apart: it travels outside of the body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Try {
-    /// 1 for the first hand-over of the effect; a crash of the node may skip numbers.
+    /// 1 for the first dispatch of the effect; a crash of the node may skip numbers.
     pub number: u32,
     /// Whether the receiver may have the effect already: an earlier attempt got no answer.
     pub may_have_arrived: bool,

@@ -50,7 +50,7 @@ pub struct Smtp {
     blocking_domains: Mutex<BlockingDomains>,
 }
 
-/// Why a mail was not handed over.
+/// Why a mail was not submitted.
 #[derive(Debug)]
 enum SmtpFault {
     /// There is no connection.
@@ -106,7 +106,7 @@ impl Smtp {
             Err(reason) => return Attempt::failed_for_good(AttemptClass::Unaddressed, reason),
         };
         let mut stage = Stage::Connecting;
-        let ended = timeout(self.timeout, self.hand_over(&mail, &mut stage)).await;
+        let ended = timeout(self.timeout, self.submit(&mail, &mut stage)).await;
         let attempt = match ended {
             Ok(Ok(())) => Attempt::new(AttemptClass::Delivered, Verdict::Sent),
             Ok(Err(fault)) => attempt_after(fault, stage, &mail.given_address),
@@ -118,9 +118,9 @@ impl Smtp {
         Attempt { health, ..attempt }
     }
 
-    async fn hand_over(&self, mail: &Mail, stage: &mut Stage) -> Result<(), SmtpFault> {
+    async fn submit(&self, mail: &Mail, stage: &mut Stage) -> Result<(), SmtpFault> {
         if let Some(mut session) = self.take_idle() {
-            match session.hand_over(mail, stage).await {
+            match session.submit(mail, stage).await {
                 Ok(()) => {
                     self.keep(session);
                     return Ok(());
@@ -135,15 +135,15 @@ impl Smtp {
         }
         *stage = Stage::Connecting;
         let mut session = self.open(stage).await?;
-        let handed_over = session.hand_over(mail, stage).await;
-        match &handed_over {
+        let submitted = session.submit(mail, stage).await;
+        match &submitted {
             Ok(()) => self.keep(session),
             Err(_) => session.quit().await,
         }
-        handed_over
+        submitted
     }
 
-    /// A connection on which mails can be handed over.
+    /// A connection on which mails can be submitted.
     async fn open(&self, stage: &mut Stage) -> Result<Session, SmtpFault> {
         let ServerAddress { host, port } = &self.server;
         let stream = self.dialer.connect(host, *port).await?;

@@ -211,14 +211,14 @@ impl Catalog {
         nearest(name, self.journeys.keys().map(JourneyId::as_str))
     }
 
-    /// Whether nothing of the journey moves and nothing of it is handed over.
+    /// Whether nothing of the journey moves and nothing of it is dispatched.
     #[must_use]
     pub fn is_paused(&self, journey: &JourneyId) -> bool {
         let control = self.controls.get(journey);
         control.is_some_and(|control| control.paused.is_some())
     }
 
-    /// Journeys of which nothing moves and nothing is handed over.
+    /// Journeys of which nothing moves and nothing is dispatched.
     #[must_use]
     pub fn paused(&self) -> BTreeSet<JourneyId> {
         let controls = self.controls.iter();

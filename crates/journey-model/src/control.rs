@@ -16,7 +16,7 @@ use crate::stored;
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct JourneyControl {
-    /// While it is set nothing of the journey moves and nothing of it is handed over.
+    /// While it is set nothing of the journey moves and nothing of it is dispatched.
     pub paused: Option<Instruction>,
     /// How long all its pauses took together that have ended, and held its timers.
     #[serde(rename = "paused_total_ms", with = "stored::span")]

@@ -72,7 +72,7 @@ pub struct ChannelRule {
     /// The customer's address there; who has none is not reached. `None`: whoever delivers knows
     /// it.
     pub address: Option<Expression>,
-    /// How many messages are handed over there at most, over the whole cluster.
+    /// How many messages are dispatched there at most, over the whole cluster.
     pub rate: Option<Rate>,
     /// What makes an address useless from then on.
     pub suppress_on: Vec<SuppressionCause>,

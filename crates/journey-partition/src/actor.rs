@@ -3,7 +3,7 @@
 //!
 //! ```text
 //!   PartitionHandle ─ permit ─► PartitionActor (owns PartitionCore) ─► Journal
-//!         ▲                          ▲        │ Output: replies, hand-overs, wake-ups
+//!         ▲                          ▲        │ Output: replies, dispatches, wake-ups
 //!         └───────── answers ────────┘        └─► callers, workers, its own timer
 //!   PartitionSupervisor: starts an actor anew when it fails, gives up when it keeps failing
 //! ```

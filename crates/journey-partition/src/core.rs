@@ -2,7 +2,7 @@
 //! out as data.
 //!
 //! ```text
-//!   Submit, Wake, Proposed … ──► handle(input, now) ──► Propose, Reply, HandOver, WakeAt …
+//!   Submit, Wake, Proposed … ──► handle(input, now) ──► Propose, Reply, Dispatch, WakeAt …
 //!                                   │      ▲
 //!                                   ▼      │ committed state, timers, outboxes
 //!                         customers: mailbox ─ turn ─ batch          CommittedReader (this node's replica)
@@ -58,7 +58,7 @@ use journey_types::{ClusterKey, CustomerKey, Lsn, Producers, StoredFormat, TimeS
 pub use activation::MemoryBounds;
 pub use active_customer::Lifecycle;
 pub use api::{
-    Answer, ConfirmationId, Destinations, FullWorkspaces, HandOver, Input, Output, ProposalId,
+    Answer, ConfirmationId, Destinations, Dispatch, FullWorkspaces, Input, Output, ProposalId,
     QuarantineEntry, Refusal, Subscription, TicketId, WorkerCredit, WorkerId,
 };
 pub use clock::ClockHeld;
@@ -226,7 +226,7 @@ impl PartitionCore {
     /// Takes one input in and answers what is to be done, in order.
     ///
     /// `now` is the driver's clock; it may go back, stamps do not. `monotonic` is the same moment
-    /// on a clock that never steps: how late a hand-over is, is not for a clock to say that
+    /// on a clock that never steps: how late a dispatch is, is not for a clock to say that
     /// somebody sets.
     ///
     /// # Panics

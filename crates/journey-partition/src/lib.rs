@@ -43,8 +43,8 @@ pub use crate::applier::{Applier, Committed, EntryForm};
 pub use crate::archive_sink::{ArchiveSink, JournalPosition};
 pub use crate::clock::Clock;
 pub use crate::core::{
-    Answer, ClockHeld, ConfirmationId, CoreOptions, Decide, DepthHistogram, Destinations,
-    FactFigures, FullWorkspaces, HandOver, Input, Lifecycle, MemoryBounds, Output, PartitionCore,
+    Answer, ClockHeld, ConfirmationId, CoreOptions, Decide, DepthHistogram, Destinations, Dispatch,
+    FactFigures, FullWorkspaces, Input, Lifecycle, MemoryBounds, Output, PartitionCore,
     PartitionCounters, PartitionStatus, ProposalId, QuarantineEntry, QuarantinedCommand, Refusal,
     Role, SpanHistogram, StoppedQueue, SubmissionOrder, Subscription, TicketId, WorkerCredit,
     WorkerId,

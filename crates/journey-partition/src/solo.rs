@@ -27,7 +27,7 @@ use parking_lot::Mutex;
 
 use crate::core::limits::CLAIM_SPAN_DEFAULT;
 use crate::core::{
-    Answer, CoreOptions, Decide, Destinations, HandOver, Input, MemoryBounds, Output,
+    Answer, CoreOptions, Decide, Destinations, Dispatch, Input, MemoryBounds, Output,
     PartitionCore, Subscription, TicketId, WorkerCredit, WorkerId,
 };
 use crate::decided::DecidedEntry;
@@ -91,7 +91,7 @@ pub struct SoloPartition {
     wake_at: Option<Timestamp>,
     inbox: VecDeque<Input>,
     answers: BTreeMap<TicketId, Vec<Answer>>,
-    hand_overs: Vec<HandOver>,
+    dispatches: Vec<Dispatch>,
     observer: Option<FactObserver>,
     is_over: Option<IsOver>,
     answers_to: AnsweredEffects,
@@ -168,7 +168,7 @@ impl SoloPartition {
             wake_at: None,
             inbox: VecDeque::new(),
             answers: BTreeMap::new(),
-            hand_overs: Vec::new(),
+            dispatches: Vec::new(),
             observer: None,
             is_over: None,
             answers_to: options.answers,
@@ -418,8 +418,8 @@ impl SoloPartition {
 
     /// Effects handed to workers other than the one of [`SoloOptions::answers`], since the last
     /// call.
-    pub fn take_hand_overs(&mut self) -> Vec<HandOver> {
-        std::mem::take(&mut self.hand_overs)
+    pub fn take_dispatches(&mut self) -> Vec<Dispatch> {
+        std::mem::take(&mut self.dispatches)
     }
 
     /// Writes everything as rows and makes it durable.
@@ -478,8 +478,8 @@ impl SoloPartition {
                     leads,
                 });
             }
-            Output::HandOver(hand_over) if self.is_answered(&hand_over) => self.deliver(&hand_over),
-            Output::HandOver(hand_over) => self.hand_overs.push(hand_over),
+            Output::Dispatch(dispatch) if self.is_answered(&dispatch) => self.deliver(&dispatch),
+            Output::Dispatch(dispatch) => self.dispatches.push(dispatch),
             Output::RelayMessages(sender, _) => drop(self.senders.insert(sender)),
             Output::WakeAt(at) => self.wake_at = Some(at),
             Output::Stopped { reason } => {
@@ -490,17 +490,17 @@ impl SoloPartition {
         Ok(())
     }
 
-    fn is_answered(&self, hand_over: &HandOver) -> bool {
+    fn is_answered(&self, dispatch: &Dispatch) -> bool {
         match self.answers_to {
             AnsweredEffects::Nothing => false,
-            AnsweredEffects::Messages => hand_over.row.message().is_some(),
+            AnsweredEffects::Messages => dispatch.row.message().is_some(),
             AnsweredEffects::Everything => true,
         }
     }
 
-    fn deliver(&mut self, hand_over: &HandOver) {
+    fn deliver(&mut self, dispatch: &Dispatch) {
         self.credit.add(1);
-        let row = &hand_over.row;
+        let row = &dispatch.row;
         let outcome = match &row.body {
             EffectBody::Message(_) => Outcome::Delivered,
             EffectBody::Work(_) => Outcome::Completed {
@@ -508,13 +508,13 @@ impl SoloPartition {
             },
         };
         let command = Command::Settle {
-            generation: hand_over.row.generation,
-            effect: hand_over.row.effect,
-            attempt: hand_over.row.attempt,
+            generation: dispatch.row.generation,
+            effect: dispatch.row.effect,
+            attempt: dispatch.row.attempt,
             outcome,
         };
         let ticket = self.next_ticket();
-        let commands = vec![(hand_over.customer.clone(), command)];
+        let commands = vec![(dispatch.customer.clone(), command)];
         self.inbox.push_back(Input::Submit {
             ticket,
             commands,

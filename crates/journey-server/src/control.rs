@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use journey_consensus::NewDocument;
 use journey_model::{Catalog, ConditionOwner, Directive, DocumentKind, JourneyControl, Verb};
-use journey_partition::core::limits::HAND_OVER_AFTER_TURN_MAX;
+use journey_partition::core::limits::DISPATCH_AFTER_TURN_MAX;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, StoredFormat};
 use tokio::time::Instant;
@@ -69,7 +69,7 @@ pub(crate) async fn instruct(
         );
         return Err(ServerError::Unavailable { reason }.into());
     }
-    let control = Some(after_hand_overs(node, &id, Instant::now()).await?);
+    let control = Some(after_dispatches(node, &id, Instant::now()).await?);
     let operation = if changed { operation.into_inner() } else { 0 };
     Ok(wire::ControlJourneyResponse {
         changed,
@@ -79,7 +79,7 @@ pub(crate) async fn instruct(
 }
 
 /// How a journey stands, once nothing that was claimed before that instant is on its way to a worker.
-pub(crate) async fn after_hand_overs(
+pub(crate) async fn after_dispatches(
     node: &Node,
     journey: &JourneyId,
     adopted_at: Instant,
@@ -91,7 +91,7 @@ pub(crate) async fn after_hand_overs(
             .await?;
         // Of what no worker holds nothing is on its way to one.
         let may_be_written = control.unanswered > 0 || control.unanswered_is_partial;
-        if !may_be_written || adopted_at.elapsed() > HAND_OVER_AFTER_TURN_MAX {
+        if !may_be_written || adopted_at.elapsed() > DISPATCH_AFTER_TURN_MAX {
             return Ok(control);
         }
         tokio::time::sleep(UNANSWERED_LOOK_PAUSE).await;

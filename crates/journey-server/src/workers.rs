@@ -1,8 +1,8 @@
-//! The worker stream: subscription, credit, hand-overs out, outcomes in.
+//! The worker stream: subscription, credit, dispatches out, outcomes in.
 
 mod confirm;
 mod credit;
-mod handed_over;
+mod dispatched;
 mod remote_streams;
 mod settle;
 mod settlements;
@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::FutureExt as _;
 use futures::stream::BoxStream;
-use journey_partition::{Destinations, HandOver, Subscription, WorkerId};
+use journey_partition::{Destinations, Dispatch, Subscription, WorkerId};
 use journey_proto::v1 as wire;
 use journey_proto::v1::work_request::Request as WorkMessage;
 use journey_proto::v1::work_response::Response as WorkAnswer;
@@ -27,7 +27,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use self::credit::Ledger;
-use self::handed_over::effect_to_wire;
+use self::dispatched::effect_to_wire;
 use self::remote_streams::{ReceivedMessage, RemoteEvent, RemoteStreams};
 pub use self::settle::SettledOne;
 use self::settle::{Settled, check_number, place_of, settle, settle_each};
@@ -156,9 +156,9 @@ async fn serve_worker(
             ServerError::invalid("request", "the first message must be `subscribe`").into(),
         );
     };
-    // Room for all the credit a worker may have, so that no hand-over is dropped.
-    let (hand_overs, effects) = mpsc::channel(WORKER_CREDIT_MAX as usize);
-    let stream = WorkerStream::open((node, scope), subscribe, hand_overs, &answers).await?;
+    // Room for all the credit a worker may have, so that no dispatch is dropped.
+    let (dispatches, effects) = mpsc::channel(WORKER_CREDIT_MAX as usize);
+    let stream = WorkerStream::open((node, scope), subscribe, dispatches, &answers).await?;
     stream.run(requests, effects, answers).await
 }
 
@@ -176,7 +176,7 @@ impl WorkerStream {
     async fn open(
         (node, scope): (Arc<Node>, RequestScope),
         subscribe: wire::Subscribe,
-        hand_overs: mpsc::Sender<HandOver>,
+        dispatches: mpsc::Sender<Dispatch>,
         answers: &Answers,
     ) -> Result<Self, ServerError> {
         let (workspace, destinations, n_credit) = checked(&subscribe)?;
@@ -221,7 +221,7 @@ impl WorkerStream {
             credit: ledger.credit(),
             claim_span: CLAIM_SPAN,
         };
-        let subscription = NodeSubscription::open(node.hosted(), subscription, hand_overs);
+        let subscription = NodeSubscription::open(node.hosted(), subscription, dispatches);
         let settlements = settlements(&node, scope);
         Ok(Self {
             node,
@@ -237,7 +237,7 @@ impl WorkerStream {
     async fn run(
         mut self,
         mut requests: Streaming<wire::WorkRequest>,
-        mut effects: mpsc::Receiver<HandOver>,
+        mut effects: mpsc::Receiver<Dispatch>,
         answers: Answers,
     ) -> Result<(), Status> {
         self.remote_streams.look(&mut self.ledger);
@@ -249,7 +249,7 @@ impl WorkerStream {
     async fn serve(
         &mut self,
         requests: &mut Streaming<wire::WorkRequest>,
-        effects: &mut mpsc::Receiver<HandOver>,
+        effects: &mut mpsc::Receiver<Dispatch>,
         answers: &Answers,
     ) -> Result<(), Status> {
         loop {
@@ -265,10 +265,10 @@ impl WorkerStream {
                     Some(request) => self.handle(request.map_err(readable)?, answers).await?,
                 },
                 effect = effects.recv() => {
-                    let Some(hand_over) = effect else { return Ok(()) };
-                    let write_by = hand_over.hand_over_by;
-                    let Some((effect, unsent)) = self.begin(hand_over) else { continue };
-                    if !hand_over_to(answers, (effect, unsent), write_by).await {
+                    let Some(dispatch) = effect else { return Ok(()) };
+                    let write_by = dispatch.dispatch_by;
+                    let Some((effect, unsent)) = self.begin(dispatch) else { continue };
+                    if !dispatch_to(answers, (effect, unsent), write_by).await {
                         return Ok(());
                     }
                 }
@@ -337,7 +337,7 @@ impl WorkerStream {
     }
 
     /// Takes no more, gives back what did not go out, and records what the worker has said.
-    async fn drain(self, mut effects: mpsc::Receiver<HandOver>, answers: &Answers) {
+    async fn drain(self, mut effects: mpsc::Receiver<Dispatch>, answers: &Answers) {
         let Self {
             node,
             subscription,
@@ -347,8 +347,8 @@ impl WorkerStream {
         } = self;
         drop((subscription, remote_streams));
         effects.close();
-        while let Ok(hand_over) = effects.try_recv() {
-            drop(Unsent::of_hand_over(&node, &hand_over));
+        while let Ok(dispatch) = effects.try_recv() {
+            drop(Unsent::of_dispatch(&node, &dispatch));
         }
         while !settlements.is_idle() {
             let results = settlements.next().await.results;
@@ -363,16 +363,16 @@ impl WorkerStream {
     }
 
     /// An effect of this node on its way out; `None` where it came too late.
-    fn begin(&mut self, hand_over: HandOver) -> Option<(wire::Effect, Unsent)> {
+    fn begin(&mut self, dispatch: Dispatch) -> Option<(wire::Effect, Unsent)> {
         let now = self.node.now();
-        let unsent = Unsent::of_hand_over(&self.node, &hand_over);
-        if self.node.monotonic_now() > hand_over.hand_over_by {
+        let unsent = Unsent::of_dispatch(&self.node, &dispatch);
+        if self.node.monotonic_now() > dispatch.dispatch_by {
             let has_more = self.ledger.came_too_late(now);
             self.tell_credit(has_more);
             return None;
         }
-        self.ledger.handed_over(&hand_over, now);
-        let effect = effect_to_wire(&self.node, hand_over);
+        self.ledger.dispatched(&dispatch, now);
+        let effect = effect_to_wire(&self.node, dispatch);
         let (effect_id, attempt) = (&effect.effect_id, effect.attempt);
         tracing::debug_span!("deliver", effect_id, attempt, worker_id = self.worker.0)
             .in_scope(|| tracing::debug!(channel = effect.channel, "effect dispatched"));
@@ -402,7 +402,7 @@ impl WorkerStream {
                 let left = until.map_or(TimeSpan::ZERO, |until| until.since(self.node.now()));
                 let left = Duration::from_millis(u64::try_from(left.ms()).unwrap_or(0));
                 let write_by = self.node.monotonic_now() + left;
-                hand_over_to(answers, (*effect, unsent), write_by).await
+                dispatch_to(answers, (*effect, unsent), write_by).await
             }
             RemoteEvent::Results(results, other_ways) => {
                 if !results.is_empty() {
@@ -445,7 +445,7 @@ async fn answer(answers: &Answers, response: WorkAnswer) -> bool {
 
 /// Sends an effect to the worker, unless it is too late when its turn comes; whether the worker is
 /// still there.
-async fn hand_over_to(
+async fn dispatch_to(
     answers: &Answers,
     (effect, unsent): (wire::Effect, Unsent),
     write_by: Instant,

@@ -79,7 +79,7 @@ pub(crate) fn flawed(flaw: Flaw) -> Decide {
             let forget = |seen: &mut CustomerState| drop(seen.profile.traits.remove("zone"));
             forgetting(forget, state, command, context)
         },
-        Flaw::HandOversForgotten => |state, command, context| {
+        Flaw::DispatchesForgotten => |state, command, context| {
             let forget = |seen: &mut CustomerState| seen.contact.counted.clear();
             forgetting(forget, state, command, context)
         },

@@ -6,10 +6,10 @@ mod caps;
 mod claims;
 mod consented;
 mod conserved_counts;
-mod effects_handed_over;
+mod dispatches;
+mod effects_dispatched;
 mod equal_replicas;
 mod gapless_facts;
-mod hand_overs;
 mod members_counted;
 mod nothing_lost;
 mod once_per_id;
@@ -47,7 +47,7 @@ pub(crate) fn check_all(world: &World) -> Result<(), String> {
         ("7 replicas are equal", equal_replicas::check),
         (
             "9 effects are handed over or withdrawn",
-            effects_handed_over::check,
+            effects_dispatched::check,
         ),
     ];
     for (name, check) in checks {

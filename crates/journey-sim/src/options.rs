@@ -75,8 +75,8 @@ pub enum Flaw {
     AnswersForgotten,
     /// Where they live.
     ZoneForgotten,
-    /// Which messages were handed over.
-    HandOversForgotten,
+    /// Which messages were dispatched.
+    DispatchesForgotten,
 }
 
 /// An exact point at which a session ends.

@@ -21,8 +21,8 @@ pub(crate) struct Oracle {
     pub(crate) accepted: BTreeMap<(CustomerKey, EventId), Lsn>,
     /// The same answered `duplicate`.
     pub(crate) duplicates: BTreeSet<(CustomerKey, EventId)>,
-    /// Hand-overs by effect: attempts in order.
-    pub(crate) hand_overs: BTreeMap<CustomerEffect, Vec<u32>>,
+    /// Dispatches by effect: attempts in order.
+    pub(crate) dispatches: BTreeMap<CustomerEffect, Vec<u32>>,
     /// Outcomes answered `recorded`.
     pub(crate) recorded: BTreeSet<(CustomerEffect, u32)>,
     /// Ids of which a submission may have been done: it was not refused with words that say

@@ -38,8 +38,8 @@ pub struct Summary {
     pub n_accepted: usize,
     /// Facts journaled.
     pub n_facts: usize,
-    /// Effects handed over.
-    pub n_hand_overs: usize,
+    /// Effects dispatched.
+    pub n_dispatches: usize,
     /// Timers that took effect.
     pub n_timers_fired: usize,
     /// Enroll calls that took effect.
@@ -245,14 +245,14 @@ impl<'a> Run<'a> {
 
     /// The worker answers the oldest effect it holds, or forgets it: then its claim expires.
     fn work(&mut self) {
-        let Some(hand_over) = self.world.at_worker.pop_front() else {
+        let Some(dispatch) = self.world.at_worker.pop_front() else {
             return;
         };
         if self.rng.random_bool(0.8) {
-            let (customer, command) = Traffic::outcome(&mut self.rng, &hand_over, self.world.now);
+            let (customer, command) = Traffic::outcome(&mut self.rng, &dispatch, self.world.now);
             self.world.submit(vec![(customer, command)]);
         }
-        self.world.add_credit(hand_over.worker);
+        self.world.add_credit(dispatch.worker);
     }
 
     fn publish(&mut self) {
@@ -373,10 +373,10 @@ impl<'a> Run<'a> {
             self.world.apply_all();
             self.world.report_late_one();
             while self.world.confirm(true) {}
-            if let Some(hand_over) = self.world.at_worker.pop_front() {
-                let (customer, command): (_, Command) = Traffic::sent(&hand_over);
+            if let Some(dispatch) = self.world.at_worker.pop_front() {
+                let (customer, command): (_, Command) = Traffic::sent(&dispatch);
                 self.world.submit(vec![(customer, command)]);
-                self.world.add_credit(hand_over.worker);
+                self.world.add_credit(dispatch.worker);
             } else if self.world.is_idle() {
                 return;
             } else if self.world.journal.pending.is_empty() && !self.world.journal.has_unapplied() {
@@ -418,7 +418,7 @@ impl<'a> Run<'a> {
             trace_hash: self.world.trace_hash(),
             n_accepted: oracle.accepted.len(),
             n_facts: oracle.facts.len(),
-            n_hand_overs: oracle.hand_overs.values().map(Vec::len).sum(),
+            n_dispatches: oracle.dispatches.values().map(Vec::len).sum(),
             n_timers_fired: count(&is_firing),
             n_enrolled: count(&is_enrolled),
             n_work_done: count(&is_work_done),

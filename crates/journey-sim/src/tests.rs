@@ -39,7 +39,7 @@ fn run_all_seeds() -> Vec<Summary> {
 #[test]
 fn all_seeds_keep_every_promise_and_every_fault_happens() {
     let mut faults: BTreeMap<&str, u64> = BTreeMap::new();
-    let (mut n_accepted, mut n_hand_overs, mut n_timers_fired) = (0, 0, 0);
+    let (mut n_accepted, mut n_dispatches, mut n_timers_fired) = (0, 0, 0);
     let (mut n_enrolled, mut n_work_done) = (0, 0);
     let mut held_back: BTreeMap<String, u64> = BTreeMap::new();
     for summary in run_all_seeds() {
@@ -47,7 +47,7 @@ fn all_seeds_keep_every_promise_and_every_fault_happens() {
             *faults.entry(fault).or_insert(0) += n;
         }
         n_accepted += summary.n_accepted;
-        n_hand_overs += summary.n_hand_overs;
+        n_dispatches += summary.n_dispatches;
         n_timers_fired += summary.n_timers_fired;
         n_enrolled += summary.n_enrolled;
         n_work_done += summary.n_work_done;
@@ -93,7 +93,7 @@ fn all_seeds_keep_every_promise_and_every_fault_happens() {
         );
     }
     assert!(
-        n_accepted > 1_000 && n_hand_overs > 100 && n_timers_fired > 100,
+        n_accepted > 1_000 && n_dispatches > 100 && n_timers_fired > 100,
         "the runs do too little"
     );
     assert!(
@@ -244,7 +244,7 @@ fn each_flaw_in_the_policies_is_found() {
     let flaws = [
         (Flaw::AnswersForgotten, "nothing is said without consent"),
         (Flaw::ZoneForgotten, "nothing is said in quiet hours"),
-        (Flaw::HandOversForgotten, "no cap is exceeded"),
+        (Flaw::DispatchesForgotten, "no cap is exceeded"),
     ];
     for (flaw, invariant) in flaws {
         // Not in every run does a message come when it should not.

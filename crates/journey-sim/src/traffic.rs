@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_customer::{Command, Enrollment, IngestMode, Outcome};
-use journey_partition::HandOver;
+use journey_partition::Dispatch;
 use journey_types::{
     CustomerEvent, CustomerId, CustomerKey, EnrollmentId, EventId, EventName, JourneyId,
     SourceName, TimeSpan, Timestamp, Value, WorkspaceId,
@@ -141,11 +141,11 @@ impl Traffic {
     /// What a worker says of an effect it was handed.
     pub(crate) fn outcome(
         rng: &mut SmallRng,
-        hand_over: &HandOver,
+        dispatch: &Dispatch,
         now: Timestamp,
     ) -> (CustomerKey, Command) {
         let reason = "sim".to_owned();
-        let done = done(hand_over);
+        let done = done(dispatch);
         let outcome = match rng.random_range(0..10_u32) {
             0 => Outcome::FailedForGood { reason },
             1 | 2 => Outcome::FailedForNow {
@@ -155,13 +155,13 @@ impl Traffic {
             3 if done == Outcome::Sent => Outcome::Delivered,
             _ => done,
         };
-        (hand_over.customer.clone(), settle(hand_over, outcome))
+        (dispatch.customer.clone(), settle(dispatch, outcome))
     }
 
     /// The outcome that ends every effect, for the time after the faults.
-    pub(crate) fn sent(hand_over: &HandOver) -> (CustomerKey, Command) {
-        let outcome = done(hand_over);
-        (hand_over.customer.clone(), settle(hand_over, outcome))
+    pub(crate) fn sent(dispatch: &Dispatch) -> (CustomerKey, Command) {
+        let outcome = done(dispatch);
+        (dispatch.customer.clone(), settle(dispatch, outcome))
     }
 }
 
@@ -190,8 +190,8 @@ fn wish(rng: &mut SmallRng) -> (&'static str, BTreeMap<&'static str, Value>) {
 }
 
 /// What ends an effect well: a message is sent, a call or task answered.
-fn done(hand_over: &HandOver) -> Outcome {
-    match hand_over.row.work() {
+fn done(dispatch: &Dispatch) -> Outcome {
+    match dispatch.row.work() {
         None => Outcome::Sent,
         Some(_) => Outcome::Completed {
             result: Value::Int(7),
@@ -207,8 +207,8 @@ pub(crate) fn customer_key(n: u32) -> CustomerKey {
     }
 }
 
-fn settle(hand_over: &HandOver, outcome: Outcome) -> Command {
-    let row = &hand_over.row;
+fn settle(dispatch: &Dispatch, outcome: Outcome) -> Command {
+    let row = &dispatch.row;
     Command::Settle {
         generation: row.generation,
         effect: row.effect,

@@ -13,7 +13,7 @@ use journey_customer::{Command, DeliverySettings};
 use journey_model::Catalog;
 use journey_partition::{
     Answer, ApplyVerdict, CheckpointProgress, Checkpointer, ConfirmationId, CoreOptions,
-    DecidedEntry, Destinations, HandOver, Input, MemoryBounds, Output, PartitionCore, ProposalId,
+    DecidedEntry, Destinations, Dispatch, Input, MemoryBounds, Output, PartitionCore, ProposalId,
     ProposeResult, Replica, ReplicaOptions, SharedReplica, SubmissionOrder, Subscription, TicketId,
     WorkerCredit, WorkerId, core::limits::CLOCK_STEP_MAX,
 };
@@ -69,7 +69,7 @@ pub(crate) struct World {
     pub(crate) oracle: Oracle,
     pub(crate) catalog: Arc<Catalog>,
     /// Effects at the worker, unanswered.
-    pub(crate) at_worker: VecDeque<HandOver>,
+    pub(crate) at_worker: VecDeque<Dispatch>,
     pub(crate) wake_at: Option<Timestamp>,
     /// Commands whose answers are awaited.
     waiting: BTreeMap<TicketId, Vec<(CustomerKey, Command)>>,
@@ -285,7 +285,7 @@ impl World {
                 self.asked.confirmation = confirmation.0;
                 self.confirmations.push_back(confirmation);
             }
-            Output::HandOver(hand_over) => self.handed_over(hand_over),
+            Output::Dispatch(dispatch) => self.dispatched(dispatch),
             Output::RelayMessages(sender, _) => unreachable!("no document here merges {sender}"),
             Output::WakeAt(at) => self.wake_at = Some(at),
             Output::Stopped { reason } => panic!("the partition stopped: {reason}"),

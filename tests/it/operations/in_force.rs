@@ -1,4 +1,4 @@
-//! Once a pause is in force nothing that it covers is handed over, whatever becomes of the leaders.
+//! Once a pause is in force nothing that it covers is dispatched, whatever becomes of the leaders.
 
 use std::collections::BTreeSet;
 
@@ -48,7 +48,7 @@ async fn in_force(client: &Client, verb: Verb, condition: &str) -> anyhow::Resul
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nothing_paused_is_handed_over_by_a_leader_that_was_cut_off_frozen_or_killed()
+async fn nothing_paused_is_dispatched_by_a_leader_that_was_cut_off_frozen_or_killed()
 -> anyhow::Result<()> {
     let plan = ClusterPlan {
         with_faults: true,

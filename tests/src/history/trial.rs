@@ -165,7 +165,7 @@ impl Trial {
         ))
     }
 
-    /// Everything that is to be handed over: content and run.
+    /// Everything that is to be dispatched: content and run.
     fn wanted(&self) -> Vec<(String, Nth)> {
         let record = self.history.record();
         let contents = |nth: &Nth| match nth.name() {
@@ -190,7 +190,7 @@ impl Trial {
                 .filter(|effect| !record.effects.contains_key(*effect));
             missing.cloned().collect::<Vec<_>>()
         };
-        // However many wait: whoever was ill-treated for long has much to hand over, one after
+        // However many wait: whoever was ill-treated for long has much to dispatch, one after
         // another for each customer.
         let mut n_left = missing().len();
         while n_left > 0 {

@@ -68,7 +68,7 @@ async fn take_effects(
             Err(_) => continue,
             Ok(Err(error)) => return Err(error),
         };
-        history.handed_over(&effect);
+        history.dispatched(&effect);
         let name = (effect.effect_id.clone(), effect.attempt);
         let outcome = wire::Outcome {
             effect_id: effect.effect_id,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use journey_customer::{Command, EffectStatus};
 use journey_delivery::{AttemptClass, Endpoint, Health, ReportedMessage};
-use journey_partition::HandOver;
+use journey_partition::Dispatch;
 use journey_server::{Node, SettledOne};
 use journey_types::{CustomerKey, Timestamp};
 
@@ -31,13 +31,13 @@ pub(super) struct FinishedAttempt {
 pub(super) async fn carry_out(
     node: Arc<Node>,
     endpoint: Arc<Endpoint>,
-    hand_over: HandOver,
+    dispatch: Dispatch,
 ) -> FinishedAttempt {
-    let origin = node.origin_at(hand_over.row.created_at);
-    let effect = effect_id_of(origin, &hand_over);
-    let delivery = delivery_of(&effect, node.message_token(&hand_over), &hand_over);
+    let origin = node.origin_at(dispatch.row.created_at);
+    let effect = effect_id_of(origin, &dispatch);
+    let delivery = delivery_of(&effect, node.message_token(&dispatch), &dispatch);
     let attempt = endpoint
-        .deliver(&delivery, try_of(&hand_over.row), node.now())
+        .deliver(&delivery, try_of(&dispatch.row), node.now())
         .await;
     let class = attempt.class;
     let unsettled = FinishedAttempt {
@@ -48,27 +48,27 @@ pub(super) async fn carry_out(
     };
     tracing::debug!(
         class = class.name(),
-        attempt = hand_over.row.attempt,
+        attempt = dispatch.row.attempt,
         "delivery attempt ended"
     );
     if class == AttemptClass::AlreadyTaken {
-        let row = &hand_over.row;
+        let row = &dispatch.row;
         tracing::warn!(
             journey = %row.journey,
             step = %row.step,
             "retry of an unanswered attempt was rejected with 422; counting it as accepted"
         );
     }
-    let until = match hand_over.row.status {
+    let until = match dispatch.row.status {
         EffectStatus::Claimed { until } => until,
-        // A hand-over is always of a claim; without one there is nothing to wait for.
+        // A dispatch is always of a claim; without one there is nothing to wait for.
         EffectStatus::Open | EffectStatus::Retrying { .. } | EffectStatus::Held { .. } => {
             Timestamp::EPOCH
         }
     };
     // Before the outcome: after a crash between the two the attempt is repeated, and so is this.
     if let Some(bounce) = attempt.bounce {
-        let address_id = hand_over.row.message().and_then(|it| it.address_id);
+        let address_id = dispatch.row.message().and_then(|it| it.address_id);
         let message = ReportedMessage {
             address_id: address_id.map(|it| it.to_string()),
             message_token: delivery.message_token,
@@ -78,8 +78,8 @@ pub(super) async fn carry_out(
             return unsettled;
         }
     }
-    let command = settle_command(&hand_over.row, attempt.verdict, node.now());
-    let is_settled = settle(&node, &hand_over.customer, command, until).await;
+    let command = settle_command(&dispatch.row, attempt.verdict, node.now());
+    let is_settled = settle(&node, &dispatch.customer, command, until).await;
     FinishedAttempt {
         is_settled,
         ..unsettled

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use journey_customer::{Command, EffectBody, OutboxRow, Outcome};
 use journey_delivery::{Delivery, NO_ANSWER, Try, Verdict};
-use journey_partition::HandOver;
+use journey_partition::Dispatch;
 use journey_types::{EffectId, EffectOrigin, TimeSpan, Timestamp, Value};
 
 /// Which attempt it is, and whether an earlier one got no answer: also those whose node died or
@@ -19,17 +19,17 @@ pub(super) fn try_of(row: &OutboxRow) -> Try {
 }
 
 /// The effect's name for ever.
-pub(super) fn effect_id_of(origin: EffectOrigin, hand_over: &HandOver) -> EffectId {
-    hand_over.row.id(origin, &hand_over.customer)
+pub(super) fn effect_id_of(origin: EffectOrigin, dispatch: &Dispatch) -> EffectId {
+    dispatch.row.id(origin, &dispatch.customer)
 }
 
 /// What is delivered: nothing in it depends on the attempt.
 pub(super) fn delivery_of(
     effect_id: &EffectId,
     message_token: Option<String>,
-    hand_over: &HandOver,
+    dispatch: &Dispatch,
 ) -> Delivery {
-    let HandOver { customer, row, .. } = hand_over;
+    let Dispatch { customer, row, .. } = dispatch;
     let delivery = Delivery {
         effect_id: effect_id.to_string(),
         message_token,

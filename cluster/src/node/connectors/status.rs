@@ -21,7 +21,7 @@ pub struct ConnectorStatus {
     pub n_breaker_opened: u64,
     /// Attempts by how they ended (`journey_connector_attempts_total{class}`).
     pub n_attempts: BTreeMap<AttemptClass, u64>,
-    /// Hand-overs that came too late and were left to expire
+    /// Dispatches that came too late and were left to expire
     /// (`journey_connector_late_hand_overs_total`).
     pub n_late: u64,
     /// Attempts whose outcome no partition took until the claim ran out; their effects come again

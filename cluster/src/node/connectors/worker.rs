@@ -1,4 +1,4 @@
-//! The loop of one connector: credit out, hand-overs in, attempts under way.
+//! The loop of one connector: credit out, dispatches in, attempts under way.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use journey_delivery::{
     AttemptClass, BreakerOptions, BreakerState, Endpoint, Flow, FlowOptions, Health,
 };
-use journey_partition::{Destinations, HandOver, Subscription, WorkerCredit};
+use journey_partition::{Destinations, Dispatch, Subscription, WorkerCredit};
 use journey_server::{Node, NodeSubscription, Unsent};
 use journey_types::{InvalidId, WorkspaceId};
 use tokio::sync::mpsc;
@@ -22,7 +22,7 @@ use super::{DRAIN_MAX, destinations, span};
 use crate::clock::monotonic_now;
 use crate::config::ConnectorConfig;
 
-/// From the end of a request until its outcome must be applied: the hand-over may take 2 s, the
+/// From the end of a request until its outcome must be applied: the dispatch may take 2 s, the
 /// rest is for a busy partition. A claim holds for the request's timeout and this.
 const SETTLE_SPAN_MS: u64 = 5_000;
 /// After so long without any sign, credit that lies neither here nor there is taken for lost with a
@@ -53,7 +53,7 @@ impl ConnectorWorker {
         endpoint: Endpoint,
         node: &Arc<Node>,
         status: SharedStatus,
-    ) -> Result<(Self, mpsc::Receiver<HandOver>), InvalidId> {
+    ) -> Result<(Self, mpsc::Receiver<Dispatch>), InvalidId> {
         let workspace = WorkspaceId::new(&config.workspace)?;
         let destinations = Destinations::only(destinations(name, config)?);
         let flow = Flow::new(FlowOptions {
@@ -68,7 +68,7 @@ impl ConnectorWorker {
         let credit = WorkerCredit::new();
         // Room for all credit, and for as much again that was taken for lost and turns up.
         let n_room = usize::try_from(config.concurrency).unwrap_or(1).max(1) * 2;
-        let (sender, hand_overs) = mpsc::channel(n_room);
+        let (sender, dispatches) = mpsc::channel(n_room);
         let subscription = Subscription {
             worker: node.next_worker_id(),
             workspace,
@@ -91,13 +91,13 @@ impl ConnectorWorker {
             sender_problems: SenderProblemLog::default(),
             last_sign: monotonic_now(),
         };
-        Ok((worker, hand_overs))
+        Ok((worker, dispatches))
     }
 
     /// Works until told to stop.
     pub(super) async fn run(
         mut self,
-        mut hand_overs: mpsc::Receiver<HandOver>,
+        mut dispatches: mpsc::Receiver<Dispatch>,
         stop: CancellationToken,
     ) {
         let mut attempts = JoinSet::new();
@@ -107,15 +107,15 @@ impl ConnectorWorker {
             tokio::select! {
                 biased;
                 () = stop.cancelled() => break,
-                // Ends first: they free what the next hand-over takes.
+                // Ends first: they free what the next dispatch takes.
                 Some(ended) = attempts.join_next() => {
                     self.ended(ended);
                     while let Some(ended) = attempts.try_join_next() {
                         self.ended(ended);
                     }
                 }
-                hand_over = hand_overs.recv() => match hand_over {
-                    Some(hand_over) => self.begin(hand_over, &mut attempts),
+                dispatch = dispatches.recv() => match dispatch {
+                    Some(dispatch) => self.begin(dispatch, &mut attempts),
                     None => break,
                 },
                 () = follow(&mut self.subscription) => {}
@@ -125,25 +125,25 @@ impl ConnectorWorker {
         self.drain(attempts).await;
     }
 
-    fn begin(&mut self, hand_over: HandOver, attempts: &mut JoinSet<FinishedAttempt>) {
+    fn begin(&mut self, dispatch: Dispatch, attempts: &mut JoinSet<FinishedAttempt>) {
         let now = self.now();
         self.last_sign = monotonic_now();
         self.flow.begun(now);
-        if monotonic_now() > hand_over.hand_over_by {
-            drop(Unsent::of_hand_over(&self.node, &hand_over));
+        if monotonic_now() > dispatch.dispatch_by {
+            drop(Unsent::of_dispatch(&self.node, &dispatch));
             self.flow.ended(now, Health::Unknown);
             self.status.update(|status| status.n_late += 1);
             return;
         }
         let (node, endpoint) = (Arc::clone(&self.node), Arc::clone(&self.endpoint));
-        let origin = node.origin_at(hand_over.row.created_at);
+        let origin = node.origin_at(dispatch.row.created_at);
         let deliver = tracing::debug_span!(
             "deliver",
-            effect_id = %effect_id_of(origin, &hand_over),
-            attempt = hand_over.row.attempt,
+            effect_id = %effect_id_of(origin, &dispatch),
+            attempt = dispatch.row.attempt,
             connector = self.name
         );
-        attempts.spawn(carry_out(node, endpoint, hand_over).instrument(deliver));
+        attempts.spawn(carry_out(node, endpoint, dispatch).instrument(deliver));
     }
 
     fn ended(&mut self, ended: Result<FinishedAttempt, JoinError>) {

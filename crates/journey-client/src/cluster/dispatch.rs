@@ -103,7 +103,7 @@ impl Dispatch {
         }
     }
 
-    /// Takes an event on; it is sent by [`Dispatch::next`].
+    /// Takes an event on; it is sent by [`Attempt::next`].
     pub(super) fn add(&mut self, number: EventNumber, event: wire::CustomerEvent) {
         let partition = self.rule.map_or(0, |rule| rule.partition_of(&event));
         let line = self.lines.entry(partition).or_default();
@@ -343,7 +343,7 @@ fn wait_after(failed: &wire::EventResult, pause: Duration, advice: Duration) -> 
     }
     match failed.reason.as_str() {
         // Their advice is for callers who have only that node, and is as long as an election. A
-        // hand-over takes some milliseconds, and whoever leads then has asked for no pause.
+        // dispatch takes some milliseconds, and whoever leads then has asked for no pause.
         NOT_LEADER | "UNAVAILABLE" | "OUTCOME_UNKNOWN" => pause,
         _ => pause.max(advice),
     }

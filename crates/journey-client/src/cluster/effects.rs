@@ -53,7 +53,7 @@ impl ClusterWorker {
         }
     }
 
-    /// The same for no more than so many effects: what else nodes hand over is given back at once,
+    /// The same for no more than so many effects: what else nodes dispatch is given back at once,
     /// so that no other worker waits for it. Call [`ClusterWorker::close`] after the last one.
     #[must_use]
     pub const fn taking_at_most(mut self, n_effects: u64) -> Self {
@@ -152,7 +152,7 @@ impl ClusterWorker {
         }
     }
 
-    /// Ends the stream in order, and gives back what was handed over meanwhile. Without it that
+    /// Ends the stream in order, and gives back what was dispatched meanwhile. Without it that
     /// waits until its claims run out.
     ///
     /// # Cancel safety
@@ -168,7 +168,7 @@ impl ClusterWorker {
         }
     }
 
-    /// Asks whether a hand-over still stands, for a worker that must be sure before it acts.
+    /// Asks whether a dispatch still stands, for a worker that must be sure before it acts.
     ///
     /// # Errors
     /// What the last node said.

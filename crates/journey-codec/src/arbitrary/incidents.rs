@@ -87,7 +87,7 @@ pub(super) fn parking() -> BoxedStrategy<Option<Arc<Parking>>> {
     of(parking.prop_map(|(since, reason)| Arc::new(Parking { since, reason }))).boxed()
 }
 
-/// A handing over, whose attempt is kept with what is set aside.
+/// A dispatch, whose attempt is kept with what is set aside.
 pub(super) fn claimed() -> BoxedStrategy<FactBody> {
     (effect(), any::<u32>(), timestamp(), text())
         .prop_map(|(effect, attempt, until, worker)| {

@@ -1,4 +1,4 @@
-//! What became of dead letters that were handed over again: from what happened to their customers.
+//! What became of dead letters that were dispatched again: from what happened to their customers.
 
 use futures::future::try_join_all;
 use journey_client::wire::{GetTimelineRequest, TimelineEntry};

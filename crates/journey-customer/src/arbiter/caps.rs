@@ -1,7 +1,7 @@
 //! Caps: how many messages somebody gets within a time.
 //!
 //! A message counts from its grant on: as if it were sent now while no worker has it, be it for the
-//! first time or once more, and from each hand-over for as long as the cap looks back. One that does
+//! first time or once more, and from each dispatch for as long as the cap looks back. One that does
 //! not go out is given back.
 
 mod dispatch;
@@ -94,7 +94,7 @@ struct Counted<'m> {
     at: Timestamp,
 }
 
-/// Every message that caps may count: those that were handed over, and those that will be.
+/// Every message that caps may count: those that were dispatched, and those that will be.
 fn counted(look: Look<'_>) -> Vec<Counted<'_>> {
     let outbox = &look.state.outbox;
     let is_waiting = |row: &OutboxRow| !row.is_with_worker(look.at) && row.withdrawn.is_none();
@@ -110,16 +110,16 @@ fn counted(look: Look<'_>) -> Vec<Counted<'_>> {
             at: look.at,
         })
     });
-    let handed_over = look.state.contact.counted.iter();
-    let handed_over = handed_over.filter(|(effect, _)| {
+    let dispatched = look.state.contact.counted.iter();
+    let dispatched = dispatched.filter(|(effect, _)| {
         let row = outbox.get(effect);
         row.is_none_or(|row| !is_waiting(row))
     });
-    let handed_over = handed_over.map(|(_, it)| Counted {
+    let dispatched = dispatched.map(|(_, it)| Counted {
         message: of_counted(it),
         at: it.at,
     });
-    waiting.chain(handed_over).collect()
+    waiting.chain(dispatched).collect()
 }
 
 fn of_counted(message: &CountedMessage) -> Ask<'_> {
@@ -235,7 +235,7 @@ fn max_of(look: Look<'_>, cap: &Cap) -> u32 {
     }
 }
 
-/// Until when some cap counts a message that is handed over now; `None`: none does.
+/// Until when some cap counts a message that is dispatched now; `None`: none does.
 pub(crate) fn counted_until(turn: &Turn<'_>, row: &OutboxRow) -> Option<Timestamp> {
     let catalog = turn.context.catalog;
     let plan = catalog.plan(&row.journey, row.version)?;

@@ -10,7 +10,7 @@ use crate::turn::Turn;
 /// is looked at again after that.
 const ROUNDS_MAX: usize = 8;
 
-/// Holds a message that comes in quiet hours. A fallback is held where it is handed over.
+/// Holds a message that comes in quiet hours. A fallback is held where it is dispatched.
 pub(super) fn are_over(turn: &Turn<'_>, intent: &Intent<'_>, _channels: &[Channel]) -> Verdict {
     let is_fallback = matches!(intent.origin, IntentOrigin::Fallback { .. });
     if is_fallback {

@@ -8,7 +8,7 @@ use journey_types::{Channel, TimeSpan};
 use super::{Hold, Intent, IntentOrigin, Reason, Verdict};
 use crate::turn::Turn;
 
-/// A fallback has no instance that could wait: it is held where it is handed over.
+/// A fallback has no instance that could wait: it is held where it is dispatched.
 pub(super) fn comes_first(turn: &Turn<'_>, intent: &Intent<'_>, _channels: &[Channel]) -> Verdict {
     if matches!(intent.origin, IntentOrigin::Fallback { .. }) {
         return Verdict::Allow;

@@ -154,10 +154,10 @@ fn refuse_unfit(row: &OutboxRow, outcome: &Outcome) -> Result<(), Rejection> {
 }
 
 fn is_news(row: &OutboxRow, attempt: u32, outcome: &Outcome) -> bool {
-    let was_handed_over = (1..=row.attempt).contains(&attempt);
+    let was_dispatched = (1..=row.attempt).contains(&attempt);
     let is_current = attempt == row.attempt;
     let is_with_worker = matches!(row.status, EffectStatus::Claimed { .. });
-    was_handed_over
+    was_dispatched
         && match outcome {
             Outcome::Sent | Outcome::Delivered | Outcome::Completed { .. } => true,
             // What is open again after an attempt was escalated to others, whom an earlier failure

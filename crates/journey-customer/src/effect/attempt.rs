@@ -10,13 +10,13 @@ use crate::measure::Measure;
 /// connectors recognize it by `journey_delivery::NO_ANSWER`.
 pub(crate) const NO_ANSWER: &str = "no answer by its until";
 
-/// What is said of a handing over that came back unbegun.
+/// What is said of a dispatch that came back unbegun.
 const RETURNED: &str = "returned unbegun";
 
-/// One handing over of an effect, as it is kept for people.
+/// One dispatch of an effect, as it is kept for people.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Attempt {
-    /// 1 for the first handing over of the effect.
+    /// 1 for the first dispatch of the effect.
     pub number: u32,
     /// The stamp of its claim.
     pub at: Timestamp,
@@ -33,7 +33,7 @@ impl Measure for Attempt {
 }
 
 impl OutboxRow {
-    /// How many times it was handed over since it was emitted or replayed, without those that came
+    /// How many times it was dispatched since it was emitted or replayed, without those that came
     /// back unbegun: a slow machine is no failure of whoever delivers.
     #[must_use]
     pub const fn n_attempts(&self) -> u32 {
@@ -55,7 +55,7 @@ impl OutboxRow {
         failures.any(|failure| failure.is_none_or(|it| it == NO_ANSWER))
     }
 
-    /// Notes a handing over. Of many the first and the newest are kept.
+    /// Notes a dispatch. Of many the first and the newest are kept.
     pub(crate) fn begin_attempt(&mut self, at: Timestamp, worker: &str) {
         self.attempts.push(Attempt {
             number: self.attempt,
@@ -68,14 +68,14 @@ impl OutboxRow {
         }
     }
 
-    /// Notes why the last handing over failed, unless that is known.
+    /// Notes why the last dispatch failed, unless that is known.
     pub(crate) fn end_attempt(&mut self, reason: &str) {
         if let Some(attempt) = self.attempts.last_mut() {
             attempt.failure.get_or_insert_with(|| reason.to_owned());
         }
     }
 
-    /// Notes that the last handing over came back unbegun, and answers in which words. Of many in a
+    /// Notes that the last dispatch came back unbegun, and answers in which words. Of many in a
     /// row the newest stands for all, so that they push no failure out.
     pub(crate) fn return_attempt(&mut self) -> String {
         self.attempts_returned += 1;
@@ -93,7 +93,7 @@ impl OutboxRow {
         reason
     }
 
-    /// Whether the last handing over came back unbegun.
+    /// Whether the last dispatch came back unbegun.
     #[must_use]
     pub(crate) const fn came_back(&self) -> bool {
         self.returned_in_a_row > 0 && !matches!(self.status, EffectStatus::Claimed { .. })

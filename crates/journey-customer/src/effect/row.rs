@@ -48,11 +48,11 @@ pub struct OutboxRow {
     pub destination: Destination,
     /// The consent purpose.
     pub purpose: String,
-    /// After this instant it is not worth handing over.
+    /// After this instant it is not worth dispatching.
     pub send_by: Option<Timestamp>,
     /// What it is.
     pub body: EffectBody,
-    /// How many times it was handed over.
+    /// How many times it was dispatched.
     pub attempt: u32,
     /// Where it stands.
     pub status: EffectStatus,
@@ -232,7 +232,7 @@ pub struct Recipient {
     pub traits: BTreeMap<String, Value>,
 }
 
-/// A call or a task as it is handed over.
+/// A call or a task as it is dispatched.
 #[derive(Debug, Clone, PartialEq)]
 pub struct WorkBody {
     /// Which of the two.

@@ -77,7 +77,7 @@ pub enum RelayBody {
         emitter: CustomerId,
         /// By which fact.
         sequence: Sequence,
-        /// Which handing over.
+        /// Which dispatch.
         attempt: u32,
         /// What the worker says.
         outcome: Outcome,

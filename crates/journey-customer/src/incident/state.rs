@@ -26,7 +26,7 @@ pub struct Incidents {
 /// An effect whose retry budget is used up.
 #[derive(Debug, Clone, PartialEq)]
 pub struct DeadLetter {
-    /// The effect, with its attempts. A replay is a new handing over of this same effect.
+    /// The effect, with its attempts. A replay is a new dispatch of this same effect.
     pub row: OutboxRow,
     /// Since when.
     pub since: Timestamp,

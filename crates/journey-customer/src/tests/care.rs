@@ -151,7 +151,7 @@ fn without_a_goal_a_struggle_fades_and_contagion_lasts_as_long_as_it_says() {
 }
 
 #[test]
-fn a_message_that_was_granted_before_the_struggle_is_not_handed_over_in_it() {
+fn a_message_that_was_granted_before_the_struggle_is_not_dispatched_in_it() {
     for (id, policy) in [("news", "purpose: marketing"), ("promo/loan", "")] {
         let mut world = World::new(&writer(id, policy).replace("1h", "1m"));
         world.script(&format!("event go\n{FAILS_TWICE}\nclaim"));

@@ -207,7 +207,7 @@ fn a_message_that_cannot_be_rendered_fails_its_step() {
 }
 
 #[test]
-fn effects_of_one_channel_are_handed_over_in_order_and_one_at_a_time() {
+fn effects_of_one_channel_are_dispatched_in_order_and_one_at_a_time() {
     let script = "
         event start who=A
         event start who=B

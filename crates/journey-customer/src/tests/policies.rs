@@ -87,16 +87,16 @@ fn a_cap_on_one_channel_leaves_the_others() {
 }
 
 #[test]
-fn a_message_counts_from_when_it_is_handed_over_and_a_failed_one_is_given_back() {
+fn a_message_counts_from_when_it_is_dispatched_and_a_failed_one_is_given_back() {
     let caps = "caps: { daily: { max: 1, per: 24h } }";
     let journeys = [("a", "{}", "[email]")];
-    let handed_over_late = "event a
+    let dispatched_late = "event a
         advance 10h
         claim
         ack
         event a
         advance 24h";
-    assert_snapshot!(said(caps, &journeys, handed_over_late), @"
+    assert_snapshot!(said(caps, &journeys, dispatched_late), @"
     01-05 09:00 #1 message note granted on email: purpose service; channel email is first available
     01-05 19:00 effect 4 claimed: attempt 1 until 2026-01-05T19:01:00Z
     01-05 19:00 effect 4 counts for caps until 2026-01-06T19:00:00Z

@@ -1,4 +1,4 @@
-//! What holds of policies whatever happens: no cap is exceeded, and nothing is handed over without
+//! What holds of policies whatever happens: no cap is exceeded, and nothing is dispatched without
 //! consent or in quiet hours.
 
 use std::collections::BTreeMap;
@@ -60,14 +60,14 @@ const ACTS: [&str; 17] = [
     "settle return",
 ];
 
-/// Messages as they were handed over first, without those that did not go out.
+/// Messages as they were dispatched first, without those that did not go out.
 #[derive(Default)]
-struct HandedOver {
+struct Dispatched {
     at: BTreeMap<EffectKey, (Timestamp, Channel)>,
     n_facts: usize,
 }
 
-impl HandedOver {
+impl Dispatched {
     /// Looks at what has happened since the last look.
     fn look(&mut self, world: &World) {
         for fact in &world.facts[self.n_facts..] {
@@ -137,14 +137,14 @@ proptest! {
         gathers in any::<bool>(),
     ) {
         let mut world = World::new(&if gathers { gathering() } else { YAML.to_owned() });
-        let mut handed_over = HandedOver::default();
+        let mut dispatched = Dispatched::default();
         for act in acts {
             match ACTS[act].strip_prefix("settle ") {
                 Some(outcome) if world.has_claimed() => world.script(outcome),
                 Some(_) => {}
                 None => world.script(ACTS[act]),
             }
-            handed_over.look(&world);
+            dispatched.look(&world);
         }
     }
 }

@@ -106,11 +106,7 @@ impl Session {
     }
 
     /// Hands one mail over; when it returns without a fault, the server answers for the mail.
-    pub(super) async fn hand_over(
-        &mut self,
-        mail: &Mail,
-        stage: &mut Stage,
-    ) -> Result<(), SmtpFault> {
+    pub(super) async fn submit(&mut self, mail: &Mail, stage: &mut Stage) -> Result<(), SmtpFault> {
         *stage = Stage::Sender;
         let mut parameters = String::new();
         if self.ability("SIZE").is_some() {

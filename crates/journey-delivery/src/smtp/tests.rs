@@ -54,7 +54,7 @@ fn reason(attempt: &Attempt) -> &str {
 }
 
 #[tokio::test]
-async fn mails_are_handed_over_on_one_connection() {
+async fn mails_are_submitted_on_one_connection() {
     let server = answering("-", "").await;
     let smtp = Smtp::new(options(&server)).unwrap();
     for _ in 0..3 {

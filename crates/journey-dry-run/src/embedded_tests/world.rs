@@ -11,7 +11,7 @@ use journey_customer::{
 };
 use journey_model::{Catalog, EmbeddedTest, Expectation, GivenKind};
 use journey_partition::{
-    Answer, AnsweredEffects, Destinations, HandOver, Input, IsOver, PartitionError, SoloOptions,
+    Answer, AnsweredEffects, Destinations, Dispatch, Input, IsOver, PartitionError, SoloOptions,
     SoloPartition, Subscription, WorkerCredit, WorkerId,
 };
 use journey_types::{
@@ -216,17 +216,17 @@ impl World {
             )));
         };
         self.subscribe(WORK, Destinations::only([destination]))?;
-        let hand_overs = self.partition.take_hand_overs();
+        let dispatches = self.partition.take_dispatches();
         self.partition.input(Input::Unsubscribe(WORK))?;
-        let is_it = |one: &HandOver| one.row.step == *step && one.row.journey == self.journey;
-        let (mut asked, mut others): (Vec<_>, Vec<_>) = hand_overs.into_iter().partition(is_it);
+        let is_it = |one: &Dispatch| one.row.step == *step && one.row.journey == self.journey;
+        let (mut asked, mut others): (Vec<_>, Vec<_>) = dispatches.into_iter().partition(is_it);
         if !asked.is_empty() {
             others.extend(asked.drain(1..));
         }
         for other in &others {
             self.settle(other, Outcome::Returned { retry_at: None })?;
         }
-        let Some(hand_over) = asked.pop() else {
+        let Some(dispatch) = asked.pop() else {
             return Err(Fault::OfTest(format!(
                 "step `{step}` was answered less than a minute ago, or waits for its retry"
             )));
@@ -239,7 +239,7 @@ impl World {
                 reason: reason.clone(),
             },
         };
-        Ok(self.settle(&hand_over, outcome)?)
+        Ok(self.settle(&dispatch, outcome)?)
     }
 
     /// Where the work of a step went that is not done.
@@ -250,14 +250,14 @@ impl World {
         Ok(waiting.next().map(|row| row.destination.clone()))
     }
 
-    fn settle(&mut self, hand_over: &HandOver, outcome: Outcome) -> Result<(), PartitionError> {
+    fn settle(&mut self, dispatch: &Dispatch, outcome: Outcome) -> Result<(), PartitionError> {
         let command = Command::Settle {
-            generation: hand_over.row.generation,
-            effect: hand_over.row.effect,
-            attempt: hand_over.row.attempt,
+            generation: dispatch.row.generation,
+            effect: dispatch.row.effect,
+            attempt: dispatch.row.attempt,
             outcome,
         };
-        let commands = vec![(hand_over.customer.clone(), command)];
+        let commands = vec![(dispatch.customer.clone(), command)];
         self.partition.submit(commands)?;
         Ok(())
     }

@@ -36,13 +36,13 @@ use super::limits::OLDEST_LOOKS_MAX;
 use super::message::PartitionMessage;
 use super::supervisor::PartitionOptions;
 use crate::core::{
-    Answer, CoreOptions, HandOver, Input, PartitionStatus, QuarantinedCommand, Refusal,
+    Answer, CoreOptions, Dispatch, Input, PartitionStatus, QuarantinedCommand, Refusal,
     SubmissionOrder, Subscription, WorkerId,
 };
 use crate::error::PartitionError;
 use crate::replica::{MarkedSnapshot, Remembered, ReplicaStats, SnapshotSender};
 
-type Subscriptions = BTreeMap<WorkerId, (Subscription, mpsc::Sender<HandOver>)>;
+type Subscriptions = BTreeMap<WorkerId, (Subscription, mpsc::Sender<Dispatch>)>;
 
 /// What outlives a failed actor.
 pub(super) struct Shared {
@@ -112,7 +112,7 @@ impl Shared {
         self.is_elected.load(Ordering::Acquire)
     }
 
-    pub(super) fn subscriptions(&self) -> Vec<(Subscription, mpsc::Sender<HandOver>)> {
+    pub(super) fn subscriptions(&self) -> Vec<(Subscription, mpsc::Sender<Dispatch>)> {
         self.subscriptions.lock().values().cloned().collect()
     }
 
@@ -354,16 +354,16 @@ impl PartitionHandle {
     }
 
     /// Subscribes a worker stream. Its channel must have room for all its credit; what does not fit
-    /// is not handed over and comes again when its claim expires.
-    pub fn subscribe(&self, subscription: Subscription, hand_overs: mpsc::Sender<HandOver>) {
-        let kept = (subscription.clone(), hand_overs.clone());
+    /// is not dispatched and comes again when its claim expires.
+    pub fn subscribe(&self, subscription: Subscription, dispatches: mpsc::Sender<Dispatch>) {
+        let kept = (subscription.clone(), dispatches.clone());
         self.shared
             .subscriptions
             .lock()
             .insert(subscription.worker, kept);
         self.shared.send_if_running(PartitionMessage::Subscribe {
             subscription,
-            hand_overs,
+            dispatches,
         });
     }
 

@@ -8,7 +8,7 @@ use tracing::span::Id;
 
 use super::admission::Permit;
 use crate::core::{
-    Answer, ConfirmationId, HandOver, Input, PartitionStatus, ProposalId, QuarantinedCommand,
+    Answer, ConfirmationId, Dispatch, Input, PartitionStatus, ProposalId, QuarantinedCommand,
     Refusal, SubmissionOrder, Subscription, WorkerId,
 };
 use crate::journal::ProposeResult;
@@ -45,7 +45,7 @@ pub(super) enum PartitionMessage {
     /// A worker stream opened.
     Subscribe {
         subscription: Subscription,
-        hand_overs: mpsc::Sender<HandOver>,
+        dispatches: mpsc::Sender<Dispatch>,
     },
     /// A worker stream closed.
     Unsubscribe(WorkerId),

@@ -17,7 +17,7 @@ use super::handle::Shared;
 use super::message::PartitionMessage;
 use super::timed_reader::TimedReader;
 use crate::ProposalId;
-use crate::core::{Answer, HandOver, Input, Output, PartitionCore, Refusal, TicketId, WorkerId};
+use crate::core::{Answer, Dispatch, Input, Output, PartitionCore, Refusal, TicketId, WorkerId};
 use crate::journal::{ProposalDone, ProposeResult};
 
 /// Behaviour only; what changes lies in [`Driver`].
@@ -39,7 +39,7 @@ pub(super) struct Driver {
     n_tickets: u64,
     waiting: BTreeMap<TicketId, Waiting>,
     reads: BTreeMap<TicketId, oneshot::Sender<Result<(), Refusal>>>,
-    workers: BTreeMap<WorkerId, mpsc::Sender<HandOver>>,
+    workers: BTreeMap<WorkerId, mpsc::Sender<Dispatch>>,
     wake_up: Option<JoinHandle<()>>,
     /// Who waits until nothing is under way.
     rest: Option<oneshot::Sender<()>>,
@@ -130,8 +130,8 @@ impl Driver {
         if self.shared.is_elected() {
             self.give(Input::LeadershipGained);
         }
-        for (subscription, hand_overs) in self.shared.subscriptions() {
-            self.workers.insert(subscription.worker, hand_overs);
+        for (subscription, dispatches) in self.shared.subscriptions() {
+            self.workers.insert(subscription.worker, dispatches);
             self.give(Input::Subscribe(subscription));
         }
     }
@@ -211,9 +211,9 @@ impl Driver {
             }
             PartitionMessage::Subscribe {
                 subscription,
-                hand_overs,
+                dispatches,
             } => {
-                self.workers.insert(subscription.worker, hand_overs);
+                self.workers.insert(subscription.worker, dispatches);
                 self.give(Input::Subscribe(subscription));
             }
             PartitionMessage::Unsubscribe(worker) => {
@@ -311,7 +311,7 @@ impl Driver {
                 let done = Box::new(move |leads| report.send(confirmed(leads)));
                 self.shared.options.journal.confirm_leadership(done);
             }
-            Output::HandOver(hand_over) => self.hand_over(hand_over),
+            Output::Dispatch(dispatch) => self.dispatch(dispatch),
             Output::RelayMessages(sender, lane) => self.shared.identities.notify(sender, lane),
             Output::WakeAt(at) => self.wake_at(at),
             Output::Stopped { reason } => {
@@ -347,13 +347,13 @@ impl Driver {
 
     /// Gives the effect to the worker's stream. A worker that is gone or full does not get it: it
     /// is given back, by a message, since other outputs are being carried out.
-    fn hand_over(&self, hand_over: HandOver) {
-        let unsent = match self.workers.get(&hand_over.worker) {
+    fn dispatch(&self, dispatch: Dispatch) {
+        let unsent = match self.workers.get(&dispatch.worker) {
             Some(worker) => worker
-                .try_send(hand_over)
+                .try_send(dispatch)
                 .err()
                 .map(TrySendError::into_inner),
-            None => Some(hand_over),
+            None => Some(dispatch),
         };
         if let Some(unsent) = unsent {
             tracing::debug!("effect not dispatched: its worker disconnected or is full");

@@ -1,4 +1,4 @@
-//! The drivers over a journal in memory: admission, hand-overs, wake-ups, and what a failure
+//! The drivers over a journal in memory: admission, dispatches, wake-ups, and what a failure
 //! leaves.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -225,9 +225,9 @@ async fn insist(handle: &PartitionHandle, customer: &str, id: &str) -> Answer {
 }
 
 #[tokio::test]
-async fn an_event_becomes_a_hand_over_by_the_partitions_own_timer() {
+async fn an_event_becomes_a_dispatch_by_the_partitions_own_timer() {
     let (handle, _journal) = start(10).await;
-    let (hand_overs, mut effects) = mpsc::channel(4);
+    let (dispatches, mut effects) = mpsc::channel(4);
     let credit = WorkerCredit::new();
     credit.add(1);
     let subscription = Subscription {
@@ -238,7 +238,7 @@ async fn an_event_becomes_a_hand_over_by_the_partitions_own_timer() {
         credit,
         claim_span: TimeSpan::from_secs(30),
     };
-    handle.subscribe(subscription, hand_overs);
+    handle.subscribe(subscription, dispatches);
     let receiver = handle.submit(ingest("ann", "1"), None).unwrap();
     let Answer::Done {
         reply: Reply::Accepted,

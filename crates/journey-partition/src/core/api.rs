@@ -115,8 +115,8 @@ pub enum Input {
     Unsubscribe(WorkerId),
     /// A worker has new credit.
     CreditAdded(WorkerId),
-    /// An effect that was handed over did not go out, and nothing of it was written to a socket.
-    Unsent(Box<HandOver>),
+    /// An effect that was dispatched did not go out, and nothing of it was written to a socket.
+    Unsent(Box<Dispatch>),
     /// An operator says that the clock is right after its jump.
     AcceptClock,
     /// The time asked for by [`Output::WakeAt`] has come.
@@ -153,7 +153,7 @@ pub enum Output {
     /// under way.
     ConfirmLeadership(ConfirmationId),
     /// Hand an effect to a worker: its claim is applied.
-    HandOver(HandOver),
+    Dispatch(Dispatch),
     /// An applied turn left this customer with cross-partition messages to relay on this lane.
     RelayMessages(CustomerKey, RelayLane),
     /// Call again with [`Input::Wake`] at this instant; replaces what was asked for before.
@@ -450,7 +450,7 @@ impl WorkerCredit {
 
 /// An effect on its way to a worker.
 #[derive(Debug, Clone, PartialEq)]
-pub struct HandOver {
+pub struct Dispatch {
     /// To whom.
     pub worker: WorkerId,
     /// Whose effect.
@@ -459,5 +459,5 @@ pub struct HandOver {
     pub row: Box<OutboxRow>,
     /// After this instant of the driver's monotonic clock it must not be written any more: it is
     /// given back.
-    pub hand_over_by: Instant,
+    pub dispatch_by: Instant,
 }

@@ -1,4 +1,4 @@
-//! How fast messages of a channel are handed over: a policy bounds it for the whole cluster, and
+//! How fast messages of a channel are dispatched: a policy bounds it for the whole cluster, and
 //! each partition keeps to its share, so that nobody has to be asked.
 
 use std::collections::BTreeMap;

@@ -46,9 +46,9 @@ pub struct PartitionCounters {
     pub of_facts: FactFigures,
     /// Turns in which a due timer turned out stale.
     pub n_idle_fires: u64,
-    /// Claims applied and handed over.
-    pub n_handed_over: u64,
-    /// Claims applied too late to hand over, or for a worker that had gone.
+    /// Claims applied and dispatched.
+    pub n_dispatched: u64,
+    /// Claims applied too late to dispatch, or for a worker that had gone.
     pub n_claims_unused: u64,
     /// Claims refused by the deciding.
     pub n_claims_refused: u64,

@@ -1,5 +1,5 @@
 //! Effects on their way to workers: offers are found, claimed as commands of their customers, and
-//! handed over when the claim is applied (`settling`).
+//! dispatched when the claim is applied (`settling`).
 
 use journey_customer::{Command, OutboxRow, Outcome};
 use journey_storage::IndexPlace;

@@ -98,7 +98,7 @@ pub const CLAIM_SPAN_MIN: TimeSpan = TimeSpan::from_secs(5);
 pub const CLAIM_SPAN_MAX: TimeSpan = TimeSpan::from_hours(12);
 /// Maximum time from a claim's turn until dispatch. It bounds how stale the consent check can be. A
 /// later effect is returned instead of dispatched.
-pub const HAND_OVER_AFTER_TURN_MAX: Duration = Duration::from_secs(2);
+pub const DISPATCH_AFTER_TURN_MAX: Duration = Duration::from_secs(2);
 /// Delay before an effect whose claim was rejected is offered again, which prevents a busy loop.
 pub const REFUSED_CLAIM_PAUSE: TimeSpan = TimeSpan::from_secs(1);
 /// Interval at which a partition with effects but no credit polls for credit that another partition
@@ -173,6 +173,6 @@ const _: () = assert!(
     "an idle node is not taken for one whose clock jumped"
 );
 const _: () = assert!(
-    HAND_OVER_AFTER_TURN_MAX.as_millis() < CLAIM_SPAN_MIN.ms().unsigned_abs() as u128,
+    DISPATCH_AFTER_TURN_MAX.as_millis() < CLAIM_SPAN_MIN.ms().unsigned_abs() as u128,
     "a claim outlives its hand-over"
 );

@@ -1,5 +1,5 @@
 //! What happens when the journal says that a batch was applied, or that this replica leads: answers
-//! and hand-overs leave, customers go on.
+//! and dispatches leave, customers go on.
 
 use std::time::Instant;
 
@@ -10,11 +10,11 @@ use crate::body::Body;
 use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Origin};
 use crate::core::api::{
-    Answer, ConfirmationId, HandOver, Output, QuarantineEntry, Refusal, WorkerId,
+    Answer, ConfirmationId, Dispatch, Output, QuarantineEntry, Refusal, WorkerId,
 };
 use crate::core::batch::{DecidedTurn, InFlight};
 use crate::core::customers::ActiveIdx;
-use crate::core::limits::HAND_OVER_AFTER_TURN_MAX;
+use crate::core::limits::DISPATCH_AFTER_TURN_MAX;
 use crate::core::session::Leadership;
 use crate::prefetch::{CUSTOMERS_FETCHED_AT_ONCE, fetch_bodies, fetch_outlines};
 
@@ -127,16 +127,16 @@ impl PartitionCore {
         customer: CustomerKey,
         turn_at: Instant,
     ) {
-        let hand_over_by = turn_at + HAND_OVER_AFTER_TURN_MAX;
+        let dispatch_by = turn_at + DISPATCH_AFTER_TURN_MAX;
         let is_subscribed = self.workers.get(worker).is_some();
         match reply {
-            Reply::Claimed { row } if is_subscribed && self.monotonic <= hand_over_by => {
-                self.counters.n_handed_over += 1;
-                self.outputs.push(Output::HandOver(HandOver {
+            Reply::Claimed { row } if is_subscribed && self.monotonic <= dispatch_by => {
+                self.counters.n_dispatched += 1;
+                self.outputs.push(Output::Dispatch(Dispatch {
                     worker,
                     customer,
                     row,
-                    hand_over_by,
+                    dispatch_by,
                 }));
             }
             Reply::Claimed { row } => {

@@ -199,7 +199,7 @@ fn many_customers_pass_through_little_memory_and_all_timers_fire() {
     );
     solo.run_out(Timestamp::MAX).unwrap();
     let counters = solo.core().counters();
-    assert_eq!((counters.n_fires, counters.n_handed_over), (2_000, 2_000));
+    assert_eq!((counters.n_fires, counters.n_dispatched), (2_000, 2_000));
     assert!(counters.n_passivations_for_number > 0);
     assert_eq!(solo.timers_left().unwrap(), 0);
 }
@@ -231,7 +231,7 @@ fn without_the_worker_effects_stay_in_the_outbox() {
     solo.run_out(Timestamp::MAX).unwrap();
     let ann = solo.customer(&key("ann")).unwrap().expect("she is known");
     assert_eq!(ann.outbox.len(), 1);
-    assert!(solo.take_hand_overs().is_empty());
+    assert!(solo.take_dispatches().is_empty());
     let answers = solo
         .submit(vec![(key("ann"), Command::FireTimers)])
         .unwrap();

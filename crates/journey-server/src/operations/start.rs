@@ -102,7 +102,7 @@ pub(super) async fn start(
     let mut unanswered = 0;
     if missing.is_empty() {
         for journey in holding {
-            unanswered += control::after_hand_overs(node, journey, adopted_at)
+            unanswered += control::after_dispatches(node, journey, adopted_at)
                 .await?
                 .unanswered;
         }

@@ -1,4 +1,4 @@
-//! Whether a hand-over still stands: for a worker that must be sure before it acts.
+//! Whether a dispatch still stands: for a worker that must be sure before it acts.
 
 use journey_customer::{CustomerState, EffectStatus};
 use journey_proto::v1 as wire;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use journey_customer::{EffectStatus, OutboxRow};
-use journey_partition::{HandOver, WorkerCredit};
+use journey_partition::{Dispatch, WorkerCredit};
 use journey_types::{CustomerKey, EffectKey, Generation, TimeSpan, Timestamp};
 
 use crate::limits::{CREDIT_LOST_AFTER, WORKER_CREDIT_MAX};
@@ -20,14 +20,14 @@ pub(super) struct Attempt {
 }
 
 impl Attempt {
-    pub(super) fn of(hand_over: &HandOver) -> Self {
+    pub(super) fn of(dispatch: &Dispatch) -> Self {
         let OutboxRow {
             generation,
             effect,
             attempt,
             ..
-        } = *hand_over.row;
-        let customer = hand_over.customer.clone();
+        } = *dispatch.row;
+        let customer = dispatch.customer.clone();
         Self {
             customer,
             generation,
@@ -50,11 +50,11 @@ impl Attempt {
 pub(super) struct Ledger {
     /// Shared with the partitions.
     credit: WorkerCredit,
-    /// Credit given to the partitions against which nothing was handed over yet.
+    /// Credit given to the partitions against which nothing was dispatched yet.
     n_with_partitions: u32,
     held: BTreeMap<Attempt, Timestamp>,
     by_until: BTreeSet<(Timestamp, Attempt)>,
-    /// When a hand-over came last, or credit was given.
+    /// When a dispatch came last, or credit was given.
     last_sign: Timestamp,
 }
 
@@ -99,14 +99,14 @@ impl Ledger {
     }
 
     /// An effect goes out.
-    pub(super) fn handed_over(&mut self, hand_over: &HandOver, now: Timestamp) {
+    pub(super) fn dispatched(&mut self, dispatch: &Dispatch, now: Timestamp) {
         self.last_sign = now;
         self.n_with_partitions = self.n_with_partitions.saturating_sub(1);
-        // A hand-over is always of a claim; one that is none holds nothing.
-        let EffectStatus::Claimed { until } = hand_over.row.status else {
+        // A dispatch is always of a claim; one that is none holds nothing.
+        let EffectStatus::Claimed { until } = dispatch.row.status else {
             return;
         };
-        let attempt = Attempt::of(hand_over);
+        let attempt = Attempt::of(dispatch);
         if let Some(before) = self.held.insert(attempt.clone(), until) {
             self.by_until.remove(&(before, attempt.clone()));
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use journey_partition::{HandOver, Subscription};
+use journey_partition::{Dispatch, Subscription};
 use journey_types::PartitionId;
 use tokio::sync::{mpsc, watch};
 
@@ -12,7 +12,7 @@ use crate::hosted::{Handles, HostedPartitions};
 #[derive(Debug)]
 pub struct NodeSubscription {
     subscription: Subscription,
-    hand_overs: mpsc::Sender<HandOver>,
+    dispatches: mpsc::Sender<Dispatch>,
     handles: watch::Receiver<Handles>,
     subscribed: BTreeSet<PartitionId>,
 }
@@ -24,11 +24,11 @@ impl NodeSubscription {
     pub fn open(
         hosted: &HostedPartitions,
         subscription: Subscription,
-        hand_overs: mpsc::Sender<HandOver>,
+        dispatches: mpsc::Sender<Dispatch>,
     ) -> Self {
         let mut opened = Self {
             subscription,
-            hand_overs,
+            dispatches,
             handles: hosted.watch(),
             subscribed: BTreeSet::new(),
         };
@@ -59,7 +59,7 @@ impl NodeSubscription {
         let handles = self.handles.borrow_and_update().clone();
         for (partition, handle) in &*handles {
             if !self.subscribed.contains(partition) {
-                handle.subscribe(self.subscription.clone(), self.hand_overs.clone());
+                handle.subscribe(self.subscription.clone(), self.dispatches.clone());
             }
         }
         self.subscribed = handles.keys().copied().collect();

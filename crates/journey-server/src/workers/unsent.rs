@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_customer::{Command, EffectStatus, Outcome};
-use journey_partition::HandOver;
+use journey_partition::Dispatch;
 use journey_proto::v1 as wire;
 use journey_types::Timestamp;
 use journey_wire::timestamp_from_wire;
@@ -26,21 +26,21 @@ pub struct Unsent {
 }
 
 impl Unsent {
-    /// An effect that this node's partition handed over.
-    pub fn of_hand_over(node: &Arc<Node>, hand_over: &HandOver) -> Self {
-        let until = match hand_over.row.status {
+    /// An effect that this node's partition dispatched.
+    pub fn of_dispatch(node: &Arc<Node>, dispatch: &Dispatch) -> Self {
+        let until = match dispatch.row.status {
             EffectStatus::Claimed { until } => until,
-            // A hand-over is always of a claim; one that is none is not given back.
+            // A dispatch is always of a claim; one that is none is not given back.
             EffectStatus::Open | EffectStatus::Retrying { .. } | EffectStatus::Held { .. } => {
                 Timestamp::EPOCH
             }
         };
         Self {
-            back: Some((Arc::clone(node), Attempt::of(hand_over), until)),
+            back: Some((Arc::clone(node), Attempt::of(dispatch), until)),
         }
     }
 
-    /// An effect that another node handed over.
+    /// An effect that another node dispatched.
     pub(super) fn of_effect(node: &Arc<Node>, effect: &wire::Effect) -> Self {
         let until = effect.until.as_ref().map(timestamp_from_wire);
         let id = effect_of(node, &effect.effect_id).ok();

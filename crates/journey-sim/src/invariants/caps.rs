@@ -1,4 +1,4 @@
-//! In no span of time do more messages reach a customer than a cap allows: whatever was handed over
+//! In no span of time do more messages reach a customer than a cap allows: whatever was dispatched
 //! counts, unless its worker said that it did not go out.
 
 use std::collections::BTreeMap;
@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use journey_customer::{EffectFact, Fact, FactBody, Outcome};
 use journey_types::{CustomerKey, EffectKey, TimeSpan};
 
-use super::hand_overs::{HandOver, look_at_each};
+use super::dispatches::{Dispatch, look_at_each};
 use crate::world::World;
 
 /// At most so many messages of a kind within that time; `None` is what it does not cover.
@@ -14,7 +14,7 @@ struct Cap {
     name: &'static str,
     max: usize,
     per: TimeSpan,
-    kind: for<'w> fn(&HandOver<'w>) -> Option<&'w str>,
+    kind: for<'w> fn(&Dispatch<'w>) -> Option<&'w str>,
 }
 
 const CAPS: [Cap; 2] = [
@@ -33,21 +33,21 @@ const CAPS: [Cap; 2] = [
 ];
 
 pub(super) fn check(world: &World) -> Result<(), String> {
-    let mut out: BTreeMap<&CustomerKey, Vec<HandOver<'_>>> = BTreeMap::new();
-    look_at_each(world, |hand_over, before| {
-        let out = out.entry(hand_over.customer).or_default();
+    let mut out: BTreeMap<&CustomerKey, Vec<Dispatch<'_>>> = BTreeMap::new();
+    look_at_each(world, |dispatch, before| {
+        let out = out.entry(dispatch.customer).or_default();
         out.retain(|earlier| !before.iter().any(|fact| has_failed(earlier, fact)));
-        out.push(hand_over);
+        out.push(dispatch);
         for cap in &CAPS {
-            let Some(kind) = (cap.kind)(&hand_over) else {
+            let Some(kind) = (cap.kind)(&dispatch) else {
                 continue;
             };
-            let counts = |it: &&HandOver<'_>| {
-                (cap.kind)(it) == Some(kind) && hand_over.at.since(it.at) < cap.per
+            let counts = |it: &&Dispatch<'_>| {
+                (cap.kind)(it) == Some(kind) && dispatch.at.since(it.at) < cap.per
             };
-            // One that was handed over twice is one message.
+            // One that was dispatched twice is one message.
             let counted = out.iter().filter(counts).map(|it| (it.effect, it));
-            let counted: BTreeMap<EffectKey, &HandOver<'_>> = counted.collect();
+            let counted: BTreeMap<EffectKey, &Dispatch<'_>> = counted.collect();
             if counted.len() > cap.max {
                 let counted: Vec<String> = counted.values().map(ToString::to_string).collect();
                 return Err(format!("{} by {}", cap.name, counted.join(", ")));
@@ -57,8 +57,8 @@ pub(super) fn check(world: &World) -> Result<(), String> {
     })
 }
 
-/// Whether a worker said that the message did not go out when it was handed over so.
-fn has_failed(hand_over: &HandOver<'_>, fact: &Fact) -> bool {
+/// Whether a worker said that the message did not go out when it was dispatched so.
+fn has_failed(dispatch: &Dispatch<'_>, fact: &Fact) -> bool {
     let FactBody::Effect(EffectFact::Settled {
         effect,
         attempt,
@@ -67,10 +67,10 @@ fn has_failed(hand_over: &HandOver<'_>, fact: &Fact) -> bool {
     else {
         return false;
     };
-    *effect == hand_over.effect
+    *effect == dispatch.effect
         && match outcome {
             Outcome::FailedForGood { .. } => true,
-            Outcome::FailedForNow { .. } => *attempt == hand_over.attempt,
+            Outcome::FailedForNow { .. } => *attempt == dispatch.attempt,
             _ => false,
         }
 }

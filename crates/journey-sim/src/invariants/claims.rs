@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use journey_customer::{EffectFact, FactBody, Outcome};
 use journey_types::Timestamp;
 
-use super::hand_overs::went_out;
+use super::dispatches::went_out;
 use crate::world::World;
 
 /// An effect that may be claimed again.

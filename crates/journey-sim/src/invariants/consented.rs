@@ -1,10 +1,10 @@
-//! No message is handed over that its customer has refused, nor one to which nobody has agreed
+//! No message is dispatched that its customer has refused, nor one to which nobody has agreed
 //! where that is asked for.
 
 use journey_customer::{Fact, FactBody, HistoryFact};
 use journey_types::{Timestamp, Value};
 
-use super::hand_overs::look_at_each;
+use super::dispatches::look_at_each;
 use crate::world::World;
 
 /// The purpose that is always spared when a customer refuses everything.
@@ -13,8 +13,8 @@ const SERVICE: &str = "service";
 const OFFERS: &str = "offers";
 
 pub(super) fn check(world: &World) -> Result<(), String> {
-    look_at_each(world, |hand_over, before| {
-        let message = hand_over.message;
+    look_at_each(world, |dispatch, before| {
+        let message = dispatch.message;
         let (purpose, channel) = (message.purpose.as_str(), message.channel.as_str());
         let answers = before.iter().filter_map(|fact| Answer::of(fact));
         let answers = answers.filter(|answer| answer.concerns(purpose, channel));
@@ -27,7 +27,7 @@ pub(super) fn check(world: &World) -> Result<(), String> {
             return Ok(());
         }
         Err(format!(
-            "{hand_over}: agreed {agreed:?}, refused {objection:?}"
+            "{dispatch}: agreed {agreed:?}, refused {objection:?}"
         ))
     })
 }

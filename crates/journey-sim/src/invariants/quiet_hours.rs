@@ -1,10 +1,10 @@
-//! No message but one of service is handed over between nine in the evening and eight in the
+//! No message but one of service is dispatched between nine in the evening and eight in the
 //! morning by the customer's clock.
 
 use journey_customer::{Fact, FactBody, ProfileFact};
 use journey_types::Value;
 
-use super::hand_overs::look_at_each;
+use super::dispatches::look_at_each;
 use crate::traffic::ZONES;
 use crate::world::World;
 
@@ -12,17 +12,17 @@ const MINUTE_MS: i64 = 60_000;
 const DAY_MINUTES: i64 = 24 * 60;
 
 pub(super) fn check(world: &World) -> Result<(), String> {
-    look_at_each(world, |hand_over, before| {
+    look_at_each(world, |dispatch, before| {
         let ahead = before.iter().rev().find_map(|fact| minutes_ahead(fact));
-        let minute = hand_over.at.unix_ms().div_euclid(MINUTE_MS) + ahead.unwrap_or_default();
+        let minute = dispatch.at.unix_ms().div_euclid(MINUTE_MS) + ahead.unwrap_or_default();
         let minute = minute.rem_euclid(DAY_MINUTES);
         let is_quiet = !(8 * 60..21 * 60).contains(&minute);
-        if !is_quiet || hand_over.message.purpose == "service" {
+        if !is_quiet || dispatch.message.purpose == "service" {
             return Ok(());
         }
         let (hour, minute) = (minute / 60, minute % 60);
         Err(format!(
-            "{hand_over} comes at {hour:02}:{minute:02} by the customer's clock"
+            "{dispatch} comes at {hour:02}:{minute:02} by the customer's clock"
         ))
     })
 }

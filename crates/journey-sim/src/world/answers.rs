@@ -1,8 +1,8 @@
-//! Every answer and every hand-over is held against what is applied at the instant at which it
+//! Every answer and every dispatch is held against what is applied at the instant at which it
 //! leaves.
 
 use journey_customer::{Command, Reply};
-use journey_partition::{Answer, HandOver, Refusal, TicketId};
+use journey_partition::{Answer, Dispatch, Refusal, TicketId};
 use journey_types::CustomerKey;
 
 use super::World;
@@ -128,25 +128,25 @@ impl World {
         );
     }
 
-    pub(super) fn handed_over(&mut self, hand_over: HandOver) {
-        let effect = (hand_over.customer.clone(), hand_over.row.effect);
-        let claim = (effect.clone(), hand_over.row.attempt);
-        self.watch.handed_over(&effect, self.monotonic);
+    pub(super) fn dispatched(&mut self, dispatch: Dispatch) {
+        let effect = (dispatch.customer.clone(), dispatch.row.effect);
+        let claim = (effect.clone(), dispatch.row.attempt);
+        self.watch.dispatched(&effect, self.monotonic);
         assert!(
             self.oracle.claims.contains(&claim),
             "handed over without an applied claim: {claim:?}"
         );
-        let attempts = self.oracle.hand_overs.entry(effect).or_default();
+        let attempts = self.oracle.dispatches.entry(effect).or_default();
         assert!(
             attempts
                 .last()
-                .is_none_or(|last| *last < hand_over.row.attempt),
+                .is_none_or(|last| *last < dispatch.row.attempt),
             "attempt {} handed over after {attempts:?}",
-            hand_over.row.attempt
+            dispatch.row.attempt
         );
-        attempts.push(hand_over.row.attempt);
-        if hand_over.worker == self.worker {
-            self.at_worker.push_back(hand_over);
+        attempts.push(dispatch.row.attempt);
+        if dispatch.worker == self.worker {
+            self.at_worker.push_back(dispatch);
         }
     }
 }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_codec::{JournalEntry, Record};
 use journey_customer::{EffectFact, Fact, FactBody, InstanceFact, TurnFact};
 use journey_partition::ProposalId;
-use journey_partition::core::limits::{HAND_OVER_AFTER_TURN_MAX, TIMER_FIRES_PER_BATCH_MAX};
+use journey_partition::core::limits::{DISPATCH_AFTER_TURN_MAX, TIMER_FIRES_PER_BATCH_MAX};
 use journey_types::{CustomerKey, Timestamp};
 
 use super::World;
@@ -110,12 +110,12 @@ impl Watch {
         self.in_flight.remove(&proposal);
     }
 
-    /// What is asked when an effect is claimed holds for its hand-over too, since that follows at
+    /// What is asked when an effect is claimed holds for its dispatch too, since that follows at
     /// once: what is later is given back.
-    pub(super) fn handed_over(&self, effect: &CustomerEffect, monotonic: Timestamp) {
+    pub(super) fn dispatched(&self, effect: &CustomerEffect, monotonic: Timestamp) {
         let took = monotonic.since(self.claimed_at[effect]);
         assert!(
-            u128::from(took.ms().unsigned_abs()) <= HAND_OVER_AFTER_TURN_MAX.as_millis(),
+            u128::from(took.ms().unsigned_abs()) <= DISPATCH_AFTER_TURN_MAX.as_millis(),
             "{effect:?} was handed over {took} after its claim"
         );
     }

@@ -22,7 +22,7 @@ pub struct CapUse {
     /// For how long each counts; the nominal length for a calendar period.
     pub per: TimeSpan,
     /// When there is room for the next, if there is none now; not known where that hangs on a
-    /// message that waits to be handed over.
+    /// message that waits to be dispatched.
     pub free_at: Option<Timestamp>,
 }
 

@@ -60,7 +60,7 @@ pub(super) fn take_kept(state: &mut CustomerState, number: InstanceNumber) {
     }
 }
 
-/// Lets an instance go on with its journey. What is not worth handing over after an instant has as
+/// Lets an instance go on with its journey. What is not worth dispatching after an instant has as
 /// much longer.
 pub(super) fn resume(
     state: &mut CustomerState,

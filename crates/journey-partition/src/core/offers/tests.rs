@@ -1,4 +1,4 @@
-//! The index of offers within its bound. How offers become hand-overs is told in
+//! The index of offers within its bound. How offers become dispatches is told in
 //! `core/tests/effects.rs`.
 
 use std::collections::BTreeMap;

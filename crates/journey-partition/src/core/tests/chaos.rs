@@ -29,7 +29,7 @@ struct Chaos {
     unreported: Vec<(ProposalId, ProposeResult)>,
     credit: WorkerCredit,
     n_credit: u32,
-    n_settled_hand_overs: usize,
+    n_settled_dispatches: usize,
     n_ids: u64,
     leads: bool,
 }
@@ -47,7 +47,7 @@ impl Chaos {
             unreported: Vec::new(),
             credit,
             n_credit: 3,
-            n_settled_hand_overs: 0,
+            n_settled_dispatches: 0,
             n_ids: 0,
             leads: true,
         }
@@ -171,11 +171,11 @@ impl Chaos {
     }
 
     fn settle_one(&mut self) {
-        if self.n_settled_hand_overs >= self.harness.hand_overs.len() {
+        if self.n_settled_dispatches >= self.harness.dispatches.len() {
             return;
         }
-        let hand_over = self.harness.hand_overs[self.n_settled_hand_overs].clone();
-        self.n_settled_hand_overs += 1;
+        let dispatch = self.harness.dispatches[self.n_settled_dispatches].clone();
+        self.n_settled_dispatches += 1;
         let reason = "chaos".to_owned();
         let outcome = match self.draw(6) {
             0 => Outcome::FailedForNow {
@@ -187,7 +187,7 @@ impl Chaos {
             3 => Outcome::Sent,
             _ => Outcome::Delivered,
         };
-        let ticket = self.harness.settle(&hand_over, outcome);
+        let ticket = self.harness.settle(&dispatch, outcome);
         self.tickets.insert(ticket);
     }
 
@@ -238,10 +238,10 @@ impl Chaos {
                 self.tickets.insert(ticket);
             }
             self.harness.commit_all();
-            while self.n_settled_hand_overs < self.harness.hand_overs.len() {
-                let hand_over = self.harness.hand_overs[self.n_settled_hand_overs].clone();
-                self.n_settled_hand_overs += 1;
-                let ticket = self.harness.settle(&hand_over, Outcome::Delivered);
+            while self.n_settled_dispatches < self.harness.dispatches.len() {
+                let dispatch = self.harness.dispatches[self.n_settled_dispatches].clone();
+                self.n_settled_dispatches += 1;
+                let ticket = self.harness.settle(&dispatch, Outcome::Delivered);
                 self.tickets.insert(ticket);
                 self.harness.commit_all();
             }
@@ -335,11 +335,11 @@ impl Chaos {
             );
         }
         let mut handed = BTreeSet::new();
-        for hand_over in &self.harness.hand_overs {
+        for dispatch in &self.harness.dispatches {
             let claim = (
-                &hand_over.customer,
-                hand_over.row.effect,
-                hand_over.row.attempt,
+                &dispatch.customer,
+                dispatch.row.effect,
+                dispatch.row.attempt,
             );
             assert!(claims.contains(&claim), "{claim:?} was never claimed");
             assert!(handed.insert(claim), "{claim:?} was handed over twice");
@@ -348,7 +348,7 @@ impl Chaos {
         assert_eq!(open.sum::<usize>(), 0, "every effect found its end");
         let n_taken = self
             .harness
-            .hand_overs
+            .dispatches
             .iter()
             .filter(|h| h.worker == STEADY)
             .count();

@@ -49,7 +49,7 @@ impl CoreHarness {
 }
 
 #[test]
-fn nothing_of_a_paused_journey_is_handed_over_whoever_leads() {
+fn nothing_of_a_paused_journey_is_dispatched_whoever_leads() {
     let mut harness = CoreHarness::leading();
     harness.send("ann", "message_push", "1");
     harness.send("ann", "message_email", "2");
@@ -62,19 +62,19 @@ fn nothing_of_a_paused_journey_is_handed_over_whoever_leads() {
     harness.commit_all();
     let credit = harness.subscribe(1, &["push", "email"], 10);
     harness.pass(TimeSpan::from_secs(30));
-    assert!(harness.hand_overs.is_empty(), "the pause is in force");
+    assert!(harness.dispatches.is_empty(), "the pause is in force");
     assert_eq!(credit.left(), 10);
     let refused = harness.core.counters().n_claims_refused;
     assert_eq!(refused, 0, "nobody tries again and again");
     harness.control(&paused.resume(harness.now).unwrap());
     harness.fail_over();
     harness.commit_all();
-    assert_eq!(harness.hand_overs.len(), 2);
-    for hand_over in std::mem::take(&mut harness.hand_overs) {
-        harness.settle(&hand_over, Outcome::Sent);
+    assert_eq!(harness.dispatches.len(), 2);
+    for dispatch in std::mem::take(&mut harness.dispatches) {
+        harness.settle(&dispatch, Outcome::Sent);
     }
     harness.pass(TimeSpan::from_secs(120));
-    assert!(harness.hand_overs.is_empty(), "each once");
+    assert!(harness.dispatches.is_empty(), "each once");
 }
 
 #[test]

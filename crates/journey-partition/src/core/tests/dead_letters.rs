@@ -15,30 +15,30 @@ fn with_budget(attempts_max: u32) -> CoreHarness {
 }
 
 fn fail(harness: &mut CoreHarness) {
-    let hand_over = harness.hand_overs.pop().expect("handed over");
+    let dispatch = harness.dispatches.pop().expect("handed over");
     let (reason, retry_at) = ("busy".to_owned(), harness.now);
-    harness.settle(&hand_over, Outcome::FailedForNow { reason, retry_at });
+    harness.settle(&dispatch, Outcome::FailedForNow { reason, retry_at });
     harness.commit_all();
 }
 
 #[test]
-fn a_dead_letter_unblocks_its_channel_and_a_replay_is_handed_over_anew() {
+fn a_dead_letter_unblocks_its_channel_and_a_replay_is_dispatched_anew() {
     let mut harness = with_budget(2);
     harness.subscribe(1, &["push"], 10);
     harness.send("ann", "message_push", "1");
     harness.send("ann", "message_push", "2");
     harness.commit_all();
-    let first = harness.hand_overs[0].row.effect;
+    let first = harness.dispatches[0].row.effect;
     fail(&mut harness);
     harness.pass(TimeSpan::from_secs(2));
     harness.commit_all();
-    assert_eq!(harness.hand_overs[0].row.effect, first, "it is tried again");
+    assert_eq!(harness.dispatches[0].row.effect, first, "it is tried again");
     fail(&mut harness);
     let ann = harness.state("ann");
     let letter = &ann.incidents.dead_letters[&first];
     assert_eq!((letter.row.attempt, letter.reason.as_str()), (2, "busy"));
     assert_eq!(letter.row.attempts[0].worker, "w1");
-    let second = harness.hand_overs.pop().expect("the next of its channel");
+    let second = harness.dispatches.pop().expect("the next of its channel");
     assert!(second.row.effect > first);
     harness.settle(&second, Outcome::Sent);
     harness.commit_all();
@@ -59,7 +59,7 @@ fn a_dead_letter_unblocks_its_channel_and_a_replay_is_handed_over_anew() {
             ..
         }
     ));
-    let again = harness.hand_overs.pop().expect("handed over anew");
+    let again = harness.dispatches.pop().expect("handed over anew");
     assert_eq!((again.row.effect, again.row.attempt), (first, 3));
     harness.settle(&again, Outcome::Delivered);
     harness.commit_all();
@@ -89,7 +89,7 @@ fn handings_over_that_nobody_answers_use_the_budget_up() {
         failures.collect::<Vec<_>>(),
         [Some("no answer by its until"); 2]
     );
-    assert_eq!(harness.hand_overs.len(), 2);
+    assert_eq!(harness.dispatches.len(), 2);
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn without_room_for_dead_letters_the_queue_stands_still_visibly_and_loses_nothin
     assert_eq!(harness.state("ann").outbox.len(), 1);
     harness.pass(TimeSpan::from_secs(29 * 60));
     assert!(
-        harness.hand_overs.is_empty(),
+        harness.dispatches.is_empty(),
         "it is tried as seldom as ever"
     );
     harness.fill_dead_letters(0);
@@ -155,17 +155,17 @@ fn a_worker_may_ask_for_a_later_retry_than_the_backoff_but_not_for_never() {
     ] {
         harness.send("ann", "message_push", &asked.ms().to_string());
         harness.commit_all();
-        let hand_over = harness.hand_overs.pop().expect("handed over");
+        let dispatch = harness.dispatches.pop().expect("handed over");
         let (reason, retry_at) = ("busy".to_owned(), harness.now.plus(asked));
-        harness.settle(&hand_over, Outcome::FailedForNow { reason, retry_at });
+        harness.settle(&dispatch, Outcome::FailedForNow { reason, retry_at });
         harness.commit_all();
         harness.pass(TimeSpan::from_ms(least.ms() - 1));
         harness.commit_all();
-        assert!(harness.hand_overs.is_empty());
+        assert!(harness.dispatches.is_empty());
         harness.pass(TimeSpan::from_ms(1));
         harness.commit_all();
-        let hand_over = harness.hand_overs.pop().expect("at last");
-        harness.settle(&hand_over, Outcome::Sent);
+        let dispatch = harness.dispatches.pop().expect("at last");
+        harness.settle(&dispatch, Outcome::Sent);
         harness.commit_all();
     }
 }

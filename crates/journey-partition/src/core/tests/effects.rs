@@ -1,4 +1,4 @@
-//! Claims and hand-overs.
+//! Claims and dispatches.
 
 use std::time::Duration;
 
@@ -17,19 +17,19 @@ fn n_claims(harness: &CoreHarness) -> usize {
 }
 
 #[test]
-fn an_effect_is_handed_over_only_after_its_claim_is_applied() {
+fn an_effect_is_dispatched_only_after_its_claim_is_applied() {
     let mut harness = CoreHarness::leading();
     let credit = harness.subscribe(1, &["push"], 5);
     harness.send("ann", "message_push", "1");
     assert_eq!(harness.proposed.len(), 1, "with its claim");
-    assert!(harness.hand_overs.is_empty());
+    assert!(harness.dispatches.is_empty());
     harness.commit();
-    assert_eq!(harness.hand_overs.len(), 1);
+    assert_eq!(harness.dispatches.len(), 1);
     assert!(harness.proposed.is_empty());
-    let hand_over = &harness.hand_overs[0];
-    assert_eq!((hand_over.worker, hand_over.row.attempt), (WorkerId(1), 1));
+    let dispatch = &harness.dispatches[0];
+    assert_eq!((dispatch.worker, dispatch.row.attempt), (WorkerId(1), 1));
     let until = harness.now.plus(TimeSpan::from_secs(30));
-    assert_eq!(hand_over.row.status, EffectStatus::Claimed { until });
+    assert_eq!(dispatch.row.status, EffectStatus::Claimed { until });
     assert_eq!(credit.left(), 4);
 }
 
@@ -45,7 +45,7 @@ fn nothing_is_claimed_without_credit_or_for_another_channel() {
     harness.input(Input::CreditAdded(WorkerId(1)));
     harness.commit_all();
     assert_eq!(
-        (n_claims(&harness), harness.hand_overs.len(), credit.left()),
+        (n_claims(&harness), harness.dispatches.len(), credit.left()),
         (1, 1, 0)
     );
 }
@@ -59,16 +59,16 @@ fn one_effect_of_a_channel_is_out_at_a_time_in_order_of_emission() {
     }
     harness.send("ann", "message_email", "mail");
     harness.commit_all();
-    assert_eq!(harness.hand_overs.len(), 2, "one for each channel");
+    assert_eq!(harness.dispatches.len(), 2, "one for each channel");
     let mut effects = Vec::new();
     for _ in 0..3 {
         let position = harness
-            .hand_overs
+            .dispatches
             .iter()
             .position(|h| h.row.destination.to_string() == "push");
-        let hand_over = harness.hand_overs.remove(position.expect("the next push"));
-        effects.push(hand_over.row.effect);
-        let ticket = harness.settle(&hand_over, Outcome::Delivered);
+        let dispatch = harness.dispatches.remove(position.expect("the next push"));
+        effects.push(dispatch.row.effect);
+        let ticket = harness.settle(&dispatch, Outcome::Delivered);
         harness.commit_all();
         assert!(matches!(
             harness.answer(ticket),
@@ -81,7 +81,7 @@ fn one_effect_of_a_channel_is_out_at_a_time_in_order_of_emission() {
     assert!(effects.is_sorted(), "{effects:?}");
     assert!(
         harness
-            .hand_overs
+            .dispatches
             .iter()
             .all(|h| h.row.destination.to_string() == "email")
     );
@@ -97,10 +97,10 @@ fn a_claim_whose_effect_went_out_holds_until_it_expires_though_its_stream_ended(
     harness.subscribe(2, &["push"], 10);
     harness.commit_all();
     harness.pass(TimeSpan::from_secs(29));
-    assert_eq!(harness.hand_overs.len(), 1);
+    assert_eq!(harness.dispatches.len(), 1);
     harness.pass(SECOND);
-    assert_eq!(harness.hand_overs.len(), 2);
-    let (first, second) = (&harness.hand_overs[0], &harness.hand_overs[1]);
+    assert_eq!(harness.dispatches.len(), 2);
+    let (first, second) = (&harness.dispatches[0], &harness.dispatches[1]);
     assert_eq!(first.row.effect, second.row.effect);
     assert_eq!((second.worker, second.row.attempt), (WorkerId(2), 2));
 }
@@ -113,9 +113,9 @@ fn an_effect_that_failed_for_now_comes_back_after_a_growing_pause() {
     harness.commit_all();
     let mut pauses = Vec::new();
     for _ in 0..4 {
-        let hand_over = harness.hand_overs.pop().expect("handed over");
+        let dispatch = harness.dispatches.pop().expect("handed over");
         let (reason, retry_at) = ("busy".to_owned(), harness.now);
-        harness.settle(&hand_over, Outcome::FailedForNow { reason, retry_at });
+        harness.settle(&dispatch, Outcome::FailedForNow { reason, retry_at });
         harness.commit_all();
         let failed_at = harness.now;
         let wake_at = harness.wake_at.expect("it is offered again");
@@ -128,7 +128,7 @@ fn an_effect_that_failed_for_now_comes_back_after_a_growing_pause() {
             "{pauses:?}"
         );
     }
-    assert_eq!(harness.hand_overs.len(), 1);
+    assert_eq!(harness.dispatches.len(), 1);
 }
 
 #[test]
@@ -139,12 +139,12 @@ fn a_worker_that_returns_everything_gets_it_again_after_growing_pauses() {
     harness.commit_all();
     let mut pauses = Vec::new();
     while pauses.len() < 16 {
-        let hand_over = harness.hand_overs.pop().expect("handed over");
+        let dispatch = harness.dispatches.pop().expect("handed over");
         let returned_at = harness.now;
-        harness.settle(&hand_over, Outcome::Returned { retry_at: None });
+        harness.settle(&dispatch, Outcome::Returned { retry_at: None });
         harness.commit_all();
         // The core wakes up in between to look at its clock.
-        while harness.hand_overs.is_empty() {
+        while harness.dispatches.is_empty() {
             let wake_at = harness.wake_at.expect("it is offered again");
             harness.pass(wake_at.since(harness.now));
         }
@@ -176,34 +176,34 @@ fn a_node_that_gives_the_same_effect_back_over_and_over_pauses_too() {
     harness.send("ann", "message_push", "1");
     harness.commit_all();
     for _ in 0..3 {
-        let hand_over = harness
-            .hand_overs
+        let dispatch = harness
+            .dispatches
             .pop()
             .expect("handed over in the same instant");
-        harness.input(Input::Unsent(Box::new(hand_over)));
+        harness.input(Input::Unsent(Box::new(dispatch)));
         harness.commit_all();
     }
     let fourth = harness
-        .hand_overs
+        .dispatches
         .pop()
         .expect("handed over in the same instant");
     harness.input(Input::Unsent(Box::new(fourth)));
     harness.commit_all();
-    assert!(harness.hand_overs.is_empty());
+    assert!(harness.dispatches.is_empty());
     harness.pass(TimeSpan::from_ms(1_250));
-    let fifth = harness.hand_overs.pop().expect("handed over after a pause");
+    let fifth = harness.dispatches.pop().expect("handed over after a pause");
     // A failure in between, or a claim that runs out, and nothing is in a row any more.
     let (reason, retry_at) = ("busy".to_owned(), harness.now);
     harness.settle(&fifth, Outcome::FailedForNow { reason, retry_at });
     harness.commit_all();
     harness.pass(TimeSpan::from_secs(2));
     let sixth = harness
-        .hand_overs
+        .dispatches
         .pop()
         .expect("handed over after its backoff");
     harness.input(Input::Unsent(Box::new(sixth)));
     harness.commit_all();
-    assert_eq!(harness.hand_overs.len(), 1, "in the same instant");
+    assert_eq!(harness.dispatches.len(), 1, "in the same instant");
     assert_eq!(harness.core.counters().of_facts.n_returns, 5);
 }
 
@@ -213,18 +213,18 @@ fn a_worker_that_returns_an_effect_may_ask_for_a_pause() {
     harness.subscribe(1, &["push"], 100);
     harness.send("ann", "message_push", "1");
     harness.commit_all();
-    let hand_over = harness.hand_overs.pop().expect("handed over");
+    let dispatch = harness.dispatches.pop().expect("handed over");
     let retry_at = Some(harness.now.plus(TimeSpan::from_secs(7)));
-    harness.settle(&hand_over, Outcome::Returned { retry_at });
+    harness.settle(&dispatch, Outcome::Returned { retry_at });
     harness.commit_all();
     harness.pass(TimeSpan::from_ms(6_999));
-    assert!(harness.hand_overs.is_empty());
+    assert!(harness.dispatches.is_empty());
     harness.pass(TimeSpan::from_ms(1));
-    assert_eq!(harness.hand_overs.len(), 1);
+    assert_eq!(harness.dispatches.len(), 1);
 }
 
 #[test]
-fn a_session_that_ends_drops_hand_overs_and_a_new_one_offers_after_the_claim() {
+fn a_session_that_ends_drops_dispatches_and_a_new_one_offers_after_the_claim() {
     let mut harness = CoreHarness::leading();
     let credit = harness.subscribe(1, &["push"], 3);
     harness.send("ann", "message_push", "1");
@@ -235,12 +235,12 @@ fn a_session_that_ends_drops_hand_overs_and_a_new_one_offers_after_the_claim() {
     assert_eq!(credit.left(), 3, "it was not handed over");
     harness.commit_all();
     assert!(
-        harness.hand_overs.is_empty(),
+        harness.dispatches.is_empty(),
         "the claim of the former session holds"
     );
     harness.pass(TimeSpan::from_secs(30));
-    assert_eq!(harness.hand_overs.len(), 1);
-    assert_eq!(harness.hand_overs[0].row.attempt, 2);
+    assert_eq!(harness.dispatches.len(), 1);
+    assert_eq!(harness.dispatches[0].row.attempt, 2);
 }
 
 #[test]
@@ -254,16 +254,16 @@ fn a_claim_applied_too_late_is_given_back_and_offered_again_at_once() {
         .plus(SECOND)
         .plus(TimeSpan::from_ms(1));
     harness.commit();
-    assert!(harness.hand_overs.is_empty());
+    assert!(harness.dispatches.is_empty());
     assert_eq!(harness.core.counters().n_claims_unused, 1);
     harness.commit_all();
-    let attempts: Vec<u32> = harness.hand_overs.iter().map(|h| h.row.attempt).collect();
+    let attempts: Vec<u32> = harness.dispatches.iter().map(|h| h.row.attempt).collect();
     assert_eq!(attempts, [2], "in the same instant, as another attempt");
     assert_eq!(credit.left(), 0);
 }
 
 #[test]
-fn a_clock_that_is_set_back_makes_no_late_hand_over_timely() {
+fn a_clock_that_is_set_back_makes_no_late_dispatch_timely() {
     let mut harness = CoreHarness::leading();
     harness.subscribe(1, &["push"], 1);
     harness.send("ann", "message_push", "1");
@@ -272,7 +272,7 @@ fn a_clock_that_is_set_back_makes_no_late_hand_over_timely() {
     harness.now = harness.now.minus(TimeSpan::from_secs(3_600 - 3));
     harness.monotonic_ahead = hour;
     harness.commit();
-    assert!(harness.hand_overs.is_empty());
+    assert!(harness.dispatches.is_empty());
     assert_eq!(harness.core.counters().n_claims_unused, 1);
 }
 
@@ -284,10 +284,10 @@ fn what_was_claimed_for_a_worker_that_left_meanwhile_goes_to_another_at_once() {
     harness.input(Input::Unsubscribe(WorkerId(1)));
     harness.subscribe(2, &["push"], 10);
     harness.commit_all();
-    let [hand_over] = harness.hand_overs.as_slice() else {
-        panic!("handed over once: {:?}", harness.hand_overs)
+    let [dispatch] = harness.dispatches.as_slice() else {
+        panic!("handed over once: {:?}", harness.dispatches)
     };
-    assert_eq!((hand_over.worker, hand_over.row.attempt), (WorkerId(2), 2));
+    assert_eq!((dispatch.worker, dispatch.row.attempt), (WorkerId(2), 2));
 }
 
 #[test]
@@ -296,16 +296,16 @@ fn an_effect_that_did_not_go_out_is_given_back_once() {
     harness.subscribe(1, &["push"], 10);
     harness.send("ann", "message_push", "1");
     harness.commit_all();
-    let first = harness.hand_overs.pop().expect("handed over");
+    let first = harness.dispatches.pop().expect("handed over");
     harness.input(Input::Unsent(Box::new(first.clone())));
     harness.commit_all();
-    let second = harness.hand_overs.pop().expect("handed over again");
+    let second = harness.dispatches.pop().expect("handed over again");
     assert_eq!((first.row.attempt, second.row.attempt), (1, 2));
     // Said again, it speaks of an attempt that is over, and leaves the second one alone.
     harness.input(Input::Unsent(Box::new(first)));
     harness.commit_all();
     harness.pass(TimeSpan::from_secs(29));
-    assert!(harness.hand_overs.is_empty());
+    assert!(harness.dispatches.is_empty());
     harness.settle(&second, Outcome::Sent);
     harness.commit_all();
     assert!(harness.state("ann").outbox.is_empty());
@@ -317,9 +317,9 @@ fn a_former_leader_gives_nothing_back() {
     harness.subscribe(1, &["push"], 10);
     harness.send("ann", "message_push", "1");
     harness.commit_all();
-    let hand_over = harness.hand_overs.pop().expect("handed over");
+    let dispatch = harness.dispatches.pop().expect("handed over");
     harness.input(Input::LeadershipLost);
-    harness.input(Input::Unsent(Box::new(hand_over)));
+    harness.input(Input::Unsent(Box::new(dispatch)));
     assert!(harness.proposed.is_empty());
     assert_eq!(harness.core.status(harness.now).n_mailed, 0);
 }
@@ -339,7 +339,7 @@ fn effects_of_before_are_found_when_a_worker_comes() {
     harness.subscribe(1, &["push"], 1_000);
     harness.commit_all();
     harness.pass(SECOND);
-    assert_eq!(harness.hand_overs.len(), 500);
+    assert_eq!(harness.dispatches.len(), 500);
 }
 
 #[test]
@@ -352,11 +352,11 @@ fn workers_take_turns() {
     }
     harness.commit_all();
     let n_first = harness
-        .hand_overs
+        .dispatches
         .iter()
         .filter(|h| h.worker == WorkerId(1))
         .count();
-    assert_eq!((harness.hand_overs.len(), n_first), (40, 20));
+    assert_eq!((harness.dispatches.len(), n_first), (40, 20));
 }
 
 #[test]
@@ -365,9 +365,9 @@ fn an_outcome_for_an_effect_that_is_gone_is_settled() {
     harness.subscribe(1, &["push"], 1);
     harness.send("ann", "message_push", "1");
     harness.commit_all();
-    let hand_over = harness.hand_overs.pop().unwrap();
-    harness.settle(&hand_over, Outcome::Delivered);
-    let again = harness.settle(&hand_over, Outcome::Delivered);
+    let dispatch = harness.dispatches.pop().unwrap();
+    harness.settle(&dispatch, Outcome::Delivered);
+    let again = harness.settle(&dispatch, Outcome::Delivered);
     harness.commit_all();
     assert!(matches!(
         harness.answer(again),
@@ -391,7 +391,7 @@ fn an_effect_that_falls_gives_the_credit_of_its_claim_back() {
     assert_eq!(credit.left(), 3);
     harness.commit_all();
     assert_eq!(
-        (harness.hand_overs.len(), credit.left()),
+        (harness.dispatches.len(), credit.left()),
         (1, 2),
         "decided again"
     );
@@ -410,9 +410,9 @@ fn an_effect_emitted_in_flight_is_claimed_when_credit_comes_and_leaves_when_both
         "the effect, and its claim behind it"
     );
     harness.commit();
-    assert!(harness.hand_overs.is_empty());
+    assert!(harness.dispatches.is_empty());
     harness.commit();
-    assert_eq!(harness.hand_overs.len(), 1);
+    assert_eq!(harness.dispatches.len(), 1);
 }
 
 #[test]
@@ -428,10 +428,10 @@ fn what_has_waited_for_credit_goes_before_what_was_just_emitted() {
     harness.send("new", "message_push", "1");
     harness.commit_all();
     let position = |name: &str| {
-        let mut handed = harness.hand_overs.iter();
+        let mut handed = harness.dispatches.iter();
         handed.position(|h| h.customer.customer.as_str() == name)
     };
-    assert_eq!(harness.hand_overs.len(), CLAIMS_WAITING_MAX + 11);
+    assert_eq!(harness.dispatches.len(), CLAIMS_WAITING_MAX + 11);
     assert!(position("new") > position("old137"));
 }
 
@@ -452,11 +452,11 @@ fn a_deep_outbox_of_one_workspace_does_not_hold_up_another() {
     harness.input(Input::CreditAdded(WorkerId(1)));
     harness.commit();
     let of_other = harness
-        .hand_overs
+        .dispatches
         .iter()
         .filter(|h| h.worker == WorkerId(2));
     assert_eq!(of_other.count(), 4, "all of them in the first batch");
-    assert!(harness.hand_overs.len() <= CLAIMS_WAITING_MAX);
+    assert!(harness.dispatches.len() <= CLAIMS_WAITING_MAX);
     harness.commit_all();
-    assert_eq!(harness.hand_overs.len(), CLAIMS_WAITING_MAX * 4 + 4);
+    assert_eq!(harness.dispatches.len(), CLAIMS_WAITING_MAX * 4 + 4);
 }

@@ -25,7 +25,7 @@ use crate::DecidedEntry;
 use crate::core::clock::virtual_instant;
 use crate::core::limits::QUARANTINE_SIZE_BYTES_MAX;
 use crate::core::{
-    Answer, ConfirmationId, CoreOptions, Destinations, HandOver, Input, MemoryBounds, Output,
+    Answer, ConfirmationId, CoreOptions, Destinations, Dispatch, Input, MemoryBounds, Output,
     PartitionCore, ProposalId, Refusal, Subscription, TicketId, WorkerCredit, WorkerId,
 };
 use crate::error::PartitionError;
@@ -216,7 +216,7 @@ pub(super) struct CoreHarness {
     pub(super) proposed: VecDeque<(ProposalId, Arc<DecidedEntry>)>,
     pub(super) answers: BTreeMap<TicketId, Vec<Answer>>,
     pub(super) reads: BTreeMap<TicketId, Result<(), Refusal>>,
-    pub(super) hand_overs: Vec<HandOver>,
+    pub(super) dispatches: Vec<Dispatch>,
     pub(super) confirmations: VecDeque<ConfirmationId>,
     pub(super) wake_at: Option<Timestamp>,
     pub(super) stopped: Option<String>,
@@ -284,7 +284,7 @@ impl CoreHarness {
             proposed: VecDeque::new(),
             answers: BTreeMap::new(),
             reads: BTreeMap::new(),
-            hand_overs: Vec::new(),
+            dispatches: Vec::new(),
             confirmations: VecDeque::new(),
             wake_at: None,
             stopped: None,
@@ -333,7 +333,7 @@ impl CoreHarness {
                 Output::ConfirmLeadership(confirmation) => {
                     self.confirmations.push_back(confirmation);
                 }
-                Output::HandOver(hand_over) => self.hand_overs.push(hand_over),
+                Output::Dispatch(dispatch) => self.dispatches.push(dispatch),
                 Output::WakeAt(at) => self.wake_at = Some(at),
                 Output::Stopped { reason } => self.stopped = Some(reason),
             }
@@ -472,15 +472,15 @@ impl CoreHarness {
         pool
     }
 
-    /// Says what became of the effect handed over last.
-    pub(super) fn settle(&mut self, hand_over: &HandOver, outcome: Outcome) -> TicketId {
+    /// Says what became of the effect dispatched last.
+    pub(super) fn settle(&mut self, dispatch: &Dispatch, outcome: Outcome) -> TicketId {
         let command = Command::Settle {
-            generation: hand_over.row.generation,
-            effect: hand_over.row.effect,
-            attempt: hand_over.row.attempt,
+            generation: dispatch.row.generation,
+            effect: dispatch.row.effect,
+            attempt: dispatch.row.attempt,
             outcome,
         };
-        self.submit(vec![(hand_over.customer.clone(), command)])
+        self.submit(vec![(dispatch.customer.clone(), command)])
     }
 
     pub(super) fn state(&self, customer: &str) -> Arc<CustomerState> {

@@ -81,32 +81,32 @@ fn unclaimed_effects_are_offered_at_once_and_claimed_ones_when_their_claim_has_r
     harness.subscribe(1, &["push"], 10);
     harness.send("ann", "message_push", "1");
     harness.commit_all();
-    assert_eq!(harness.hand_overs.len(), 1, "claimed");
+    assert_eq!(harness.dispatches.len(), 1, "claimed");
     harness.input(Input::Unsubscribe(WorkerId(1)));
     harness.send("bob", "message_push", "1");
     harness.commit_all();
-    assert_eq!(harness.hand_overs.len(), 1, "nobody takes it");
+    assert_eq!(harness.dispatches.len(), 1, "nobody takes it");
     // Subscribed while it follows: the subscription stands when it leads.
     harness.input(Input::LeadershipLost);
     let credit = harness.subscribe(2, &["push"], 10);
     harness.pass(TimeSpan::from_secs(1));
     assert_eq!(
-        (harness.hand_overs.len(), credit.left()),
+        (harness.dispatches.len(), credit.left()),
         (1, 10),
         "a follower hands nothing over"
     );
     harness.input(Input::LeadershipGained);
     harness.commit_all();
-    assert_eq!(harness.hand_overs.len(), 2, "what was unclaimed");
-    let unclaimed = harness.hand_overs.pop().expect("it");
+    assert_eq!(harness.dispatches.len(), 2, "what was unclaimed");
+    let unclaimed = harness.dispatches.pop().expect("it");
     assert_eq!(unclaimed.customer.customer.as_str(), "bob");
     harness.settle(&unclaimed, Outcome::Sent);
     harness.commit_all();
     harness.pass(TimeSpan::from_secs(27));
-    assert_eq!(harness.hand_overs.len(), 1, "the claim still holds");
+    assert_eq!(harness.dispatches.len(), 1, "the claim still holds");
     harness.pass(TimeSpan::from_secs(3));
-    assert_eq!(harness.hand_overs.len(), 2, "its claim has run out");
-    let again = harness.hand_overs.last().expect("it");
+    assert_eq!(harness.dispatches.len(), 2, "its claim has run out");
+    let again = harness.dispatches.last().expect("it");
     assert_eq!(
         (again.customer.customer.as_str(), again.row.attempt),
         ("ann", 2)
@@ -114,7 +114,7 @@ fn unclaimed_effects_are_offered_at_once_and_claimed_ones_when_their_claim_has_r
 }
 
 #[test]
-fn a_claim_that_was_not_applied_is_never_handed_over() {
+fn a_claim_that_was_not_applied_is_never_dispatched() {
     let mut harness = CoreHarness::leading();
     let credit = harness.subscribe(1, &["push"], 3);
     harness.send("ann", "message_push", "1");
@@ -124,11 +124,11 @@ fn a_claim_that_was_not_applied_is_never_handed_over() {
         .expect("the turn with its claim");
     harness.input(Input::LeadershipLost);
     harness.report(proposal, ProposeResult::Lost);
-    assert!(harness.hand_overs.is_empty());
+    assert!(harness.dispatches.is_empty());
     assert_eq!(credit.left(), 3, "its credit came back");
     harness.input(Input::LeadershipGained);
     harness.commit_all();
-    assert!(harness.hand_overs.is_empty(), "the effect never was");
+    assert!(harness.dispatches.is_empty(), "the effect never was");
     let claims =
         harness.n_facts(|body| matches!(body, FactBody::Effect(EffectFact::Claimed { .. })));
     assert_eq!(claims, 0);

@@ -17,8 +17,8 @@ fn a_channel_is_given_no_more_than_its_rate_and_others_go_on() {
     }
     harness.commit_all();
     let n_sent = |harness: &CoreHarness, channel: &str| {
-        let sent = harness.hand_overs.iter();
-        let to = sent.filter_map(|hand_over| hand_over.row.destination.channel());
+        let sent = harness.dispatches.iter();
+        let to = sent.filter_map(|dispatch| dispatch.row.destination.channel());
         to.filter(|to| to.as_str() == channel).count()
     };
     assert_eq!(n_sent(&harness, "push"), 9);

@@ -21,9 +21,9 @@ use journey_types::{
 };
 use parking_lot::Mutex;
 
-use self::model::{Answer, CHANNELS, Dispatch, Model, N_REQUESTS, PURPOSES, Violation, purpose_of};
+use self::model::{Answer, Attempt, CHANNELS, Model, N_REQUESTS, PURPOSES, Violation, purpose_of};
 use super::{catalog, key, options, purchase};
-use crate::core::{Destinations, HandOver, Input, Subscription, WorkerCredit, WorkerId};
+use crate::core::{Destinations, Dispatch, Input, Subscription, WorkerCredit, WorkerId};
 use crate::solo::{AnsweredEffects, SoloOptions, SoloPartition};
 
 /// Scripts in every run, and with `RUN_SLOW_TESTS`. One takes about a quarter of a second.
@@ -106,8 +106,8 @@ struct Run {
     catalog: Catalog,
     model: Model,
     credit: WorkerCredit,
-    in_flight: Vec<(HandOver, Dispatch)>,
-    sent: Vec<(HandOver, Dispatch)>,
+    in_flight: Vec<(Dispatch, Attempt)>,
+    sent: Vec<(Dispatch, Attempt)>,
     /// The journeys for which a refusal or a withdrawal was recorded.
     explained: Arc<Mutex<BTreeSet<JourneyId>>>,
     seed: usize,
@@ -358,7 +358,7 @@ impl Run {
         self.credit.add(1);
         self.solo.input(Input::Wake).unwrap();
         assert!(self.credit.withdraw() <= 1);
-        let Some(taken) = self.solo.take_hand_overs().pop() else {
+        let Some(taken) = self.solo.take_dispatches().pop() else {
             return Ok(false);
         };
         let message = taken.row.message().unwrap();
@@ -368,7 +368,7 @@ impl Run {
                 .any(|it| Some(it.trim()) == message.address.as_deref())
         };
         let requests = message.rendered["body"].split_whitespace();
-        let dispatch = Dispatch {
+        let attempt = Attempt {
             to: IDS
                 .into_iter()
                 .find(|it| key(it) == taken.customer)
@@ -378,14 +378,14 @@ impl Run {
             requests: requests.map(|it| it.parse().unwrap()).collect(),
             at: self.solo.now(),
         };
-        writeln!(self.log, "{dispatch:?}").unwrap();
-        self.model.check(&dispatch)?;
-        self.in_flight.push((taken, dispatch));
+        writeln!(self.log, "{attempt:?}").unwrap();
+        self.model.check(&attempt)?;
+        self.in_flight.push((taken, attempt));
         Ok(true)
     }
 
     fn settle_one(&mut self) {
-        let Some((taken, dispatch)) = self.in_flight.pop() else {
+        let Some((taken, attempt)) = self.in_flight.pop() else {
             return;
         };
         let reason = "rejected".to_owned();
@@ -396,19 +396,19 @@ impl Run {
             },
             1 => Outcome::FailedForGood { reason },
             2 => {
-                self.bounce(&taken, &dispatch);
+                self.bounce(&taken, &attempt);
                 Outcome::FailedForGood { reason }
             }
             _ => Outcome::Sent,
         };
-        self.settle(taken, dispatch, outcome);
+        self.settle(taken, attempt, outcome);
     }
 
-    fn settle(&mut self, taken: HandOver, dispatch: Dispatch, outcome: Outcome) {
+    fn settle(&mut self, taken: Dispatch, attempt: Attempt, outcome: Outcome) {
         let is_sent = outcome == Outcome::Sent;
         match outcome {
-            Outcome::Sent => self.model.send(&dispatch),
-            Outcome::FailedForGood { .. } => self.model.fail(&dispatch),
+            Outcome::Sent => self.model.send(&attempt),
+            Outcome::FailedForGood { .. } => self.model.fail(&attempt),
             _ => {}
         }
         let id = taken.row.id(ORIGIN, &taken.customer);
@@ -420,30 +420,30 @@ impl Run {
         };
         self.command(id.customer.customer.as_str(), command);
         if is_sent {
-            self.n_digests += usize::from(dispatch.requests.len() > 1);
-            self.sent.push((taken, dispatch));
+            self.n_digests += usize::from(attempt.requests.len() > 1);
+            self.sent.push((taken, attempt));
         }
     }
 
     fn bounce_late(&mut self) {
-        if let Some((taken, dispatch)) = self.sent.pop() {
-            self.model.bounce_late(&dispatch);
-            self.bounce(&taken, &dispatch);
+        if let Some((taken, attempt)) = self.sent.pop() {
+            self.model.bounce_late(&attempt);
+            self.bounce(&taken, &attempt);
         }
     }
 
-    fn bounce(&mut self, taken: &HandOver, dispatch: &Dispatch) {
+    fn bounce(&mut self, taken: &Dispatch, attempt: &Attempt) {
         let address = taken.row.message().unwrap().address.clone().unwrap();
         let properties = [
             (
                 "effect_id",
                 Value::text(taken.row.id(ORIGIN, &taken.customer).to_string()),
             ),
-            ("channel", Value::text(dispatch.channel)),
+            ("channel", Value::text(attempt.channel)),
             ("address", Value::text(address)),
         ];
-        self.event(dispatch.to, "message_bounced", &properties, TimeSpan::ZERO);
-        self.model.suppress(dispatch.channel, dispatch.address);
+        self.event(attempt.to, "message_bounced", &properties, TimeSpan::ZERO);
+        self.model.suppress(attempt.channel, attempt.address);
     }
 
     /// Ends every pause and lets a reliable worker take whatever is left.
@@ -453,8 +453,8 @@ impl Run {
         }
         for _ in 0..2 * N_REQUESTS {
             while !self.in_flight.is_empty() || self.dispatch()? {
-                let (taken, dispatch) = self.in_flight.pop().unwrap();
-                self.settle(taken, dispatch, Outcome::Sent);
+                let (taken, attempt) = self.in_flight.pop().unwrap();
+                self.settle(taken, attempt, Outcome::Sent);
             }
             self.advance(TimeSpan::from_secs(61 * 60));
         }
@@ -470,8 +470,8 @@ impl Run {
             self.ask(IDS[0]);
             self.model.note_skip_reasons();
             while self.dispatch()? {
-                let (taken, dispatch) = self.in_flight.pop().unwrap();
-                self.settle(taken, dispatch, Outcome::Sent);
+                let (taken, attempt) = self.in_flight.pop().unwrap();
+                self.settle(taken, attempt, Outcome::Sent);
             }
         }
         self.advance(TimeSpan::from_secs(59 * 60 + 15));

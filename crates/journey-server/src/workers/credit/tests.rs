@@ -11,7 +11,7 @@ const fn at(ms: i64) -> Timestamp {
 }
 
 /// The claim of an effect on its first attempt.
-fn hand_over(effect: u64, until: Timestamp) -> HandOver {
+fn dispatch(effect: u64, until: Timestamp) -> Dispatch {
     let row = OutboxRow {
         emitter: None,
         effect: EffectKey::own(effect),
@@ -38,14 +38,14 @@ fn hand_over(effect: u64, until: Timestamp) -> HandOver {
         launch: None,
         withdrawn: None,
     };
-    HandOver {
+    Dispatch {
         worker: WorkerId(1),
         customer: CustomerKey {
             workspace: WorkspaceId::default_workspace(),
             customer: "ann".parse().unwrap(),
         },
         row: Box::new(row),
-        hand_over_by: tokio::time::Instant::now().into_std(),
+        dispatch_by: tokio::time::Instant::now().into_std(),
     }
 }
 
@@ -60,8 +60,8 @@ fn with_used(n_credit: u32, n_used: u32) -> Ledger {
 #[test]
 fn an_answered_effect_frees_its_credit_once() {
     let mut ledger = with_used(2, 1);
-    let first = hand_over(1, at(30_000));
-    ledger.handed_over(&first, at(0));
+    let first = dispatch(1, at(30_000));
+    ledger.dispatched(&first, at(0));
     assert_eq!(ledger.credit.left(), 1);
     assert!(ledger.answered([Attempt::of(&first)]));
     assert_eq!(ledger.credit.left(), 2);
@@ -73,11 +73,11 @@ fn an_answered_effect_frees_its_credit_once() {
 #[test]
 fn what_was_not_handed_out_here_frees_nothing() {
     let mut ledger = with_used(2, 1);
-    ledger.handed_over(&hand_over(1, at(30_000)), at(0));
-    let foreign = Attempt::of(&hand_over(2, at(30_000)));
+    ledger.dispatched(&dispatch(1, at(30_000)), at(0));
+    let foreign = Attempt::of(&dispatch(2, at(30_000)));
     let later = Attempt {
         attempt: 2,
-        ..Attempt::of(&hand_over(1, at(30_000)))
+        ..Attempt::of(&dispatch(1, at(30_000)))
     };
     assert!(!ledger.answered([foreign, later]));
     assert_eq!(ledger.credit.left(), 1);
@@ -86,8 +86,8 @@ fn what_was_not_handed_out_here_frees_nothing() {
 #[test]
 fn an_expired_effect_frees_its_credit_and_its_late_answer_does_not() {
     let mut ledger = with_used(1, 1);
-    let first = hand_over(1, at(30_000));
-    ledger.handed_over(&first, at(10));
+    let first = dispatch(1, at(30_000));
+    ledger.dispatched(&first, at(10));
     assert_eq!(
         ledger.next_look(at(10)),
         Some(Duration::from_millis(29_990))
@@ -110,8 +110,8 @@ fn what_comes_too_late_is_not_held() {
 #[test]
 fn credit_never_passes_its_bound_whatever_is_asked_for() {
     let mut ledger = with_used(WORKER_CREDIT_MAX, 1);
-    let first = hand_over(1, at(30_000));
-    ledger.handed_over(&first, at(0));
+    let first = dispatch(1, at(30_000));
+    ledger.dispatched(&first, at(0));
     assert!(!ledger.grant(u32::MAX), "one of them is held");
     assert!(ledger.answered([Attempt::of(&first)]));
     assert!(!ledger.grant(1));
@@ -139,7 +139,7 @@ fn what_is_lent_out_is_what_no_claim_has_taken() {
     assert_eq!(ledger.credit.left(), 3);
     // The two claims under way come through: their credit was not lent.
     for effect in [1, 2] {
-        ledger.handed_over(&hand_over(effect, at(30_000)), at(0));
+        ledger.dispatched(&dispatch(effect, at(30_000)), at(0));
     }
     assert_eq!(ledger.n_with_partitions, 3);
 }

@@ -26,7 +26,7 @@ pub(super) struct Answer {
 }
 
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Dispatch {
+pub(super) struct Attempt {
     pub(super) to: Name,
     pub(super) channel: Name,
     pub(super) address: usize,
@@ -74,7 +74,7 @@ pub(super) struct Model {
     suppressed: BTreeSet<(Name, usize)>,
     purchases: Vec<(Name, Timestamp)>,
     requests: Vec<Request>,
-    sent: Vec<Dispatch>,
+    sent: Vec<Attempt>,
 }
 
 impl Model {
@@ -126,20 +126,20 @@ impl Model {
     }
 
     /// Returns the rule that a dispatch breaks.
-    pub(super) fn check(&self, dispatch: &Dispatch) -> Result<(), Violation> {
-        let &Dispatch { to, channel, .. } = dispatch;
-        let cap_of = |it: &Dispatch| match (purpose_of(it.requests[0]), it.channel) {
+    pub(super) fn check(&self, attempt: &Attempt) -> Result<(), Violation> {
+        let &Attempt { to, channel, .. } = attempt;
+        let cap_of = |it: &Attempt| match (purpose_of(it.requests[0]), it.channel) {
             ("service", "sms") => Some(TimeSpan::from_secs(30 * 60)),
             ("service", _) => None,
             _ => Some(TimeSpan::from_hours(1)),
         };
-        let fills_cap = |it: &Dispatch| {
-            let per = cap_of(it).filter(|_| it.to == to && cap_of(it) == cap_of(dispatch));
+        let fills_cap = |it: &Attempt| {
+            let per = cap_of(it).filter(|_| it.to == to && cap_of(it) == cap_of(attempt));
             per.is_some_and(|per| self.now < it.at.plus(per))
         };
-        for &number in &dispatch.requests {
+        for &number in &attempt.requests {
             let request = &self.requests[number];
-            let is_digest = dispatch.requests.len() > 1;
+            let is_digest = attempt.requests.len() > 1;
             let lacks_consent = !self.has_consent(to, purpose_of(number), channel);
             let mut answers = self.answers.iter().filter(|it| self.person(it.id) == to);
             let newest = answers.rfind(|it| it.purpose.is_none_or(|it| it == purpose_of(number)));
@@ -148,7 +148,7 @@ impl Model {
                 ("wrong person", self.person(request.id) != to),
                 (
                     "stale address",
-                    self.address(to, channel) != dispatch.address,
+                    self.address(to, channel) != attempt.address,
                 ),
                 ("suppressed address", !self.is_reachable(to, channel)),
                 (
@@ -285,28 +285,28 @@ impl Model {
         }
     }
 
-    pub(super) fn send(&mut self, dispatch: &Dispatch) {
-        self.sent.push(dispatch.clone());
-        dispatch
+    pub(super) fn send(&mut self, attempt: &Attempt) {
+        self.sent.push(attempt.clone());
+        attempt
             .requests
             .iter()
             .for_each(|it| self.requests[*it].is_sent = true);
     }
 
-    pub(super) fn fail(&mut self, dispatch: &Dispatch) {
-        for number in &dispatch.requests {
+    pub(super) fn fail(&mut self, attempt: &Attempt) {
+        for number in &attempt.requests {
             self.requests[*number]
                 .failed_channels
-                .insert(dispatch.channel);
+                .insert(attempt.channel);
             self.requests[*number].is_explained = true;
         }
     }
 
     /// A late bounce may start a fallback, but need not.
-    pub(super) fn bounce_late(&mut self, dispatch: &Dispatch) {
-        self.sent.retain(|it| it != dispatch);
-        self.fail(dispatch);
-        for number in &dispatch.requests {
+    pub(super) fn bounce_late(&mut self, attempt: &Attempt) {
+        self.sent.retain(|it| it != attempt);
+        self.fail(attempt);
+        for number in &attempt.requests {
             let request = &mut self.requests[*number];
             (request.is_sent, request.was_obstructed) = (false, true);
         }

@@ -1,4 +1,4 @@
-//! Every effect that was emitted was handed over at least once or withdrawn with a journaled
+//! Every effect that was emitted was dispatched at least once or withdrawn with a journaled
 //! reason.
 
 use crate::world::World;
@@ -7,8 +7,8 @@ pub(super) fn check(world: &World) -> Result<(), String> {
     let (emitted, withdrawn) = world.oracle.emitted_and_withdrawn();
     let settled = world.oracle.terminal_outcomes();
     for effect in &emitted {
-        let was_handed_over = world.oracle.hand_overs.contains_key(effect);
-        if !was_handed_over && !withdrawn.contains(effect) {
+        let was_dispatched = world.oracle.dispatches.contains_key(effect);
+        if !was_dispatched && !withdrawn.contains(effect) {
             return Err(format!(
                 "effect {effect:?} was neither handed over nor withdrawn"
             ));

@@ -256,7 +256,7 @@ async fn work_at(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_was_frozen_hands_over_nothing_that_the_next_one_did() -> anyhow::Result<()> {
+async fn a_leader_that_was_frozen_dispatches_nothing_that_the_next_one_did() -> anyhow::Result<()> {
     const N_HELD: usize = 8;
     let rounds = if slow_tests_wanted() { 10 } else { 1 };
     let cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
@@ -333,12 +333,12 @@ async fn a_leader_that_was_frozen_hands_over_nothing_that_the_next_one_did() -> 
                 .get("next")
                 .copied()
                 .unwrap_or(0);
-            // Longer than a claim may wait for its hand-over.
+            // Longer than a claim may wait for its dispatch.
             let is_over = frozen.elapsed() > Duration::from_secs(3);
             (led >= f64::from(PARTITIONS) && now >= at_freeze + 100 && is_over).then_some(())
         })
         .await?;
-        // What the old leader handed over before has its outcome through others meanwhile.
+        // What the old leader dispatched before has its outcome through others meanwhile.
         let held = held.lock().await.clone();
         assert_eq!(held.len(), N_HELD);
         let elsewhere = client_of(&cluster, next).await?;

@@ -1,7 +1,7 @@
-//! A hand-over in the wire form.
+//! A dispatch in the wire form.
 
 use journey_customer::{EffectBody, EffectStatus};
-use journey_partition::HandOver;
+use journey_partition::Dispatch;
 use journey_proto::v1 as wire;
 use journey_types::Destination;
 
@@ -11,17 +11,17 @@ use crate::node::Node;
 impl Node {
     /// The token by which bounces and receipts find a message. A message without an address has none.
     #[must_use]
-    pub fn message_token(&self, hand_over: &HandOver) -> Option<String> {
-        let HandOver { customer, row, .. } = hand_over;
+    pub fn message_token(&self, dispatch: &Dispatch) -> Option<String> {
+        let Dispatch { customer, row, .. } = dispatch;
         row.token(self.cluster_key(), self.origin_at(row.created_at), customer)
     }
 }
 
 /// The effect as its worker gets it.
-pub(super) fn effect_to_wire(node: &Node, hand_over: HandOver) -> wire::Effect {
-    let origin = node.origin_at(hand_over.row.created_at);
-    let message_token = node.message_token(&hand_over).unwrap_or_default();
-    let HandOver { customer, row, .. } = hand_over;
+pub(super) fn effect_to_wire(node: &Node, dispatch: Dispatch) -> wire::Effect {
+    let origin = node.origin_at(dispatch.row.created_at);
+    let message_token = node.message_token(&dispatch).unwrap_or_default();
+    let Dispatch { customer, row, .. } = dispatch;
     let until = match row.status {
         EffectStatus::Claimed { until } => Some(timestamp_to_wire(until)),
         EffectStatus::Open | EffectStatus::Retrying { .. } | EffectStatus::Held { .. } => None,

@@ -1,9 +1,9 @@
 //! Messages as workers were handed them, in the order of the journal.
 //!
-//! The moment of a hand-over is the stamp of its claim, for which the rules are asked. It is what
+//! The moment of a dispatch is the stamp of its claim, for which the rules are asked. It is what
 //! the leader's clock says, unless an earlier stamp is later: stamps never go back, also from one
 //! leader to the next, so one whose clock is behind stands still until it has caught up. The
-//! message leaves when the claim is applied, at most `HAND_OVER_AFTER_TURN_MAX` later: what the
+//! message leaves when the claim is applied, at most `DISPATCH_AFTER_TURN_MAX` later: what the
 //! customer says in that time comes too late. Both are looked at where they happen, in
 //! `world/watch.rs`.
 
@@ -17,7 +17,7 @@ use crate::world::World;
 
 /// A message that a worker was handed.
 #[derive(Clone, Copy)]
-pub(super) struct HandOver<'w> {
+pub(super) struct Dispatch<'w> {
     pub(super) customer: &'w CustomerKey,
     pub(super) effect: EffectKey,
     pub(super) attempt: u32,
@@ -25,7 +25,7 @@ pub(super) struct HandOver<'w> {
     pub(super) message: &'w MessageGranted,
 }
 
-impl fmt::Display for HandOver<'_> {
+impl fmt::Display for Dispatch<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (customer, effect, at) = (&self.customer.customer, self.effect, self.at);
         let (purpose, channel) = (&self.message.purpose, &self.message.channel);
@@ -36,10 +36,10 @@ impl fmt::Display for HandOver<'_> {
     }
 }
 
-/// Shows each hand-over with what the journal says of its customer before it.
+/// Shows each dispatch with what the journal says of its customer before it.
 pub(super) fn look_at_each<'w>(
     world: &'w World,
-    mut look: impl FnMut(HandOver<'w>, &[&'w Fact]) -> Result<(), String>,
+    mut look: impl FnMut(Dispatch<'w>, &[&'w Fact]) -> Result<(), String>,
 ) -> Result<(), String> {
     let mut before: BTreeMap<&CustomerKey, Vec<&Fact>> = BTreeMap::new();
     let mut granted = BTreeMap::new();
@@ -54,14 +54,14 @@ pub(super) fn look_at_each<'w>(
             && let Some(message) = granted.get(&(customer, *effect))
             && went_out(world, (customer, *effect), *attempt)
         {
-            let hand_over = HandOver {
+            let dispatch = Dispatch {
                 customer,
                 effect: *effect,
                 attempt: *attempt,
                 at: fact.stamp,
                 message,
             };
-            look(hand_over, before)?;
+            look(dispatch, before)?;
         }
         before.push(fact);
     }
@@ -74,6 +74,6 @@ pub(super) fn went_out(
     (customer, effect): (&CustomerKey, EffectKey),
     attempt: u32,
 ) -> bool {
-    let attempts = world.oracle.hand_overs.get(&(customer.clone(), effect));
+    let attempts = world.oracle.dispatches.get(&(customer.clone(), effect));
     attempts.is_some_and(|attempts| attempts.contains(&attempt))
 }
