@@ -115,8 +115,8 @@ async fn wait_for_problem(client: &Client, state: SourceState, words: &str) -> a
     wait_for(client, words, is_it).await.map(drop)
 }
 
-/// Writes a record that is no event behind all others of each track, and waits until watermarks have
-/// passed so many in all.
+/// Writes a record that is no event behind all others of each source partition, and waits until
+/// watermarks have passed so many in all.
 async fn wait_until_read(client: &Client, feed: &mut impl Feed, n: u64) -> anyhow::Result<()> {
     feed.write(&[0, 1, 2].map(|customer| (customer, "[]".to_owned())))
         .await?;

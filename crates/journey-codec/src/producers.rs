@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use journey_types::{
-    Advance, Position, Producer, ProducerId, Producers, RejectedRecord, Taken, Track, Watermark,
+    Advance, Position, Producer, ProducerId, Producers, RejectedRecord, SourcePartition, Taken,
+    Watermark,
 };
 
 use crate::wire::field::Field;
@@ -21,7 +22,7 @@ message! {
 
 message! {
     Watermark as "Watermark" {
-        1 => track,
+        1 => source_partition,
         2 => next,
         3 => note,
     }
@@ -29,7 +30,7 @@ message! {
 
 message! {
     RejectedRecord as "RejectedRecord" {
-        1 => track,
+        1 => source_partition,
         2 => position,
         3 => place,
         4 => reason,
@@ -49,13 +50,13 @@ message! {
 message! {
     Taken as "Taken" {
         1 => producer,
-        2 => track,
+        2 => source_partition,
         3 => position,
     }
 }
 
 message! {
-    Track as "Track" {
+    SourcePartition as "SourcePartition" {
         1 => next,
         2 => note,
         3 => taken,
@@ -64,7 +65,7 @@ message! {
 
 message! {
     Producer as "Producer" {
-        1 => tracks,
+        1 => source_partitions,
         2 => rejected,
         3 => n_rejected,
     }

@@ -144,7 +144,8 @@ pub(crate) async fn list(
     .await
 }
 
-/// A track that some partitions lack has sent nothing yet: its first advance was cut short.
+/// A source partition that some partitions lack has sent nothing yet: its first advance was cut
+/// short.
 fn merge(found: &mut BTreeMap<String, wire::Producer>, other: wire::Producer) {
     let own = found.entry(other.name.clone()).or_default();
     own.name = other.name;

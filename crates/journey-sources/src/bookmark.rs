@@ -1,11 +1,11 @@
-//! How far a track was read, and what tells that it is still the same track.
+//! How far a source partition was read, and what tells that it is still the same source partition.
 
 use journey_types::{Position, Watermark};
 
 /// A watermark with its note read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Bookmark {
-    pub(crate) track: u64,
+    pub(crate) source_partition: u64,
     pub(crate) next: Position,
     /// What was read, such as `topic orders`.
     pub(crate) history: String,
@@ -38,7 +38,7 @@ impl From<Watermark> for Bookmark {
         let (witness, history) = note.split_once(' ').unwrap_or(("", &note));
         let numbers = witness.split_once(':');
         Self {
-            track: watermark.track,
+            source_partition: watermark.source_partition,
             next: watermark.next,
             history: history.to_owned(),
             witness: numbers.and_then(|(one, other)| one.parse().ok().zip(other.parse().ok())),
@@ -50,7 +50,7 @@ impl From<&Bookmark> for Watermark {
     fn from(bookmark: &Bookmark) -> Self {
         let history = &bookmark.history;
         Self {
-            track: bookmark.track,
+            source_partition: bookmark.source_partition,
             next: bookmark.next,
             note: match bookmark.witness {
                 Some((one, other)) => format!("{one}:{other} {history}"),

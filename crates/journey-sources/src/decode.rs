@@ -38,7 +38,7 @@ type Read = Result<CustomerEvent, String>;
 /// One event of a record, or what stands in its place.
 #[derive(Debug, Clone)]
 pub(crate) struct Item {
-    pub(crate) track: u64,
+    pub(crate) source_partition: u64,
     pub(crate) position: Position,
     /// That of its record.
     pub(crate) place: String,
@@ -56,15 +56,15 @@ pub(crate) fn decode(format: &LineFormat, records: Vec<Record>, now: Timestamp) 
                 events_of(format, value, (&id, at.unwrap_or(now)))
             }
         };
-        let (track, mut position) = (record.track, record.position);
+        let (source_partition, mut position) = (record.source_partition, record.position);
         for read in read {
             let event = read.and_then(|event| fit(format, event, now));
             items.push(Item {
-                track,
+                source_partition,
                 position,
                 place: record.place.clone(),
                 event: event.map(|event| NumberedEvent {
-                    track,
+                    source_partition,
                     position,
                     event,
                 }),

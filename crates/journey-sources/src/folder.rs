@@ -1,5 +1,5 @@
-//! Files that are dropped into a directory: the directory is a track, each file gets a serial when
-//! it is taken, its lines are the parts.
+//! Files that are dropped into a directory: the directory is a source partition, each file gets a
+//! serial when it is taken, its lines are the parts.
 //!
 //! ```text
 //!   orders.csv ─ at rest ─► reading/<serial>/ ─ watermarks have passed it ─► done/<digest>/
@@ -27,7 +27,7 @@ use self::tray::{Ending, TakenFile, Tray};
 use crate::error::SourceError;
 use crate::limits::{EVENTS_AT_ONCE_MAX, POLL_WAIT};
 use crate::reader::{
-    Bookmarks, Content, Lag, Reader, Reading, Record, TrackStatus, blocking, no_place,
+    Bookmarks, Content, Lag, Reader, Reading, Record, SourcePartitionStatus, blocking, no_place,
 };
 
 /// A directory, and the file of it that is being read.
@@ -89,10 +89,13 @@ impl Folder {
 
 #[async_trait]
 impl Reader for Folder {
-    async fn poll_status(&mut self, _: &Bookmarks) -> Result<Vec<TrackStatus>, SourceError> {
-        let track = self.with_tray(Tray::lock).await?;
-        Ok(vec![TrackStatus {
-            track: track.ok_or(SourceError::Taken)?,
+    async fn poll_status(
+        &mut self,
+        _: &Bookmarks,
+    ) -> Result<Vec<SourcePartitionStatus>, SourceError> {
+        let source_partition = self.with_tray(Tray::lock).await?;
+        Ok(vec![SourcePartitionStatus {
+            source_partition: source_partition.ok_or(SourceError::Taken)?,
             history: "folder".to_owned(),
             earliest: (0, 0),
             latest: (0, 0),
@@ -131,7 +134,7 @@ impl Reader for Folder {
                                 bookmark.next = position;
                                 bookmark.next.item += 1;
                                 reading.records.push(Record {
-                                    track: bookmark.track,
+                                    source_partition: bookmark.source_partition,
                                     position,
                                     place: lines::place(file.serial, number),
                                     content: Content::Read(read),

@@ -1,4 +1,4 @@
-//! A topic of Kafka: each of its partitions is a track, offsets are serials.
+//! A topic of Kafka: each of its partitions is a source partition, offsets are serials.
 //!
 //! Of `rskafka` it uses connections and messages. Its client for partitions gives the records of
 //! aborted transactions too, and does not tell how far a fetch has come that held only markers.
@@ -22,7 +22,7 @@ use crate::error::SourceError;
 use crate::limits::{POLL_WAIT, READ_SIZE_BYTES_TARGET, STATUS_POLL_INTERVAL};
 use crate::options::{Connection, Sasl};
 use crate::reader::{
-    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, TrackStatus, no_place,
+    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, SourcePartitionStatus, no_place,
 };
 
 /// Connections to the brokers that lead the partitions of a topic.
@@ -84,7 +84,7 @@ impl Topic {
         known: &Bookmark,
         (earliest, latest): (u64, u64),
     ) -> Result<Option<Fault>, SourceError> {
-        let (partition, next) = (known.track, known.next.serial);
+        let (partition, next) = (known.source_partition, known.next.serial);
         let which = format!("partition {partition} of topic {}", self.name);
         if next > latest {
             let what = format!("{which} ends at offset {latest}, and it was read up to {next}");
@@ -117,20 +117,25 @@ impl Topic {
 
 #[async_trait]
 impl Reader for Topic {
-    async fn poll_status(&mut self, known: &Bookmarks) -> Result<Vec<TrackStatus>, SourceError> {
+    async fn poll_status(
+        &mut self,
+        known: &Bookmarks,
+    ) -> Result<Vec<SourcePartitionStatus>, SourceError> {
         let mut statuses = Vec::new();
         for (broker, partitions) in &self.leaders {
             let earliest = broker
                 .offsets(&self.name, partitions, End::Earliest)
                 .await?;
             let latest = broker.offsets(&self.name, partitions, End::Latest).await?;
-            for ((track, earliest), latest) in partitions.iter().zip(earliest).zip(latest) {
-                let fault = match known.get(track) {
+            for ((source_partition, earliest), latest) in
+                partitions.iter().zip(earliest).zip(latest)
+            {
+                let fault = match known.get(source_partition) {
                     Some(known) => self.fault_of(known, (earliest, latest)).await?,
                     None => None,
                 };
-                statuses.push(TrackStatus {
-                    track: *track,
+                statuses.push(SourcePartitionStatus {
+                    source_partition: *source_partition,
                     history: format!("topic {}", self.name),
                     earliest: (earliest, 0),
                     latest: (latest, 0),
@@ -161,7 +166,9 @@ impl Reader for Topic {
         let bounds = (READ_SIZE_BYTES_TARGET, (!self.is_busy).then_some(POLL_WAIT));
         let fetches = self.leaders.iter().map(|(broker, partitions)| {
             let wanted = partitions.iter().filter_map(|it| bookmarks.get(it));
-            let wanted: Vec<_> = wanted.map(|it| (it.track, it.next.serial)).collect();
+            let wanted: Vec<_> = wanted
+                .map(|it| (it.source_partition, it.next.serial))
+                .collect();
             let topic = &self.name;
             async move { broker.fetch(topic, &wanted, bounds).await }
         });
@@ -204,7 +211,7 @@ impl Reader for Topic {
 /// `None` of a tombstone, which says nothing but that its key may go.
 fn record_of(partition: u64, position: Position, message: Message) -> Option<Record> {
     Some(Record {
-        track: partition,
+        source_partition: partition,
         position,
         place: format!("{partition}/{}", message.offset),
         content: Content::Raw {

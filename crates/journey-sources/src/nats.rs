@@ -1,4 +1,4 @@
-//! A stream of NATS JetStream: one track, its sequence numbers are the serials.
+//! A stream of NATS JetStream: one source partition, its sequence numbers are the serials.
 //!
 //! Each connection makes a consumer of its own, which begins at the watermark and acknowledges
 //! nothing. It is given every subject: only so a gap tells that something is gone.
@@ -21,7 +21,7 @@ use crate::limits::{
 };
 use crate::options::{Connection, address_of};
 use crate::reader::{
-    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, TrackStatus, no_place,
+    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, SourcePartitionStatus, no_place,
 };
 
 /// A connection to a stream.
@@ -180,14 +180,17 @@ impl Stream {
 
 #[async_trait]
 impl Reader for Stream {
-    async fn poll_status(&mut self, known: &Bookmarks) -> Result<Vec<TrackStatus>, SourceError> {
+    async fn poll_status(
+        &mut self,
+        known: &Bookmarks,
+    ) -> Result<Vec<SourcePartitionStatus>, SourceError> {
         let (earliest, latest) = self.ends().await?;
         let fault = match known.get(&0) {
             Some(known) => self.fault_of(known, (earliest, latest)).await?,
             None => None,
         };
-        Ok(vec![TrackStatus {
-            track: 0,
+        Ok(vec![SourcePartitionStatus {
+            source_partition: 0,
             history: format!("stream {}", self.name),
             earliest: (earliest, 0),
             latest: (latest, 0),
@@ -259,7 +262,7 @@ impl Reader for Stream {
 impl Message {
     fn into_record(self, position: Position) -> Record {
         Record {
-            track: 0,
+            source_partition: 0,
             position,
             place: self.sequence.to_string(),
             content: Content::Raw {

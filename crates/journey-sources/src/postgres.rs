@@ -1,4 +1,4 @@
-//! An outbox table of Postgres: one track, read in the order of (transaction, id).
+//! An outbox table of Postgres: one source partition, read in the order of (transaction, id).
 //!
 //! Ids are drawn before the commit, so the row of a slow transaction turns up behind whoever goes by
 //! ids. Rows are read only of transactions older than the oldest that is still open: before those
@@ -19,7 +19,7 @@ use crate::error::SourceError;
 use crate::limits::{HELD_BACK_TOLD_AFTER, POLL_WAIT, STATUS_POLL_INTERVAL};
 use crate::options::Connection;
 use crate::reader::{
-    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, TrackStatus, no_place,
+    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, SourcePartitionStatus, no_place,
 };
 
 /// A connection to an outbox.
@@ -108,7 +108,10 @@ impl Outbox {
 
 #[async_trait]
 impl Reader for Outbox {
-    async fn poll_status(&mut self, known: &Bookmarks) -> Result<Vec<TrackStatus>, SourceError> {
+    async fn poll_status(
+        &mut self,
+        known: &Bookmarks,
+    ) -> Result<Vec<SourcePartitionStatus>, SourceError> {
         let standing = self.session.standing(Place::default()).await?;
         if let Some(tx) = standing.newest_row.filter(|tx| *tx >= standing.n_begun) {
             return Err(SourceError::Failed(format!(
@@ -120,8 +123,8 @@ impl Reader for Outbox {
             Some(known) => self.fault_of(known, standing.n_begun).await?,
             None => None,
         };
-        Ok(vec![TrackStatus {
-            track: 0,
+        Ok(vec![SourcePartitionStatus {
+            source_partition: 0,
             history: format!("the table with the OID {}", self.relation),
             earliest: Place::default(),
             latest: (standing.oldest_open, 0),
@@ -181,7 +184,7 @@ impl Reader for Outbox {
 fn record_of(position: Position, row: Row) -> Record {
     let (tx, part) = row.place;
     Record {
-        track: 0,
+        source_partition: 0,
         position,
         place: id_of(part).to_string(),
         content: match row.body {

@@ -123,8 +123,9 @@ impl<'p> Pump<'p> {
                 let decoded = blocking(move || decode(&options.format, reading.records, now));
                 let mut items = decoded.await?;
                 // A watermark may lie among the events of one record.
-                let answered = |track| self.answered.get(&track).map(|it| it.next);
-                items.retain(|item| answered(item.track) <= Some(item.position));
+                let answered =
+                    |source_partition| self.answered.get(&source_partition).map(|it| it.next);
+                items.retain(|item| answered(item.source_partition) <= Some(item.position));
                 self.deliver(&items, reader).await?;
                 looked_at = read_at;
             }
@@ -149,7 +150,7 @@ impl<'p> Pump<'p> {
     /// Tells the cluster what has its final answer.
     async fn advance(&mut self) -> Result<(), SourceError> {
         let moved = self.answered.values();
-        let moved = moved.filter(|it| self.advanced.get(&it.track) != Some(it));
+        let moved = moved.filter(|it| self.advanced.get(&it.source_partition) != Some(it));
         let moved: Vec<Watermark> = moved.map(Watermark::from).collect();
         if moved.is_empty() {
             return Ok(());
@@ -183,7 +184,7 @@ impl<'p> Pump<'p> {
             return Ok(());
         };
         let is_same = self.answered.values().all(|own| {
-            let known = known.get(&own.track);
+            let known = known.get(&own.source_partition);
             known.is_some_and(|known| known.next.epoch == own.next.epoch)
         });
         is_same.then_some(()).ok_or(SourceError::Changed)

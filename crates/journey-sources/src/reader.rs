@@ -14,17 +14,20 @@ use crate::limits::ANSWER_MAX;
 use crate::options::{SourceKind, SourceOptions};
 use crate::{folder, kafka, nats, postgres};
 
-/// By track.
+/// By source partition.
 pub(crate) type Bookmarks = BTreeMap<u64, Bookmark>;
 
 /// One connection to a source. After an error it is dropped.
 #[async_trait]
 pub(crate) trait Reader: Send {
-    /// Every track as it is now, held against what was read of it.
-    async fn poll_status(&mut self, known: &Bookmarks) -> Result<Vec<TrackStatus>, SourceError>;
+    /// Every source partition as it is now, held against what was read of it.
+    async fn poll_status(
+        &mut self,
+        known: &Bookmarks,
+    ) -> Result<Vec<SourcePartitionStatus>, SourceError>;
 
     /// The records that follow the bookmarks, which it moves behind them; after a short while none.
-    /// There is one for each track of the status poll, and nobody else moves them.
+    /// There is one for each source partition of the status poll, and nobody else moves them.
     async fn read(
         &mut self,
         bookmarks: &mut Bookmarks,
@@ -40,10 +43,10 @@ pub(crate) trait Reader: Send {
     async fn find(&mut self, place: &str) -> Result<Vec<Record>, SourceError>;
 }
 
-/// One track as it is now. Places are (serial, part).
+/// One source partition as it is now. Places are (serial, part).
 #[derive(Debug, Clone)]
-pub(crate) struct TrackStatus {
-    pub(crate) track: u64,
+pub(crate) struct SourcePartitionStatus {
+    pub(crate) source_partition: u64,
     /// See [`Bookmark::history`].
     pub(crate) history: String,
     /// Where its oldest record is.
@@ -53,7 +56,7 @@ pub(crate) struct TrackStatus {
     pub(crate) fault: Option<Fault>,
 }
 
-/// Why a track does not follow its bookmark, in words.
+/// Why a source partition does not follow its bookmark, in words.
 #[derive(Debug, Clone)]
 pub(crate) enum Fault {
     /// Records are gone that were not read.
@@ -65,7 +68,7 @@ pub(crate) enum Fault {
 /// What one read has brought.
 #[derive(Debug, Default)]
 pub(crate) struct Reading {
-    /// In their order within each track.
+    /// In their order within each source partition.
     pub(crate) records: Vec<Record>,
     /// What is left behind them, where that was looked at.
     pub(crate) lag: Option<Lag>,
@@ -84,7 +87,7 @@ pub(crate) struct Lag {
 /// A message, a row, or an event of a file.
 #[derive(Debug, Clone)]
 pub(crate) struct Record {
-    pub(crate) track: u64,
+    pub(crate) source_partition: u64,
     pub(crate) position: Position,
     /// As people name it.
     pub(crate) place: String,

@@ -5,14 +5,14 @@ use journey_types::{Position, Watermark};
 use crate::bookmark::Bookmark;
 use crate::error::SourceError;
 use crate::options::{SourceOptions, Start};
-use crate::reader::{self, Bookmarks, Fault, TrackStatus, in_time};
+use crate::reader::{self, Bookmarks, Fault, SourcePartitionStatus, in_time};
 use crate::sink::Sink;
 
-/// Moves the watermarks of the tracks whose history was cut or replaced, with `anew` those of all,
-/// and answers them. Whoever reads the source goes on from there.
+/// Moves the watermarks of the source partitions whose history was cut or replaced, with `anew`
+/// those of all, and answers them. Whoever reads the source goes on from there.
 ///
 /// # Errors
-/// When the source or the cluster cannot be asked, and when no track is to be moved.
+/// When the source or the cluster cannot be asked, and when no source partition is to be moved.
 ///
 /// # Cancel safety
 /// It may take effect all the same.
@@ -30,7 +30,7 @@ pub async fn resume(
     let mut reader = in_time(reader::open(options)).await?;
     let statuses = in_time(reader.poll_status(&known)).await?;
     let moved = statuses.iter().filter_map(|status| {
-        let known = known.get(&status.track)?;
+        let known = known.get(&status.source_partition)?;
         let fault = fault_of(status, known);
         (anew || fault.is_some()).then(|| moved(status, known, fault.as_ref(), from))
     });
@@ -49,22 +49,25 @@ pub async fn resume(
 /// What the cluster knows of the source.
 pub(crate) async fn known(sink: &dyn Sink) -> Result<Bookmarks, SourceError> {
     let watermarks = sink.watermarks().await.map_err(SourceError::Failed)?;
-    let bookmarks = watermarks.into_iter().map(|it| (it.track, it.into()));
+    let bookmarks = watermarks
+        .into_iter()
+        .map(|it| (it.source_partition, it.into()));
     Ok(bookmarks.collect())
 }
 
-/// Where each track goes on by itself.
+/// Where each source partition goes on by itself.
 pub(crate) fn beginning(
     options: &SourceOptions,
-    statuses: &[TrackStatus],
+    statuses: &[SourcePartitionStatus],
     known: &Bookmarks,
 ) -> Result<Bookmarks, SourceError> {
     let faults = statuses.iter();
-    let mut faults = faults.filter_map(|status| fault_of(status, known.get(&status.track)?));
+    let mut faults =
+        faults.filter_map(|status| fault_of(status, known.get(&status.source_partition)?));
     if let Some(fault) = faults.next() {
         return Err(broken(options, &fault, faults.count()));
     }
-    // A track that was added to a source has nothing from before its first start.
+    // A source partition that was added to a source has nothing from before its first start.
     let skips = options.start == Start::Latest && known.is_empty();
     let bookmarks = statuses.iter().map(|status| {
         let first = || {
@@ -78,13 +81,16 @@ pub(crate) fn beginning(
                 },
             )
         };
-        let bookmark = known.get(&status.track).cloned().unwrap_or_else(first);
-        (status.track, bookmark)
+        let bookmark = known
+            .get(&status.source_partition)
+            .cloned()
+            .unwrap_or_else(first);
+        (status.source_partition, bookmark)
     });
     Ok(bookmarks.collect())
 }
 
-fn fault_of(status: &TrackStatus, known: &Bookmark) -> Option<Fault> {
+fn fault_of(status: &SourcePartitionStatus, known: &Bookmark) -> Option<Fault> {
     if status.history == known.history {
         return status.fault.clone();
     }
@@ -111,7 +117,7 @@ fn broken(options: &SourceOptions, fault: &Fault, n_more: usize) -> SourceError 
 }
 
 fn moved(
-    status: &TrackStatus,
+    status: &SourcePartitionStatus,
     known: &Bookmark,
     fault: Option<&Fault>,
     from: Start,
@@ -135,9 +141,9 @@ fn moved(
     Ok(at(status, known.next.epoch + 1, place))
 }
 
-fn at(status: &TrackStatus, epoch: u64, (serial, part): (u64, u64)) -> Bookmark {
+fn at(status: &SourcePartitionStatus, epoch: u64, (serial, part): (u64, u64)) -> Bookmark {
     Bookmark {
-        track: status.track,
+        source_partition: status.source_partition,
         next: Position {
             epoch,
             serial,

@@ -29,8 +29,8 @@ pub trait Sink: Send + Sync {
 /// An event with its place in the source.
 #[derive(Debug, Clone, PartialEq)]
 pub struct NumberedEvent {
-    /// Of which track.
-    pub track: u64,
+    /// Of which source partition.
+    pub source_partition: u64,
     /// Where in it.
     pub position: Position,
     /// The event.

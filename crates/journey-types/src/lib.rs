@@ -66,7 +66,7 @@ pub use numbers::{
 pub use panic_words::panic_words;
 pub use percent::{decode as percent_decode, encode as percent_encode};
 pub use producer::{
-    Advance, Position, Producer, Producers, RejectedRecord, Taken, Track, Watermark,
+    Advance, Position, Producer, Producers, RejectedRecord, SourcePartition, Taken, Watermark,
 };
 pub use rate::Rate;
 pub use size::{parse_size, size_text};

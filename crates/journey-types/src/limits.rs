@@ -69,7 +69,7 @@ const _: () = assert!(
 pub const PRODUCERS_MAX: usize = 64;
 /// Maximum number of source partitions across all producers, mostly Kafka partitions. A watermark
 /// advance that would add more is rejected.
-pub const TRACKS_MAX: usize = 4_096;
+pub const SOURCE_PARTITIONS_MAX: usize = 4_096;
 /// Maximum number of positions beyond the watermarks that a partition remembers. A built-in source
 /// leaves at most 2,000. Further numbered events are rejected until a watermark advances.
 pub const POSITIONS_TAKEN_MAX: usize = 100_000;

@@ -12,10 +12,10 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::ids::ProducerId;
-use crate::limits::{PRODUCERS_MAX, REJECTED_RECORDS_MAX, TRACKS_MAX};
+use crate::limits::{PRODUCERS_MAX, REJECTED_RECORDS_MAX, SOURCE_PARTITIONS_MAX};
 use crate::time::Timestamp;
 
-/// The place of an event in a track, ordered field by field. There may be gaps.
+/// The place of an event in a source partition, ordered field by field. There may be gaps.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Position {
     /// Rises when the numbering begins anew.
@@ -28,11 +28,11 @@ pub struct Position {
     pub item: u64,
 }
 
-/// How far a producer has come in one track: a sequence with a numbering of its own.
+/// How far a producer has come in one source partition: a sequence with a numbering of its own.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Watermark {
-    /// Which track.
-    pub track: u64,
+    /// Which source partition.
+    pub source_partition: u64,
     /// Everything before it has a final answer.
     pub next: Position,
     /// What the producer wants to be told with it.
@@ -42,8 +42,8 @@ pub struct Watermark {
 /// A record that gave no event. Holds nothing of its content, which no erasure could find.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RejectedRecord {
-    /// Of which track.
-    pub track: u64,
+    /// Of which source partition.
+    pub source_partition: u64,
     /// Where in it.
     pub position: Position,
     /// The same as people name it.
@@ -72,15 +72,15 @@ pub struct Advance {
 pub struct Taken {
     /// Whose.
     pub producer: ProducerId,
-    /// Of which track.
-    pub track: u64,
+    /// Of which source partition.
+    pub source_partition: u64,
     /// Where in it.
     pub position: Position,
 }
 
-/// What is known of one track.
+/// What is known of one source partition.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Track {
+pub struct SourcePartition {
     /// See [`Watermark::next`].
     pub next: Position,
     /// See [`Watermark::note`].
@@ -92,8 +92,8 @@ pub struct Track {
 /// What is known of one producer.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Producer {
-    /// Its tracks.
-    pub tracks: BTreeMap<u64, Track>,
+    /// Its source partitions.
+    pub source_partitions: BTreeMap<u64, SourcePartition>,
     /// The latest records that it has rejected, oldest first.
     pub rejected: VecDeque<RejectedRecord>,
     /// How many it ever has.
@@ -105,38 +105,51 @@ pub struct Producer {
 pub struct Producers(pub BTreeMap<ProducerId, Producer>);
 
 impl Producers {
-    /// Whether the event at that position is a repeat; `None` where its track has no watermark in
-    /// that epoch, so that nobody can tell.
+    /// Whether the event at that position is a repeat; `None` where its source partition has no
+    /// watermark in that epoch, so that nobody can tell.
     #[must_use]
     pub fn has_taken(&self, taken: &Taken) -> Option<bool> {
-        let track = self.0.get(&taken.producer)?.tracks.get(&taken.track)?;
-        (track.next.epoch == taken.position.epoch)
-            .then(|| taken.position < track.next || track.taken.contains(&taken.position))
+        let source_partition = self
+            .0
+            .get(&taken.producer)?
+            .source_partitions
+            .get(&taken.source_partition)?;
+        (source_partition.next.epoch == taken.position.epoch).then(|| {
+            taken.position < source_partition.next
+                || source_partition.taken.contains(&taken.position)
+        })
     }
 
     /// Positions that are remembered one by one.
     #[must_use]
     pub fn n_taken(&self) -> usize {
-        let tracks = self.0.values().flat_map(|it| it.tracks.values());
-        tracks.map(|track| track.taken.len()).sum()
+        let source_partitions = self.0.values().flat_map(|it| it.source_partitions.values());
+        source_partitions
+            .map(|source_partition| source_partition.taken.len())
+            .sum()
     }
 
-    /// Whether its producer and tracks are known, or within the bounds.
+    /// Whether its producer and source partitions are known, or within the bounds.
     #[must_use]
     pub fn has_room_for(&self, advance: &Advance) -> bool {
         let known = self.0.get(&advance.producer);
-        let is_new = |it: &&Watermark| known.is_none_or(|own| !own.tracks.contains_key(&it.track));
+        let is_new = |it: &&Watermark| {
+            known.is_none_or(|own| !own.source_partitions.contains_key(&it.source_partition))
+        };
         let n_new = advance.watermarks.iter().filter(is_new).count();
-        let n_tracks: usize = self.0.values().map(|it| it.tracks.len()).sum();
+        let n_source_partitions: usize = self.0.values().map(|it| it.source_partitions.len()).sum();
         advance.forgets
-            || (known.is_some() || self.0.len() < PRODUCERS_MAX) && n_tracks + n_new <= TRACKS_MAX
+            || (known.is_some() || self.0.len() < PRODUCERS_MAX)
+                && n_source_partitions + n_new <= SOURCE_PARTITIONS_MAX
     }
 
     /// Remembers a position.
     pub fn take(&mut self, taken: &Taken) {
         let producer = self.0.get_mut(&taken.producer);
-        if let Some(track) = producer.and_then(|it| it.tracks.get_mut(&taken.track)) {
-            track.taken.insert(taken.position);
+        if let Some(source_partition) =
+            producer.and_then(|it| it.source_partitions.get_mut(&taken.source_partition))
+        {
+            source_partition.taken.insert(taken.position);
         }
     }
 
@@ -148,8 +161,10 @@ impl Producers {
         }
         let producer = self.0.entry(advance.producer.clone()).or_default();
         for record in &advance.rejected {
-            let track = producer.tracks.get(&record.track);
-            if track.is_none_or(|track| record.position >= track.next) {
+            let source_partition = producer.source_partitions.get(&record.source_partition);
+            if source_partition
+                .is_none_or(|source_partition| record.position >= source_partition.next)
+            {
                 producer.n_rejected += 1;
                 producer.rejected.push_back(record.clone());
             }
@@ -158,11 +173,14 @@ impl Producers {
         let n_beyond = n_beyond.saturating_sub(REJECTED_RECORDS_MAX);
         producer.rejected.drain(..n_beyond);
         for watermark in &advance.watermarks {
-            let track = producer.tracks.entry(watermark.track).or_default();
-            if watermark.next >= track.next {
-                track.next = watermark.next;
-                track.note.clone_from(&watermark.note);
-                track.taken = track.taken.split_off(&watermark.next);
+            let source_partition = producer
+                .source_partitions
+                .entry(watermark.source_partition)
+                .or_default();
+            if watermark.next >= source_partition.next {
+                source_partition.next = watermark.next;
+                source_partition.note.clone_from(&watermark.note);
+                source_partition.taken = source_partition.taken.split_off(&watermark.next);
             }
         }
     }

@@ -17,12 +17,12 @@ pub(super) fn all() -> Vec<(&'static str, Bytes)> {
     let advance = Advance {
         producer: id("orders"),
         watermarks: vec![Watermark {
-            track: 4,
+            source_partition: 4,
             next: position(300),
             note: "topic orders".to_owned(),
         }],
         rejected: vec![RejectedRecord {
-            track: 4,
+            source_partition: 4,
             position: position(299),
             place: "4/299".to_owned(),
             reason: "not_json".to_owned(),
@@ -32,7 +32,7 @@ pub(super) fn all() -> Vec<(&'static str, Bytes)> {
     };
     let taken = Taken {
         producer: id("orders"),
-        track: 4,
+        source_partition: 4,
         position: position(301),
     };
     let mut control = Control::default();

@@ -3,7 +3,7 @@
 
 use journey_codec::Record;
 use journey_customer::Reply;
-use journey_types::limits::{POSITIONS_TAKEN_MAX, PRODUCERS_MAX, TRACKS_MAX};
+use journey_types::limits::{POSITIONS_TAKEN_MAX, PRODUCERS_MAX, SOURCE_PARTITIONS_MAX};
 use journey_types::{Advance, StoredFormat, Taken};
 
 use super::PartitionCore;
@@ -26,7 +26,7 @@ impl PartitionCore {
             return self.propose_alone(ticket, Record::Advanced(advance));
         } else {
             let reason = format!(
-                "a cluster supports at most {PRODUCERS_MAX} producers with {TRACKS_MAX} source \
+                "a cluster supports at most {PRODUCERS_MAX} producers with {SOURCE_PARTITIONS_MAX} source \
                  partitions; remove one with `journeyctl source forget`"
             );
             Refusal::Producer { reason }
@@ -59,9 +59,9 @@ impl PartitionCore {
                 self.answer_when_proven(idx, origin, Answer::Done { reply, lsn });
             }
             None => {
-                let (track, epoch) = (number.track, number.position.epoch);
+                let (source_partition, epoch) = (number.source_partition, number.position.epoch);
                 let reason = format!(
-                    "source partition {track} has no watermark in epoch {epoch}; resume from the \
+                    "source partition {source_partition} has no watermark in epoch {epoch}; resume from the \
                      watermarks"
                 );
                 self.answer_now(origin, Refusal::Producer { reason });

@@ -150,7 +150,7 @@ fn sort(
                 share.1.push((customer, Command::ingest(event, mode)));
                 share.2.push(Taken {
                     producer: producer.clone(),
-                    track: numbered.track,
+                    source_partition: numbered.track,
                     position: position_from_wire(numbered.position),
                 });
             }

@@ -2,7 +2,8 @@
 
 use journey_proto::v1 as wire;
 use journey_types::limits::{
-    NOTE_SIZE_BYTES_MAX, REJECTED_PER_ADVANCE_MAX, REJECTED_TEXT_SIZE_BYTES_MAX, TRACKS_MAX,
+    NOTE_SIZE_BYTES_MAX, REJECTED_PER_ADVANCE_MAX, REJECTED_TEXT_SIZE_BYTES_MAX,
+    SOURCE_PARTITIONS_MAX,
 };
 use journey_types::{
     Advance, Position, Producer, ProducerId, RejectedRecord, Timestamp, Watermark,
@@ -37,7 +38,7 @@ pub(crate) const fn position_to_wire(position: Position) -> wire::TrackPosition 
 
 pub(crate) fn watermark_from_wire(watermark: wire::Watermark) -> Watermark {
     Watermark {
-        track: watermark.track,
+        source_partition: watermark.track,
         next: position_from_wire(watermark.next),
         note: watermark.note,
     }
@@ -45,7 +46,7 @@ pub(crate) fn watermark_from_wire(watermark: wire::Watermark) -> Watermark {
 
 pub(crate) fn watermark_to_wire(watermark: Watermark) -> wire::Watermark {
     wire::Watermark {
-        track: watermark.track,
+        track: watermark.source_partition,
         next: Some(position_to_wire(watermark.next)),
         note: watermark.note,
     }
@@ -53,7 +54,7 @@ pub(crate) fn watermark_to_wire(watermark: Watermark) -> wire::Watermark {
 
 pub(crate) fn rejected_to_wire(record: &RejectedRecord) -> wire::SetAsideRecord {
     wire::SetAsideRecord {
-        track: record.track,
+        track: record.source_partition,
         position: Some(position_to_wire(record.position)),
         place: record.place.clone(),
         reason: record.reason.clone(),
@@ -62,11 +63,14 @@ pub(crate) fn rejected_to_wire(record: &RejectedRecord) -> wire::SetAsideRecord 
 }
 
 pub(super) fn producer_to_wire((name, producer): (&ProducerId, &Producer)) -> wire::Producer {
-    let watermarks = producer.tracks.iter().map(|(track, it)| wire::Watermark {
-        track: *track,
-        next: Some(position_to_wire(it.next)),
-        note: it.note.clone(),
-    });
+    let watermarks = producer
+        .source_partitions
+        .iter()
+        .map(|(source_partition, it)| wire::Watermark {
+            track: *source_partition,
+            next: Some(position_to_wire(it.next)),
+            note: it.note.clone(),
+        });
     wire::Producer {
         name: name.to_string(),
         watermarks: watermarks.collect(),
@@ -79,11 +83,16 @@ pub(super) fn advance_from_wire(request: &wire::AdvanceRequest) -> Result<Advanc
     let notes = request.watermarks.iter().map(|it| it.note.len());
     let texts = request.set_aside.iter();
     let texts = texts.map(|it| it.place.len().max(it.reason.len()));
-    let (n_tracks, n_records) = (request.watermarks.len(), request.set_aside.len());
+    let (n_source_partitions, n_records) = (request.watermarks.len(), request.set_aside.len());
     let (note, text) = (notes.max().unwrap_or(0), texts.max().unwrap_or(0));
     let size_bytes = prost::Message::encoded_len(request);
     let bounds = [
-        ("watermarks", "tracks", n_tracks, TRACKS_MAX),
+        (
+            "watermarks",
+            "tracks",
+            n_source_partitions,
+            SOURCE_PARTITIONS_MAX,
+        ),
         ("watermarks", "bytes in a note", note, NOTE_SIZE_BYTES_MAX),
         ("watermarks", "bytes", size_bytes, ADVANCE_SIZE_BYTES_MAX),
         ("set_aside", "records", n_records, REJECTED_PER_ADVANCE_MAX),
@@ -99,7 +108,7 @@ pub(super) fn advance_from_wire(request: &wire::AdvanceRequest) -> Result<Advanc
         return Err(ServerError::invalid(field, text));
     }
     let rejected = request.set_aside.iter().map(|record| RejectedRecord {
-        track: record.track,
+        source_partition: record.track,
         position: position_from_wire(record.position),
         place: record.place.clone(),
         reason: record.reason.clone(),

@@ -49,7 +49,7 @@ impl Sink for ClusterSink<'_> {
     async fn produce(&self, events: &[&NumberedEvent]) -> Result<Vec<Verdict>, String> {
         let numbered = events.iter().map(|it| wire::NumberedEvent {
             event: Some(event_to_wire(&it.event)),
-            track: it.track,
+            track: it.source_partition,
             position: Some(position_to_wire(it.position)),
         });
         let mode = match self.source.is_history {

@@ -20,7 +20,7 @@ id: "{row}"
 /// Each item as `customer id`, or the reason that would be kept.
 fn items(format: &LineFormat, value: &[u8]) -> Vec<String> {
     let record = Record {
-        track: 3,
+        source_partition: 3,
         position: Position::default(),
         place: "3/42".to_owned(),
         content: Content::Raw {

@@ -70,7 +70,7 @@ pub(super) fn find(file: &TakenFile, format: &LineFormat, wanted: u64) -> Vec<Re
         };
         if number == wanted {
             records.push(Record {
-                track: 0,
+                source_partition: 0,
                 position: Position::default(),
                 place: place.clone(),
                 content: Content::Read(read),

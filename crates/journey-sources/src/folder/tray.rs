@@ -11,7 +11,7 @@ use super::arrivals::Arrivals;
 use crate::limits::READ_FILES_WATCHED_MAX;
 use crate::reader::Lag;
 
-/// Holds the number of the directory's track, and is locked by who reads the directory.
+/// Holds the number of the directory's source partition, and is locked by who reads the directory.
 const LOCK: &str = ".journeyd";
 const READING: &str = "reading";
 const DONE: &str = "done";
@@ -75,7 +75,8 @@ impl Tray {
         &self.path
     }
 
-    /// Takes the directory for this process and answers its track; `None` while another one has it.
+    /// Takes the directory for this process and answers its source partition; `None` while another
+    /// one has it.
     pub(super) fn lock(&mut self) -> io::Result<Option<u64>> {
         let mut options = File::options();
         options.read(true).append(true).create(true);
@@ -87,15 +88,15 @@ impl Tray {
         }
         let mut text = String::new();
         (&lock).take(64).read_to_string(&mut text)?;
-        let track = match text.trim().parse() {
-            Ok(track) => track,
+        let source_partition = match text.trim().parse() {
+            Ok(source_partition) => source_partition,
             Err(_) => {
-                // Not 0, which is the track of other kinds.
-                let track = u64::from(rand::random::<u32>()) + 1;
+                // Not 0, which is the source partition of other kinds.
+                let source_partition = u64::from(rand::random::<u32>()) + 1;
                 lock.set_len(0)?;
-                writeln!(lock, "{track}")?;
+                writeln!(lock, "{source_partition}")?;
                 lock.sync_all()?;
-                track
+                source_partition
             }
         };
         for directory in [READING, DONE, SET_ASIDE] {
@@ -103,13 +104,13 @@ impl Tray {
         }
         sync(&self.path)?;
         self.lock = Some(lock);
-        Ok(Some(track))
+        Ok(Some(source_partition))
     }
 
     /// The file that was being read, or else the next that is ready, under that serial; and what
     /// waits behind it.
     pub(super) fn take(&mut self, serial: u64) -> io::Result<(Option<TakenFile>, Lag)> {
-        // A directory that was made anew is another track.
+        // A directory that was made anew is another source partition.
         fs::metadata(self.path.join(LOCK))?;
         self.bring_back_grown()?;
         let mut n_left_lying = 0;

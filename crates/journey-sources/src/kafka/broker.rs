@@ -116,18 +116,18 @@ impl Broker {
                 return Err(refused(topic, None, refusal));
             }
             for partition in &found.partitions {
-                let track = u64::from(partition.partition_index.0.unsigned_abs());
+                let source_partition = u64::from(partition.partition_index.0.unsigned_abs());
                 let mut brokers = answer.brokers.iter();
                 let leader = brokers.find(|it| it.node_id.0 == partition.leader_id.0);
                 let server = leader.and_then(|it| {
                     let port = u16::try_from(it.port.0).ok()?;
                     Some((it.host.0.clone(), port))
                 });
-                let none = || refused(topic, Some(track), Refusal::LeaderNotAvailable);
+                let none = || refused(topic, Some(source_partition), Refusal::LeaderNotAvailable);
                 layout
                     .entry(server.ok_or_else(none)?)
                     .or_default()
-                    .push(track);
+                    .push(source_partition);
             }
         }
         if layout.is_empty() {
@@ -204,8 +204,9 @@ impl Broker {
         let answer = self.messenger.request(request).await;
         let answer = answer.map_err(|error| self.failed(&error))?;
         let partitions = answer.responses.into_iter().flat_map(|it| it.partitions);
-        let by_track = partitions.map(|it| (u64::from(it.partition_index.0.unsigned_abs()), it));
-        Ok(by_track.collect())
+        let by_source_partition =
+            partitions.map(|it| (u64::from(it.partition_index.0.unsigned_abs()), it));
+        Ok(by_source_partition.collect())
     }
 
     fn failed(&self, error: &RequestError) -> SourceError {

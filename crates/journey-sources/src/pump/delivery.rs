@@ -82,7 +82,7 @@ impl Pump<'_> {
     /// An item has its final answer, and so has everything before it.
     fn pass(&mut self, item: &Item, rejection: Option<String>) {
         self.n_between += 1;
-        if let Some(bookmark) = self.answered.get_mut(&item.track) {
+        if let Some(bookmark) = self.answered.get_mut(&item.source_partition) {
             bookmark.next = bookmark.next.max(Position {
                 item: item.position.item + 1,
                 ..item.position
@@ -90,7 +90,7 @@ impl Pump<'_> {
         }
         if let Some(reason) = rejection {
             self.rejected.push(RejectedRecord {
-                track: item.track,
+                source_partition: item.source_partition,
                 position: item.position,
                 place: item.place.clone(),
                 reason,

@@ -39,9 +39,9 @@ impl Sink for Mutex<Cluster> {
 
     async fn watermarks(&self) -> Result<Vec<Watermark>, String> {
         let producer = self.lock().producers.0.get("drop").cloned();
-        let tracks = producer.unwrap_or_default().tracks.into_iter();
-        let watermarks = tracks.map(|(track, it)| Watermark {
-            track,
+        let source_partitions = producer.unwrap_or_default().source_partitions.into_iter();
+        let watermarks = source_partitions.map(|(source_partition, it)| Watermark {
+            source_partition,
             next: it.next,
             note: it.note,
         });
@@ -61,7 +61,7 @@ impl Sink for Mutex<Cluster> {
             }
             let taken = Taken {
                 producer: name(),
-                track: it.track,
+                source_partition: it.source_partition,
                 position: it.position,
             };
             if cluster.producers.has_taken(&taken).unwrap() {

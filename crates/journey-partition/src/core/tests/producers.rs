@@ -49,7 +49,7 @@ fn begun() -> CoreHarness {
 fn produce(harness: &mut CoreHarness, events: &[(u64, &str, &str)]) -> TicketId {
     let number = |(serial, ..): &(u64, &str, &str)| Taken {
         producer: ProducerId::new("orders").unwrap(),
-        track: 0,
+        source_partition: 0,
         position: position(1, *serial),
     };
     let now = harness.now;
@@ -139,7 +139,7 @@ fn an_event_of_an_epoch_that_is_over_is_refused_and_not_called_a_repeat() {
 fn rejected_records_are_counted_once_and_all_is_bounded() {
     let mut harness = begun();
     let record = |serial| RejectedRecord {
-        track: 0,
+        source_partition: 0,
         position: position(1, serial),
         place: String::new(),
         reason: String::new(),
