@@ -84,7 +84,7 @@ fn ids(exported: &str) -> Vec<u32> {
 }
 
 /// Once nothing is being filled, each of the ten has bought so often, for so much.
-async fn expect_filled(client: &Client, n_purchases: u64, sum: &str) -> anyhow::Result<()> {
+async fn expect_backfilled(client: &Client, n_purchases: u64, sum: &str) -> anyhow::Result<()> {
     wait_until("the aggregates to be filled", || async {
         let archive = client.describe_archive(Default::default()).await.ok()?;
         archive.filling.is_empty().then_some(())
@@ -245,7 +245,7 @@ async fn a_new_aggregate_counts_each_event_once_over_a_kill() -> anyhow::Result<
     publishing.abort();
     world.crash().await?;
     buy(&world.client, 3_010..3_020, 0).await?;
-    expect_filled(&world.client, 302, "30.2").await?;
+    expect_backfilled(&world.client, 302, "30.2").await?;
 
     // Who qualified by the past stays out, as whoever does at a publish.
     accept(&world.client, event_with("c0", "more", "purchase", &[])).await?;
@@ -299,5 +299,5 @@ async fn replicas_made_from_a_snapshot_fetch_the_archive() -> anyhow::Result<()>
         assert_eq!(ids(&exported), Vec::from_iter(0..400));
     }
     wait_until("a publish", || async { publish(&second, LOYAL).await.ok() }).await?;
-    expect_filled(&second, 40, "4").await
+    expect_backfilled(&second, 40, "4").await
 }

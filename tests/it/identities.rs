@@ -230,12 +230,12 @@ async fn customers_are_merged_and_split_while_a_worker_has_a_message() -> anyhow
         404,
         "her link must not show him"
     );
-    expect_filled_apart(client).await?;
+    expect_backfilled_apart(client).await?;
     expect_apart(ctl).await
 }
 
 /// A new aggregate has her events from before the merge and from its time, and he has none of them.
-async fn expect_filled_apart(client: &Client) -> anyhow::Result<()> {
+async fn expect_backfilled_apart(client: &Client) -> anyhow::Result<()> {
     publish(client, "segment: other\nwhen: history.count('other') > 0").await?;
     for (id, n_other) in [("ann", 41), ("bob", 1)] {
         wait_until(&format!("{id} to have {n_other} other events"), || async {

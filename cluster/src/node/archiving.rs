@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_archive::{ArchiveError, Archives};
-use journey_server::{Node, fill_aggregates};
+use journey_server::{Node, backfill_aggregates};
 use journey_storage::{DataDirectory, StorageError};
 use journey_types::{PartitionId, with_sources};
 
@@ -46,7 +46,7 @@ pub(crate) fn spawn(node: &Arc<Node>, context: &NodeContext) {
     let tasks = node.tasks();
     tasks.spawn(expire(Arc::clone(node)));
     tasks.spawn(Fetcher::new(node, context).run());
-    tasks.spawn(fill_aggregates(Arc::clone(node)));
+    tasks.spawn(backfill_aggregates(Arc::clone(node)));
 }
 
 /// Whether this replica durably has what the others had to give of a partition's archive: until

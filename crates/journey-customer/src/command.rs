@@ -30,7 +30,7 @@ pub enum Command {
     /// A page or an app asks what to show.
     Decide(Arc<crate::Question>),
     /// Lets new aggregates count events out of the archive.
-    FillAggregates(Arc<EarlierEvents>),
+    BackfillAggregates(Arc<EarlierEvents>),
     /// Timers may be due at the turn's stamp; stale ones are found out in `decide`.
     FireTimers,
     /// Goes on with a turn that reached its budget, at the same stamp.
@@ -142,7 +142,7 @@ impl Command {
             Self::Ingest { .. } => "ingest",
             Self::Enroll(_) => "enroll",
             Self::Decide(_) => "decide",
-            Self::FillAggregates(_) => "fill",
+            Self::BackfillAggregates(_) => "fill",
             Self::FireTimers => "timer",
             Self::ContinueTurn => "continue",
             Self::Claim { .. } => "claim",
@@ -164,7 +164,7 @@ impl Command {
         match self {
             Self::Ingest { event, mode } => Some((event, *mode)),
             Self::Enroll(_)
-            | Self::FillAggregates(_)
+            | Self::BackfillAggregates(_)
             | Self::FireTimers
             | Self::ContinueTurn
             | Self::Claim { .. }
@@ -188,7 +188,7 @@ impl Command {
         match self {
             Self::Enroll(enrollment) => Some(enrollment),
             Self::Ingest { .. }
-            | Self::FillAggregates(_)
+            | Self::BackfillAggregates(_)
             | Self::FireTimers
             | Self::ContinueTurn
             | Self::Claim { .. }

@@ -2,11 +2,11 @@
 //! in `decide/`.
 
 mod address_record;
+mod backfill;
 mod claim;
 mod dead_letters;
 mod discard;
 mod enroll;
-mod fill;
 mod fire;
 mod ids;
 mod ingest;
@@ -134,7 +134,7 @@ pub fn decide(
     match command {
         Command::Ingest { .. }
         | Command::Enroll(_)
-        | Command::FillAggregates(_)
+        | Command::BackfillAggregates(_)
         | Command::Decide(_)
         | Command::ReplayQuarantined { .. } => Err(Rejection::StateTooLarge { size_bytes }),
         Command::Receive(message) => match matches!(
@@ -208,7 +208,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
         Command::Receive(message) => receive::decide(turn, message),
         Command::Ingest { event, mode } => ingest::decide(turn, event, *mode),
         Command::Enroll(enrollment) => enroll::decide(turn, enrollment),
-        Command::FillAggregates(earlier) => fill::decide(turn, earlier),
+        Command::BackfillAggregates(earlier) => backfill::decide(turn, earlier),
         Command::FireTimers => Ok(fire::decide(turn)),
         Command::ContinueTurn => {
             turn.go_on_after_pause();

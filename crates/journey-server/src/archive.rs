@@ -1,7 +1,7 @@
 //! The service of the event archive. Each partition's leader answers from its own.
 
-mod fill_requests;
-mod filling;
+mod backfill;
+mod backfill_requests;
 mod owners;
 mod paced_reader;
 mod page;
@@ -18,8 +18,8 @@ use journey_transport::CallChannel;
 use journey_types::{Lsn, PartitionId, WorkspaceId};
 use tonic::{Request, Response, Status};
 
-pub(crate) use self::fill_requests::{fill_notes, request_fills};
-pub use self::filling::fill_aggregates;
+pub use self::backfill::backfill_aggregates;
+pub(crate) use self::backfill_requests::{backfill_notes, request_backfills};
 pub(crate) use self::paced_reader::PacedReader;
 use crate::convert::{timestamp_to_wire, workspace_id};
 use crate::error::ServerError;
@@ -78,7 +78,7 @@ async fn describe(
         complete_since: since.max_by_key(|it| (it.seconds, it.nanos)),
         partitions,
         now: Some(timestamp_to_wire(node.now())),
-        filling: fill_requests::labels(node, &workspace),
+        filling: backfill_requests::labels(node, &workspace),
     })
 }
 

@@ -84,7 +84,7 @@ pub use access::{
     calls, role_of,
 };
 pub use api_metrics::ApiMetrics;
-pub use archive::fill_aggregates;
+pub use archive::backfill_aggregates;
 pub use atlas::AtlasApi;
 pub use audit::AuditApi;
 pub use backup_source::BackupSource;

@@ -26,7 +26,7 @@ impl StoredFormat {
     /// From here on customers follow what operators ask of many.
     pub const OPERATIONS: Self = Self(3);
     /// From here on aggregates know since when they count, and new ones are filled from the archive.
-    pub const FILLED_AGGREGATES: Self = Self(3);
+    pub const BACKFILLED_AGGREGATES: Self = Self(3);
 
     /// From here on customers are merged, split and erased.
     pub const IDENTITIES: Self = Self(3);

@@ -471,7 +471,7 @@ const fn kind_number(kind: SettingKind) -> u32 {
         SettingKind::FeatureGate => 2,
         SettingKind::Token => 3,
         SettingKind::Approval => 4,
-        SettingKind::Fill => 5,
+        SettingKind::Backfill => 5,
         SettingKind::Secret => 6,
     }
 }
@@ -482,7 +482,7 @@ fn kind_of(number: u32) -> Result<SettingKind, String> {
         2 => SettingKind::FeatureGate,
         3 => SettingKind::Token,
         4 => SettingKind::Approval,
-        5 => SettingKind::Fill,
+        5 => SettingKind::Backfill,
         6 => SettingKind::Secret,
         _ => {
             return Err(format!(

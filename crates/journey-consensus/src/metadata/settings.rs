@@ -18,7 +18,7 @@ pub enum SettingKind {
     /// What somebody has approved, by its digest.
     Approval,
     /// Aggregates that are being filled from the archive, by their publish and their ids.
-    Fill,
+    Backfill,
     /// What the cluster signs with.
     Secret,
 }
@@ -30,7 +30,7 @@ impl SettingKind {
         Self::FeatureGate,
         Self::Token,
         Self::Approval,
-        Self::Fill,
+        Self::Backfill,
         Self::Secret,
     ];
 
@@ -43,7 +43,7 @@ impl SettingKind {
             Self::FeatureGate => "gate",
             Self::Token => "token",
             Self::Approval => "approval",
-            Self::Fill => "fill",
+            Self::Backfill => "fill",
         }
     }
 }

@@ -61,7 +61,7 @@ fn fingerprint_of(
         | Command::Claim { .. }
         | Command::Settle { .. }
         | Command::ReplayDeadLetter { .. }
-        | Command::FillAggregates(_)
+        | Command::BackfillAggregates(_)
         | Command::RetryParked(_)
         | Command::Decide(_)
         | Command::FollowControls

@@ -44,7 +44,7 @@ impl Turn<'_> {
         };
         let feed = |spec: &AggregateSpec| {
             let property = spec.property.as_deref();
-            let begins = self.context.stored_format >= StoredFormat::FILLED_AGGREGATES
+            let begins = self.context.stored_format >= StoredFormat::BACKFILLED_AGGREGATES
                 && !self.state.history.contains_key(&spec.id);
             Feed {
                 aggregate: spec.id,

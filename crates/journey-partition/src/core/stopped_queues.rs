@@ -153,7 +153,7 @@ impl PartitionCore {
         let is_of_operator = match command {
             Command::ReplayDeadLetter { .. }
             | Command::ReplayQuarantined { .. }
-            | Command::FillAggregates(_)
+            | Command::BackfillAggregates(_)
             | Command::RetryParked(_)
             | Command::Decide(_)
             | Command::Discard { .. }

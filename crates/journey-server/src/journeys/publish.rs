@@ -6,7 +6,7 @@ use journey_proto::v1 as wire;
 use journey_types::JourneyId;
 use prost::Message as _;
 
-use crate::archive::{fill_notes, request_fills};
+use crate::archive::{backfill_notes, request_backfills};
 use crate::catalogs;
 use crate::check_findings::diagnostics_to_wire;
 use crate::control;
@@ -57,7 +57,7 @@ pub(crate) async fn publish(
         .collect::<Vec<_>>();
     let retired = retirement::retired_by(node, catalog, &documents).await;
     let publication = Publication { documents, retired };
-    request_fills(node, catalog.revision.get() + 1, &report.new_aggregate_ids).await?;
+    request_backfills(node, catalog.revision.get() + 1, &report.new_aggregate_ids).await?;
     let at_ms = node.now().unix_ms();
     let written = node
         .metadata()
@@ -73,7 +73,7 @@ pub(crate) async fn publish(
         .zip(&outcome.versions)
         .map(|(document, version)| summary(document, version.version, version.unchanged))
         .collect();
-    let counting = fill_notes(node, revision, &report.new_aggregates).await;
+    let counting = backfill_notes(node, revision, &report.new_aggregates).await;
     let asking = report.new_conditions.iter();
     let asking = asking.map(|owner| match owner {
         ConditionOwner::Journey(journey) => format!(

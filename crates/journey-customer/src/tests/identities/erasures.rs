@@ -165,7 +165,7 @@ fn a_copy_from_any_moment_of_the_merge_loses_her_and_keeps_him() {
 }
 
 #[test]
-fn archived_events_fill_a_new_aggregate_of_who_has_them_now_and_once() {
+fn archived_events_backfill_a_new_aggregate_once_for_their_current_owner() {
     let mut people = People::after("identity: house", "a hi; b hi; c hi");
     // Each with who took it, and whom it was sent for.
     let mut archive = Vec::new();
@@ -192,8 +192,8 @@ fn archived_events_fill_a_new_aggregate_of_who_has_them_now_and_once() {
     // A fill that broke off begins again.
     for (taker, event) in archive.iter().rev().cycle().take(8) {
         let (aggregates, events) = (Arc::clone(&aggregates), vec![event.clone()]);
-        let fill = Command::FillAggregates(Arc::new(EarlierEvents { aggregates, events }));
-        people.command(taker, &fill).unwrap();
+        let backfill = Command::BackfillAggregates(Arc::new(EarlierEvents { aggregates, events }));
+        people.command(taker, &backfill).unwrap();
         people.settle();
     }
     assert_eq!(people.summary(), "a seen 3, c +b seen 2");

@@ -1,4 +1,4 @@
-//! Which aggregates are still to be filled, and where: records of the metadata, so that whoever
+//! Which aggregates are still to be backfilled, and where: records of the metadata, so that whoever
 //! leads a partition after a crash or a failover takes the work up.
 //!
 //! ```text
@@ -27,19 +27,19 @@ const PUBLISH_WAIT_MAX: Duration = Duration::from_secs(3);
 
 /// Aggregates that came with one publish.
 #[derive(Debug, Clone)]
-pub(super) struct FillRequest {
+pub(super) struct BackfillRequest {
     pub(super) name: String,
     pub(super) revision: u64,
     pub(super) aggregates: BTreeSet<AggregateId>,
     done: BTreeSet<u64>,
 }
 
-impl FillRequest {
+impl BackfillRequest {
     /// Those whose revision was published.
     pub(super) fn all(metadata: &MetadataState) -> impl Iterator<Item = Self> {
         let records = metadata
             .settings()
-            .filter(|(kind, ..)| *kind == SettingKind::Fill);
+            .filter(|(kind, ..)| *kind == SettingKind::Backfill);
         records.filter_map(|(_, name, record)| {
             let mut named = numbers(name);
             Some(Self {
@@ -63,14 +63,18 @@ impl FillRequest {
         // Ends: each conflict is another partition that is done.
         loop {
             let metadata = node.metadata().latest().await?;
-            let Some(record) = metadata.setting(SettingKind::Fill, &self.name) else {
+            let Some(record) = metadata.setting(SettingKind::Backfill, &self.name) else {
                 return Ok(());
             };
             let mut done: BTreeSet<u64> = numbers(&record.value).collect();
             done.insert(partition.get().into());
             let value = (done.len() < node.n_partitions() as usize).then(|| text(done));
-            let set =
-                (node.metadata()).set_setting(SettingKind::Fill, &self.name, record.version, value);
+            let set = (node.metadata()).set_setting(
+                SettingKind::Backfill,
+                &self.name,
+                record.version,
+                value,
+            );
             match set.await {
                 Err(MetadataError::Conflict { .. }) => {}
                 set => return set.map(drop),
@@ -80,13 +84,13 @@ impl FillRequest {
 }
 
 /// Asks for the new aggregates of a revision that is about to be published. Where another publish
-/// gets that revision, nothing is found to be filled.
-pub(crate) async fn request_fills(
+/// gets that revision, nothing is found to be backfilled.
+pub(crate) async fn request_backfills(
     node: &Node,
     revision: u64,
     aggregates: &[AggregateId],
 ) -> Result<(), ServerError> {
-    if !fills(node) {
+    if !can_backfill(node) {
         return Ok(());
     }
     let metadata = node.metadata();
@@ -95,10 +99,10 @@ pub(crate) async fn request_fills(
         let name = text(std::iter::once(revision).chain(ids));
         if metadata
             .current()
-            .setting(SettingKind::Fill, &name)
+            .setting(SettingKind::Backfill, &name)
             .is_none()
         {
-            let set = metadata.set_setting(SettingKind::Fill, &name, 0, Some(String::new()));
+            let set = metadata.set_setting(SettingKind::Backfill, &name, 0, Some(String::new()));
             let set = within(node.answer_max(), set).await;
             set.unwrap_or(Err(MetadataError::OutcomeUnknown))?;
         }
@@ -107,11 +111,11 @@ pub(crate) async fn request_fills(
 }
 
 /// What a publish says of its new aggregates, after it has waited a little for them.
-pub(crate) async fn fill_notes(node: &Node, revision: u64, labels: &[String]) -> Vec<String> {
+pub(crate) async fn backfill_notes(node: &Node, revision: u64, labels: &[String]) -> Vec<String> {
     if labels.is_empty() {
         return Vec::new();
     }
-    let outcome = match fills(node) {
+    let outcome = match can_backfill(node) {
         true => outcome(node, revision).await,
         false => "starts counting now; earlier events are not included".to_owned(),
     };
@@ -123,8 +127,9 @@ pub(crate) async fn fill_notes(node: &Node, revision: u64, labels: &[String]) ->
 
 async fn outcome(node: &Node, revision: u64) -> String {
     let mut metadata = node.metadata().watch();
-    let filled = metadata.wait_for(|it| FillRequest::all(it).all(|it| it.revision != revision));
-    let is_filled = matches!(timeout(PUBLISH_WAIT_MAX, filled).await, Ok(Ok(_)));
+    let backfilled =
+        metadata.wait_for(|it| BackfillRequest::all(it).all(|it| it.revision != revision));
+    let is_backfilled = matches!(timeout(PUBLISH_WAIT_MAX, backfilled).await, Ok(Ok(_)));
     let (scope, request) = (
         RequestScope::default(),
         wire::DescribeArchiveRequest::default(),
@@ -137,7 +142,7 @@ async fn outcome(node: &Node, revision: u64) -> String {
         Some(since) => format!("events received since {since}"),
         None => "all events".to_owned(),
     };
-    match is_filled {
+    match is_backfilled {
         true => format!("was backfilled from the event archive and is exact for {events}"),
         false => format!(
             "is being backfilled from the event archive and will be exact for {events}; `journeyctl event status` lists it until then"
@@ -145,19 +150,19 @@ async fn outcome(node: &Node, revision: u64) -> String {
     }
 }
 
-/// The aggregates of a workspace that are being filled, for people.
+/// The aggregates of a workspace that are being backfilled, for people.
 pub(super) fn labels(node: &Node, workspace: &WorkspaceId) -> Vec<String> {
     let (metadata, catalog) = (node.metadata().current(), node.catalog());
-    let ids: BTreeSet<_> = FillRequest::all(&metadata)
+    let ids: BTreeSet<_> = BackfillRequest::all(&metadata)
         .flat_map(|it| it.aggregates)
         .collect();
     let specs = catalog.within(workspace).aggregates.values().flatten();
-    let filling = specs.filter(|spec| ids.contains(&spec.id));
-    filling.map(|spec| spec.label.clone()).collect()
+    let pending = specs.filter(|spec| ids.contains(&spec.id));
+    pending.map(|spec| spec.label.clone()).collect()
 }
 
-fn fills(node: &Node) -> bool {
-    node.archives().are_kept() && node.must_store(StoredFormat::FILLED_AGGREGATES).is_ok()
+fn can_backfill(node: &Node) -> bool {
+    node.archives().are_kept() && node.must_store(StoredFormat::BACKFILLED_AGGREGATES).is_ok()
 }
 
 fn numbers(text: &str) -> impl Iterator<Item = u64> {

@@ -1,4 +1,4 @@
-//! `FillAggregates`: new aggregates count what the customer did before they were published.
+//! `BackfillAggregates`: new aggregates count what the customer did before they were published.
 
 use journey_types::{Sequence, StoredFormat};
 
@@ -11,7 +11,7 @@ use crate::turn::Turn;
 pub(super) fn decide(turn: &mut Turn<'_>, earlier: &EarlierEvents) -> Result<Reply, Rejection> {
     let state = turn.state();
     let (last, erasure) = (state.last_sequence, state.identity.erasure);
-    if turn.context.stored_format < StoredFormat::FILLED_AGGREGATES || erasure.is_tombstone {
+    if turn.context.stored_format < StoredFormat::BACKFILLED_AGGREGATES || erasure.is_tombstone {
         return Ok(Reply::Continued);
     }
     let forgotten = erasure.forgotten.map(|(through, _)| through);

@@ -1,8 +1,8 @@
-//! Fills new aggregates in the partitions that this node leads, one after the other.
+//! Backfills new aggregates in the partitions that this node leads, one after the other.
 //!
 //! The archive is read backwards from behind the publish, and each customer is sent her events, the
-//! newest first. She knows from which event on an aggregate counts, so a fill that broke off simply
-//! begins again.
+//! newest first. She knows from which event on an aggregate counts, so a backfill that broke off
+//! simply begins again.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use journey_partition::{Answer, PartitionHandle, Refusal, SubmitError};
 use journey_types::{AggregateId, CatalogRevision, CustomerEvent, CustomerKey, Lsn, Sequence};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::fill_requests::FillRequest;
+use super::backfill_requests::BackfillRequest;
 use crate::error::ServerError;
 use crate::limits::{ADOPTION_TIMEOUT, RETRY_AFTER_BUSY};
 use crate::node::Node;
@@ -32,8 +32,8 @@ const FEEDS_PER_TURN_MAX: usize = 256;
 /// Events of customers, of each the newest first.
 type Unsent = VecDeque<(CustomerKey, Vec<(Sequence, CustomerEvent)>)>;
 
-/// Fills what publishes have asked for, until the node stops.
-pub async fn fill_aggregates(node: Arc<Node>) {
+/// Backfills what publishes have asked for, until the node stops.
+pub async fn backfill_aggregates(node: Arc<Node>) {
     let work = async {
         let mut metadata = node.metadata().watch();
         let mut paused = BTreeMap::new();
@@ -44,7 +44,7 @@ pub async fn fill_aggregates(node: Arc<Node>) {
                 let partition_id = handle.partition().get();
                 if handle.leads()
                     && !paused.contains_key(&partition_id)
-                    && let Err(error) = fill_partition(&node, &handle).await
+                    && let Err(error) = backfill_partition(&node, &handle).await
                 {
                     tracing::debug!(partition_id, %error, "aggregate backfill postponed");
                     if matches!(error, ServerError::Internal { .. }) {
@@ -60,9 +60,9 @@ pub async fn fill_aggregates(node: Arc<Node>) {
     node.stopping().run_until_cancelled(work).await;
 }
 
-async fn fill_partition(node: &Node, handle: &PartitionHandle) -> Result<(), ServerError> {
+async fn backfill_partition(node: &Node, handle: &PartitionHandle) -> Result<(), ServerError> {
     let partition = handle.partition();
-    let mut requests: Vec<_> = FillRequest::all(&node.metadata().current()).collect();
+    let mut requests: Vec<_> = BackfillRequest::all(&node.metadata().current()).collect();
     requests.retain(|request| !request.is_done_in(partition));
     let Some(revision) = requests.iter().map(|it| it.revision).max() else {
         return Ok(());
@@ -79,14 +79,15 @@ async fn fill_partition(node: &Node, handle: &PartitionHandle) -> Result<(), Ser
             let revision = CatalogRevision::new(request.revision);
             request.aggregates.iter().map(move |id| (*id, revision))
         });
-        let fill = Fill {
+        let backfill = Backfill {
             node,
             handle,
             revision,
             aggregates: Arc::new(aggregates.collect()),
             left_out: BTreeSet::new(),
         };
-        fill.run(super::archive_of(node, handle, None).await?)
+        backfill
+            .run(super::archive_of(node, handle, None).await?)
             .await?;
     }
     for request in requests {
@@ -96,7 +97,7 @@ async fn fill_partition(node: &Node, handle: &PartitionHandle) -> Result<(), Ser
 }
 
 /// One pass over the archive of one partition.
-struct Fill<'a> {
+struct Backfill<'a> {
     node: &'a Node,
     handle: &'a PartitionHandle,
     revision: u64,
@@ -105,7 +106,7 @@ struct Fill<'a> {
     left_out: BTreeSet<CustomerKey>,
 }
 
-impl Fill<'_> {
+impl Backfill<'_> {
     async fn run(mut self, archive: Arc<Archive>) -> Result<(), ServerError> {
         let mut through = archive.end();
         loop {
@@ -144,7 +145,10 @@ impl Fill<'_> {
                 aggregates: Arc::clone(&self.aggregates),
                 events: events.iter().take(n_events).cloned().collect(),
             };
-            (customer.clone(), Command::FillAggregates(Arc::new(earlier)))
+            (
+                customer.clone(),
+                Command::BackfillAggregates(Arc::new(earlier)),
+            )
         });
         let answers = match self.handle.submit(commands.collect(), None) {
             Ok(answers) => answers.await.map_err(later)?,
@@ -181,14 +185,14 @@ impl Fill<'_> {
 
     fn may_go_on(&self) -> Result<(), ServerError> {
         // Customers may have forgotten it meanwhile, with all that this pass has sent them.
-        let is_new_again = |it: FillRequest| {
+        let is_new_again = |it: BackfillRequest| {
             it.revision > self.revision
                 && it
                     .aggregates
                     .iter()
                     .any(|id| self.aggregates.contains_key(id))
         };
-        match FillRequest::all(&self.node.metadata().current()).any(is_new_again) {
+        match BackfillRequest::all(&self.node.metadata().current()).any(is_new_again) {
             true => Err(later("an aggregate was republished")),
             false => Ok(()),
         }
