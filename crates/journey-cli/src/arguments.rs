@@ -46,7 +46,7 @@ pub(crate) use self::customer::{
 pub(crate) use self::debug::{DebugCommand, LogLevelCommand, TopArguments};
 pub(crate) use self::decision::DecisionCommand;
 pub(crate) use self::discover::{
-    CreditArguments, DiscoverArguments, DiscoverCommand, EventArguments, LivedArguments,
+    AttributionArguments, DiscoverArguments, DiscoverCommand, EventArguments, LivedArguments,
     MapArguments, PreferenceArguments, Rule,
 };
 pub(crate) use self::document::DocumentCommand;

@@ -45,7 +45,7 @@ pub(crate) async fn run(
             changes::run(files, map, reader, output).await
         }
         Some(DiscoverCommand::Zones(it)) => aggregates::zones(it, reader, output).await,
-        Some(DiscoverCommand::Credit(it)) => aggregates::credit(it, reader, output).await,
+        Some(DiscoverCommand::Credit(it)) => aggregates::attribution(it, reader, output).await,
         Some(DiscoverCommand::Topics { events, by }) => {
             aggregates::topics(events, by, reader, output).await
         }

@@ -26,7 +26,7 @@ mod touchpoints;
 
 mod watch;
 
-mod credit;
+mod attribution;
 mod preferences;
 mod topics;
 mod zones;
@@ -42,9 +42,9 @@ mod waits;
 pub mod words;
 
 pub use analysis::{Analysis, Study};
+pub use attribution::{Attribution, AttributionRow, AttributionRule, AttributionStudy};
 pub use chance::MomentOfTruth;
 pub use conformance::{Conformance, Instead, Lived, LivedStep, Way};
-pub use credit::{Credit, CreditRule, CreditStudy, Credited};
 pub use error::DiscoveryError;
 pub use fields::Grouping;
 pub use map::{Group, Map, MapOptions, MapStudy, Path, Step, Transition, Walk};

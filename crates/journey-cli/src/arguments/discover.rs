@@ -55,7 +55,7 @@ pub enum DiscoverCommand {
     #[command(after_help = "Examples:
   journeyctl discover credit --goal purchase --value total
   journeyctl discover credit --goal purchase --of content --rule first --within 30d")]
-    Credit(CreditArguments),
+    Credit(AttributionArguments),
     /// Count mentions by topic.
     #[command(after_help = "Examples:
   journeyctl discover topics --by week")]
@@ -152,7 +152,7 @@ pub struct LivedArguments {
 
 /// `journeyctl discover credit`
 #[derive(Debug, Args)]
-pub struct CreditArguments {
+pub struct AttributionArguments {
     /// The events to analyze.
     #[command(flatten)]
     pub events: EventArguments,

@@ -1,11 +1,13 @@
-//! `journeyctl discover zones`, `credit` and `topics`.
+//! `journeyctl discover zones`, `attribution` and `topics`.
 
 use journey_discovery::words::share;
-use journey_discovery::{CreditRule, CreditStudy, Grouping, HeatMap, TopicStudy, ZoneStudy};
+use journey_discovery::{
+    AttributionRule, AttributionStudy, Grouping, HeatMap, TopicStudy, ZoneStudy,
+};
 use serde_json::json;
 
 use super::{Reader, part, section};
-use crate::arguments::{CreditArguments, EventArguments, Rule};
+use crate::arguments::{AttributionArguments, EventArguments, Rule};
 use crate::output::Output;
 
 const SHADES: [&str; 5] = ["··", "░░", "▒▒", "▓▓", "██"];
@@ -53,25 +55,28 @@ fn heat_map(map: &HeatMap) -> String {
     section(title, &headings.collect::<Vec<_>>(), rows.collect())
 }
 
-pub(super) async fn credit(
-    arguments: CreditArguments,
+pub(super) async fn attribution(
+    arguments: AttributionArguments,
     reader: &mut Reader<'_>,
     output: Output,
 ) -> anyhow::Result<()> {
     let rule = match arguments.rule {
-        Rule::Last => CreditRule::Last,
-        Rule::First => CreditRule::First,
-        Rule::Even => CreditRule::Even,
+        Rule::Last => AttributionRule::Last,
+        Rule::First => AttributionRule::First,
+        Rule::Even => AttributionRule::Even,
     };
     let has_values = arguments.value.is_some();
     let goal = (arguments.goal, arguments.value);
-    let study = CreditStudy::new(goal, arguments.of, rule, arguments.within);
-    let credit = reader.analyze(&arguments.events, study).await?;
+    let study = AttributionStudy::new(goal, arguments.of, rule, arguments.within);
+    let attribution = reader.analyze(&arguments.events, study).await?;
     if output.is_json() {
-        return output.json(&credit);
+        return output.json(&attribution);
     }
-    let mut text = format!("goals: {}; {}", credit.goals, credit.rule);
-    for rows in credit.rows.chunk_by(|one, next| one.field == next.field) {
+    let mut text = format!("goals: {}; {}", attribution.goals, attribution.rule);
+    for rows in attribution
+        .rows
+        .chunk_by(|one, next| one.field == next.field)
+    {
         let cells = rows.iter().map(|it| {
             let touched = |n: u64| it.name.as_ref().map(|_| n.to_string()).unwrap_or_default();
             vec![

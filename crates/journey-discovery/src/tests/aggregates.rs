@@ -3,7 +3,9 @@
 use journey_types::TimeSpan;
 
 use super::{analysis, crowd, did};
-use crate::{CreditRule, CreditStudy, PreferenceStudy, Selection, TopicStudy, ZoneCell, ZoneStudy};
+use crate::{
+    AttributionRule, AttributionStudy, PreferenceStudy, Selection, TopicStudy, ZoneCell, ZoneStudy,
+};
 
 #[test]
 fn zones_are_counted_by_page_and_device() {
@@ -44,22 +46,22 @@ fn zones_are_counted_by_page_and_device() {
 }
 
 #[test]
-fn each_goal_is_credited_once_by_its_rule() {
+fn each_goal_is_attributed_once_by_its_rule() {
     let script = "x,feature=old x x x,feature=a x,feature=b x,feature=b buy,total=10 buy,total=4";
     for (rule, expected) in [
-        (CreditRule::Last, "- 1 4, b 1 10, a 0 0, old 0 0"),
-        (CreditRule::First, "- 1 4, a 1 10, b 0 0, old 0 0"),
-        (CreditRule::Even, "- 1 4, a 0.5 5, b 0.5 5, old 0 0"),
+        (AttributionRule::Last, "- 1 4, b 1 10, a 0 0, old 0 0"),
+        (AttributionRule::First, "- 1 4, a 1 10, b 0 0, old 0 0"),
+        (AttributionRule::Even, "- 1 4, a 0.5 5, b 0.5 5, old 0 0"),
     ] {
         let goal = ("buy".to_owned(), Some("total".to_owned()));
-        let study = CreditStudy::new(
+        let study = AttributionStudy::new(
             goal,
             vec!["feature".to_owned()],
             rule,
             TimeSpan::from_secs(300),
         );
-        let credit = analysis(study, &did("ann", script));
-        let rows = credit.rows.iter();
+        let attribution = analysis(study, &did("ann", script));
+        let rows = attribution.rows.iter();
         let rows = rows.map(|it| {
             format!(
                 "{} {} {}",
@@ -69,7 +71,7 @@ fn each_goal_is_credited_once_by_its_rule() {
             )
         });
         assert_eq!(rows.collect::<Vec<_>>().join(", "), expected);
-        assert_eq!((credit.goals, credit.value), (2.0, 14.0));
+        assert_eq!((attribution.goals, attribution.value), (2.0, 14.0));
     }
 }
 

@@ -13,7 +13,7 @@ use crate::sighting::{Seen, Sighting};
 
 /// Which of the things that somebody touched gets her goal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum CreditRule {
+pub enum AttributionRule {
     /// The last.
     Last,
     /// The first.
@@ -22,21 +22,21 @@ pub enum CreditRule {
     Even,
 }
 
-/// Finds the [`Credit`] of each of some fields.
+/// Finds the [`Attribution`] of each of some fields.
 #[derive(Debug)]
-pub struct CreditStudy {
+pub struct AttributionStudy {
     goal: String,
     value: Option<String>,
-    rule: CreditRule,
+    rule: AttributionRule,
     within: TimeSpan,
     /// Each field with its values; [`Name::NONE`] has the goals of who touched none.
-    fields: Vec<(String, BTreeMap<Name, Credited>)>,
-    all: Credited,
+    fields: Vec<(String, BTreeMap<Name, AttributionRow>)>,
+    all: AttributionRow,
 }
 
 /// Who gets the goals.
 #[derive(Debug, Clone, Serialize)]
-pub struct Credit {
+pub struct Attribution {
     /// The rule, in words.
     pub rule: String,
     /// How often the goal was reached.
@@ -44,12 +44,12 @@ pub struct Credit {
     /// What that was worth.
     pub value: f64,
     /// By field, most goals first. The rows of each field add up to all goals.
-    pub rows: Vec<Credited>,
+    pub rows: Vec<AttributionRow>,
 }
 
 /// One feature or content.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
-pub struct Credited {
+pub struct AttributionRow {
     /// The field that names it.
     pub field: String,
     /// Its name; `None` for the goals that nothing is credited with.
@@ -66,13 +66,13 @@ pub struct Credited {
 
 const GOAL: Name = Name(1);
 
-impl CreditStudy {
+impl AttributionStudy {
     /// Credits the event `goal`, worth its property `value`, to the values of these fields.
     #[must_use]
     pub fn new(
         (goal, value): (String, Option<String>),
         fields: Vec<String>,
-        rule: CreditRule,
+        rule: AttributionRule,
         within: TimeSpan,
     ) -> Self {
         Self {
@@ -81,13 +81,13 @@ impl CreditStudy {
             rule,
             within,
             fields: fields.into_iter().map(|it| (it, BTreeMap::new())).collect(),
-            all: Credited::default(),
+            all: AttributionRow::default(),
         }
     }
 }
 
-impl Study for CreditStudy {
-    type Report = Credit;
+impl Study for AttributionStudy {
+    type Report = Attribution;
 
     fn look_at(&mut self, event: &CustomerEvent, names: &mut Names) -> Option<Seen> {
         let labels = self.fields.iter();
@@ -118,18 +118,18 @@ impl Study for CreditStudy {
                 }
                 let recent = touches.drain(..).filter(|it| at.since(it.1) <= self.within);
                 let mut recent = recent.map(|it| it.0);
-                let mut credited: BTreeSet<Name> = match self.rule {
-                    CreditRule::Last => recent.next_back().into_iter().collect(),
-                    CreditRule::First => recent.next().into_iter().collect(),
-                    CreditRule::Even => recent.collect(),
+                let mut attributed: BTreeSet<Name> = match self.rule {
+                    AttributionRule::Last => recent.next_back().into_iter().collect(),
+                    AttributionRule::First => recent.next().into_iter().collect(),
+                    AttributionRule::Even => recent.collect(),
                 };
-                if credited.is_empty() {
-                    credited.insert(Name::NONE);
+                if attributed.is_empty() {
+                    attributed.insert(Name::NONE);
                 }
-                for name in &credited {
+                for name in &attributed {
                     let row = rows.entry(*name).or_default();
-                    row.goals += 1.0 / credited.len() as f64;
-                    row.value += f64::from_bits(seen.mark) / credited.len() as f64;
+                    row.goals += 1.0 / attributed.len() as f64;
+                    row.value += f64::from_bits(seen.mark) / attributed.len() as f64;
                 }
             }
         }
@@ -140,20 +140,20 @@ impl Study for CreditStudy {
         Ok(())
     }
 
-    fn report(self, names: &Names) -> Credit {
+    fn report(self, names: &Names) -> Attribution {
         let whom = match self.rule {
-            CreditRule::Last => "to the last touchpoint",
-            CreditRule::First => "to the first touchpoint",
-            CreditRule::Even => "equally to all touchpoints",
+            AttributionRule::Last => "to the last touchpoint",
+            AttributionRule::First => "to the first touchpoint",
+            AttributionRule::Even => "equally to all touchpoints",
         };
         let mut all = Vec::new();
         for (field, rows) in self.fields {
-            let rows = rows.into_iter().map(|(name, row)| Credited {
+            let rows = rows.into_iter().map(|(name, row)| AttributionRow {
                 field: field.clone(),
                 name: (name != Name::NONE).then(|| names.text(name).to_owned()),
                 ..row
             });
-            let mut rows: Vec<Credited> = rows.collect();
+            let mut rows: Vec<AttributionRow> = rows.collect();
             rows.sort_by(|a, b| {
                 b.goals
                     .total_cmp(&a.goals)
@@ -161,7 +161,7 @@ impl Study for CreditStudy {
             });
             all.extend(rows);
         }
-        Credit {
+        Attribution {
             rule: format!(
                 "each `{}` is attributed {whom} within {} before it and after the customer's previous one",
                 self.goal, self.within
