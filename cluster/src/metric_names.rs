@@ -7,7 +7,7 @@ use journey_partition::PartitionCounters;
 use journey_server::metric_names::MetricName;
 
 /// A partition counter: its metric, its labels and the function that reads it.
-pub(crate) type PartitionFigure = (
+pub(crate) type PartitionMetric = (
     MetricName,
     &'static [(&'static str, &'static str)],
     fn(&PartitionCounters) -> u64,
@@ -20,7 +20,7 @@ const PASSIVATIONS: MetricName = MetricName::counter(
 );
 
 /// The counters that are summed over all partitions.
-pub(crate) const PARTITION_FIGURES: [PartitionFigure; 22] = [
+pub(crate) const PARTITION_METRICS: [PartitionMetric; 22] = [
     (
         MetricName::counter(
             "journey_events_accepted_total",

@@ -100,7 +100,7 @@ use crate::test_hooks::TestHooks;
 /// How long streams may go on after a stop was asked for; then they are cut. What was acknowledged
 /// is durable.
 const DRAIN_MAX: Duration = Duration::from_secs(2);
-/// Timers due that are counted for the figures of one partition.
+/// Timers due that are counted for the metrics of one partition.
 const TIMERS_COUNTED_MAX: usize = 10_000;
 
 /// A running node.
@@ -122,7 +122,7 @@ pub struct RunningNode {
     observer: Observer,
 }
 
-/// Figures of a node at a glance.
+/// Metrics of a node at a glance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NodeStats {
     /// Customers ever heard of.
@@ -235,7 +235,7 @@ impl RunningNode {
         self.observer.address()
     }
 
-    /// Figures at a glance.
+    /// Metrics at a glance.
     #[must_use]
     pub fn stats(&self) -> NodeStats {
         let now = SystemClock.now();
@@ -252,7 +252,7 @@ impl RunningNode {
         }
     }
 
-    /// Figures of the connectors, by name.
+    /// Metrics of the connectors, by name.
     #[must_use]
     pub fn connectors(&self) -> Vec<ConnectorStatus> {
         self.connectors.status()

@@ -25,7 +25,7 @@ const APPOINTMENT: &str = "appointment";
 /// By how much waits are moved.
 const LATER: TimeSpan = TimeSpan::from_days(60);
 
-/// Prints each figure as soon as it is known.
+/// Prints each result as soon as it is known.
 pub(crate) async fn run(prefix: &[OsString], arguments: &LaunchArguments) -> anyhow::Result<()> {
     ensure!(
         arguments.appointments <= arguments.customers,

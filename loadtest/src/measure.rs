@@ -12,7 +12,6 @@ use rand::Rng as _;
 use tokio::time::Instant;
 
 use crate::arguments::RunArguments;
-use crate::figures;
 use crate::latency::Latency;
 use crate::ledger::Ledger;
 use crate::node::{Launch, Scrape, ServerKind};
@@ -21,15 +20,16 @@ use crate::phase_runner::PhaseRunner;
 use crate::progress::{Progress, planned_seconds};
 use crate::prove::{Baseline, Prover};
 use crate::report::{Floor, Report, RunResults, build};
+use crate::results;
 use crate::sampler::{SampleSources, Sampler};
 use crate::scenario::{Extent, Phase, PhaseKind, Scenario};
 use crate::traffic::Run;
 use crate::worker::Worker;
 
-/// How long the node's own figures are waited for: it gathers them every two seconds.
-const FIGURES_WAIT_MAX: Duration = Duration::from_secs(5);
+/// How long the node's own metrics are waited for: it gathers them every two seconds.
+const RESULTS_WAIT_MAX: Duration = Duration::from_secs(5);
 /// Pause between two looks at them.
-const FIGURES_LOOK: Duration = Duration::from_millis(100);
+const RESULTS_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Seconds of the baseline's warm-up.
 const BASELINE_WARM_UP_SECONDS: u32 = 1;
@@ -210,7 +210,7 @@ async fn play(
     };
     let proofs = prover.prove().await?;
     let after = if before.scrape.is_some() {
-        let now = figures::counts(&client, &before.journeys).await?;
+        let now = results::counts(&client, &before.journeys).await?;
         let n_fired: u64 = now.values().map(|counts| counts.timers_fired).sum();
         scrape_with_timers(nodes, n_fired.saturating_sub(n_fired_before)).await
     } else {
@@ -237,10 +237,10 @@ async fn play(
 }
 
 /// What the node exports once it tells of that many timers at least, or whatever it tells after a
-/// while: its figures are gathered now and then, and those of a node that was started anew begin at
+/// while: its results are gathered now and then, and those of a node that was started anew begin at
 /// zero.
 async fn scrape_with_timers(nodes: &NodesUnderTest, n_fired: u64) -> Option<Scrape> {
-    let until = Instant::now() + FIGURES_WAIT_MAX;
+    let until = Instant::now() + RESULTS_WAIT_MAX;
     loop {
         let found = nodes.scrape().await;
         let n_told = found.as_ref().and_then(|found| {
@@ -250,7 +250,7 @@ async fn scrape_with_timers(nodes: &NodesUnderTest, n_fired: u64) -> Option<Scra
         if n_told.unwrap_or(0.0) >= n_fired as f64 || Instant::now() > until {
             return found;
         }
-        tokio::time::sleep(FIGURES_LOOK).await;
+        tokio::time::sleep(RESULTS_POLL_INTERVAL).await;
     }
 }
 
@@ -277,7 +277,7 @@ async fn before(
             .filter(|d| d.kind == "journey");
         before.journeys = journeys.map(|document| document.id).collect();
     }
-    before.counts = figures::counts(client, &before.journeys).await?;
+    before.counts = results::counts(client, &before.journeys).await?;
     before.scrape = nodes.scrape().await;
     Ok(before)
 }

@@ -1,7 +1,7 @@
 //! The process under test: a node that runs already, or one of our own for the time of the run, or
 //! the baseline.
 
-mod figures;
+mod metrics;
 mod scrape;
 
 use std::ffi::OsString;
@@ -14,7 +14,7 @@ use anyhow::Context as _;
 use crate::limits::START_LINES_MAX;
 use crate::scenario::Ending;
 
-pub(crate) use figures::{ProcessFigures, disk_bytes, own_cpu_seconds};
+pub(crate) use metrics::{ProcessMetrics, disk_bytes, own_cpu_seconds};
 pub(crate) use scrape::{Scrape, scrape_all};
 
 /// Where the traffic goes.

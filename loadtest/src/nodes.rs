@@ -9,7 +9,7 @@ use journey_client::{Client, ClientError, Dialer};
 use tokio::time::Instant;
 
 use crate::limits::{CLUSTER_REPLICAS, CLUSTER_WAIT_MAX};
-use crate::node::{Launch, NodeUnderTest, ProcessFigures, Scrape, disk_bytes, scrape_all};
+use crate::node::{Launch, NodeUnderTest, ProcessMetrics, Scrape, disk_bytes, scrape_all};
 use crate::scenario::Ending;
 
 /// Pause between two looks at a cluster that is not whole yet.
@@ -180,7 +180,7 @@ impl NodesUnderTest {
     /// Resident memory of all of them, where the processes are ours.
     pub(crate) fn resident_bytes(&self) -> Option<u64> {
         let ids = self.ids();
-        let of = |id: &u32| Some(ProcessFigures::of(*id)?.resident_bytes);
+        let of = |id: &u32| Some(ProcessMetrics::of(*id)?.resident_bytes);
         let all: Option<Vec<u64>> = ids.iter().map(of).collect();
         all.filter(|all| !all.is_empty())
             .map(|all| all.iter().sum())

@@ -22,7 +22,7 @@ const WARM_UP_SECONDS: u32 = 1;
 
 /// What the peer reached.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct PeerFigures {
+pub(crate) struct PeerResults {
     /// Its name and version.
     pub(crate) name: String,
     /// How it was driven, in words.
@@ -31,7 +31,7 @@ pub(crate) struct PeerFigures {
     pub(crate) events_per_second: f64,
 }
 
-impl fmt::Display for PeerFigures {
+impl fmt::Display for PeerResults {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (name, rate) = (&self.name, self.events_per_second);
         write!(formatter, "{name} ({rate:.0}/s; {})", self.method)
@@ -39,7 +39,7 @@ impl fmt::Display for PeerFigures {
 }
 
 /// Starts a PostgreSQL of its own, has it do the work of the scenario, and proves its sums.
-pub(crate) fn measure(scenario: &Scenario) -> anyhow::Result<PeerFigures> {
+pub(crate) fn measure(scenario: &Scenario) -> anyhow::Result<PeerResults> {
     let work = scenario.peer_work.with_context(|| {
         format!(
             "scenario {} has no `peer-work`, so PostgreSQL has no equivalent workload; use \
@@ -53,7 +53,7 @@ pub(crate) fn measure(scenario: &Scenario) -> anyhow::Result<PeerFigures> {
         PeerWork::Events => take_events(&postgres, scenario)?,
         PeerWork::Timers => fire_timers(&postgres, scenario.customers.count)?,
     };
-    Ok(PeerFigures {
+    Ok(PeerResults {
         name: format!("PostgreSQL {}", postgres.version()?),
         method,
         events_per_second,

@@ -7,13 +7,13 @@ use std::time::Duration;
 use anyhow::Context as _;
 use journey_client::{Client, wire};
 
-use crate::figures::{self, Counts};
 use crate::ledger::{Ledger, Totals};
 use crate::limits::SETTLE_MAX;
 use crate::node::Scrape;
 use crate::nodes::NodesUnderTest;
+use crate::results::{self, Counts};
 use crate::scenario::Scenario;
-use crate::sums::{Figures, Proof, Sum};
+use crate::sums::{Proof, Results, Sum};
 use crate::traffic::Run;
 use crate::worker::Worker;
 
@@ -46,17 +46,17 @@ impl Prover<'_> {
         let client = self.nodes.connect().await?;
         let sums = self.sums()?;
         let began = cluster::monotonic_now();
-        let (mut last, mut moved) = (Figures::new(), began);
+        let (mut last, mut moved) = (Results::new(), began);
         loop {
-            let figures = self.figures(&client).await?;
+            let results = self.results(&client).await?;
             let now = cluster::monotonic_now();
-            if figures != last {
+            if results != last {
                 moved = now;
-                last.clone_from(&figures);
+                last.clone_from(&results);
             }
             let is_over = now.duration_since(moved) > self.scenario.settle
                 || now.duration_since(began) > SETTLE_MAX;
-            let mut proofs: Vec<Proof> = sums.iter().map(|sum| sum.prove(&figures)).collect();
+            let mut proofs: Vec<Proof> = sums.iter().map(|sum| sum.prove(&results)).collect();
             let holds = proofs.iter().all(|proof| proof.holds);
             if holds || is_over {
                 proofs.extend(self.sample(&client).await?);
@@ -111,19 +111,19 @@ impl Prover<'_> {
         Ok(sums)
     }
 
-    async fn figures(&self, client: &Client) -> anyhow::Result<Figures> {
-        let mut found = Figures::new();
-        figures::add_ledger(&mut found, &self.ledger.totals(), &self.run.kinds);
+    async fn results(&self, client: &Client) -> anyhow::Result<Results> {
+        let mut found = Results::new();
+        results::add_ledger(&mut found, &self.ledger.totals(), &self.run.kinds);
         found.insert("customers".to_owned(), i128::from(self.run.n_customers));
-        let after = figures::counts(client, &self.before.journeys).await?;
-        figures::add_counts(&mut found, &self.before.counts, &after);
+        let after = results::counts(client, &self.before.journeys).await?;
+        results::add_counts(&mut found, &self.before.counts, &after);
         if let Some(worker) = self.worker {
-            figures::add_effects(&mut found, &worker.seen());
+            results::add_effects(&mut found, &worker.seen());
         }
         if let Some(before) = &self.before.scrape
             && let Some(after) = self.nodes.scrape().await
         {
-            figures::add_metrics(&mut found, before, &after);
+            results::add_metrics(&mut found, before, &after);
         }
         Ok(found)
     }

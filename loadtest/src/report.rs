@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::latency::Latency;
-use crate::peer::PeerFigures;
+use crate::peer::PeerResults;
 use crate::sampler::Sample;
 use crate::sums::Proof;
 
@@ -28,7 +28,7 @@ pub(crate) struct Report {
     pub(crate) about: String,
     /// Version of the harness, which is that of the node it starts.
     pub(crate) version: String,
-    /// Seconds of the phase that the headline figures are of.
+    /// Seconds of the phase that the headline results are of.
     pub(crate) seconds: f64,
     /// Its name.
     pub(crate) phase: String,
@@ -53,7 +53,7 @@ pub(crate) struct Report {
     pub(crate) one_node: Option<OneNode>,
     /// What the peer made of the same work in the same run.
     #[serde(default)]
-    pub(crate) peer: Option<PeerFigures>,
+    pub(crate) peer: Option<PeerResults>,
     /// Events per second as a multiple of the peer's.
     #[serde(default)]
     pub(crate) peer_ratio: Option<f64>,
@@ -94,7 +94,7 @@ pub(crate) struct Report {
     pub(crate) samples: Vec<Sample>,
 }
 
-/// The baseline's figures.
+/// The baseline's results.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Floor {
     pub(crate) form: String,
@@ -226,7 +226,7 @@ impl Report {
     }
 
     /// Lays what the peer did beside this.
-    pub(crate) fn beside_peer(self, peer: PeerFigures) -> Self {
+    pub(crate) fn beside_peer(self, peer: PeerResults) -> Self {
         let theirs = peer.events_per_second;
         Self {
             peer_ratio: (theirs > 0.0).then(|| self.events_per_second / theirs),

@@ -12,7 +12,7 @@ use tokio::task::JoinHandle;
 use crate::latency::Latency;
 use crate::ledger::Ledger;
 use crate::limits::SAMPLES_MAX;
-use crate::node::{ProcessFigures, Scrape, disk_bytes, own_cpu_seconds, scrape_all};
+use crate::node::{ProcessMetrics, Scrape, disk_bytes, own_cpu_seconds, scrape_all};
 
 /// The finest spacing of samples.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
@@ -122,7 +122,7 @@ impl SampleSources {
         let second = self.ledger.take_second();
         let seconds = (at_s - last.at_s).max(1e-3);
         let process_ids = self.process_ids.lock().clone();
-        let processes = ProcessFigures::together(&process_ids);
+        let processes = ProcessMetrics::together(&process_ids);
         if process_ids != last.process_ids {
             last.cpu_seconds = None;
         }

@@ -1,4 +1,4 @@
-//! Sums that must hold at the end of a run: equations over named figures, such as
+//! Sums that must hold at the end of a run: equations over named results, such as
 //! `counts.advance.left = accepted.advanced`.
 
 use std::collections::BTreeMap;
@@ -7,9 +7,9 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 /// Named whole numbers that a run found.
-pub(crate) type Figures = BTreeMap<String, i128>;
+pub(crate) type Results = BTreeMap<String, i128>;
 
-/// One equation: both sides are figures and numbers joined by `+` and `-`.
+/// One equation: both sides are results and numbers joined by `+` and `-`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Sum {
     text: String,
@@ -34,7 +34,7 @@ struct Term {
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum TermValue {
     Number(i128),
-    Figure(String),
+    Named(String),
 }
 
 /// What became of a sum.
@@ -44,7 +44,7 @@ pub(crate) struct Proof {
     pub(crate) left: i64,
     pub(crate) right: i64,
     pub(crate) holds: bool,
-    /// Figures that are not there.
+    /// Results that are not there.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) unknown: Vec<String>,
 }
@@ -72,8 +72,8 @@ impl Sum {
         })
     }
 
-    /// Computes both sides. A figure that is not there counts as 0 and makes the sum fail.
-    pub(crate) fn prove(&self, figures: &Figures) -> Proof {
+    /// Computes both sides. A result that is not there counts as 0 and makes the sum fail.
+    pub(crate) fn prove(&self, results: &Results) -> Proof {
         let mut unknown = Vec::new();
         let mut add = |terms: &[Term]| -> i128 {
             terms
@@ -81,12 +81,10 @@ impl Sum {
                 .map(|term| {
                     let value = match &term.value {
                         TermValue::Number(n) => *n,
-                        TermValue::Figure(name) => {
-                            figures.get(name).copied().unwrap_or_else(|| {
-                                unknown.push(name.clone());
-                                0
-                            })
-                        }
+                        TermValue::Named(name) => results.get(name).copied().unwrap_or_else(|| {
+                            unknown.push(name.clone());
+                            0
+                        }),
                     };
                     term.sign * value
                 })
@@ -121,7 +119,7 @@ fn terms(text: &str) -> Result<Vec<Term>, String> {
             (word, Some(given)) => {
                 let value = match word.parse() {
                     Ok(number) => TermValue::Number(number),
-                    Err(_) => TermValue::Figure(word.to_owned()),
+                    Err(_) => TermValue::Named(word.to_owned()),
                 };
                 terms.push(Term { sign: given, value });
                 sign = None;

@@ -1,4 +1,4 @@
-//! The atlas of a cluster: figures of all nodes, and commands that can be typed.
+//! The atlas of a cluster: results of all nodes, and commands that can be typed.
 
 use journey_client::{ClusterClient, wire};
 use journey_types::Value;

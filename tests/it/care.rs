@@ -144,8 +144,8 @@ async fn a_stay_is_long_once_enough_others_were_quicker() -> anyhow::Result<()> 
     Ok(())
 }
 
-/// Synthetic sessions of the package `retentioneering`. Each is a customer, and one with an error counts as
-/// a struggle. The manual quotes these figures.
+/// Synthetic sessions of the package `retentioneering`. Each is a customer, and one with an error
+/// counts as a struggle. The manual quotes these numbers.
 #[tokio::test]
 async fn shop_sessions_with_their_errors_hidden() -> anyhow::Result<()> {
     let Some(path) = tests::real_data("shop_sessions/sessions.csv.gz") else {

@@ -83,8 +83,8 @@ async fn overlapping_faults_lose_nothing_double_nothing_and_leave_replicas_equal
         );
     }
     let judged = trial.judge(&cluster).await;
-    let figures =
+    let summary =
         judged.map_err(|error| anyhow::anyhow!("seed {seed}: {error:#}\n{}", cluster.logs()))?;
-    eprintln!("seed {seed}: {figures}");
+    eprintln!("seed {seed}: {summary}");
     Ok(())
 }

@@ -142,8 +142,9 @@ async fn starts_signals_and_events_for_others_happen_once_over_kills() -> anyhow
     Ok(())
 }
 
-/// The Open Bandit Dataset of ZOZO (Saito and others, arXiv 2008.07146). The expected figures are those of its
-/// authors' package `obp` 0.4.1 for the uniform policy, whose own log has a click rate of 0.0046.
+/// The Open Bandit Dataset of ZOZO (Saito and others, arXiv 2008.07146). The expected numbers are
+/// those of its authors' package `obp` 0.4.1 for the uniform policy, whose own log has a click rate
+/// of 0.0046.
 #[tokio::test]
 async fn an_evaluation_gives_the_estimates_of_the_published_method() -> anyhow::Result<()> {
     let world = World::start().await?;

@@ -29,7 +29,7 @@ fn run(data_dir: &Path) -> anyhow::Result<(String, String)> {
 }
 
 /// The number after a word of a line.
-fn figure(line: &str, word: &str) -> u64 {
+fn number(line: &str, word: &str) -> u64 {
     let rest = line.split(word).nth(1).unwrap_or_default();
     rest.split_whitespace()
         .next()
@@ -58,11 +58,11 @@ fn the_demo_runs_restarts_and_goes_on() -> anyhow::Result<()> {
         stderr.contains("seconds so that you can watch"),
         "it says that its waits are short: {stderr}"
     );
-    assert!(figure(last, "customers") > 0, "{last}");
+    assert!(number(last, "customers") > 0, "{last}");
     let (stdout, _) = run(&data_dir)?;
     let first = stdout.lines().next().unwrap_or_default();
     assert!(
-        figure(first, "customers") >= figure(last, "customers"),
+        number(first, "customers") >= number(last, "customers"),
         "{first} after {last}"
     );
     Ok(())

@@ -73,8 +73,8 @@ async fn a_node_that_joins_under_load_fails_no_request() -> anyhow::Result<()> {
     if slow_tests_wanted() {
         assert!(p99(&during) <= p99(&before) * 3, "p99 during the join");
     }
-    let figures = trial.judge(&cluster).await;
-    let figures = figures.map_err(|error| anyhow::anyhow!("{error:#}\n{}", cluster.logs()))?;
-    eprintln!("{figures}");
+    let summary = trial.judge(&cluster).await;
+    let summary = summary.map_err(|error| anyhow::anyhow!("{error:#}\n{}", cluster.logs()))?;
+    eprintln!("{summary}");
     Ok(())
 }

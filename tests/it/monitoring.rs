@@ -1,4 +1,4 @@
-//! What watches a cluster holds: every figure that a rule or a dashboard names is exported, every
+//! What watches a cluster holds: every metric that a rule or a dashboard names is exported, every
 //! alert fires and has a runbook whose commands exist.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -130,7 +130,7 @@ fn certified(directory: &Path) -> anyhow::Result<String> {
     ))
 }
 
-/// The families of figures of a node that has done everything, with the kind of each.
+/// The families of metrics of a node that has done everything, with the kind of each.
 async fn exported() -> anyhow::Result<BTreeMap<String, String>> {
     const HELLO: &str = "\
 journey: hello
@@ -184,7 +184,7 @@ variants: [ { channel: push, body: Hi } ]
 }
 
 #[tokio::test]
-async fn rules_and_dashboards_name_figures_that_nodes_export() -> anyhow::Result<()> {
+async fn rules_and_dashboards_name_metrics_that_nodes_export() -> anyhow::Result<()> {
     let exported = exported().await?;
     let kept = exported.iter().map(|(name, kind)| format!("{name} {kind}"));
     crate::surface::check("metrics.txt", &kept.collect());
@@ -296,7 +296,7 @@ fn promtool(arguments: &[&str], directory: &Path) -> anyhow::Result<Option<Outpu
 }
 
 #[test]
-fn each_alert_fires_by_its_figures_and_none_on_healthy_ones() -> anyhow::Result<()> {
+fn each_alert_fires_by_its_metrics_and_none_on_healthy_ones() -> anyhow::Result<()> {
     if let Some(tested) = promtool(&["test", "rules", "alerts_test.yaml"], &monitoring())? {
         assert!(
             tested.status.success(),

@@ -372,8 +372,8 @@ async fn replicas_of_a_node_that_is_lost_with_its_disk_are_rebuilt_and_it_return
     cluster.node(lost).restart()?;
     let back = node_report(&cluster.peers()[lost]).await?.node;
     assert_ne!(back, former, "what lost its disk is another node");
-    let figures = trial.judge(&cluster).await;
-    let figures = figures.map_err(|error| anyhow::anyhow!("{error:#}\n{}", cluster.logs()))?;
-    eprintln!("node {former} came back as {back}; {figures}");
+    let summary = trial.judge(&cluster).await;
+    let summary = summary.map_err(|error| anyhow::anyhow!("{error:#}\n{}", cluster.logs()))?;
+    eprintln!("node {former} came back as {back}; {summary}");
     Ok(())
 }

@@ -22,7 +22,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use tokio::net::TcpStream;
 
-pub use self::link::{Cut, LinkFigures};
+pub use self::link::{Cut, LinkMetrics};
 use self::link::{Link, carry};
 use self::owner::{Owner, Owners};
 
@@ -120,8 +120,8 @@ impl FaultNetwork {
 
     /// What became of the bytes from one node to another.
     #[must_use]
-    pub fn figures(&self, from: usize, to: usize) -> LinkFigures {
-        self.shared.link(from, to).figures()
+    pub fn metrics(&self, from: usize, to: usize) -> LinkMetrics {
+        self.shared.link(from, to).metrics()
     }
 }
 

@@ -120,8 +120,8 @@ impl Fault {
                 let links = links(cluster, node, way);
                 let network = cluster.network();
                 let stopped = || -> u64 {
-                    let figures = links.iter().map(|(from, to)| network.figures(*from, *to));
-                    figures.map(|link| link.n_held + link.n_broken).sum()
+                    let metrics = links.iter().map(|(from, to)| network.metrics(*from, *to));
+                    metrics.map(|link| link.n_held + link.n_broken).sum()
                 };
                 let before = stopped();
                 for (from, to) in &links {
@@ -183,8 +183,8 @@ impl OpenFault {
             Fault::CutOff(way, _) => {
                 let links = links(cluster, node, way);
                 let network = cluster.network();
-                let figures = links.iter().map(|(from, to)| network.figures(*from, *to));
-                let n_stopped: u64 = figures.map(|link| link.n_held + link.n_broken).sum();
+                let metrics = links.iter().map(|(from, to)| network.metrics(*from, *to));
+                let n_stopped: u64 = metrics.map(|link| link.n_held + link.n_broken).sum();
                 let kept = other.map_or_else(Vec::new, |other| other.links(cluster));
                 for (from, to) in links.iter().filter(|link| !kept.contains(link)) {
                     network.heal(*from, *to);

@@ -252,7 +252,7 @@ impl History {
 
     /// One line for people.
     #[must_use]
-    pub fn figures(&self) -> String {
+    pub fn summary(&self) -> String {
         let record = self.record();
         let again = record.dispatches.len() - record.effects.len().min(record.dispatches.len());
         format!(

@@ -46,7 +46,7 @@ pub use cluster_process::{ClusterPlan, ClusterProcess, metric};
 pub use cluster_stop::{ClusterStop, End};
 pub use command::{Ctl, CtlOutput};
 pub use data::{bpic2012, cdnow, test_seed};
-pub use fault_network::{Cut, FaultNetwork, LinkFigures};
+pub use fault_network::{Cut, FaultNetwork, LinkMetrics};
 pub use faults::{Fault, FaultPair, OpenFault, Way};
 pub use free_address::free_address;
 pub use hanging_engine::{HangingEngine, hang_file, held_file};

@@ -9,10 +9,10 @@
 
 mod base;
 mod erasure;
-mod figures;
 pub(crate) mod marked_partition;
 mod marking;
 mod metadata;
+mod metrics;
 mod place;
 pub(crate) mod schedule;
 mod writing;
@@ -34,8 +34,8 @@ use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
 use self::base::Base;
-pub(crate) use self::figures::BackupFigures;
 use self::marking::Marked;
+pub(crate) use self::metrics::BackupMetrics;
 use self::place::BackupPlace;
 use crate::clock::SystemClock;
 use crate::config::BackupConfig;
@@ -49,7 +49,7 @@ pub(crate) struct Backups {
     metadata: MetadataHandle,
     partitions: Weak<LocalPartitions>,
     routes: watch::Receiver<Arc<RouteTable>>,
-    figures: BackupFigures,
+    metrics: BackupMetrics,
     /// One backup at a time on this node.
     taking: Arc<tokio::sync::Mutex<()>>,
     /// The node stops: what is under way is given up.
@@ -75,7 +75,7 @@ impl Backups {
             metadata: context.metadata.clone(),
             partitions: Arc::downgrade(partitions),
             routes,
-            figures: BackupFigures::default(),
+            metrics: BackupMetrics::default(),
             taking: Arc::default(),
             stops: CancellationToken::new(),
         }
@@ -92,8 +92,8 @@ impl Backups {
     }
 
     /// What was counted.
-    pub(crate) const fn figures(&self) -> &BackupFigures {
-        &self.figures
+    pub(crate) const fn metrics(&self) -> &BackupMetrics {
+        &self.metrics
     }
 
     /// Takes a backup and counts how it went.
@@ -120,7 +120,7 @@ impl Backups {
         let taken = taken.await;
         match &taken {
             Ok(manifest) => {
-                self.figures
+                self.metrics
                     .succeeded(began_at, SystemClock.now(), manifest);
                 tracing::info!(
                     backup = %manifest.name,
@@ -132,7 +132,7 @@ impl Backups {
                 );
             }
             Err(error) => {
-                self.figures.failed();
+                self.metrics.failed();
                 tracing::warn!(%error, "backup failed");
             }
         }

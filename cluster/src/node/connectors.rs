@@ -38,7 +38,7 @@ use crate::node::error::NodeError;
 /// effects come again with the same ids.
 const DRAIN_MAX: Duration = Duration::from_secs(2);
 
-/// Reads the figures of every connector.
+/// Reads the metrics of every connector.
 pub(crate) type ConnectorReader = Box<dyn Fn() -> Vec<ConnectorStatus> + Send + Sync>;
 
 /// The running connectors.
@@ -82,7 +82,7 @@ impl Connectors {
         Ok(Self { running, stop })
     }
 
-    /// Figures of each connector, by name.
+    /// Metrics of each connector, by name.
     pub(crate) fn status(&self) -> Vec<ConnectorStatus> {
         self.running
             .iter()

@@ -29,7 +29,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::config::Config;
 use crate::cores::n_cores;
-use crate::metric_names::PARTITION_FIGURES;
+use crate::metric_names::PARTITION_METRICS;
 use crate::node::cluster_clock::ClusterClock;
 use crate::node::connectors;
 use crate::node::error::{Failed, NodeError};
@@ -93,7 +93,7 @@ pub(crate) struct LocalPartitions {
     /// One change at a time.
     changing: tokio::sync::Mutex<()>,
     /// Counters of partitions that were retired: what is exported never goes back.
-    retired_figures: Mutex<[u64; PARTITION_FIGURES.len()]>,
+    retired_metrics: Mutex<[u64; PARTITION_METRICS.len()]>,
     /// Raised each time a partition is opened or retired, or has another leader.
     leaders: watch::Sender<u64>,
     /// Who leads what, as the API sees it.
@@ -146,7 +146,7 @@ impl LocalPartitions {
             hosted: HostedPartitions::new(catalog),
             current: ArcSwap::default(),
             changing: tokio::sync::Mutex::new(()),
-            retired_figures: Mutex::new([0; PARTITION_FIGURES.len()]),
+            retired_metrics: Mutex::new([0; PARTITION_METRICS.len()]),
             leaders: watch::Sender::new(0),
             routes: OnceLock::new(),
         })
@@ -199,10 +199,10 @@ impl LocalPartitions {
     }
 
     /// The partitions' counters, each summed over all that run and ever ran here.
-    pub(crate) fn figures(&self) -> [u64; PARTITION_FIGURES.len()] {
-        let mut sums = *self.retired_figures.lock();
+    pub(crate) fn metrics(&self) -> [u64; PARTITION_METRICS.len()] {
+        let mut sums = *self.retired_metrics.lock();
         for local in self.current.load().values() {
-            add_figures(&mut sums, local.probe.figures());
+            add_metrics(&mut sums, local.probe.metrics());
         }
         sums
     }
@@ -265,7 +265,7 @@ impl LocalPartitions {
         self.change(|all| {
             all.remove(&partition);
         });
-        add_figures(&mut self.retired_figures.lock(), local.probe.figures());
+        add_metrics(&mut self.retired_metrics.lock(), local.probe.metrics());
         local.handle.stop().await;
     }
 
@@ -277,9 +277,9 @@ impl LocalPartitions {
     }
 }
 
-fn add_figures(sums: &mut [u64; PARTITION_FIGURES.len()], figures: [u64; PARTITION_FIGURES.len()]) {
-    for (sum, figure) in sums.iter_mut().zip(figures) {
-        *sum += figure;
+fn add_metrics(sums: &mut [u64; PARTITION_METRICS.len()], metrics: [u64; PARTITION_METRICS.len()]) {
+    for (sum, metric) in sums.iter_mut().zip(metrics) {
+        *sum += metric;
     }
 }
 

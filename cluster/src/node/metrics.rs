@@ -1,4 +1,4 @@
-//! Puts the figures of the whole node together for one scrape.
+//! Puts the metrics of the whole node together for one scrape.
 
 mod cluster;
 mod journeys;
@@ -104,16 +104,16 @@ fn process(text: &mut Exposition, observed: &ObserverState) {
 fn connections(text: &mut Exposition, ports: &Ports) {
     for connections in ports.all() {
         let port = ("port", connections.port());
-        let figures = connections.figures();
-        text.value(&names::CONNECTIONS, &[port], as_f64(figures.n_open as u64));
+        let metrics = connections.metrics();
+        text.value(&names::CONNECTIONS, &[port], as_f64(metrics.n_open as u64));
         text.value(
             &names::CONNECTIONS_MAX,
             &[port],
-            as_f64(figures.n_max as u64),
+            as_f64(metrics.n_max as u64),
         );
         let closed = [
-            ("idle", figures.n_closed_idle),
-            ("refused", figures.n_refused),
+            ("idle", metrics.n_closed_idle),
+            ("refused", metrics.n_refused),
         ];
         for (reason, n) in closed {
             let labels = [port, ("reason", reason)];
@@ -123,8 +123,8 @@ fn connections(text: &mut Exposition, ports: &Ports) {
 }
 
 fn backups(text: &mut Exposition, watched: &ObservedNode) {
-    let figures = watched.backups.figures().now();
-    let began_at_ms = figures
+    let metrics = watched.backups.metrics().now();
+    let began_at_ms = metrics
         .last_success
         .map_or(0, |at| at.unix_ms().unsigned_abs());
     let seconds = |ms: u64| as_f64(ms) / MILLISECONDS;
@@ -132,10 +132,10 @@ fn backups(text: &mut Exposition, watched: &ObservedNode) {
     text.value(
         &names::BACKUP_DURATION,
         &[],
-        seconds(figures.last_duration_ms),
+        seconds(metrics.last_duration_ms),
     );
-    gauge(text, &names::BACKUP_SIZE, figures.last_size_bytes);
-    gauge(text, &names::BACKUP_FAILURES, figures.n_failures);
+    gauge(text, &names::BACKUP_SIZE, metrics.last_size_bytes);
+    gauge(text, &names::BACKUP_FAILURES, metrics.n_failures);
 }
 
 fn runtime(text: &mut Exposition, watched: &ObservedNode, observed: &ObserverState) {
@@ -180,9 +180,9 @@ fn disk(text: &mut Exposition, observed: &ObserverState) {
 }
 
 fn partitions(text: &mut Exposition, watched: &ObservedNode) {
-    for ((metric, labels, _), n) in names::PARTITION_FIGURES
+    for ((metric, labels, _), n) in names::PARTITION_METRICS
         .iter()
-        .zip(watched.partitions.figures())
+        .zip(watched.partitions.metrics())
     {
         text.value(metric, labels, as_f64(n));
     }

@@ -43,7 +43,7 @@ impl ObservedNode {
             .collect()
     }
 
-    /// The latest figures of each replica.
+    /// The latest metrics of each replica.
     pub(crate) fn replicas(&self) -> Vec<ReplicaStats> {
         let all = self.partitions.all();
         all.values()

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use journey_partition::{InstanceFigures, PartitionStatus, ReplicaStats};
+use journey_partition::{InstanceMetrics, PartitionStatus, ReplicaStats};
 use journey_types::{JourneyId, Timestamp};
 use parking_lot::Mutex;
 
-use crate::metric_names::PARTITION_FIGURES;
+use crate::metric_names::PARTITION_METRICS;
 use crate::node::backlog::Backlog;
 
 /// The last that was heard of a partition.
@@ -23,11 +23,11 @@ pub(crate) struct PartitionProbe {
 struct Answers {
     latest: Option<PartitionStatus>,
     replica: Option<ReplicaStats>,
-    instances: BTreeMap<JourneyId, InstanceFigures>,
+    instances: BTreeMap<JourneyId, InstanceMetrics>,
     oldest_dead_letter: Option<Timestamp>,
-    last: [u64; PARTITION_FIGURES.len()],
+    last: [u64; PARTITION_METRICS.len()],
     /// Of actors that are gone.
-    retired: [u64; PARTITION_FIGURES.len()],
+    retired: [u64; PARTITION_METRICS.len()],
 }
 
 impl PartitionProbe {
@@ -54,7 +54,7 @@ impl PartitionProbe {
         self.said.lock().latest.clone()
     }
 
-    /// The latest figures of its replica.
+    /// The latest metrics of its replica.
     pub(crate) fn replica(&self) -> Option<ReplicaStats> {
         self.said.lock().replica
     }
@@ -64,11 +64,11 @@ impl PartitionProbe {
     }
 
     /// What became of the instances of each journey.
-    pub(crate) fn instances(&self) -> BTreeMap<JourneyId, InstanceFigures> {
+    pub(crate) fn instances(&self) -> BTreeMap<JourneyId, InstanceMetrics> {
         self.said.lock().instances.clone()
     }
 
-    pub(crate) fn set_instances(&self, instances: BTreeMap<JourneyId, InstanceFigures>) {
+    pub(crate) fn set_instances(&self, instances: BTreeMap<JourneyId, InstanceMetrics>) {
         self.said.lock().instances = instances;
     }
 
@@ -82,7 +82,7 @@ impl PartitionProbe {
     }
 
     /// Its counters; they grow also when its actor begins anew.
-    pub(crate) fn figures(&self) -> [u64; PARTITION_FIGURES.len()] {
+    pub(crate) fn metrics(&self) -> [u64; PARTITION_METRICS.len()] {
         let said = self.said.lock();
         std::array::from_fn(|at| said.last[at] + said.retired[at])
     }
@@ -90,7 +90,7 @@ impl PartitionProbe {
 
 impl Answers {
     fn take(&mut self, status: PartitionStatus) {
-        let now = PARTITION_FIGURES.map(|(_, _, read)| read(&status.counters));
+        let now = PARTITION_METRICS.map(|(_, _, read)| read(&status.counters));
         let began_anew = now.iter().zip(&self.last).any(|(now, last)| now < last);
         if began_anew {
             for (retired, last) in self.retired.iter_mut().zip(&self.last) {

@@ -67,9 +67,9 @@ fn text(atlas: &Atlas) -> String {
 
 fn row(journey: &AtlasJourney) -> Vec<String> {
     let reached = share(journey.goal_reached, journey.entered);
-    let with = |name: &str, figure: String| match name.is_empty() || figure.is_empty() {
+    let with = |name: &str, number: String| match name.is_empty() || number.is_empty() {
         true => name.to_owned(),
-        false => format!("{name} ({figure})"),
+        false => format!("{name} ({number})"),
     };
     vec![
         journey.id.clone(),

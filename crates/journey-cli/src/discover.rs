@@ -127,7 +127,7 @@ fn section(title: &str, headings: &[&str], rows: Vec<Vec<String>>) -> String {
     format!("\n\n{title}\n{table}")
 }
 
-/// The cases that are named behind a figure.
+/// The cases that are named behind a number.
 fn such_as(tally: &Tally) -> String {
     let cases = tally.examples.iter().map(|case| match case.key() {
         "" => case.customer().to_owned(),

@@ -1,7 +1,7 @@
 //! `journeyctl top`: what a cluster is at, as a page that stays up to date.
 
-mod figures;
 mod page;
+mod samples;
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -11,8 +11,8 @@ use journey_client::wire;
 use journey_client::wire::diagnose_request::Part;
 use tokio::time::Instant;
 
-use self::figures::Figures;
-use self::page::Figured;
+use self::page::Summary;
+use self::samples::Samples;
 use crate::arguments::{TopArguments, WatchArguments};
 use crate::asking::{LOOK_MAX, ask};
 use crate::diagnoses::diagnose;
@@ -27,7 +27,7 @@ pub(crate) struct Look {
     status: wire::GetStatusResponse,
     partitions: Vec<wire::Partition>,
     /// By node, of those that answered.
-    figures: BTreeMap<u64, Figures>,
+    samples: BTreeMap<u64, Samples>,
 }
 
 pub(crate) async fn run(
@@ -53,11 +53,11 @@ pub(crate) async fn run(
             }
         };
         let now = look(nodes).await?;
-        let figured = Figured::between(&earlier, &now);
+        let summary = Summary::between(&earlier, &now);
         *last = Some(now);
         Ok(Page {
-            text: figured.text(),
-            json: serde_json::to_value(&figured)?,
+            text: summary.text(),
+            json: serde_json::to_value(&summary)?,
         })
     };
     show(&watch, *output, page).await?;
@@ -82,12 +82,12 @@ async fn look(nodes: &Nodes) -> anyhow::Result<Look> {
     let answers = diagnose(nodes, &ids, &[Part::Metrics]).await;
     let told = answers.into_iter().filter_map(|(node, answer)| {
         let metrics = answer.ok()?.metrics;
-        Some((node, Figures::read(&metrics)))
+        Some((node, Samples::read(&metrics)))
     });
     Ok(Look {
         at,
         status,
         partitions,
-        figures: told.collect(),
+        samples: told.collect(),
     })
 }

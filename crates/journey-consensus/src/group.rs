@@ -80,7 +80,7 @@ pub struct Leadership {
     pub stopped: Option<Arc<str>>,
 }
 
-/// Figures of one group's replica, for reports; they move while they are read.
+/// Metrics of one group's replica, for reports; they move while they are read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GroupMetrics {
     /// Raft's term.
@@ -226,7 +226,7 @@ impl GroupHandle {
         self.core.leadership()
     }
 
-    /// Figures for reports.
+    /// Metrics for reports.
     #[must_use]
     pub fn metrics(&self) -> GroupMetrics {
         self.core.metrics()

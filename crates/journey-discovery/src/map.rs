@@ -32,7 +32,7 @@ pub struct MapOptions {
     pub detail: Option<String>,
     /// Gives a map of each group too; a case belongs to that of its first event.
     pub by: Option<Grouping>,
-    /// Cases that are named behind each figure.
+    /// Cases that are named behind each number.
     pub n_examples: usize,
     /// Paths and loops that are told.
     pub n_walks: usize,

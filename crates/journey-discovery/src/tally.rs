@@ -56,7 +56,7 @@ impl Serialize for Case {
     }
 }
 
-/// The cases behind a figure.
+/// The cases behind a number.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Tally {
     /// How many.

@@ -1,4 +1,4 @@
-//! Figures as people read them, the same in every report.
+//! Numbers as people read them, the same in every report.
 
 /// `850ms`, `12s`, `4.5m`, `3h`, `26d`.
 #[must_use]

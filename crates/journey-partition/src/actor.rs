@@ -11,7 +11,7 @@
 mod admission;
 mod awaited_mark;
 mod handle;
-mod instance_figures;
+mod instance_metrics;
 pub mod limits;
 mod message;
 mod partition_actor;
@@ -21,7 +21,7 @@ mod timed_reader;
 pub use admission::{AdmissionStatus, Intake, SubmitError};
 pub use awaited_mark::AwaitedMark;
 pub use handle::{Closed, PartitionHandle, SweepProgress};
-pub use instance_figures::InstanceFigures;
+pub use instance_metrics::InstanceMetrics;
 pub use supervisor::PartitionOptions;
 
 #[cfg(test)]

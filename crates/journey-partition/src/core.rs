@@ -62,7 +62,7 @@ pub use api::{
     QuarantineEntry, Refusal, Subscription, TicketId, WorkerCredit, WorkerId,
 };
 pub use clock::ClockHeld;
-pub use counters::{FactFigures, PartitionCounters, PartitionStatus, Role};
+pub use counters::{FactMetrics, PartitionCounters, PartitionStatus, Role};
 pub use histogram::{DepthHistogram, SpanHistogram};
 pub use order::SubmissionOrder;
 pub use quarantine::QuarantinedCommand;

@@ -36,7 +36,7 @@ mod replica;
 mod solo;
 
 pub use crate::actor::{
-    AdmissionStatus, AwaitedMark, Closed, InstanceFigures, Intake, PartitionHandle,
+    AdmissionStatus, AwaitedMark, Closed, InstanceMetrics, Intake, PartitionHandle,
     PartitionOptions, SubmitError, SweepProgress,
 };
 pub use crate::applier::{Applier, Committed, EntryForm};
@@ -44,7 +44,7 @@ pub use crate::archive_sink::{ArchiveSink, JournalPosition};
 pub use crate::clock::Clock;
 pub use crate::core::{
     Answer, ClockHeld, ConfirmationId, CoreOptions, Decide, DepthHistogram, Destinations, Dispatch,
-    FactFigures, FullWorkspaces, Input, Lifecycle, MemoryBounds, Output, PartitionCore,
+    FactMetrics, FullWorkspaces, Input, Lifecycle, MemoryBounds, Output, PartitionCore,
     PartitionCounters, PartitionStatus, ProposalId, QuarantineEntry, QuarantinedCommand, Refusal,
     Role, SpanHistogram, StoppedQueue, SubmissionOrder, Subscription, TicketId, WorkerCredit,
     WorkerId,

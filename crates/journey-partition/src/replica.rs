@@ -146,7 +146,7 @@ pub struct Replica {
     stopped: Option<String>,
 }
 
-/// Figures of a replica.
+/// Metrics of a replica.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplicaStats {
     /// Customers ever heard of.
@@ -392,7 +392,7 @@ impl Replica {
         self.control.n_customers
     }
 
-    /// Figures for metrics and for pacing.
+    /// Counters for metrics and for pacing.
     #[must_use]
     pub fn stats(&self) -> ReplicaStats {
         ReplicaStats {

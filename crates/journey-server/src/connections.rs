@@ -51,7 +51,7 @@ type Idleness = (bool, u64);
 
 /// What was counted of a port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ConnectionFigures {
+pub struct ConnectionMetrics {
     /// Connections that are open.
     pub n_open: usize,
     /// Connections that may be.
@@ -63,7 +63,7 @@ pub struct ConnectionFigures {
 }
 
 impl Connections {
-    /// Of a port, by the name that the log and the figures have for it; at most so many, at least
+    /// Of a port, by the name that the log and the metrics have for it; at most so many, at least
     /// one, and taken by that acceptor.
     #[must_use]
     pub fn new(port: &'static str, n_max: usize, acceptor: Acceptor) -> Arc<Self> {
@@ -86,8 +86,8 @@ impl Connections {
 
     /// What was counted.
     #[must_use]
-    pub fn figures(&self) -> ConnectionFigures {
-        ConnectionFigures {
+    pub fn metrics(&self) -> ConnectionMetrics {
+        ConnectionMetrics {
             n_open: self.open.lock().n,
             n_max: self.n_max,
             n_closed_idle: self.n_closed_idle.load(Ordering::Relaxed),

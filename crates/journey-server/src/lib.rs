@@ -91,7 +91,7 @@ pub use backup_source::BackupSource;
 pub use backups::BackupApi;
 pub use catalogs::{compile as compile_catalog, follow as follow_documents};
 pub use cluster::ClusterApi;
-pub use connections::{Connection, ConnectionFigures, Connections, CountCalls, Incoming};
+pub use connections::{Connection, ConnectionMetrics, Connections, CountCalls, Incoming};
 pub use console_links::ConsoleLinks;
 pub use convert::{EventFault, event_from_wire};
 pub use customers::CustomerApi;

@@ -12,7 +12,7 @@ use tokio::time::sleep;
 
 use super::customers::fill;
 use crate::arguments::LaunchArguments;
-use crate::node::{Launch, NodeUnderTest, ProcessFigures, ServerKind};
+use crate::node::{Launch, NodeUnderTest, ProcessMetrics, ServerKind};
 use crate::scenario::Ending;
 
 /// Between two looks at how far an operation has come: times are told in tenths of a second.
@@ -70,7 +70,7 @@ impl Estate {
 
     /// The most memory that the node has had since its start, in words.
     pub(super) fn resident(&self) -> String {
-        match self.node.id().and_then(ProcessFigures::peak_bytes) {
+        match self.node.id().and_then(ProcessMetrics::peak_bytes) {
             Some(bytes) => format!("at most {} MiB resident", bytes >> 20),
             None => "memory unknown".to_owned(),
         }

@@ -7,7 +7,7 @@ use journey_client::Client;
 use journey_partition::Clock as _;
 
 use super::PhaseRunner;
-use crate::node::ProcessFigures;
+use crate::node::ProcessMetrics;
 use crate::report::Lateness;
 
 /// Pause between two looks, and so how finely lateness is told.
@@ -68,13 +68,13 @@ impl PhaseRunner<'_> {
     }
 
     fn cpu_seconds(&self) -> Option<f64> {
-        ProcessFigures::together(&self.nodes.ids()).map(|nodes| nodes.cpu_seconds)
+        ProcessMetrics::together(&self.nodes.ids()).map(|nodes| nodes.cpu_seconds)
     }
 
     async fn n_fired(&self, client: &Client) -> anyhow::Result<u64> {
         let mut n_fired = 0;
         for id in &self.journeys {
-            let counts = crate::figures::counts_of(client, id).await?;
+            let counts = crate::results::counts_of(client, id).await?;
             n_fired += counts.timers_fired;
         }
         Ok(n_fired.saturating_sub(self.n_fired_before))

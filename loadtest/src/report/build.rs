@@ -109,7 +109,7 @@ fn machine() -> Machine {
     }
 }
 
-/// The phase that the headline figures are of: a storm, else the first measured one that sends
+/// The phase that the headline results are of: a storm, else the first measured one that sends
 /// traffic, else the last start.
 fn headline_of(scenario: &Scenario) -> usize {
     let phases = &scenario.phases;

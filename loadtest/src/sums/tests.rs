@@ -1,15 +1,15 @@
 //! Sums hold or say what is missing.
 
-use super::{Figures, Sum};
+use super::{Results, Sum};
 
-fn figures() -> Figures {
+fn results() -> Results {
     [("sent", 10), ("accepted.a", 7), ("accepted.b", 3)]
         .map(|(name, n)| (name.to_owned(), n))
         .into()
 }
 
 fn said(text: &str) -> String {
-    Sum::parse(text).unwrap().prove(&figures()).to_string()
+    Sum::parse(text).unwrap().prove(&results()).to_string()
 }
 
 #[test]

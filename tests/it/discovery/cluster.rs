@@ -82,7 +82,7 @@ async fn the_archive_is_mapped_compared_and_erased_from() -> anyhow::Result<()> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn sliders_thin_the_map_and_figures_open_to_their_cases() -> anyhow::Result<()> {
+async fn sliders_thin_the_map_and_numbers_open_to_their_cases() -> anyhow::Result<()> {
     let Some(browser) = Browser::start() else {
         return Ok(());
     };

@@ -25,7 +25,7 @@ pub enum Cut {
 
 /// What became of the bytes of one direction, ever.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct LinkFigures {
+pub struct LinkMetrics {
     /// Bytes that went through.
     pub n_carried: u64,
     /// Pieces that a silent cut held back.
@@ -69,8 +69,8 @@ impl Link {
         self.state.send_modify(|state| state.delay = delay);
     }
 
-    pub(super) fn figures(&self) -> LinkFigures {
-        LinkFigures {
+    pub(super) fn metrics(&self) -> LinkMetrics {
+        LinkMetrics {
             n_carried: self.n_carried.load(Ordering::Relaxed),
             n_held: self.n_held.load(Ordering::Relaxed),
             n_broken: self.n_broken.load(Ordering::Relaxed),

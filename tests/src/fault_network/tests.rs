@@ -38,12 +38,12 @@ async fn a_silent_cut_holds_one_direction_and_its_end_lets_everything_arrive() {
     there.set_cut(Some(Cut::Silent));
     visitor.write_all(b"lost").await.unwrap();
     wait_until("the cut to hold something", || async {
-        (there.figures().n_held == 1).then_some(())
+        (there.metrics().n_held == 1).then_some(())
     })
     .await
     .unwrap();
     arrives(&mut host, &mut visitor, "the other way").await;
-    assert_eq!(there.figures().n_carried, 5);
+    assert_eq!(there.metrics().n_carried, 5);
     there.set_cut(None);
     let mut heard = [0; 4];
     host.read_exact(&mut heard).await.unwrap();
@@ -60,7 +60,7 @@ async fn a_reset_breaks_what_is_open_and_what_comes() {
     drop(visitor.read_to_end(&mut rest).await);
     assert!(rest.is_empty(), "{rest:?}");
     assert!(back.refuses() && !there.refuses());
-    assert_eq!(back.figures().n_broken, 2);
+    assert_eq!(back.metrics().n_broken, 2);
     back.set_cut(None);
     assert!(!back.refuses());
 }

@@ -160,7 +160,7 @@ impl Trial {
         self.check()?;
         Ok(format!(
             "{}; {n_backlog} effects left at the end of the load were handed over in {} ms",
-            self.history.figures(),
+            self.history.summary(),
             drained.as_millis()
         ))
     }

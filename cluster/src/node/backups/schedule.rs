@@ -44,13 +44,13 @@ impl Backups {
                 Ok(now) if now.is_leader => {}
                 Ok(_) | Err(_) => return,
             }
-            let n_failures = self.figures.now().n_failures;
+            let n_failures = self.metrics.now().n_failures;
             let pause = match self.keep_up(every).await {
                 Ok(()) => LOOK_INTERVAL.min(every),
                 Err(reason) => {
                     // One that was begun has counted itself.
-                    if self.figures.now().n_failures == n_failures {
-                        self.figures.failed();
+                    if self.metrics.now().n_failures == n_failures {
+                        self.metrics.failed();
                     }
                     tracing::error!(reason, "scheduled backup failed");
                     RETRY_PAUSE.min(every)

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use journey_delivery::{AttemptClass, BreakerState};
 use parking_lot::Mutex;
 
-/// Figures of a connector since the start of the node.
+/// Metrics of a connector since the start of the node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConnectorStatus {
     /// Its name in the configuration.

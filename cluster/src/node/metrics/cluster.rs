@@ -1,4 +1,4 @@
-//! Figures of the whole cluster: what the metadata say, and what this node sees of the others.
+//! Metrics of the whole cluster: what the metadata say, and what this node sees of the others.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;

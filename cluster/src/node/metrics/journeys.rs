@@ -1,11 +1,11 @@
-//! Figures of what instances came to and of what is set aside. Only of partitions that this node
+//! Metrics of what instances came to and of what is set aside. Only of partitions that this node
 //! leads, so that the sum over nodes counts everything once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_customer::SkipReason;
-use journey_partition::InstanceFigures;
+use journey_partition::InstanceMetrics;
 use journey_server::metric_names::MetricSink as _;
 use journey_types::{JourneyId, MessageStatus, Timestamp};
 
@@ -26,29 +26,29 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode) {
         .filter(|local| local.group.leadership().borrow().is_leader);
     let led: Vec<&Arc<LocalPartition>> = led.collect();
     incidents(text, &led, watched.node.now());
-    let mut figures: BTreeMap<JourneyId, InstanceFigures> = BTreeMap::new();
+    let mut metrics: BTreeMap<JourneyId, InstanceMetrics> = BTreeMap::new();
     for local in &led {
         for (journey, more) in local.probe.instances() {
-            figures.entry(journey).or_default().add(&more);
+            metrics.entry(journey).or_default().add(&more);
         }
     }
-    let named = bounded(figures, DEFINITIONS_MAX);
+    let named = bounded(metrics, DEFINITIONS_MAX);
     messages(text, &led, &named);
     ready_effects(text, &led);
-    for (definition, figures) in named {
+    for (definition, metrics) in named {
         let states = [
-            ("active", figures.active),
-            ("parked", figures.parked),
-            ("completed", figures.completed),
-            ("exited", figures.exited),
-            ("held_out", figures.held_out),
+            ("active", metrics.active),
+            ("parked", metrics.parked),
+            ("completed", metrics.completed),
+            ("exited", metrics.exited),
+            ("held_out", metrics.held_out),
         ];
         for (state, n) in states {
             let labels = [("definition", definition.as_str()), ("state", state)];
             text.value(&names::INSTANCES, &labels, as_f64(n));
         }
-        let codes = SkipReason::CODES.into_iter().zip(figures.skip_reasons);
-        let codes = codes.chain([("others", figures.other_skip_reasons)]);
+        let codes = SkipReason::CODES.into_iter().zip(metrics.skip_reasons);
+        let codes = codes.chain([("others", metrics.other_skip_reasons)]);
         for (skip_reason, n) in codes.filter(|(_, n)| *n > 0) {
             let labels = [
                 ("definition", definition.as_str()),
@@ -64,7 +64,7 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode) {
 fn messages(
     text: &mut Exposition,
     led: &[&Arc<LocalPartition>],
-    named: &[(String, InstanceFigures)],
+    named: &[(String, InstanceMetrics)],
 ) {
     let names: BTreeSet<&str> = named.iter().map(|(name, _)| name.as_str()).collect();
     let mut sums: BTreeMap<&str, BTreeMap<MessageStatus, i64>> = BTreeMap::new();
@@ -111,20 +111,20 @@ fn held(text: &mut Exposition, watched: &ObservedNode) {
 
 /// Those with most instances by name, and the sum of the others.
 pub(super) fn bounded(
-    figures: BTreeMap<JourneyId, InstanceFigures>,
+    metrics: BTreeMap<JourneyId, InstanceMetrics>,
     n_max: usize,
-) -> Vec<(String, InstanceFigures)> {
-    let mut figures: Vec<_> = figures.into_iter().collect();
-    let n_waiting = |figures: &InstanceFigures| figures.active + figures.parked;
-    figures.sort_by_key(|(_, figures)| std::cmp::Reverse(n_waiting(figures)));
-    let others = figures.split_off(figures.len().min(n_max));
-    figures.sort_by(|(one, _), (other, _)| one.cmp(other));
-    let named = figures.into_iter();
+) -> Vec<(String, InstanceMetrics)> {
+    let mut metrics: Vec<_> = metrics.into_iter().collect();
+    let n_waiting = |metrics: &InstanceMetrics| metrics.active + metrics.parked;
+    metrics.sort_by_key(|(_, metrics)| std::cmp::Reverse(n_waiting(metrics)));
+    let others = metrics.split_off(metrics.len().min(n_max));
+    metrics.sort_by(|(one, _), (other, _)| one.cmp(other));
+    let named = metrics.into_iter();
     let mut named: Vec<_> = named.map(|(id, it)| (id.to_string(), it)).collect();
     if !others.is_empty() {
-        let mut sum = InstanceFigures::default();
-        for (_, figures) in &others {
-            sum.add(figures);
+        let mut sum = InstanceMetrics::default();
+        for (_, metrics) in &others {
+            sum.add(metrics);
         }
         named.push(("other".to_owned(), sum));
     }

@@ -1,4 +1,4 @@
-//! Figures of the sources that this node has.
+//! Metrics of the sources that this node has.
 
 use journey_server::HostedSources;
 use journey_server::metric_names::MetricSink as _;
@@ -21,14 +21,14 @@ pub(super) fn export(text: &mut Exposition, sources: &HostedSources) {
         }
         let held_back = progress.held_back.as_secs_f64();
         text.value(&names::SOURCE_HELD_BACK, &[name], held_back);
-        let figures = [
+        let metrics = [
             (&names::SOURCE_LAG, progress.lag),
             (&names::SOURCE_ACCEPTED, progress.n_accepted),
             (&names::SOURCE_DUPLICATES, progress.n_duplicates),
             (&names::SOURCE_SET_ASIDE, progress.n_rejected),
             (&names::SOURCE_ERRORS, progress.n_errors),
         ];
-        for (metric, n) in figures {
+        for (metric, n) in metrics {
             text.value(metric, &[name], as_f64(n));
         }
     }

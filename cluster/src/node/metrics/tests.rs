@@ -1,8 +1,8 @@
-//! What the figures rest on.
+//! What the metrics rest on.
 
 use std::collections::BTreeMap;
 
-use journey_partition::{DepthHistogram, InstanceFigures, SpanHistogram};
+use journey_partition::{DepthHistogram, InstanceMetrics, SpanHistogram};
 use journey_types::JourneyId;
 
 use super::journeys::bounded;
@@ -26,22 +26,22 @@ fn the_bounds_of_mailboxes_are_those_of_the_core() {
 
 #[test]
 fn journeys_beyond_the_bound_share_a_series() {
-    let of = |active| InstanceFigures {
+    let of = |active| InstanceMetrics {
         active,
         exited: 1,
-        ..InstanceFigures::default()
+        ..InstanceMetrics::default()
     };
-    let figures = [("a", 1), ("b", 5), ("c", 2), ("d", 4)];
-    let figures: BTreeMap<JourneyId, InstanceFigures> = figures
+    let metrics = [("a", 1), ("b", 5), ("c", 2), ("d", 4)];
+    let metrics: BTreeMap<JourneyId, InstanceMetrics> = metrics
         .into_iter()
         .map(|(id, active)| (id.parse().unwrap(), of(active)))
         .collect();
-    let named = bounded(figures.clone(), 2);
+    let named = bounded(metrics.clone(), 2);
     let names: Vec<_> = named
         .iter()
         .map(|(name, it)| (name.as_str(), it.active))
         .collect();
     assert_eq!(names, [("b", 5), ("d", 4), ("other", 3)]);
     assert_eq!(named[2].1.exited, 2);
-    assert_eq!(bounded(figures, 4).len(), 4);
+    assert_eq!(bounded(metrics, 4).len(), 4);
 }

@@ -11,7 +11,7 @@ use crate::output::{Output, table_text};
 /// What is said where nothing is compared.
 const NOTHING: &str = "this journey has no results to compare: it has no `experiment` step and no `policy: { \
      holdout: 5% }`";
-/// What is said of a canary without figures.
+/// What is said of a canary without numbers.
 const NOBODY: &str = "no customers have entered since the canary began";
 
 pub(super) async fn run(id: String, nodes: &Nodes, output: Output) -> anyhow::Result<ExitCode> {

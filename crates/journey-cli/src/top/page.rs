@@ -8,7 +8,7 @@ use journey_types::{MessageStatus, size_text};
 use serde::Serialize;
 
 use super::Look;
-use super::figures::Figures;
+use super::samples::Samples;
 use crate::cluster::{findings_text, word};
 use crate::output::table_text;
 
@@ -19,7 +19,7 @@ const INGEST: &str = "op=\"Ingest";
 
 /// The page.
 #[derive(Debug, Serialize)]
-pub(super) struct Figured {
+pub(super) struct Summary {
     health: &'static str,
     findings: Vec<wire::Finding>,
     events_per_second: f64,
@@ -38,22 +38,22 @@ pub(super) struct Figured {
     dead_letters: f64,
     instances_active: f64,
     instances_parked: f64,
-    nodes: Vec<FiguredNode>,
+    nodes: Vec<NodeSummary>,
     partitions: Vec<BusyPartition>,
 }
 
 /// One node.
 #[derive(Debug, Serialize)]
-struct FiguredNode {
+struct NodeSummary {
     node: u64,
     serving: bool,
     leads: u32,
     /// `None` of one that did not answer.
-    figures: Option<NodeFigures>,
+    figures: Option<NodeMetrics>,
 }
 
 #[derive(Debug, Serialize)]
-struct NodeFigures {
+struct NodeMetrics {
     events_per_second: f64,
     /// Replicated, on disk and applied.
     write_p99_seconds: Option<f64>,
@@ -72,15 +72,15 @@ struct BusyPartition {
     writes_per_second: f64,
 }
 
-impl Figured {
+impl Summary {
     pub(super) fn between(earlier: &Look, now: &Look) -> Self {
         let seconds = (now.at - earlier.at).as_secs_f64().max(f64::EPSILON);
-        let (mut all, mut grown) = (Figures::default(), Figures::default());
-        for (node, figures) in &now.figures {
-            all.add(figures);
+        let (mut all, mut grown) = (Samples::default(), Samples::default());
+        for (node, metrics) in &now.samples {
+            all.add(metrics);
             // Of one that was silent before nobody knows what is new.
-            if let Some(then) = earlier.figures.get(node) {
-                grown.add(&figures.since(then));
+            if let Some(then) = earlier.samples.get(node) {
+                grown.add(&metrics.since(then));
             }
         }
         let rate = |metric| grown.sum(metric, "") / seconds;
@@ -113,7 +113,7 @@ impl Figured {
             nodes: status
                 .nodes
                 .iter()
-                .map(|node| FiguredNode::between(node, (earlier, now), seconds))
+                .map(|node| NodeSummary::between(node, (earlier, now), seconds))
                 .collect(),
             partitions: busiest(earlier, now, seconds),
         }
@@ -129,32 +129,32 @@ impl Figured {
             ),
             format!(
                 "events      {}/s accepted, {}/s duplicate, {}/s rejected; latency p50 {}, p99 {}",
-                figure(self.events_per_second),
-                figure(self.duplicates_per_second),
-                figure(self.refused_per_second),
+                format_number(self.events_per_second),
+                format_number(self.duplicates_per_second),
+                format_number(self.refused_per_second),
                 span(self.answer_p50_seconds),
                 span(self.answer_p99_seconds),
             ),
             format!(
                 "timers      {}/s fired, p99 {} late; {} due",
-                figure(self.timers_per_second),
+                format_number(self.timers_per_second),
                 span(self.timers_late_p99_seconds),
                 self.timers_due
             ),
             format!(
                 "deliveries  {}/s dispatched; {} waiting, {} dead letters",
-                figure(self.handed_over_per_second),
+                format_number(self.handed_over_per_second),
                 self.effects_waiting,
-                figure(self.dead_letters)
+                format_number(self.dead_letters)
             ),
             format!("messages    {}", messages.join(", ")),
             format!(
                 "instances   {} active, {} parked",
-                figure(self.instances_active),
-                figure(self.instances_parked)
+                format_number(self.instances_active),
+                format_number(self.instances_parked)
             ),
         ];
-        let nodes = self.nodes.iter().map(FiguredNode::row).collect();
+        let nodes = self.nodes.iter().map(NodeSummary::row).collect();
         let mut text = format!(
             "{}\n\n{}",
             lines.join("\n"),
@@ -185,27 +185,27 @@ const NODE_HEADINGS: [&str; 10] = [
     "apply lag",
 ];
 
-impl FiguredNode {
+impl NodeSummary {
     fn between(node: &wire::ClusterNode, (earlier, now): (&Look, &Look), seconds: f64) -> Self {
-        let figures = now.figures.get(&node.node);
-        let then = earlier.figures.get(&node.node);
-        let figures = figures.zip(then).map(|(figures, then)| {
-            let grown = figures.since(then);
-            NodeFigures {
+        let metrics = now.samples.get(&node.node);
+        let then = earlier.samples.get(&node.node);
+        let metrics = metrics.zip(then).map(|(metrics, then)| {
+            let grown = metrics.since(then);
+            NodeMetrics {
                 events_per_second: grown.sum("journey_events_accepted_total", "") / seconds,
                 write_p99_seconds: grown.quantile("raft_proposal_duration_seconds", "", 0.99),
                 flush_p99_seconds: grown.quantile("store_flush_duration_seconds", "", 0.99),
                 processors: grown.sum("process_cpu_seconds_total", "") / seconds,
-                memory_bytes: figures.sum("process_resident_memory_bytes", ""),
-                disk_free_bytes: figures.sum("store_disk_free_bytes", ""),
-                entries_not_applied: figures.sum("raft_apply_lag_entries", ""),
+                memory_bytes: metrics.sum("process_resident_memory_bytes", ""),
+                disk_free_bytes: metrics.sum("store_disk_free_bytes", ""),
+                entries_not_applied: metrics.sum("raft_apply_lag_entries", ""),
             }
         });
         Self {
             node: node.node,
             serving: node.serving,
             leads: node.leads,
-            figures,
+            figures: metrics,
         }
     }
 
@@ -221,14 +221,14 @@ impl FiguredNode {
             self.leads.to_string(),
         ];
         match &self.figures {
-            Some(figures) => row.extend([
-                figure(figures.events_per_second),
-                span(figures.write_p99_seconds),
-                span(figures.flush_p99_seconds),
-                format!("{:.0}%", figures.processors * 100.0),
-                size(figures.memory_bytes),
-                size(figures.disk_free_bytes),
-                figure(figures.entries_not_applied),
+            Some(metrics) => row.extend([
+                format_number(metrics.events_per_second),
+                span(metrics.write_p99_seconds),
+                span(metrics.flush_p99_seconds),
+                format!("{:.0}%", metrics.processors * 100.0),
+                size(metrics.memory_bytes),
+                size(metrics.disk_free_bytes),
+                format_number(metrics.entries_not_applied),
             ]),
             None => row.resize(NODE_HEADINGS.len(), "-".to_owned()),
         }
@@ -241,7 +241,7 @@ impl BusyPartition {
         vec![
             self.partition.to_string(),
             format!("node {}", self.leader_node),
-            figure(self.writes_per_second),
+            format_number(self.writes_per_second),
         ]
     }
 }
@@ -265,7 +265,7 @@ fn busiest(earlier: &Look, now: &Look, seconds: f64) -> Vec<BusyPartition> {
 }
 
 /// A number for people: what is small with a digit more.
-fn figure(value: f64) -> String {
+fn format_number(value: f64) -> String {
     if value > 0.0 && value < 10.0 && value.fract() > 0.0 {
         format!("{value:.1}")
     } else {

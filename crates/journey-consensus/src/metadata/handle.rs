@@ -69,7 +69,7 @@ impl MetadataHandle {
         })
     }
 
-    /// The group itself: leadership, figures, purge, shutdown.
+    /// The group itself: leadership, metrics, purge, shutdown.
     #[must_use]
     pub fn group(&self) -> &GroupHandle {
         &self.group

@@ -1,4 +1,4 @@
-//! The map: a picture with sliders, and tables in which each figure opens to its cases.
+//! The map: a picture with sliders, and tables in which each number opens to its cases.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

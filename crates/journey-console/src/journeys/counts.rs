@@ -10,7 +10,7 @@ use crate::format::{count, instant, message_status, share};
 use crate::links::customer;
 use crate::prose::prose;
 
-/// The figures that say most.
+/// The numbers that say most.
 pub(super) fn cards(counts: &JourneyCounts) -> Markup {
     let JourneyCounts {
         entered,

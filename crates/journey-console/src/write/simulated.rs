@@ -37,7 +37,7 @@ pub(super) fn report(simulated: &Simulated) -> Markup {
 
 fn one_journey(journey: &str, steps: &[String], report: &JourneyReport) -> Markup {
     let exited: u64 = report.exited.values().sum();
-    let figures = [
+    let numbers = [
         ("entered", report.entered),
         ("completed", report.completed),
         ("exited", exited),
@@ -47,7 +47,7 @@ fn one_journey(journey: &str, steps: &[String], report: &JourneyReport) -> Marku
     ];
     html! {
         h3 { (journey) }
-        div.cards { @for (what, n) in figures {
+        div.cards { @for (what, n) in numbers {
             @if n > 0 || what == "entered" { div.card { b { (count(n)) } (what) } }
         } }
         @if let Some(why) = &report.why { (in_the_way(why)) }

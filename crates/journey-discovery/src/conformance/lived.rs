@@ -22,7 +22,7 @@ pub struct Lived {
     pub goal: Option<String>,
     /// The instances that took steps.
     pub entered: Tally,
-    /// Those that were held out, and are in no other figure.
+    /// Those that were held out, and are in no other number.
     pub held_out: u64,
     /// Those that reached the goal.
     pub reached: Tally,
@@ -34,7 +34,7 @@ pub struct Lived {
     pub moment_of_truth: Option<MomentOfTruth>,
 }
 
-/// A step as it was lived. An instance counts once in each figure.
+/// A step as it was lived. An instance counts once in each number.
 #[derive(Debug, Clone, Serialize)]
 pub struct LivedStep {
     /// Its id.
@@ -97,7 +97,7 @@ struct StepSums<'r> {
 }
 
 impl Conformance {
-    /// What has been lived so far, with so many cases named behind each figure.
+    /// What has been lived so far, with so many cases named behind each number.
     #[must_use]
     pub fn report(&self, n_examples: usize) -> Lived {
         let mut steps: BTreeMap<&StepId, StepSums<'_>> = BTreeMap::new();

@@ -500,7 +500,7 @@ impl PartitionHandle {
         replica.open_effects(after, n_max)
     }
 
-    /// Figures of the replica.
+    /// Metrics of the replica.
     #[must_use]
     pub fn replica_stats(&self) -> ReplicaStats {
         self.shared.options.replica.lock().stats()

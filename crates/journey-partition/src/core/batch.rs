@@ -12,7 +12,7 @@ use journey_types::{BatchNumber, CustomerKey, Generation, SessionId};
 use crate::body::Body;
 use crate::core::active_customer::{Mail, Origin};
 use crate::core::api::ProposalId;
-use crate::core::counters::FactFigures;
+use crate::core::counters::FactMetrics;
 use crate::core::customers::ActiveIdx;
 use crate::core::limits::{
     BATCH_SIZE_BYTES_TARGET, TIMER_FIRES_PER_BATCH_MAX, TIMER_FIRES_SIZE_BYTES_TARGET,
@@ -47,7 +47,7 @@ pub(crate) struct OpenBatch {
     n_fires: usize,
     fires_size_bytes: usize,
     /// What the facts in it say.
-    pub(crate) figures: FactFigures,
+    pub(crate) metrics: FactMetrics,
     /// Whether memory is crowded, once somebody has asked.
     pub(crate) is_crowded: Option<bool>,
 }
@@ -64,7 +64,7 @@ impl OpenBatch {
             generation: Generation::new(session.get() + number.get()),
             n_fires: 0,
             fires_size_bytes: 0,
-            figures: FactFigures::default(),
+            metrics: FactMetrics::default(),
         }
     }
 
@@ -99,7 +99,7 @@ impl OpenBatch {
 
     pub(crate) fn add(&mut self, record: Turn, turn: DecidedTurn) {
         for fact in &record.events {
-            self.figures.count(fact);
+            self.metrics.count(fact);
         }
         let record = Record::Turn(record);
         let size_before = self.writer.size_bytes();
@@ -120,7 +120,7 @@ pub(crate) struct InFlight {
     pub(crate) number: BatchNumber,
     pub(crate) turns: Vec<DecidedTurn>,
     /// What the facts in it say.
-    pub(crate) figures: FactFigures,
+    pub(crate) metrics: FactMetrics,
     /// Answers without facts that leave when this batch is applied.
     pub(crate) proven: Vec<Held>,
     /// The catalog that is in force once this is applied.

@@ -43,7 +43,7 @@ pub struct PartitionCounters {
     /// Turns in which timers were fired, once applied.
     pub n_fires: u64,
     /// What the facts say, once applied.
-    pub of_facts: FactFigures,
+    pub of_facts: FactMetrics,
     /// Turns in which a due timer turned out stale.
     pub n_idle_fires: u64,
     /// Claims applied and dispatched.
@@ -69,7 +69,7 @@ pub struct PartitionCounters {
 
 /// What is counted of facts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct FactFigures {
+pub struct FactMetrics {
     /// How long after its instant each timer was stamped that fired:
     /// `journey_timer_lateness_seconds`.
     pub timer_lateness: SpanHistogram,
@@ -81,7 +81,7 @@ pub struct FactFigures {
     pub n_returns: u64,
 }
 
-impl FactFigures {
+impl FactMetrics {
     pub(crate) fn count(&mut self, fact: &Fact) {
         if let FactBody::Instance(of_instance) = &fact.body {
             if let InstanceFact::TimerFired { due_at, .. } = of_instance {

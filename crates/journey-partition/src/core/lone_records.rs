@@ -9,7 +9,7 @@ use journey_types::BackupMark;
 use super::PartitionCore;
 use super::api::{Output, Refusal, TicketId};
 use super::batch::InFlight;
-use super::counters::FactFigures;
+use super::counters::FactMetrics;
 use super::replies::Held;
 use super::session::Leadership;
 use crate::decided::DecidedEntry;
@@ -66,7 +66,7 @@ impl PartitionCore {
             proposal,
             number,
             turns: Vec::new(),
-            figures: FactFigures::default(),
+            metrics: FactMetrics::default(),
             proven,
             adopts: None,
         });

@@ -380,7 +380,7 @@ impl PartitionCore {
             records,
             turns,
             writer,
-            figures,
+            metrics,
             ..
         } = batch;
         let encoded = writer.finish();
@@ -407,7 +407,7 @@ impl PartitionCore {
             proposal,
             number,
             turns,
-            figures,
+            metrics,
             proven,
             adopts: None,
         });

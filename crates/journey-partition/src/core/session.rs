@@ -17,7 +17,7 @@ use crate::core::PartitionCore;
 use crate::core::active_customer::{Lifecycle, Origin};
 use crate::core::api::{Output, ProposalId, Refusal};
 use crate::core::batch::InFlight;
-use crate::core::counters::{FactFigures, Role};
+use crate::core::counters::{FactMetrics, Role};
 use crate::core::limits::{SESSION_PAUSE_FIRST, SESSION_PAUSE_MAX};
 use crate::decided::DecidedEntry;
 use crate::journal::ProposeResult;
@@ -303,7 +303,7 @@ impl PartitionCore {
             proposal,
             number,
             turns: Vec::new(),
-            figures: FactFigures::default(),
+            metrics: FactMetrics::default(),
             proven: self.replies.take_unproven(),
             adopts: Some(catalog),
         });

@@ -42,7 +42,7 @@ impl PartitionCore {
                 session.is_adopting = false;
             }
         }
-        self.counters.of_facts.merge(&batch.figures);
+        self.counters.of_facts.merge(&batch.metrics);
         for held in batch.proven {
             self.replies.release(held, self.applied, &mut self.outputs);
         }

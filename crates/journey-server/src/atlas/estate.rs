@@ -26,7 +26,7 @@ pub(super) const FAILURES: [&str; 2] = ["step_failed", "message_lost"];
 /// The code of what parked somebody.
 pub(super) const PARKED: &str = "parked";
 
-/// All journeys and segments with their figures.
+/// All journeys and segments with their metrics.
 #[derive(Debug, Default)]
 pub(super) struct Estate {
     pub(super) catalog: Arc<Catalog>,

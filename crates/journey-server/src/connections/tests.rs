@@ -43,7 +43,7 @@ async fn whoever_never_called_goes_before_whoever_rests() {
         slots[at].call_ends();
     }
     assert_eq!(closed_for_another(&connections, slots).await, Some(2));
-    assert_eq!(connections.figures().n_closed_idle, 1);
+    assert_eq!(connections.metrics().n_closed_idle, 1);
 }
 
 #[tokio::test]
@@ -67,6 +67,6 @@ async fn a_connection_with_a_call_under_way_is_never_closed() {
         slot.call_ends();
     }
     assert_eq!(closed_for_another(&connections, slots).await, None);
-    let figures = connections.figures();
-    assert_eq!((figures.n_refused, figures.n_closed_idle), (1, 0));
+    let metrics = connections.metrics();
+    assert_eq!((metrics.n_refused, metrics.n_closed_idle), (1, 0));
 }

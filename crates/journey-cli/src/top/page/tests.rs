@@ -1,4 +1,4 @@
-//! How figures read.
+//! How numbers read.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,9 +6,9 @@ use std::time::Duration;
 use journey_client::wire;
 use tokio::time::Instant;
 
-use super::{Figured, figure, size, span};
+use super::{Summary, format_number, size, span};
 use crate::top::Look;
-use crate::top::figures::Figures;
+use crate::top::samples::Samples;
 
 fn look(at: Instant, n_events: u32, last_index: u64) -> Look {
     let metrics = format!(
@@ -34,7 +34,7 @@ fn look(at: Instant, n_events: u32, last_index: u64) -> Look {
             ..Default::default()
         },
         partitions: vec![partition(0, 7), partition(1, last_index)],
-        figures: BTreeMap::from([(1, Figures::read(&metrics))]),
+        samples: BTreeMap::from([(1, Samples::read(&metrics))]),
     }
 }
 
@@ -45,7 +45,7 @@ fn two_looks_make_rates_and_who_is_silent_is_told() {
         look(begun, 100, 10),
         look(begun + Duration::from_secs(2), 1_100, 50),
     );
-    let text = Figured::between(&earlier, &now).text();
+    let text = Summary::between(&earlier, &now).text();
     assert!(text.contains("events      500/s accepted"), "{text}");
     let lines: Vec<Vec<&str>> = text
         .lines()
@@ -76,14 +76,14 @@ fn message_statuses_are_summed_over_nodes_before_they_are_clamped() {
         look(begun + Duration::from_secs(2), 0, 0),
     );
     let metrics = |n_queued: i32, n_sent: i32| {
-        Figures::read(&format!(
+        Samples::read(&format!(
             "journey_messages{{definition=\"a\",status=\"queued\"}} {n_queued}\n\
              journey_messages{{definition=\"a\",status=\"sent\"}} {n_sent}\n\
              journey_effects_ready{{kind=\"call\"}} 1\n"
         ))
     };
-    now.figures = BTreeMap::from([(1, metrics(-2, -1)), (3, metrics(5, 0))]);
-    let text = Figured::between(&earlier, &now).text();
+    now.samples = BTreeMap::from([(1, metrics(-2, -1)), (3, metrics(5, 0))]);
+    let text = Summary::between(&earlier, &now).text();
     assert!(text.contains("3 queued, 0 dispatched, 0 sent,"), "{text}");
     assert!(text.contains("; 5 waiting,"), "{text}");
 }
@@ -91,7 +91,7 @@ fn message_statuses_are_summed_over_nodes_before_they_are_clamped() {
 #[test]
 fn numbers_have_the_digits_that_say_something() {
     assert_eq!(
-        [0.0, 0.25, 3.0, 9.96, 1234.5].map(figure),
+        [0.0, 0.25, 3.0, 9.96, 1234.5].map(format_number),
         ["0", "0.2", "3", "10.0", "1234"]
     );
     let spans = [None, Some(0.0042), Some(0.25), Some(3.21)].map(span);

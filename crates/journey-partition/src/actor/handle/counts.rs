@@ -9,7 +9,7 @@ use journey_customer::{
 use journey_types::{DefinitionVersion, JourneyId};
 
 use super::PartitionHandle;
-use crate::actor::instance_figures::InstanceFigures;
+use crate::actor::instance_metrics::InstanceMetrics;
 
 impl PartitionHandle {
     /// What its customers have taught, by placement or journey.
@@ -61,21 +61,21 @@ impl PartitionHandle {
     /// What became of the instances of each journey, all versions together; `None` while the
     /// replica is busy.
     #[must_use]
-    pub fn instances_if_free(&self) -> Option<BTreeMap<JourneyId, InstanceFigures>> {
+    pub fn instances_if_free(&self) -> Option<BTreeMap<JourneyId, InstanceMetrics>> {
         let replica = self.shared.options.replica.try_lock()?;
-        let mut figures: BTreeMap<JourneyId, InstanceFigures> = BTreeMap::new();
+        let mut metrics: BTreeMap<JourneyId, InstanceMetrics> = BTreeMap::new();
         // A placement is no journey.
         for ((journey, _), counts) in replica
             .counts()
             .iter()
             .filter(|(_, it)| it.entered > 0 || it.learned.is_empty())
         {
-            match figures.get_mut(journey) {
-                Some(figures) => figures.add(&InstanceFigures::of(counts)),
-                None => drop(figures.insert(journey.clone(), InstanceFigures::of(counts))),
+            match metrics.get_mut(journey) {
+                Some(metrics) => metrics.add(&InstanceMetrics::of(counts)),
+                None => drop(metrics.insert(journey.clone(), InstanceMetrics::of(counts))),
             }
         }
-        Some(figures)
+        Some(metrics)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Far more timers due in one second than the heap holds, over real rows on disk, with the
 //! checkpointer writing behind: 6,000 with a small heap, and with `RUN_SLOW_TESTS=1` a million with
-//! the real one, whose figures are printed.
+//! the real one, whose metrics are printed.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

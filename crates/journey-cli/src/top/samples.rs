@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 /// Every series with its value, as `name{label="value"}`.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Figures {
+pub(crate) struct Samples {
     series: BTreeMap<String, f64>,
 }
 
-impl Figures {
+impl Samples {
     /// Of the text of `/metrics`; what is no series is left out.
     pub(crate) fn read(text: &str) -> Self {
         let lines = text.lines().filter(|line| !line.starts_with('#'));

@@ -4,7 +4,7 @@ use journey_customer::{JourneyCounts, SkipReason};
 
 /// What became of the instances of a journey.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct InstanceFigures {
+pub struct InstanceMetrics {
     /// That run.
     pub active: u64,
     /// That wait for somebody to mend something.
@@ -21,7 +21,7 @@ pub struct InstanceFigures {
     pub other_skip_reasons: u64,
 }
 
-impl InstanceFigures {
+impl InstanceMetrics {
     pub(super) fn of(counts: &JourneyCounts) -> Self {
         let mut skip_reasons = [0; SkipReason::CODES.len()];
         for (skip_reason, met) in counts.skip_reasons.values().flat_map(|it| &it.kept) {

@@ -7,7 +7,7 @@ const TICKS_PER_SECOND: f64 = 100.0;
 
 /// One look at a process.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct ProcessFigures {
+pub(crate) struct ProcessMetrics {
     /// User and system time since it started.
     pub(crate) cpu_seconds: f64,
     pub(crate) resident_bytes: u64,
@@ -15,7 +15,7 @@ pub(crate) struct ProcessFigures {
     pub(crate) written_bytes: u64,
 }
 
-impl ProcessFigures {
+impl ProcessMetrics {
     /// Of a process; `None` where the system does not tell.
     pub(crate) fn of(id: u32) -> Option<Self> {
         Some(Self {

@@ -1,6 +1,6 @@
 //! What is read of a text and of two of them.
 
-use super::Figures;
+use super::Samples;
 
 const THEN: &str = "\
 # HELP journey_shed_total Refused.
@@ -24,15 +24,15 @@ took_seconds_bucket{op=\"Ingest\",le=\"+Inf\"} 110
 
 #[test]
 fn sums_are_of_one_metric_and_label() {
-    let figures = Figures::read(THEN);
-    assert_eq!(figures.sum("journey_shed_total", ""), 6.0);
-    assert_eq!(figures.sum("journey_shed_total", "cause=\"DISK_LOW\""), 1.0);
-    assert_eq!(figures.sum("journey_shed", ""), 0.0);
+    let metrics = Samples::read(THEN);
+    assert_eq!(metrics.sum("journey_shed_total", ""), 6.0);
+    assert_eq!(metrics.sum("journey_shed_total", "cause=\"DISK_LOW\""), 1.0);
+    assert_eq!(metrics.sum("journey_shed", ""), 0.0);
 }
 
 #[test]
 fn growth_is_never_less_than_nothing() {
-    let grown = Figures::read(NOW).since(&Figures::read(THEN));
+    let grown = Samples::read(NOW).since(&Samples::read(THEN));
     assert_eq!(grown.sum("journey_shed_total", "DISK_LOW"), 3.0);
     assert_eq!(
         grown.sum("journey_shed_total", "NODE_BUSY"),
@@ -52,7 +52,7 @@ fn growth_is_never_less_than_nothing() {
 
 #[test]
 fn beyond_the_last_bound_it_is_the_bound() {
-    let figures = Figures::read(THEN);
-    let most = figures.quantile("took_seconds", "op=\"Other\"", 0.99);
+    let metrics = Samples::read(THEN);
+    let most = metrics.quantile("took_seconds", "op=\"Other\"", 0.99);
     assert_eq!(most, Some(0.1));
 }

@@ -1,4 +1,4 @@
-//! Gathers the named figures that sums are about: what was sent and answered, what the node counts,
+//! Gathers the named results that sums are about: what was sent and answered, what the node counts,
 //! what the worker saw.
 
 use std::collections::BTreeMap;
@@ -9,7 +9,7 @@ use journey_client::{Client, wire};
 use crate::ledger::Totals;
 use crate::node::Scrape;
 use crate::scenario::EventKind;
-use crate::sums::Figures;
+use crate::sums::Results;
 use crate::worker::EffectTally;
 
 /// Counts of journeys by id.
@@ -40,9 +40,9 @@ pub(crate) async fn counts(client: &Client, ids: &[String]) -> anyhow::Result<Co
 }
 
 /// What was sent and answered.
-pub(crate) fn add_ledger(figures: &mut Figures, totals: &Totals, kinds: &[EventKind]) {
+pub(crate) fn add_ledger(results: &mut Results, totals: &Totals, kinds: &[EventKind]) {
     let mut set = |name: String, n: u64| {
-        *figures.entry(name).or_default() += i128::from(n);
+        *results.entry(name).or_default() += i128::from(n);
     };
     for (kind, n) in kinds.iter().zip(&totals.accepted) {
         set(format!("accepted.{}", kind.name), *n);
@@ -62,13 +62,13 @@ pub(crate) fn add_ledger(figures: &mut Figures, totals: &Totals, kinds: &[EventK
 }
 
 /// What the node counts, less what it had counted before the run.
-pub(crate) fn add_counts(figures: &mut Figures, before: &Counts, after: &Counts) {
+pub(crate) fn add_counts(results: &mut Results, before: &Counts, after: &Counts) {
     let nothing = wire::JourneyCounts::default();
     for (id, after) in after {
         let before = before.get(id).unwrap_or(&nothing);
         let mut set = |name: &str, read: fn(&wire::JourneyCounts) -> u64| {
             let n = i128::from(read(after)) - i128::from(read(before));
-            figures.insert(format!("counts.{id}.{name}"), n);
+            results.insert(format!("counts.{id}.{name}"), n);
         };
         set("entered", |c| c.entered);
         set("active", |c| c.active);
@@ -84,7 +84,7 @@ pub(crate) fn add_counts(figures: &mut Figures, before: &Counts, after: &Counts)
             let was = before.steps.get(step).copied().unwrap_or_default();
             let mut set = |name: &str, now: u64, was: u64| {
                 let n = i128::from(now) - i128::from(was);
-                figures.insert(format!("counts.{id}.{name}.{step}"), n);
+                results.insert(format!("counts.{id}.{name}.{step}"), n);
             };
             set("entered", now.entered, was.entered);
             set("left", now.left, was.left);
@@ -92,15 +92,15 @@ pub(crate) fn add_counts(figures: &mut Figures, before: &Counts, after: &Counts)
         for (content, now) in &after.messages {
             let was = before.messages.get(content).copied().unwrap_or(0);
             let n = i128::from(*now) - i128::from(was);
-            figures.insert(format!("counts.{id}.messages.{content}"), n);
+            results.insert(format!("counts.{id}.messages.{content}"), n);
         }
     }
 }
 
 /// What the worker saw.
-pub(crate) fn add_effects(figures: &mut Figures, seen: &EffectTally) {
+pub(crate) fn add_effects(results: &mut Results, seen: &EffectTally) {
     let mut set = |name: String, n: u64| {
-        figures.insert(name, i128::from(n));
+        results.insert(name, i128::from(n));
     };
     set("effects".to_owned(), seen.by_content.values().sum());
     set("effects-again".to_owned(), seen.n_again);
@@ -113,7 +113,7 @@ pub(crate) fn add_effects(figures: &mut Figures, seen: &EffectTally) {
 }
 
 /// What the node says of itself.
-pub(crate) fn add_metrics(figures: &mut Figures, before: &Scrape, after: &Scrape) {
+pub(crate) fn add_metrics(results: &mut Results, before: &Scrape, after: &Scrape) {
     let (Some(before), Some(after)) = (before.value(NODE_ACCEPTED), after.value(NODE_ACCEPTED))
     else {
         return;
@@ -123,5 +123,5 @@ pub(crate) fn add_metrics(figures: &mut Figures, before: &Scrape, after: &Scrape
         reason = "a counter is a whole number"
     )]
     let n = (after - before) as i128;
-    figures.insert("node.accepted".to_owned(), n);
+    results.insert("node.accepted".to_owned(), n);
 }
