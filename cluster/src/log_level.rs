@@ -20,9 +20,9 @@ static LEVEL: OnceLock<LogLevel> = OnceLock::new();
 struct LogLevel {
     configured: String,
     filter: reload::Handle<EnvFilter, Registry>,
-    /// What is in force, and how often it was set: whoever takes it back looks whether it is still
+    /// What is in effect, and how often it was set: whoever takes it back looks whether it is still
     /// his.
-    in_force: Mutex<(String, u64)>,
+    active: Mutex<(String, u64)>,
 }
 
 /// The filter of the log, which can be changed later.
@@ -31,7 +31,7 @@ pub(crate) fn of(config: &LogConfig) -> reload::Layer<EnvFilter, Registry> {
     LEVEL.get_or_init(|| LogLevel {
         configured: config.level.clone(),
         filter,
-        in_force: Mutex::new((config.level.clone(), 0)),
+        active: Mutex::new((config.level.clone(), 0)),
     });
     layer
 }
@@ -43,7 +43,7 @@ pub(crate) fn filter_of(level: &str) -> EnvFilter {
 }
 
 /// Logs by another level from now on, or for so long; an empty one is that of the configuration.
-/// Answers what is in force.
+/// Answers what is in effect.
 ///
 /// # Errors
 /// When it is none, with what to write.
@@ -63,7 +63,7 @@ pub(crate) fn set(level: &str, span: Option<Duration>) -> Result<String, String>
     if let Some(span) = span {
         tokio::spawn(async move {
             tokio::time::sleep(span).await;
-            if own.in_force.lock().1 == n_set {
+            if own.active.lock().1 == n_set {
                 own.put(&own.configured);
             }
         });
@@ -72,15 +72,15 @@ pub(crate) fn set(level: &str, span: Option<Duration>) -> Result<String, String>
 }
 
 impl LogLevel {
-    /// Puts a level in force; answers how many were set by now.
+    /// Puts a level in effect; answers how many were set by now.
     fn put(&self, level: &str) -> u64 {
-        let mut in_force = self.in_force.lock();
+        let mut active = self.active.lock();
         if let Err(error) = self.filter.reload(filter_of(level)) {
             tracing::warn!(%error, "the log level cannot be changed");
         }
-        *in_force = (level.to_owned(), in_force.1 + 1);
-        let n_set = in_force.1;
-        drop(in_force);
+        *active = (level.to_owned(), active.1 + 1);
+        let n_set = active.1;
+        drop(active);
         tracing::info!(level, "log level set");
         n_set
     }

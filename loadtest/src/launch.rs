@@ -85,11 +85,11 @@ async fn move_all(estate: &Estate, arguments: &LaunchArguments) -> anyhow::Resul
         let began = Instant::now();
         let directive = directive(AFFORDABILITY, Verb::WaitLongerMs(LATER.ms()));
         let number = estate.start(&directive).await?;
-        let in_force_ms = began.elapsed().as_millis();
+        let active_ms = began.elapsed().as_millis();
         estate.wait(number).await?;
         let (pace, resident) = (pace(arguments.customers, began), estate.resident());
         say(&format!(
-            "reschedule: in effect after {in_force_ms} ms, {pace}, {resident}"
+            "reschedule: in effect after {active_ms} ms, {pace}, {resident}"
         ))?;
         anyhow::Ok(number)
     };

@@ -1,8 +1,8 @@
 //! What operators ask of many customers at once: launched, moved, brought back, with the node killed
 //! in between.
 
+mod activation;
 mod edits;
-mod in_force;
 
 use journey_client::wire;
 use journey_client::wire::directive::Verb;

@@ -157,11 +157,11 @@ pub enum NodeError {
     },
     /// What the cluster stores came with a later release.
     #[error(
-        "the cluster stores format {in_force}, and this release reads up to {newest}; start the node with the release of the others"
+        "the cluster stores format {active_format}, and this release reads up to {newest}; start the node with the release of the others"
     )]
-    FormatInForce {
+    ActiveFormatTooNew {
         /// What is stored.
-        in_force: StoredFormat,
+        active_format: StoredFormat,
         /// What this release reads.
         newest: StoredFormat,
     },

@@ -108,14 +108,14 @@ impl MemberApi {
 
     /// Whether a node that reads up to that format can read what this cluster stores.
     fn check_format(&self, newest: u32) -> Result<(), Status> {
-        let in_force = self.metadata()?.current().stored_format();
+        let active_format = self.metadata()?.current().stored_format();
         // A release that does not say is the first.
         let newest = StoredFormat::new(newest).max(StoredFormat::FIRST);
-        if newest >= in_force {
+        if newest >= active_format {
             return Ok(());
         }
         Err(Status::failed_precondition(format!(
-            "this cluster stores format {in_force}, and the node reads up to {newest}: start it with the release of the \
+            "this cluster stores format {active_format}, and the node reads up to {newest}: start it with the release of the \
              other nodes"
         )))
     }

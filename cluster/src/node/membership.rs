@@ -136,9 +136,12 @@ impl ClusterJoin<'_> {
         };
         let cluster_id = identity.origin.cluster_id;
         self.check_cluster(cluster_id)?;
-        let (in_force, newest) = (state.stored_format(), self.local_member.newest_format);
-        if in_force > newest {
-            return Err(NodeError::FormatInForce { in_force, newest });
+        let (active_format, newest) = (state.stored_format(), self.local_member.newest_format);
+        if active_format > newest {
+            return Err(NodeError::ActiveFormatTooNew {
+                active_format,
+                newest,
+            });
         }
         let member = state
             .node_by_key(&self.own.join_key)

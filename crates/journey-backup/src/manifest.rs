@@ -77,7 +77,7 @@ pub struct Manifest {
     pub finished_at: String,
     /// The release that wrote it.
     pub release: String,
-    /// The stored format in force: no older release can serve it.
+    /// The active stored format: no older release can serve it.
     pub stored_format: u32,
     /// Names the key that it was encrypted with.
     pub key: String,

@@ -37,7 +37,7 @@ async fn status(nodes: &Nodes) -> anyhow::Result<wire::Upgrade> {
     asked.await
 }
 
-/// Returns when every partition writes what is in force, and every node has encrypted what an
+/// Returns when every partition writes what is in effect, and every node has encrypted what an
 /// earlier release stored.
 async fn finalize(nodes: &Nodes) -> anyhow::Result<wire::Upgrade> {
     let finalized = ask(nodes, CHANGE_MAX, |client| async move {

@@ -401,11 +401,11 @@ impl Client {
         open_console, cluster_service, OpenConsoleRequest => OpenConsoleResponse
     );
     unary!(
-        /// Reads which stored format is in force and which ones the nodes read.
+        /// Reads which stored format is active and which ones the nodes read.
         get_upgrade, cluster_service, GetUpgradeRequest => Upgrade
     );
     unary!(
-        /// Puts the newest stored format that every node reads in force. Safe to repeat.
+        /// Puts the newest stored format that every node reads in effect. Safe to repeat.
         finalize_upgrade, cluster_service, FinalizeUpgradeRequest => Upgrade
     );
     unary!(

@@ -106,8 +106,8 @@ struct EntryRecord {
     payload: Option<PayloadRecord>,
 }
 
-/// A place in the log with the membership in force there. Fields: 1 applied, 2 where the membership
-/// stands, 3 it.
+/// A place in the log with the membership in effect there. Fields: 1 applied, 2 where the
+/// membership stands, 3 it.
 #[derive(Clone, PartialEq, Eq, Message)]
 struct PositionRecord {
     #[prost(message, optional, tag = "1")]
@@ -118,8 +118,8 @@ struct PositionRecord {
     membership: Option<MembershipRecord>,
 }
 
-/// A place in the log with the membership in force there: the blob a state machine keeps beside its
-/// state.
+/// A place in the log with the membership in effect there: the blob a state machine keeps beside
+/// its state.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Position {
     pub(crate) applied: Option<LogId>,

@@ -242,7 +242,7 @@ impl JourneyCounts {
         }
     }
 
-    /// Takes in what a fact of that customer and stamp counts as, while that format is in force.
+    /// Takes in what a fact of that customer and stamp counts as, while that format is active.
     pub fn record(
         &mut self,
         count: Count<'_>,

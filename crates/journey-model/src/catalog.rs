@@ -84,7 +84,7 @@ pub struct Catalog {
     pub controls: Arc<BTreeMap<JourneyId, JourneyControl>>,
     /// What operators ask of many customers at once.
     pub operations: Arc<Operations>,
-    /// What facts may say, as the cluster has it in force beside these documents.
+    /// What facts may say, as the cluster has it in effect beside these documents.
     pub stored_format: StoredFormat,
     /// What customers go by whose workspace has documents of its own.
     pub by_workspace: BTreeMap<WorkspaceId, Arc<Self>>,

@@ -50,7 +50,7 @@ pub struct EventSchema {
     names: BTreeSet<String>,
 }
 
-/// All schemas in force together.
+/// All schemas in effect together.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Schemas {
     events: BTreeMap<EventName, EventSchema>,

@@ -62,7 +62,7 @@ pub struct CustomerScope<'a> {
     pub traits: &'a BTreeMap<String, Value>,
     /// The lifecycle stage, if any was set.
     pub lifecycle: Option<&'a str>,
-    /// The zone in force: `traits.zone` if valid, else the journey's, else the workspace's, else
+    /// The active zone: `traits.zone` if valid, else the journey's, else the workspace's, else
     /// `UTC`.
     pub zone: &'a str,
 }

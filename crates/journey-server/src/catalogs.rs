@@ -177,7 +177,7 @@ pub(crate) async fn not_adopting(
 async fn adopted_in(node: &Node, scope: &RequestScope, partition: PartitionId, revision: u64) {
     loop {
         let is_adopted = match (node.partition(partition), node.target_for(scope, partition)) {
-            // What a replica has applied is in force, whoever leads.
+            // What a replica has applied is in effect, whoever leads.
             (Some(handle), _) => {
                 let wanted = CatalogRevision::new(revision);
                 handle.wait_catalog(wanted).await.is_ok()

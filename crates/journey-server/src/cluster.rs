@@ -198,8 +198,8 @@ impl ClusterService for ClusterApi {
         _request: Request<wire::GetUpgradeRequest>,
     ) -> Result<Response<wire::Upgrade>, Status> {
         let poll = self.status_poll().await;
-        let in_force = self.node.metadata().current().stored_format();
-        Ok(Response::new(upgrade::status(&poll, in_force)))
+        let active_format = self.node.metadata().current().stored_format();
+        Ok(Response::new(upgrade::status(&poll, active_format)))
     }
 
     async fn finalize_upgrade(
@@ -209,7 +209,7 @@ impl ClusterService for ClusterApi {
         self.node.audit("FinalizeUpgrade", &request).await?;
         let poll = self.status_poll().await;
         upgrade::finalize(&self.node, &poll).await?;
-        let in_force = self.node.metadata().current().stored_format();
-        Ok(Response::new(upgrade::status(&poll, in_force)))
+        let active_format = self.node.metadata().current().stored_format();
+        Ok(Response::new(upgrade::status(&poll, active_format)))
     }
 }

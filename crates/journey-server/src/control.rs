@@ -1,5 +1,5 @@
 //! Pause, resume and stop: what operators say of a journey is written into the metadata group, and
-//! is in force when every partition decides by it.
+//! is in effect when every partition decides by it.
 //!
 //! ```text
 //!   call ──► a `control` document, by compare-and-set ──► adopted by every partition through its own journal
@@ -31,7 +31,8 @@ use crate::node::Node;
 use crate::operations::{Asker, documents_of, make_room};
 use crate::router::RequestScope;
 
-/// Asks something of a whole journey, as an operation unless it is so already; returns when it is in force.
+/// Asks something of a whole journey, as an operation unless it is so already; returns when it is
+/// in effect.
 ///
 /// # Errors
 /// [`ServerError::NoJourney`]; [`ServerError::Unavailable`] with the partitions that are not

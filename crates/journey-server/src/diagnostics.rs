@@ -26,12 +26,12 @@ pub trait Diagnostics: fmt::Debug + Send + Sync {
     fn metrics(&self) -> String;
     /// What `/healthz?verbose` answers.
     fn health(&self) -> String;
-    /// The configuration in force, without secrets.
+    /// The active configuration, without secrets.
     fn configuration(&self) -> String;
     /// The latest lines of the log.
     fn log(&self) -> String;
     /// Sets what is logged, for ever or for a while; an empty text is what the configuration says.
-    /// Answers what is in force now.
+    /// Answers what is in effect now.
     ///
     /// # Errors
     /// When the text is no level and no filter; says what to write.

@@ -36,7 +36,7 @@ pub enum TlsMode {
     Require,
 }
 
-/// TLS of one node. What it holds is renewed while the node runs, and in force for the next
+/// TLS of one node. What it holds is renewed while the node runs, and in effect for the next
 /// connection.
 #[derive(Debug)]
 pub struct NodeTls {

@@ -4,7 +4,7 @@
 use std::fmt;
 
 /// A stored format. A release reads all formats up to its newest one, and writes the one that its
-/// cluster has in force: a fact or field of a later one would stop every replica on a node that
+/// cluster has in effect: a fact or field of a later one would stop every replica on a node that
 /// does not know it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StoredFormat(u32);
@@ -12,8 +12,8 @@ pub struct StoredFormat(u32);
 impl StoredFormat {
     /// That of release `a50e71b`, whose nodes cannot take part beside those of any later release.
     pub const FIRST: Self = Self(1);
-    /// In force where no later one was finalized: the earliest whose nodes run beside those of this
-    /// release.
+    /// In effect where no later one was finalized: the earliest whose nodes run beside those of
+    /// this release.
     pub const BASE: Self = Self(2);
     /// From here on counts tell how often something stood in the way on the last day of it.
     pub const SKIP_REASONS_OF_DAY: Self = Self(3);

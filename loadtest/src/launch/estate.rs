@@ -93,7 +93,7 @@ impl Estate {
         }
     }
 
-    /// Answers its number once it is in force.
+    /// Answers its number once it is in effect.
     pub(super) async fn start(&self, directive: &wire::Directive) -> anyhow::Result<u32> {
         let request = wire::StartOperationRequest {
             directives: vec![directive.clone()],

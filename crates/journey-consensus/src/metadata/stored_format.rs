@@ -1,4 +1,4 @@
-//! The stored format that the cluster has in force: a gate that only rises.
+//! The stored format that the cluster has in effect: a gate that only rises.
 
 use journey_types::StoredFormat;
 
@@ -9,7 +9,7 @@ use crate::MetadataError;
 const FORMAT: &str = "format";
 
 impl MetadataState {
-    /// The stored format in force. Whoever finalizes a later one makes sure that every node can
+    /// The active stored format. Whoever finalizes a later one makes sure that every node can
     /// read it.
     #[must_use]
     pub fn stored_format(&self) -> StoredFormat {
@@ -20,13 +20,13 @@ impl MetadataState {
 }
 
 impl MetadataHandle {
-    /// Puts a later stored format in force; one that is in force already stays.
+    /// Puts a later stored format in effect; one that is in effect already stays.
     ///
     /// # Errors
     /// As [`MetadataHandle::set_setting`].
     ///
     /// # Cancel safety
-    /// When dropped before it returns the format may be in force.
+    /// When dropped before it returns the format may be active.
     pub async fn finalize_format(&self, format: StoredFormat) -> Result<(), MetadataError> {
         let current = self.current();
         if current.stored_format() >= format {

@@ -85,7 +85,7 @@ fn row(node: &NodeRelease) -> Markup {
     } }
 }
 
-/// Puts the newest format in force that every node reads.
+/// Puts the newest format in effect that every node reads.
 pub(super) async fn finalize(app: App, _: Sent) -> Result<Done, Fault> {
     let request = FinalizeUpgradeRequest {};
     let upgrade = app.client.finalize_upgrade(request).await?;

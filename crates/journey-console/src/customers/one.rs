@@ -74,7 +74,7 @@ impl Known {
             async { try_join!(customer, instances, latest, explain(client, whom, "")) },
             why,
             parked(client, whom),
-            rules::in_force(client),
+            rules::active(client),
             timeline::journeys(client),
             emotion,
         );

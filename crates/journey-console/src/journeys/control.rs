@@ -134,7 +134,7 @@ fn form(choice: Choice, control: &JourneyControl) -> Markup {
     }
 }
 
-/// Carries out a choice; returns when it is in force everywhere.
+/// Carries out a choice; returns when it is in effect everywhere.
 pub(super) async fn say(app: App, sent: Sent) -> Result<Done, Fault> {
     let id = sent.visit.part("id").to_owned();
     let name = sent.field("choice");

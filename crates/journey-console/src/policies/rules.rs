@@ -55,7 +55,7 @@ pub(super) fn read(documents: Vec<Document>) -> Published {
 }
 
 /// The rules alone, for pages that say what holds for a customer.
-pub(crate) async fn in_force(client: &Client) -> Result<Policies, ClientError> {
+pub(crate) async fn active(client: &Client) -> Result<Policies, ClientError> {
     let published = published(client).await?;
     // The page of the policies says what is wrong with them.
     Ok(published.catalog.unwrap_or_default().policies)

@@ -306,7 +306,7 @@ fn a_day_that_a_zone_skipped_falls_on_the_first_instant_after() {
 }
 
 #[test]
-fn the_first_valid_zone_is_in_force() {
+fn the_first_valid_zone_is_active() {
     assert_eq!(
         resolve_zone(Some("Asia/Tokyo"), Some("Europe/London"), None),
         "Asia/Tokyo"

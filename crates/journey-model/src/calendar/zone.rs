@@ -18,7 +18,7 @@ pub const ZONE_TRAITS: [&str; 2] = ["zone", "timezone"];
 /// No clock on earth is further from UTC.
 const OFFSET_HOURS_MAX: i32 = 14;
 
-/// The zone in force: the first of trait, journey and workspace that is one, else `UTC`.
+/// The active zone: the first of trait, journey and workspace that is one, else `UTC`.
 #[must_use]
 pub fn resolve_zone<'a>(
     trait_zone: Option<&'a str>,

@@ -163,7 +163,7 @@ impl<'c> OperationDraft<'c> {
         self.control(journey).n_sweeps += 1;
     }
 
-    /// The controls that differ from those in force.
+    /// The controls that differ from those in effect.
     pub fn changed_controls(&self) -> impl Iterator<Item = (&JourneyId, &JourneyControl)> {
         self.controls.iter().filter(|(journey, control)| {
             let before = self.catalog.controls.get(*journey);
@@ -171,9 +171,9 @@ impl<'c> OperationDraft<'c> {
         })
     }
 
-    /// What customers would go by with it in force.
+    /// What customers would go by with it in effect.
     #[must_use]
-    pub fn in_force(&self) -> Catalog {
+    pub fn active_catalog(&self) -> Catalog {
         let mut catalog = self.catalog.clone();
         let operation = Arc::new(self.operation.clone());
         Arc::make_mut(&mut catalog.operations).insert(operation.number, operation);

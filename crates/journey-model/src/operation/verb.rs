@@ -104,7 +104,7 @@ impl Verb {
         }
     }
 
-    /// Whether it changes how the journey is controlled, which is in force for all at once.
+    /// Whether it changes how the journey is controlled, which is in effect for all at once.
     #[must_use]
     pub const fn controls(&self) -> bool {
         matches!(

@@ -123,7 +123,7 @@ pub(crate) struct InFlight {
     pub(crate) metrics: FactMetrics,
     /// Answers without facts that leave when this batch is applied.
     pub(crate) proven: Vec<Held>,
-    /// The catalog that is in force once this is applied.
+    /// The catalog that is active once this is applied.
     pub(crate) adopts: Option<Arc<Catalog>>,
 }
 

@@ -36,7 +36,7 @@ impl Counts {
         &self.by_version
     }
 
-    /// Counts a fact of a customer, as the format that is in force then can tell it, but not where
+    /// Counts a fact of a customer, as the format that is active then can tell it, but not where
     /// the row has counted its entry already.
     pub(super) fn count(
         &mut self,

@@ -1,4 +1,4 @@
-//! On the way to another release: which stored format is in force, which one every node could read,
+//! On the way to another release: which stored format is active, which one every node could read,
 //! and its finalizing.
 
 use journey_consensus::MetadataError;
@@ -12,7 +12,7 @@ use crate::node::Node;
 /// What the cluster could write, by the word of its nodes.
 #[derive(Debug, PartialEq, Eq)]
 enum Next {
-    /// What is in force is the newest that any node reads.
+    /// What is in effect is the newest that any node reads.
     Nothing,
     /// Every node reads this one.
     Ready(StoredFormat),
@@ -20,8 +20,8 @@ enum Next {
     Waits(StoredFormat, Vec<String>),
 }
 
-/// Which format is in force, and what can be done.
-pub(super) fn status(poll: &StatusPoll, in_force: StoredFormat) -> wire::Upgrade {
+/// Which format is active, and what can be done.
+pub(super) fn status(poll: &StatusPoll, active_format: StoredFormat) -> wire::Upgrade {
     let nodes: Vec<wire::NodeRelease> = poll
         .nodes
         .values()
@@ -38,33 +38,33 @@ pub(super) fn status(poll: &StatusPoll, in_force: StoredFormat) -> wire::Upgrade
             }
         })
         .collect();
-    let next = next(&nodes, in_force);
+    let next = next(&nodes, active_format);
     let replicas = poll.nodes.values().filter_map(|node| {
         let report = node.report.as_ref().ok()?;
         Some(report.replicas.iter().filter(|replica| replica.is_leader))
     });
-    let is_behind = |format: u32| StoredFormat::new(format) < in_force;
+    let is_behind = |format: u32| StoredFormat::new(format) < active_format;
     let behind = replicas
         .flatten()
         .filter(|leader| leader.group > 0 && is_behind(leader.stored_format));
     wire::Upgrade {
-        format: in_force.get(),
+        format: active_format.get(),
         newest_format: match &next {
-            Next::Nothing => in_force.get(),
+            Next::Nothing => active_format.get(),
             Next::Ready(newest) | Next::Waits(newest, _) => newest.get(),
         },
         partitions_behind: u32::try_from(behind.count()).unwrap_or(u32::MAX),
-        note: note(&next, in_force),
+        note: note(&next, active_format),
         nodes,
     }
 }
 
-/// Puts the newest format that every node reads in force.
+/// Puts the newest format that every node reads in effect.
 pub(super) async fn finalize(node: &Node, poll: &StatusPoll) -> Result<(), ServerError> {
     let metadata = node.metadata();
-    let in_force = metadata.current().stored_format();
-    let status = status(poll, in_force);
-    let next = match next(&status.nodes, in_force) {
+    let active_format = metadata.current().stored_format();
+    let status = status(poll, active_format);
+    let next = match next(&status.nodes, active_format) {
         Next::Nothing => return Ok(()),
         Next::Waits(..) => {
             let reason = status.note;
@@ -82,10 +82,10 @@ pub(super) async fn finalize(node: &Node, poll: &StatusPoll) -> Result<(), Serve
     })
 }
 
-fn next(nodes: &[wire::NodeRelease], in_force: StoredFormat) -> Next {
+fn next(nodes: &[wire::NodeRelease], active_format: StoredFormat) -> Next {
     let newest = nodes.iter().map(|node| node.newest_format).max();
-    let newest = newest.map_or(in_force, StoredFormat::new);
-    if newest <= in_force {
+    let newest = newest.map_or(active_format, StoredFormat::new);
+    if newest <= active_format {
         return Next::Nothing;
     }
     let behind = nodes
@@ -107,10 +107,10 @@ fn next(nodes: &[wire::NodeRelease], in_force: StoredFormat) -> Next {
     }
 }
 
-fn note(next: &Next, in_force: StoredFormat) -> String {
+fn note(next: &Next, active_format: StoredFormat) -> String {
     match next {
         Next::Nothing => format!(
-            "format {in_force} is active and is the newest that the nodes support: there is nothing \
+            "format {active_format} is active and is the newest that the nodes support: there is nothing \
              to finalize, even after an upgrade in which all nodes were stopped and started"
         ),
         Next::Ready(newest) => format!(

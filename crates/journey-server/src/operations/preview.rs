@@ -85,7 +85,7 @@ where
     if !draft.operation.visits() {
         return Ok(page);
     }
-    let catalog = draft.in_force();
+    let catalog = draft.active_catalog();
     let token = token_parts(token)?.unwrap_or_default();
     let (first, mut after) = (PartitionId::new(token.0), token.1);
     let deadline = Instant::now() + RETRY_PAGE_MAX;
@@ -190,7 +190,7 @@ async fn of_list(
                 .push((customer, enrollment));
         }
     }
-    let (scatter, catalog) = (node.scatter(scope).await?, draft.in_force());
+    let (scatter, catalog) = (node.scatter(scope).await?, draft.active_catalog());
     let mut sum = wire::OperationEffect::default();
     for handle in &scatter.here {
         let mut trial = Trial::new(node, handle, &catalog);

@@ -1,5 +1,5 @@
-//! Writes an operation into the metadata, with all that it changes in one entry, and waits until it is
-//! in force.
+//! Writes an operation into the metadata, with all that it changes in one entry, and waits until it
+//! is in effect.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};

@@ -48,8 +48,8 @@ pub fn cap_uses(state: &CustomerState, catalog: &Catalog, at: Timestamp) -> Vec<
             .journeys
             .keys()
             .filter_map(|it| catalog.newest_plan(it));
-        let is_in_force = !cap.opt_in || newest.any(|plan| plan.policy.caps.contains(id));
-        if cap.scope == CapScope::Customer && is_in_force {
+        let is_active = !cap.opt_in || newest.any(|plan| plan.policy.caps.contains(id));
+        if cap.scope == CapScope::Customer && is_active {
             times_by_scope.insert("", Vec::new());
         }
         for it in counted.iter().filter(|it| counts(look, (id, cap), it)) {

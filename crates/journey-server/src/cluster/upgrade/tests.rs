@@ -1,4 +1,4 @@
-//! What may be put in force, by what the nodes read.
+//! What may be put in effect, by what the nodes read.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! Once a pause is in force nothing that it covers is dispatched, whatever becomes of the leaders.
+//! Once a pause is active nothing that it covers is dispatched, whatever becomes of the leaders.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +28,7 @@ content: hi
 variants: [ { channel: push, body: Hey } ]
 ";
 
-async fn in_force(client: &Client, verb: Verb, condition: &str) -> anyhow::Result<()> {
+async fn activate(client: &Client, verb: Verb, condition: &str) -> anyhow::Result<()> {
     let directive = wire::Directive {
         journey: "offers".to_owned(),
         r#where: condition.to_owned(),
@@ -69,7 +69,7 @@ async fn nothing_paused_is_dispatched_by_a_leader_that_was_cut_off_frozen_or_kil
         }
         let open = fault.begin(&mut cluster, leader).await?;
         let condition = format!("customer.id.startsWith('c{round}')");
-        in_force(&client, Verb::Pause(Default::default()), &condition).await?;
+        activate(&client, Verb::Pause(Default::default()), &condition).await?;
         // The worker goes to the node that has not heard of the pause. Each offer lies before a message of
         // the other journey, which would have to wait for it.
         let address = cluster.addresses().swap_remove(leader);
@@ -82,7 +82,7 @@ async fn nothing_paused_is_dispatched_by_a_leader_that_was_cut_off_frozen_or_kil
         );
         cluster.wait_whole().await?;
     }
-    in_force(&client_of(&cluster, 0).await?, Verb::Resume(true), "").await?;
+    activate(&client_of(&cluster, 0).await?, Verb::Resume(true), "").await?;
     let address = cluster.addresses().swap_remove(0);
     take(address, "offers", String::new(), faults.len() * N_CUSTOMERS)
         .await
