@@ -63,7 +63,10 @@ fn rows(report: &Report) -> Vec<(String, Option<f64>)> {
         ("events/s", Some(report.events_per_second)),
         (
             "floor events/s",
-            report.floor.as_ref().map(|floor| floor.events_per_second),
+            report
+                .floor
+                .as_ref()
+                .map(|baseline| baseline.events_per_second),
         ),
         ("share of floor", report.share_of_floor),
         ("ack p50 ms", latency.map(|l| l.p50)),

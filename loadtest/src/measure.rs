@@ -19,7 +19,7 @@ use crate::nodes::NodesUnderTest;
 use crate::phase_runner::PhaseRunner;
 use crate::progress::{Progress, planned_seconds};
 use crate::prove::{Baseline, Prover};
-use crate::report::{Floor, Report, RunResults, build};
+use crate::report::{BaselineResult, Report, RunResults, build};
 use crate::results;
 use crate::sampler::{SampleSources, Sampler};
 use crate::scenario::{Extent, Phase, PhaseKind, Scenario};
@@ -42,16 +42,22 @@ pub(crate) async fn measure(
 ) -> anyhow::Result<Report> {
     let progress = Progress::new(scenario);
     let sends = !scenario.traffic.events.is_empty() || scenario.customers.start.is_some();
-    let floor = if arguments.floor_seconds > 0 && sends {
+    let baseline = if arguments.floor_seconds > 0 && sends {
         progress.say("measuring the floor");
-        Some(floor(program_prefix, scenario, arguments.floor_seconds).await?)
+        Some(measure_baseline(program_prefix, scenario, arguments.floor_seconds).await?)
     } else {
         None
     };
     if !arguments.address.is_empty() {
         let nodes = NodesUnderTest::at(&arguments.address, &arguments.http, arguments.dialer()?)?;
         let found = play_on(nodes, scenario, &progress).await?;
-        return Ok(build(scenario, RunResults { floor, ..found }));
+        return Ok(build(
+            scenario,
+            RunResults {
+                floor: baseline,
+                ..found
+            },
+        ));
     }
     let launch = Launch {
         program_prefix: program_prefix.to_vec(),
@@ -75,7 +81,13 @@ pub(crate) async fn measure(
     progress.say(&format!("starting {n_nodes} node(s)"));
     let nodes = NodesUnderTest::start(&launch, n_nodes).await?;
     let found = play_on(nodes, scenario, &progress).await?;
-    let report = build(scenario, RunResults { floor, ..found });
+    let report = build(
+        scenario,
+        RunResults {
+            floor: baseline,
+            ..found
+        },
+    );
     Ok(match one_node {
         Some(one_node) => report.beside_one_node(one_node),
         None => report,
@@ -95,11 +107,11 @@ async fn play_on(
 }
 
 /// What the baseline reaches with the traffic of a scenario, in a closed loop.
-pub(crate) async fn floor(
+pub(crate) async fn measure_baseline(
     program_prefix: &[OsString],
     scenario: &Scenario,
     seconds: u32,
-) -> anyhow::Result<Floor> {
+) -> anyhow::Result<BaselineResult> {
     let phase = |name: &str, seconds, is_measured| Phase {
         name: name.to_owned(),
         kind: PhaseKind::Closed {
@@ -124,7 +136,7 @@ pub(crate) async fn floor(
     }
     let mut node = NodesUnderTest::start_one(Launch {
         program_prefix: program_prefix.to_vec(),
-        what: ServerKind::Floor,
+        what: ServerKind::Baseline,
         config: toml::Table::new(),
         data_dir: None,
         more: Vec::new(),
@@ -137,7 +149,7 @@ pub(crate) async fn floor(
     let totals = ledger.totals();
     let tally = &totals.phases[1];
     let traffic = &scenario.traffic;
-    Ok(Floor {
+    Ok(BaselineResult {
         form: traffic.form.word().to_owned(),
         connections: traffic.connections,
         batch: traffic.batch,

@@ -53,7 +53,7 @@ pub(crate) struct Launch {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ServerKind {
     Node,
-    Floor,
+    Baseline,
 }
 
 /// The addresses that a process said it serves on.
@@ -173,7 +173,7 @@ fn spawn(launch: &Launch, data_dir: &Path, listen: (&str, &str)) -> anyhow::Resu
     let mut command = Command::new(program);
     command.args(&launch.program_prefix);
     match launch.what {
-        ServerKind::Floor => {
+        ServerKind::Baseline => {
             command.args(["floor-server", "--data-dir"]).arg(data_dir);
         }
         ServerKind::Node => {

@@ -62,7 +62,7 @@ pub(crate) struct Report {
     pub(crate) events_per_second: f64,
     /// Of the baseline measured in the same run.
     pub(crate) share_of_floor: Option<f64>,
-    pub(crate) floor: Option<Floor>,
+    pub(crate) floor: Option<BaselineResult>,
     /// From the time an event was to be sent until it was acknowledged.
     pub(crate) ack_latency_ms: Option<Latency>,
     /// From the time an event was to be sent until its effect was at the worker.
@@ -96,7 +96,7 @@ pub(crate) struct Report {
 
 /// The baseline's results.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Floor {
+pub(crate) struct BaselineResult {
     pub(crate) form: String,
     pub(crate) connections: u32,
     pub(crate) batch: u32,
@@ -214,7 +214,7 @@ impl Report {
         let share_of_floor = self
             .floor
             .as_ref()
-            .map(|floor| alone / floor.events_per_second.max(1.0));
+            .map(|baseline| alone / baseline.events_per_second.max(1.0));
         self.one_node = Some(OneNode {
             events_per_second: alone,
             share_of_floor,

@@ -121,11 +121,11 @@ async fn run_baseline(
     arguments: &BaselineArguments,
 ) -> anyhow::Result<()> {
     let seconds = arguments.changes.seconds.unwrap_or(BASELINE_SECONDS);
-    let mut floors = BTreeMap::new();
+    let mut baselines = BTreeMap::new();
     for name in &arguments.scenarios {
         let mut scenario = scenario::load(name)?;
         arguments.changes.apply(&mut scenario)?;
-        let found = measure::floor(program_prefix, &scenario, seconds).await?;
+        let found = measure::measure_baseline(program_prefix, &scenario, seconds).await?;
         if arguments.output == OutputFormat::Text {
             say(&format!(
                 "floor of {name}: {:.0} events/s, ack {}\n  {}: {} connections, batches of {}, {} in flight each",
@@ -137,10 +137,10 @@ async fn run_baseline(
                 found.in_flight
             ))?;
         }
-        floors.insert(name, found);
+        baselines.insert(name, found);
     }
     if arguments.output == OutputFormat::Json {
-        say(&serde_json::to_string(&floors)?)?;
+        say(&serde_json::to_string(&baselines)?)?;
     }
     Ok(())
 }

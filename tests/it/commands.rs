@@ -486,7 +486,7 @@ const SHOWN_BY: &[(&str, &str)] = &[
     ),
     (
         "loadtest run",
-        "load::advance_proves_its_sums_against_a_floor",
+        "load::advance_proves_its_sums_against_a_baseline",
     ),
     (
         "loadtest list",
@@ -496,11 +496,11 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "loadtest show",
         "load::a_run_that_cannot_prove_its_sums_fails_with_what_is_missing",
     ),
-    ("loadtest floor", "load::the_floor_alone_can_be_measured"),
+    ("loadtest floor", "load::the_baseline_alone_can_be_measured"),
     ("loadtest suite", "load::a_suite_writes_reports_and_a_table"),
     (
         "loadtest compare",
-        "load::advance_proves_its_sums_against_a_floor",
+        "load::advance_proves_its_sums_against_a_baseline",
     ),
     (
         "IngestService/Ingest",

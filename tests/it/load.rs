@@ -68,15 +68,18 @@ fn phase<'a>(report: &'a Value, name: &str) -> &'a Value {
     found.unwrap_or_else(|| panic!("no phase {name} in {report}"))
 }
 
-const NO_FLOOR: [&str; 2] = ["--floor-seconds", "0"];
-const FLOOR: [&str; 2] = ["--floor-seconds", "1"];
+const NO_BASELINE: [&str; 2] = ["--floor-seconds", "0"];
+const BASELINE: [&str; 2] = ["--floor-seconds", "1"];
 
 #[test]
-fn advance_proves_its_sums_against_a_floor() -> anyhow::Result<()> {
+fn advance_proves_its_sums_against_a_baseline() -> anyhow::Result<()> {
     let directory = tempfile::tempdir()?;
     let html = directory.path().join("report.html");
     let html_path = html.display().to_string();
-    let report = proven("advance", &[&FLOOR[..], &["--report", &html_path]].concat())?;
+    let report = proven(
+        "advance",
+        &[&BASELINE[..], &["--report", &html_path]].concat(),
+    )?;
     assert!(report["share_of_floor"].as_f64().unwrap() > 0.0, "{report}");
     assert!(report["ack_latency_ms"]["p99"].as_f64().unwrap() > 0.0);
     let half = phase(&report, "half");
@@ -105,14 +108,14 @@ fn advance_proves_its_sums_against_a_floor() -> anyhow::Result<()> {
 
 #[test]
 fn events_that_touch_only_the_profile_are_all_in_history() -> anyhow::Result<()> {
-    let report = proven("ingest", &NO_FLOOR)?;
+    let report = proven("ingest", &NO_BASELINE)?;
     assert_eq!(report["share_of_floor"], Value::Null);
     Ok(())
 }
 
 #[test]
-fn single_events_prove_their_sums_against_a_floor_of_single_events() -> anyhow::Result<()> {
-    let report = proven("unary", &[&FLOOR[..], &["--connections", "8"]].concat())?;
+fn single_events_prove_their_sums_against_a_baseline_of_single_events() -> anyhow::Result<()> {
+    let report = proven("unary", &[&BASELINE[..], &["--connections", "8"]].concat())?;
     assert_eq!(report["floor"]["form"], "calls");
     assert_eq!(report["floor"]["batch"], 1);
     Ok(())
@@ -120,7 +123,7 @@ fn single_events_prove_their_sums_against_a_floor_of_single_events() -> anyhow::
 
 #[test]
 fn the_shop_accounts_for_every_effect_duplicate_and_bad_event() -> anyhow::Result<()> {
-    let report = proven("mixed", &[&NO_FLOOR[..], &["--batch", "32"]].concat())?;
+    let report = proven("mixed", &[&NO_BASELINE[..], &["--batch", "32"]].concat())?;
     assert!(
         report["effects"]["distinct"].as_u64().unwrap() > 0,
         "{report}"
@@ -131,7 +134,7 @@ fn the_shop_accounts_for_every_effect_duplicate_and_bad_event() -> anyhow::Resul
 
 #[test]
 fn a_storm_fires_every_timer_once() -> anyhow::Result<()> {
-    let report = proven("timers", &NO_FLOOR)?;
+    let report = proven("timers", &NO_BASELINE)?;
     assert!(report["timer_lateness_ms"]["p99"].as_f64().unwrap() > 0.0);
     let storm = phase(&report, "storm");
     assert_eq!(storm["events"], 150);
@@ -155,7 +158,7 @@ fn postgres_does_the_same_work_beside_the_node() -> anyhow::Result<()> {
         ("timers", "4 pollers, 1000 timers a commit"),
     ] {
         let few = ["--connections", "2"];
-        let report = proven(scenario, &[&NO_FLOOR[..], &beside, &few].concat())?;
+        let report = proven(scenario, &[&NO_BASELINE[..], &beside, &few].concat())?;
         assert_eq!(report["peer"]["method"], method);
         let rates = [&report, &report["peer"]].map(|of| of["events_per_second"].as_f64().unwrap());
         let ratio = report["peer_ratio"].as_f64().unwrap();
@@ -166,12 +169,12 @@ fn postgres_does_the_same_work_beside_the_node() -> anyhow::Result<()> {
 
 #[test]
 fn a_hot_customer_loses_nothing() -> anyhow::Result<()> {
-    proven("hot", &NO_FLOOR).map(drop)
+    proven("hot", &NO_BASELINE).map(drop)
 }
 
 #[test]
 fn a_burst_loses_nothing() -> anyhow::Result<()> {
-    let report = proven("burst", &NO_FLOOR)?;
+    let report = proven("burst", &NO_BASELINE)?;
     let (calm, burst) = (phase(&report, "calm"), phase(&report, "burst"));
     let offered = |phase: &Value| phase["offered_per_second"].as_f64().unwrap();
     assert!(offered(burst) > 9.0 * offered(calm));
@@ -180,7 +183,7 @@ fn a_burst_loses_nothing() -> anyhow::Result<()> {
 
 #[test]
 fn what_gets_through_an_overload_is_accounted_for() -> anyhow::Result<()> {
-    let report = proven("overload", &NO_FLOOR)?;
+    let report = proven("overload", &NO_BASELINE)?;
     let offered = phase(&report, "five times")["offered_per_second"].as_f64();
     let capacity = phase(&report, "capacity")["events_per_second"].as_f64();
     assert!(
@@ -192,7 +195,7 @@ fn what_gets_through_an_overload_is_accounted_for() -> anyhow::Result<()> {
 
 #[test]
 fn restarts_lose_nothing_and_tell_the_time_to_the_first_answer() -> anyhow::Result<()> {
-    let report = proven("restart", &NO_FLOOR)?;
+    let report = proven("restart", &NO_BASELINE)?;
     for name in ["kill with a tenth", "stop with all"] {
         let first = phase(&report, name)["first_ack_ms"].as_f64();
         assert!(first.unwrap() > 0.0, "{report}");
@@ -206,13 +209,13 @@ fn restarts_lose_nothing_of_customers_who_are_packed() -> anyhow::Result<()> {
     let programs = programs().with_environment("JOURNEY__STORAGE__CUSTOMER_CACHE", "8MiB");
     let mut command = programs.command("loadtest");
     command.args(["run", "restart", "--customers", "4000", "-o", "json"]);
-    report_of("restart", &command.args(NO_FLOOR).output()?)?;
+    report_of("restart", &command.args(NO_BASELINE).output()?)?;
     Ok(())
 }
 
 #[test]
 fn history_is_counted_in_events() -> anyhow::Result<()> {
-    let report = proven("history", &NO_FLOOR)?;
+    let report = proven("history", &NO_BASELINE)?;
     assert_eq!(phase(&report, "history")["events"], 1_000);
     Ok(())
 }
@@ -244,7 +247,12 @@ fn a_run_that_cannot_prove_its_sums_fails_with_what_is_missing() -> anyhow::Resu
         "sums = [\"counts.counted.entered = accepted.identify\"]\nsettle = \"1s\"\n[node.config]\npartitions = 2\n[customers]\n",
     );
     let file = write_file(directory.path(), "wrong.toml", &text)?;
-    let output = run(&[&["run", &file, "--seconds", "1"], &NO_FLOOR[..], &TINY[..]].concat())?;
+    let output = run(&[
+        &["run", &file, "--seconds", "1"],
+        &NO_BASELINE[..],
+        &TINY[..],
+    ]
+    .concat())?;
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(1), "{stderr}");
     let missing = "counts.counted.entered = accepted.identify: 0 on the left, ";
@@ -268,7 +276,7 @@ fn scenarios_are_listed_and_what_is_wrong_with_one_is_said() -> anyhow::Result<(
 }
 
 #[test]
-fn the_floor_alone_can_be_measured() -> anyhow::Result<()> {
+fn the_baseline_alone_can_be_measured() -> anyhow::Result<()> {
     let output = run(&[
         "floor",
         "--seconds",
@@ -278,13 +286,13 @@ fn the_floor_alone_can_be_measured() -> anyhow::Result<()> {
         "-o",
         "json",
     ])?;
-    let floors: Value = serde_json::from_slice(&output.stdout)?;
+    let baselines: Value = serde_json::from_slice(&output.stdout)?;
     for (scenario, form) in [("advance", "stream"), ("unary", "calls")] {
-        let floor = &floors[scenario];
-        assert_eq!(floor["form"], form);
+        let baseline = &baselines[scenario];
+        assert_eq!(baseline["form"], form);
         assert!(
-            floor["events_per_second"].as_f64().unwrap() > 0.0,
-            "{floor}"
+            baseline["events_per_second"].as_f64().unwrap() > 0.0,
+            "{baseline}"
         );
     }
     Ok(())
@@ -301,7 +309,7 @@ async fn a_node_that_runs_already_is_measured_and_left_running() -> anyhow::Resu
     ];
     for _ in 0..2 {
         // The second run finds what the first one counted, and proves its own sums all the same.
-        let report = proven("advance", &[&NO_FLOOR[..], &at[..]].concat())?;
+        let report = proven("advance", &[&NO_BASELINE[..], &at[..]].concat())?;
         let sums = report["sums"].as_array().unwrap();
         assert!(
             sums.iter()
@@ -325,7 +333,7 @@ fn replication_is_measured_against_one_node_in_the_same_run() -> anyhow::Result<
     let programs = calm.iter().fold(programs(), |programs, (name, value)| {
         programs.with_environment(name, value)
     });
-    let small_batches = [&NO_FLOOR[..], &["--batch", "32"]].concat();
+    let small_batches = [&NO_BASELINE[..], &["--batch", "32"]].concat();
     let report = proven_by(&programs, "replication", &small_batches)?;
     assert_eq!(report["nodes"], 3);
     let (alone, ratio) = (
@@ -355,7 +363,7 @@ async fn effects_of_a_cluster_that_runs_already_are_counted_over_all_its_nodes()
     }
     let report = proven(
         "mixed",
-        &[&NO_FLOOR[..], &["--batch", "32"], &at[..]].concat(),
+        &[&NO_BASELINE[..], &["--batch", "32"], &at[..]].concat(),
     )?;
     assert_eq!(report["nodes"], 3);
     assert!(

@@ -153,7 +153,7 @@ struct CheckpointRow {
 }
 
 message! {
-    CheckpointRow as "Floor" {
+    CheckpointRow as "Checkpoint" {
         1 => control,
         2 => consensus,
     }

@@ -2,7 +2,7 @@
 //! followers.
 //!
 //! ```text
-//!   journal entry ──► chain rule ──► customers and counts in memory ──► checkpointer ──► rows ──► floor
+//!   journal entry ──► chain rule ──► customers and counts in memory ──► checkpointer ──► rows ──► checkpoint
 //!                        │ void                    ▲
 //!                        ▼                         │
 //!                   only `applied` moves        reads (rows where memory holds nothing newer)

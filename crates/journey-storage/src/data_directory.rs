@@ -7,7 +7,7 @@
 //!   <data>/RESTORING there until a restore from backup is whole
 //!   <data>/UNSEALED there while rows of earlier formats wait to be encrypted and moved
 //!   <data>/log/wal/ Raft log and votes of all groups: flushed before anything is acknowledged
-//!   <data>/state/   one tree per partition: written behind, flushed with the floor
+//!   <data>/state/   one tree per partition: written behind, flushed at each checkpoint
 //!   <data>/archive/ accepted events, kept by `journey-archive`
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! parts they share.
 //!
 //! ```text
-//!   m <name>                             control state: floor, session, membership, adopted numbers
+//!   m <name>                             control state: checkpoint, session, membership, adopted numbers
 //!   s <slot> <workspace> <customer>      head row of a customer, and its tombstone
 //!   r <slot> <workspace> <customer> …    rows that a head row names, each under a new key
 //!   t <due> <slot> <workspace> <customer>  earliest timer of a customer

@@ -1,7 +1,7 @@
 //! Puts a report together from what the parts of a run found.
 
 use super::stretches::{Usage, stretches};
-use super::{EffectCounts, Floor, Lateness, Machine, PhaseReport, Report};
+use super::{BaselineResult, EffectCounts, Lateness, Machine, PhaseReport, Report};
 use crate::latency::Latency;
 use crate::ledger::Totals;
 use crate::node::Scrape;
@@ -20,7 +20,7 @@ pub(crate) struct RunResults {
     pub(crate) samples: Vec<Sample>,
     pub(crate) proofs: Vec<Proof>,
     pub(crate) seen: Option<EffectTally>,
-    pub(crate) floor: Option<Floor>,
+    pub(crate) floor: Option<BaselineResult>,
     pub(crate) scrapes: Option<(Scrape, Scrape)>,
     pub(crate) resident_before: Option<u64>,
     pub(crate) resident_after: Option<u64>,
@@ -145,8 +145,9 @@ fn phase(scenario: &Scenario, found: &RunResults, idx: usize) -> PhaseReport {
         0.0
     };
     // Timers and restarts have no baseline.
-    let floor = found.floor.as_ref().filter(|_| tally.n_in_time > 0);
-    let share_of_floor = floor.map(|floor| events_per_second / floor.events_per_second.max(1.0));
+    let baseline = found.floor.as_ref().filter(|_| tally.n_in_time > 0);
+    let share_of_floor =
+        baseline.map(|baseline| events_per_second / baseline.events_per_second.max(1.0));
     // The samples of a storm's phase are mostly of the wait for it.
     let used = match span.storm {
         Some(storm) => Usage::of_storm(&storm, span.seconds),

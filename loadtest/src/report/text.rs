@@ -74,11 +74,11 @@ impl fmt::Display for Report {
             "{}: {:.0} events/s",
             self.scenario, self.events_per_second
         )?;
-        if let (Some(share), Some(floor)) = (self.share_of_floor, &self.floor) {
+        if let (Some(share), Some(baseline)) = (self.share_of_floor, &self.floor) {
             write!(
                 formatter,
                 ", {share:.3} of the floor ({:.0} events/s)",
-                floor.events_per_second
+                baseline.events_per_second
             )?;
         }
         writeln!(formatter)?;

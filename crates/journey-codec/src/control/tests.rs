@@ -16,7 +16,7 @@ proptest! {
         let consensus = consensus.map(Bytes::from);
         let bytes = encode_checkpoint(&control, consensus.as_ref());
         prop_assert_eq!(decode_checkpoint(&bytes).unwrap(), (control.clone(), consensus.clone()));
-        let generated = durable::Floor::decode(&bytes[1..]).unwrap();
+        let generated = durable::Checkpoint::decode(&bytes[1..]).unwrap();
         let mut again = vec![bytes[0]];
         generated.encode(&mut again).unwrap();
         prop_assert_eq!(decode_checkpoint(&again).unwrap(), (control, consensus));

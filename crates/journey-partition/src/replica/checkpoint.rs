@@ -4,7 +4,7 @@
 //! ```text
 //!   pass begins at S = applied: control, counts and consensus as of S are kept
 //!     ─► customers whose rows lack an entry ≤ S, in the order of their rows, step by step
-//!     ─► counts as of S ─► flush ─► floor = S with control as of S ─► flush ─► S may be purged up to
+//!     ─► counts as of S ─► flush ─► checkpoint = S with control as of S ─► flush ─► S may be purged up to
 //! ```
 //!
 //! Customers written in a pass may reflect entries behind S; their marks say so. Each step ends with

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   record    kind (1), length (4), body
-//!   header    format (1), partition (4), entry (8), floor row's value                  first
+//!   header    format (1), partition (4), entry (8), checkpoint row's value             first
 //!   customer  as in `rows/whole.rs`                                                    in the order of head rows
 //!   counts    version (4), length of the journey's id (2), it, the counts              in order
 //!   trailer   customers (8), versions counted (8), bytes before it (8) and their hash (16), state hash (16), its
