@@ -36,9 +36,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     std::fs::write(out.join("descriptors.bin"), &bytes)?;
     tonic_prost_build::configure()
         .bytes(".")
-        .boxed(".journey.durable.v1.ParcelBody.kind.merge")
-        .boxed(".journey.durable.v1.ParcelBody.kind.returned")
-        .boxed(".journey.durable.v1.ParcelBody.kind.imported_share")
+        .boxed(".journey.durable.v1.RelayBody.kind.merge")
+        .boxed(".journey.durable.v1.RelayBody.kind.returned")
+        .boxed(".journey.durable.v1.RelayBody.kind.imported_share")
         .btree_map(".")
         .compile_well_known_types(true)
         .extern_path(".google.protobuf", "::pbjson_types")

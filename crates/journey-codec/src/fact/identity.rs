@@ -43,10 +43,10 @@ kinds! { IdentityFact as "Fact" {
         72 => ResendArmed as "ResendArmed" {
             1 => at,
         },
-        73 => Delivered as "ParcelsDelivered" {
+        73 => Delivered as "RelayMessagesDelivered" {
             1 => numbers,
         },
-        74 => Received as "ParcelReceived" {
+        74 => Received as "RelayMessageReceived" {
             1 => sender,
             2 => number,
         },
@@ -236,7 +236,7 @@ message! { Transfer as "Transfer" {
     5 => id_segments_end,
 }}
 
-message! { RelayMessage as "Parcel" {
+message! { RelayMessage as "RelayMessage" {
     1 => from,
     2 => to,
     3 => number,
@@ -245,7 +245,7 @@ message! { RelayMessage as "Parcel" {
     6 => body,
 }}
 
-kinds! { RelayBody as "ParcelBody" {
+kinds! { RelayBody as "RelayBody" {
     units {
         8 => Split,
         11 => Erase,
@@ -295,7 +295,7 @@ kinds! { RelayBody as "ParcelBody" {
             1 => origin,
             2 => share,
         },
-        15 => Delivered as "DeliveredParcels" {
+        15 => Delivered as "DeliveredRelayMessages" {
             1 => numbers,
         },
         16 => Disown as "Disown" {

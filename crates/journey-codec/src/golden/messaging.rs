@@ -330,7 +330,7 @@ fn format_4_is_read_through_the_generated_code() {
     let row = through::<durable::JourneyCounts>(&stored["counts"]);
     assert_eq!(decode_counts(&row).unwrap(), counts());
     for (n, relay_message) in relay_messages().into_iter().enumerate() {
-        let bytes = through::<durable::Parcel>(&stored[&*format!("parcel_{n}")]);
+        let bytes = through::<durable::RelayMessage>(&stored[&*format!("parcel_{n}")]);
         assert_eq!(decode_relay_message(&bytes).unwrap(), relay_message);
     }
 }
