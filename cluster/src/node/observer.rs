@@ -211,6 +211,7 @@ impl Rounds {
                 sample.partition = Some(local.id());
             }
             if let Some(reason) = local.handle.stopped_if_free() {
+                // Nodes of version 0.2.0 parse the start of this text during a rolling upgrade.
                 stopped.push((local.id(), format!("{name} stopped: {reason}")));
             }
         }

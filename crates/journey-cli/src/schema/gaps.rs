@@ -50,12 +50,8 @@ pub(super) async fn run(
         .await?
         .obstacles;
     let mut gaps: Vec<Gap> = Vec::new();
-    for wire::JourneyObstacle {
-        journey,
-        obstacle: skip_reason,
-    } in skip_reasons
-    {
-        let skip_reason = skip_reason.unwrap_or_default();
+    for listed in skip_reasons {
+        let (journey, skip_reason) = (listed.journey, listed.obstacle.unwrap_or_default());
         // Nodes up to version 0.2.0 send the cause only as a part of the text.
         let cause = match skip_reason.detail.as_str() {
             "" => &skip_reason.text,
@@ -74,7 +70,6 @@ pub(super) async fn run(
             Some(known) => *known.stopped.get_or_insert_default() += skip_reason.count,
             None => gaps.push(Gap {
                 journey,
-
                 stopped: Some(skip_reason.count),
                 sources: senders(inventory, &path, event),
                 lacks: path,
