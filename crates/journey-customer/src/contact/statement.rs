@@ -195,7 +195,8 @@ impl fmt::Display for ConsentWarning {
                 "channel {name:?} is unknown; the opt-out applies to every channel"
             ),
             Self::IncompleteGrant => formatter.write_str(
-                "the consent was not applied; a yes must name its purpose, and a valid channel or none",
+                "the consent was not applied; an opt-in must name its purpose, and a valid \
+                 channel or none",
             ),
         }
     }

@@ -51,7 +51,7 @@ pub(super) fn decide(
     if turn.stamp < row.claimable_from() {
         return Err(not_claimable(match &row.status {
             EffectStatus::Claimed { .. } => "it is claimed by another worker",
-            EffectStatus::Retrying { .. } => "it waits for its retry",
+            EffectStatus::Retrying { .. } => "it is waiting for a retry",
             EffectStatus::Held { .. } => "it is deferred",
             EffectStatus::Open => "it was not emitted yet",
         }));

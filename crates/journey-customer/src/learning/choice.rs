@@ -100,7 +100,7 @@ pub(crate) fn rank(
         })
         .unwrap_or(0);
     if arms[chosen].score < arms[0].score {
-        arms[chosen].reason.push_str("; it is tried to learn more");
+        arms[chosen].reason.push_str("; chosen for exploration");
     }
     arms[..=chosen].rotate_right(1);
     arms
@@ -108,7 +108,7 @@ pub(crate) fn rank(
 
 fn words_of_estimate(expected: f64, error: f64, cases: f64) -> String {
     if cases < 1.0 {
-        return "nothing is learned of it yet".to_owned();
+        return "it has no observed outcomes yet".to_owned();
     }
     let (half, ending) = (2.0 * error, if cases < 2.0 { "" } else { "s" });
     format!("{expected:.3} ± {half:.3} is expected after {cases} case{ending}")

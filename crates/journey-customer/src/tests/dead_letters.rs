@@ -103,7 +103,7 @@ fn what_came_back_waits_for_its_pause_and_did_not_fail() {
     01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 returned, again at 2026-01-05T09:05:00Z
-    01-05 09:00 -- rejected: the effect cannot be claimed: it waits for its retry
+    01-05 09:00 -- rejected: the effect cannot be claimed: it is waiting for a retry
     01-05 09:00 -- settled before
     01-05 09:05 effect 4 claimed: attempt 2 until 2026-01-05T09:06:00Z
     01-05 09:05 effect 4 attempt 2 sent

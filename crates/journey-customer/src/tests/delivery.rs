@@ -137,7 +137,7 @@ fn a_step_that_awaits_sent_goes_on_with_the_word_of_the_channel() {
     01-05 09:00 #1 waits: awaits effect 4
     01-05 09:00 effect 4 claimed: attempt 1 until 2026-01-05T09:01:00Z
     01-05 09:00 effect 4 attempt 1 failed for now, again at 2026-01-05T09:05:00Z: busy
-    01-05 09:00 -- rejected: the effect cannot be claimed: it waits for its retry
+    01-05 09:00 -- rejected: the effect cannot be claimed: it is waiting for a retry
     01-05 09:05 effect 4 claimed: attempt 2 until 2026-01-05T09:06:00Z
     01-05 09:05 effect 4 attempt 2 sent
     01-05 09:05 #1 say -> after

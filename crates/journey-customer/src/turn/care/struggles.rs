@@ -308,7 +308,7 @@ impl Turn<'_> {
         }) {
             self.record(CareFact::StruggleTold {
                 has_begun: how.is_none(),
-                words: format!("no journey hears of it: {reason}"),
+                words: format!("no journey was notified: {reason}"),
                 pauses: None,
             });
         }

@@ -186,7 +186,7 @@ impl Turn<'_> {
         } else if size_bytes > CUSTOMER_STATE_SIZE_BYTES_MAX as u64 {
             self.decline(
                 join,
-                "both together would take more than half of the 1 MiB that a customer may",
+                "the merged data would exceed half of the 1 MiB limit per customer",
             );
         } else {
             let transfer = self.give_up_holdings();
@@ -202,7 +202,7 @@ impl Turn<'_> {
                 link: Some(Link { login_at, ..link }),
             });
         } else if login_at < link.login_at {
-            self.decline(join, "somebody else has logged in there since");
+            self.decline(join, "another customer has since logged in there");
         } else {
             let member = self.state.key.customer.clone();
             self.send(

@@ -54,7 +54,7 @@ impl Turn<'_> {
                 .map_or(Ok(()), must_hold)
                 .and_then(|()| match point.score.get(arm) {
                     _ if standing.is_retired => Err(
-                        "it is retired, since it upsets people or fails more often than the others"
+                        "it is retired, since it upsets customers or fails more often than others"
                             .to_owned(),
                     ),
                     None => Ok(0.0),
