@@ -66,7 +66,7 @@ pub(crate) fn panic_text(panic: &(dyn std::any::Any + Send)) -> String {
         .downcast_ref::<String>()
         .map(String::as_str)
         .or_else(|| panic.downcast_ref::<&'static str>().copied())
-        .unwrap_or("a panic without a text");
+        .unwrap_or("a panic without a message");
     let mut end = text.len().min(PANIC_TEXT_SIZE_BYTES_MAX);
     while !text.is_char_boundary(end) {
         end -= 1;

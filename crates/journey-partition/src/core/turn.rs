@@ -390,7 +390,7 @@ fn too_large(customer: &CustomerKey, events: &[Fact]) -> Option<String> {
     let size_bytes = writer.size_bytes() + ENTRY_OVERHEAD_BYTES;
     (size_bytes > ENTRY_SIZE_BYTES_MAX).then(|| {
         format!(
-            "its facts take {size_bytes} bytes, more than the {ENTRY_SIZE_BYTES_MAX} of an entry"
+            "its facts take {size_bytes} bytes, above the entry limit of {ENTRY_SIZE_BYTES_MAX}"
         )
     })
 }

@@ -286,7 +286,7 @@ fn a_decision_that_no_entry_can_hold_is_quarantined_in_its_place() {
             .contains_key(&kept.entry)
     );
     assert!(
-        reason.contains("more than the 2097152 of an entry"),
+        reason.contains("above the entry limit of 2097152"),
         "{reason}"
     );
     let again = harness.send("ann", "seen", "2");
