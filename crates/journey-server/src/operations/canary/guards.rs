@@ -63,7 +63,7 @@ pub(super) fn judge(
         return Judgement::Open;
     }
     Judgement::Holds(format!(
-        "no guard spoke in {} with {n_tried} customers",
+        "no guard was triggered in {} with {n_tried} customers",
         canary.settings.bake
     ))
 }
