@@ -9,10 +9,10 @@ use crate::limits::{CONNECT_TIMEOUT, KEEPALIVE_ANSWER_MAX, KEEPALIVE_INTERVAL};
 /// How an address with TLS begins.
 const TLS: &str = "https://";
 
-/// Checks what [`crate::Client::connect`] takes, without connecting.
+/// Validates addresses for [`crate::Client::connect`], without connecting.
 ///
 /// # Errors
-/// [`ClientError::Address`] naming the first that is none.
+/// [`ClientError::Address`] with the first invalid address.
 pub fn check_addresses(addresses: &str) -> Result<(), ClientError> {
     let mut n_addresses = 0;
     for address in each_of(addresses) {

@@ -5,7 +5,7 @@ use tonic::Streaming;
 
 use crate::error::ClientError;
 
-/// A backup that is being taken.
+/// A backup in progress.
 #[derive(Debug)]
 pub struct BackupProgress(Streaming<wire::BackupProgress>);
 
@@ -14,10 +14,10 @@ impl BackupProgress {
         Self(told)
     }
 
-    /// How far it is; `None` behind the last word.
+    /// Waits for the next progress report. Returns `None` after the last one.
     ///
     /// # Errors
-    /// [`ClientError::Refused`] when there is no backup, with the reason.
+    /// [`ClientError::Refused`] with the reason, if no backup was created.
     ///
     /// # Cancel safety
     /// Safe.

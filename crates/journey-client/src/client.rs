@@ -48,7 +48,7 @@ macro_rules! unary {
         /// [`ClientError::Refused`] with the node's reason and details.
         ///
         /// # Cancel safety
-        /// Dropping the future abandons the answer; the call may have taken effect.
+        /// Dropping the future discards the response; the call may have taken effect.
         pub async fn $name(&self, request: wire::$request) -> Result<wire::$response, ClientError> {
             Ok(self.$service().$name(bounded(request)).await?.into_inner())
         }
@@ -63,12 +63,12 @@ mod sources;
 mod suppressions;
 
 impl Client {
-    /// Connects to a node at an address such as `http://127.0.0.1:7701` (`http://` may be left
-    /// out); of several, divided by commas, to the first that answers.
+    /// Connects to a node at an address such as `http://127.0.0.1:7701` (`http://` is optional);
+    /// given a comma-separated list, connects to the first node that responds.
     ///
     /// # Errors
-    /// [`ClientError::Address`] when it is no address, [`ClientError::Unreachable`] when nobody
-    /// answers in 5 s.
+    /// [`ClientError::Address`] if the address is invalid, [`ClientError::Unreachable`] if no node
+    /// responds within 5 s.
     ///
     /// # Cancel safety
     /// Safe: nothing is left behind.
@@ -76,8 +76,8 @@ impl Client {
         Self::connect_by(&Dialer::default(), addresses).await
     }
 
-    /// The same by a dialer, which knows TLS for addresses such as `https://node1.example:7701`, and
-    /// may show a token.
+    /// Like [`Self::connect`], with a dialer that provides TLS for addresses such as
+    /// `https://node1.example:7701`, and can send a token.
     ///
     /// # Errors
     /// As [`Self::connect`].
@@ -107,16 +107,16 @@ impl Client {
         ))
     }
 
-    /// The same for one address, connecting when the first call is made and again when the
-    /// connection is gone.
+    /// Creates a client for one address. It connects on the first call and reconnects
+    /// automatically.
     ///
     /// # Errors
-    /// [`ClientError::Address`] when it is no address.
+    /// [`ClientError::Address`] if the address is invalid.
     pub fn lazy(address: &str) -> Result<Self, ClientError> {
         Self::lazy_by(&Dialer::default(), address)
     }
 
-    /// The same by a dialer.
+    /// Like [`Self::lazy`], with a dialer.
     ///
     /// # Errors
     /// As [`Self::lazy`].
@@ -126,10 +126,10 @@ impl Client {
         Ok(Self { channel })
     }
 
-    /// Whether the node says that it serves (`grpc.health.v1`).
+    /// Whether the node reports that it is serving (`grpc.health.v1`).
     ///
     /// # Errors
-    /// [`ClientError::Refused`] when it does not answer.
+    /// [`ClientError::Refused`] if the node does not respond.
     ///
     /// # Cancel safety
     /// Safe.
@@ -454,14 +454,14 @@ impl Client {
         list_backups, backup_service, ListBackupsRequest => ListBackupsResponse
     );
 
-    /// Takes a backup. What comes tells how far it is; the last one holds the backup. There is no
-    /// deadline: it takes as long as there is to write.
+    /// Creates a backup. The stream reports progress, and its last message describes the backup.
+    /// The call has no deadline, because its duration depends on the amount of data.
     ///
     /// # Errors
     /// [`ClientError::Refused`] with the node's reason and details.
     ///
     /// # Cancel safety
-    /// Dropping the stream before its end gives the backup up.
+    /// Dropping the stream before its end cancels the backup.
     pub async fn create_backup(
         &self,
         request: wire::CreateBackupRequest,
@@ -520,13 +520,13 @@ impl Client {
         confirm, worker_service, ConfirmRequest => ConfirmResponse
     );
 
-    /// The same as [`Client::ingest`] with an `IngestRequest` that is encoded already.
+    /// Like [`Client::ingest`], with an already encoded `IngestRequest`.
     ///
     /// # Errors
     /// [`ClientError::Refused`] with the node's reason and details.
     ///
     /// # Cancel safety
-    /// Dropping the future abandons the answer; the call may have taken effect.
+    /// Dropping the future discards the response; the call may have taken effect.
     pub async fn ingest_encoded(
         &self,
         request: Bytes,
@@ -573,7 +573,7 @@ impl Client {
     /// Subscribes to effects.
     ///
     /// # Errors
-    /// [`ClientError::Refused`] when the node refuses the subscription.
+    /// [`ClientError::Refused`] if the node rejects the subscription.
     ///
     /// # Cancel safety
     /// Safe: effects claimed for the abandoned stream are offered again after their `until`.

@@ -36,8 +36,8 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::limits::{CLUSTER_NODES_MAX, EVENTS_PER_BATCH_MAX, RETRIES_SPAN_MAX};
 
-/// A client of all nodes of a cluster. Cheap to clone: clones share connections and what is known
-/// of the nodes.
+/// A client of all nodes of a cluster. Cheap to clone: clones share connections and node
+/// information.
 #[derive(Debug, Clone)]
 pub struct ClusterClient {
     nodes: Arc<Nodes>,
@@ -45,17 +45,17 @@ pub struct ClusterClient {
 }
 
 impl ClusterClient {
-    /// A client of the cluster that the nodes at these addresses belong to: one is enough, the
-    /// others are heard of. Connects when it is first needed.
+    /// Creates a cluster client from seed addresses. One address is enough, because the other nodes
+    /// are discovered. Connects on first use.
     ///
     /// # Errors
-    /// [`ClientError::Address`] where there is none.
+    /// [`ClientError::Address`] if there is no valid address.
     pub fn new(addresses: impl IntoIterator<Item = String>) -> Result<Self, ClientError> {
         Self::new_by(&Dialer::default(), addresses)
     }
 
-    /// The same by a dialer, which knows TLS for addresses that begin with `https://`, and may show
-    /// a token.
+    /// Like [`Self::new`], with a dialer that provides TLS for addresses that begin with
+    /// `https://`, and can send a token.
     ///
     /// # Errors
     /// As [`Self::new`].
@@ -74,7 +74,7 @@ impl ClusterClient {
         })
     }
 
-    /// The same with at most so many events in one request, 1 to 1,000.
+    /// Sets the maximum number of events per request, 1 to 1,000.
     #[must_use]
     pub fn with_events_per_request(mut self, n_events_max: usize) -> Self {
         self.n_events_max = n_events_max.clamp(1, EVENTS_PER_BATCH_MAX);
@@ -89,11 +89,11 @@ impl ClusterClient {
         }
     }
 
-    /// A node that answers, connected.
+    /// Returns a client that is connected to a reachable node.
     ///
     /// # Errors
-    /// [`ClientError::Unreachable`] or [`ClientError::NoAnswer`] where nobody answers, after each
-    /// was asked once.
+    /// [`ClientError::Unreachable`] or [`ClientError::NoAnswer`] if no node responds after each was
+    /// tried once.
     ///
     /// # Cancel safety
     /// Safe.
@@ -106,11 +106,11 @@ impl ClusterClient {
         Ok(asked.client)
     }
 
-    /// The node that leads a customer's partition as far as is known, otherwise any: what is asked
-    /// of it takes no hop.
+    /// Returns a client for the known leader of a customer's partition, so that requests need no
+    /// forwarding. If the leader is unknown, returns a client for any node.
     ///
     /// # Errors
-    /// [`ClientError::Address`] where a node has told an address that is none.
+    /// [`ClientError::Address`] if a node has advertised an invalid address.
     ///
     /// # Cancel safety
     /// Safe.
@@ -139,14 +139,14 @@ impl ClusterClient {
         Ok(asked.client)
     }
 
-    /// Makes a call that is safe to repeat, at one node after another, until one answers it or half
-    /// a minute is over: a read, or a write that carries ids of its own.
+    /// Retries an idempotent call on one node after another, until a node responds or 30 seconds
+    /// have passed. Use it for reads, and for writes that carry their own ids.
     ///
     /// # Errors
-    /// What the last node said, or what no repeat can mend.
+    /// The error from the last node, or a non-retryable error.
     ///
     /// # Cancel safety
-    /// That of the call.
+    /// The same as for the call.
     pub async fn repeat<R, F>(&self, call: impl Fn(Client) -> F) -> Result<R, ClientError>
     where
         F: Future<Output = Result<R, ClientError>>,
@@ -154,14 +154,14 @@ impl ClusterClient {
         repeat(&self.nodes, call).await
     }
 
-    /// Sends events, each to the leader of its partition, and again with the same ids what failed
-    /// for now, until each has an answer that stands or the time for it is up: then what failed
-    /// last stays its result, with `retry` set. The results come in the order of the events;
-    /// however many events there are, those of one customer stay in order.
+    /// Sends each event to the leader of its partition. Transient failures are retried with the
+    /// same ids until each event has a final result or its retry time is over. In that case the
+    /// result is the last failure, with `retry` set. Results are in the order of the events. Events
+    /// of one customer stay in order, regardless of the number of events.
     ///
     /// # Errors
-    /// What no repeat can mend: an event that does not fit into a request, say. Others may have
-    /// taken effect.
+    /// A non-retryable error, such as an event that is too large for a request. Other events may
+    /// have taken effect.
     ///
     /// # Cancel safety
     /// The events may have taken effect; send them again with the same ids.
@@ -192,8 +192,8 @@ impl ClusterClient {
         }
     }
 
-    /// Opens a stream of events: they are batched on their way, go to the leaders of their
-    /// partitions, and those of one customer take effect in the order of sending.
+    /// Opens a stream of events: events are batched and sent to the leaders of their partitions.
+    /// Events of one customer are applied in the order in which they were sent.
     ///
     /// # Panics
     /// Outside of a tokio runtime.
@@ -202,7 +202,7 @@ impl ClusterClient {
         event_stream::open(Arc::clone(&self.nodes), self.options(mode))
     }
 
-    /// Subscribes to effects, wherever the leaders are; connects when it is first read.
+    /// Subscribes to the effects of all partitions. Connects on the first read.
     #[must_use]
     pub fn work(&self, subscribe: wire::Subscribe) -> ClusterWorker {
         ClusterWorker::new(Arc::clone(&self.nodes), subscribe)

@@ -6,20 +6,20 @@ use journey_proto::v1 as wire;
 use journey_types::Value;
 use journey_wire::struct_from_map;
 
-/// An answer of a customer, given through somebody else.
+/// A customer's opt-in or opt-out, recorded on the customer's behalf.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConsentAnswer {
-    /// What messages are for.
+    /// The purpose of the messages.
     pub purpose: String,
-    /// On which channel; `None` means all.
+    /// The channel; `None` means all channels.
     pub channel: Option<String>,
-    /// Whether they may be sent.
+    /// Whether the customer consents.
     pub is_granted: bool,
 }
 
 impl ConsentAnswer {
-    /// The event that tells it: an answer stands in the timeline and goes the way of all answers.
-    /// Whose it is, its source and its id are still to be said.
+    /// Converts the answer to an event, which appears in the timeline and is processed like any
+    /// other consent event. The caller must set the customer, the source and the event id.
     #[must_use]
     pub fn into_event(self) -> wire::CustomerEvent {
         let mut properties = BTreeMap::from([

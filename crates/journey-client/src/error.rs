@@ -15,32 +15,32 @@ pub enum ClientError {
         "`{address}` is not a valid node address; write it as http://127.0.0.1:7701, with its port"
     )]
     Address {
-        /// As given.
+        /// The address as given.
         address: String,
     },
-    /// Nobody answers there.
+    /// No node responds at the address.
     #[error(
         "no journeyd answers at {address}: {reason}; is it running? (start one with `journeyd demo`, or give --address)"
     )]
     Unreachable {
-        /// Where; of several, divided by commas, each was asked.
+        /// The address, or a comma-separated list of all addresses that were tried.
         address: String,
-        /// Why; of several the last.
+        /// The cause of the last failure.
         reason: String,
     },
-    /// The node refused or failed the call.
+    /// The node rejected the call, or the call failed on the node.
     #[error("{}", render(status))]
     Refused {
-        /// The answer, with its details.
+        /// The gRPC status, with its details.
         status: Box<tonic::Status>,
     },
-    /// No answer came in time.
+    /// The call timed out.
     #[error(
         "no answer within {} s; it may or may not have taken effect: send it again with the same ids",
         within.as_secs()
     )]
     NoAnswer {
-        /// How long it was waited for.
+        /// The timeout.
         within: Duration,
     },
     /// The stream ended before everything was answered.
@@ -85,7 +85,7 @@ impl ClientError {
         }
     }
 
-    /// Whether there is no such thing as the call names.
+    /// Whether the requested object does not exist.
     #[must_use]
     pub fn is_not_found(&self) -> bool {
         matches!(self, Self::Refused { status } if status.code() == Code::NotFound)
@@ -96,7 +96,7 @@ impl ClientError {
         matches!(self, Self::Refused { status } if status.code() == Code::ResourceExhausted)
     }
 
-    /// How long to wait before the same call is made again, where the node says so.
+    /// The delay before a retry, if the node specifies one.
     #[must_use]
     pub fn retry_after(&self) -> Option<Duration> {
         let Self::Refused { status } = self else {

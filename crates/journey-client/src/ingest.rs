@@ -10,10 +10,10 @@ use tonic::Streaming;
 use crate::error::ClientError;
 use crate::limits::INGEST_BATCHES_IN_FLIGHT_MAX;
 
-/// The answer to one batch.
+/// The acknowledgement of one batch.
 #[derive(Debug, Clone)]
 pub struct IngestAck {
-    /// The number that [`IngestSession::send`] gave it.
+    /// The number that [`IngestSession::send`] returned.
     pub batch: u64,
     /// One result per event, in order.
     pub results: Vec<wire::EventResult>,

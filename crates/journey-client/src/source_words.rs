@@ -9,7 +9,7 @@ pub fn source_state_word(state: wire::SourceState) -> String {
     name.trim_start_matches("SOURCE_STATE_").to_lowercase()
 }
 
-/// Where a source partition of a source of that kind goes on.
+/// Describes the position at which a source partition resumes, for this kind of source.
 #[must_use]
 pub fn watermark_words(kind: &str, watermark: &wire::Watermark) -> String {
     let (track, next) = (watermark.track, watermark.next.unwrap_or_default());

@@ -16,7 +16,7 @@ use tonic::Streaming;
 use crate::error::ClientError;
 use crate::limits::{OUTCOMES_QUEUED_MAX, RETURNS_UNANSWERED_MAX, STREAM_END_MAX};
 
-/// What a worker receives.
+/// A message that a worker receives.
 #[derive(Debug, Clone)]
 pub enum WorkerMessage {
     /// An effect to carry out; answer it with [`WorkerSession::settle`] before its `until`.
@@ -67,32 +67,32 @@ impl WorkerSession {
         })
     }
 
-    /// The cluster's id, as it stands in every effect id.
+    /// The cluster's id, as it appears in every effect id.
     #[must_use]
     pub fn cluster_id(&self) -> &str {
         &self.subscribed.cluster_id
     }
 
-    /// Partitions that had no leader when this stream was opened, as far as its node knew: nothing
-    /// came from them.
+    /// Partitions that had no leader when this stream was opened, as far as its node knew: they
+    /// delivered no effects.
     #[must_use]
     pub fn partitions_without_leader(&self) -> &[u32] {
         &self.subscribed.partitions_without_leader
     }
 
-    /// Effects that came too late to be acted on, and were given back.
+    /// The number of effects that arrived too late to be handled and were returned.
     #[must_use]
     pub const fn n_too_late(&self) -> u64 {
         self.n_too_late
     }
 
-    /// Waits for the next message. An effect that comes after its `send_by` or its `until`, by this
-    /// machine's clock, is given back: it has waited in the network, or in a node that was frozen,
-    /// longer than its claim holds.
+    /// Waits for the next message. An effect that arrives after its `send_by` or its `until`, by
+    /// this machine's clock, is returned to the node: the network or a frozen node delayed it
+    /// beyond its claim.
     ///
     /// # Errors
     /// [`ClientError::Refused`], or [`ClientError::StreamEnded`]: subscribe again; unanswered
-    /// effects come back.
+    /// effects are redelivered.
     ///
     /// # Cancel safety
     /// Safe.
@@ -125,7 +125,7 @@ impl WorkerSession {
     /// Sends outcomes, at most 1,000 at a time. Their results come with [`WorkerSession::next`].
     ///
     /// # Errors
-    /// [`ClientError::StreamEnded`]: the outcomes were not recorded; the effects come back.
+    /// [`ClientError::StreamEnded`]: the outcomes were not recorded; the effects are redelivered.
     ///
     /// # Cancel safety
     /// Not safe: the outcomes may or may not have been sent.

@@ -20,7 +20,7 @@ impl Client {
         list_changes, discovery_service, ListChangesRequest => ListChangesResponse
     );
 
-    /// Gives the id of every customer of a segment to `take`.
+    /// Calls `take` with the id of every customer in a segment.
     ///
     /// # Errors
     /// [`ClientError::Refused`] with the node's reason and details.

@@ -17,9 +17,9 @@ use crate::worker::{WorkerMessage, WorkerSession, returned};
 /// One attempt of one effect.
 type AttemptName = (String, u32);
 
-/// A worker's stream over whichever node can be reached. It sees the effects of all partitions,
-/// wherever their leaders are, and survives the loss of the node that it is connected to: what was
-/// in flight comes again, with the same effect id and a later attempt.
+/// A worker stream through any reachable node. It receives the effects of all partitions and
+/// survives the failure of the connected node: effects in flight are redelivered, with the same
+/// effect id and a later attempt.
 #[derive(Debug)]
 pub struct ClusterWorker {
     nodes: Arc<Nodes>,
@@ -53,17 +53,17 @@ impl ClusterWorker {
         }
     }
 
-    /// The same for no more than so many effects: what else nodes dispatch is given back at once,
-    /// so that no other worker waits for it. Call [`ClusterWorker::close`] after the last one.
+    /// Limits the total number of effects to receive. Further effects are returned immediately, so
+    /// that other workers do not wait for them. Call [`ClusterWorker::close`] after the last one.
     #[must_use]
     pub const fn taking_at_most(mut self, n_effects: u64) -> Self {
         self.limit = Some(EffectLimit::of(n_effects));
         self
     }
 
-    /// Subscribes, over as many connections as it takes, unless it has; [`ClusterWorker::next`]
-    /// does so by itself. Answers which partitions had no leader then: nothing comes from them
-    /// until they have one.
+    /// Subscribes unless already subscribed, reconnecting as needed; [`ClusterWorker::next`] does
+    /// this automatically. Returns the partitions that had no leader at that time. They deliver no
+    /// effects until they have one.
     ///
     /// # Errors
     /// As [`ClusterWorker::next`].
@@ -78,12 +78,13 @@ impl ClusterWorker {
         Ok(session.map_or(&[], |(_, session)| session.partitions_without_leader()))
     }
 
-    /// Waits for the next message, over as many connections as it takes. A result with `retry` is
-    /// not given out: its outcome is sent again.
+    /// Waits for the next message, reconnecting as needed. A result with `retry` is not returned:
+    /// its outcome is sent again.
     ///
     /// # Errors
-    /// What no other node can mend: a subscription that is refused. [`ClientError::StreamEnded`]
-    /// when as many effects were taken as are wanted, and each has its result.
+    /// An error that failover cannot fix, such as a rejected subscription.
+    /// [`ClientError::StreamEnded`] when the effect limit is reached and every effect has its
+    /// result.
     ///
     /// # Cancel safety
     /// Safe.
@@ -128,8 +129,8 @@ impl ClusterWorker {
         }
     }
 
-    /// Sends outcomes, at most 1,000 at a time. Their results come with [`ClusterWorker::next`],
-    /// once they stand; until then they are sent again, over whichever node.
+    /// Sends outcomes, at most 1,000 at a time. [`ClusterWorker::next`] returns their final
+    /// results. Until then, the outcomes are retried through any node.
     ///
     /// # Cancel safety
     /// Not safe: the outcomes may or may not have been sent.
@@ -152,11 +153,11 @@ impl ClusterWorker {
         }
     }
 
-    /// Ends the stream in order, and gives back what was dispatched meanwhile. Without it that
-    /// waits until its claims run out.
+    /// Closes the stream gracefully and returns the effects that were dispatched in the meantime.
+    /// Without this call, they wait until their claims expire.
     ///
     /// # Cancel safety
-    /// What was not given back yet waits until its claims run out.
+    /// Effects that were not yet returned wait until their claims expire.
     pub async fn close(mut self) {
         let Some((_, session)) = self.session.take() else {
             return;
@@ -168,10 +169,10 @@ impl ClusterWorker {
         }
     }
 
-    /// Asks whether a dispatch still stands, for a worker that must be sure before it acts.
+    /// Checks whether a dispatch is still valid, for a worker that must be sure before it acts.
     ///
     /// # Errors
-    /// What the last node said.
+    /// The error from the last node.
     ///
     /// # Cancel safety
     /// Safe.
@@ -187,19 +188,19 @@ impl ClusterWorker {
         within(ATTEMPT_MAX, asked.client.confirm(request)).await
     }
 
-    /// The node that it is connected to.
+    /// The address of the connected node.
     #[must_use]
     pub fn address(&self) -> Option<&str> {
         self.session.as_ref().map(|(address, _)| address.as_str())
     }
 
-    /// How many connections it has taken so far.
+    /// The number of connections opened so far.
     #[must_use]
     pub const fn n_sessions(&self) -> u64 {
         self.n_sessions
     }
 
-    /// Effects that came too late to be acted on, and were given back.
+    /// The number of effects that arrived too late to be handled and were returned.
     #[must_use]
     pub fn n_too_late(&self) -> u64 {
         let now = self

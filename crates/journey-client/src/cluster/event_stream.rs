@@ -10,7 +10,7 @@ use super::nodes::Nodes;
 use crate::error::ClientError;
 use crate::limits::EVENTS_UNANSWERED_MAX;
 
-/// Where events go in. Dropping it ends the stream once everything sent has its answer.
+/// The sending half of an event stream. Dropping it ends the stream once every event has a result.
 #[derive(Debug)]
 pub struct EventSender {
     events: mpsc::Sender<QueuedEvent>,
@@ -18,18 +18,18 @@ pub struct EventSender {
     n_sent: EventNumber,
 }
 
-/// Where answers come out.
+/// The receiving half of an event stream.
 #[derive(Debug)]
 pub struct EventAnswers {
     answers: mpsc::Receiver<Result<EventAnswer, ClientError>>,
 }
 
-/// What became of one event.
+/// The result of one event.
 #[derive(Debug)]
 pub struct EventAnswer {
-    /// The number that [`EventSender::send`] gave it.
+    /// The number that [`EventSender::send`] returned.
     pub number: u64,
-    /// An answer that stands, or the last one after half a minute of failing: then `retry` is set.
+    /// The final result, or the last failure after 30 seconds of retries, with `retry` set.
     pub result: wire::EventResult,
     _room: OwnedSemaphorePermit,
 }
@@ -56,11 +56,11 @@ pub(super) fn open(nodes: Arc<Nodes>, options: DispatchOptions) -> (EventSender,
 }
 
 impl EventSender {
-    /// Sends an event and returns its number, 1 for the first. Waits while so many are unanswered,
-    /// or answered and not taken, that memory would grow: take answers meanwhile.
+    /// Sends an event and returns its number, 1 for the first. Applies backpressure while too many
+    /// results are pending or unread, so read results concurrently.
     ///
     /// # Errors
-    /// [`ClientError::StreamEnded`]: the answers say why.
+    /// [`ClientError::StreamEnded`]: the receiving half reports the cause.
     ///
     /// # Cancel safety
     /// Safe: the event was not sent.
@@ -83,11 +83,11 @@ impl EventSender {
 }
 
 impl EventAnswers {
-    /// Waits for the next answer; `None` when the sender is gone and all is answered. Answers of
-    /// different partitions come in no order.
+    /// Waits for the next result. Returns `None` when the sender is dropped and every event has a
+    /// result. Results of different partitions are unordered.
     ///
     /// # Errors
-    /// What no repeat can mend; nothing more comes then.
+    /// A non-retryable error, which ends the stream.
     ///
     /// # Cancel safety
     /// Safe.
