@@ -1,6 +1,6 @@
-"""The client of a journeyd cluster: events in, workers, webhooks, and the whole API in `journeyd.api`.
+"""Client library for journeyd: event ingestion, workers, webhooks, and the full API in `journeyd.api`.
 
-Start at `Client`, or at `AsyncClient` under asyncio.
+Start with `Client`, or at `AsyncClient` under asyncio.
 """
 
 from journeyd._async_client import AsyncClient

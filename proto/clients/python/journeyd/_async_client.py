@@ -1,4 +1,4 @@
-"""The client under asyncio."""
+"""The asyncio client."""
 
 import os
 from collections.abc import AsyncGenerator, AsyncIterable, Callable, Iterable, Mapping, Sequence
@@ -22,10 +22,10 @@ from journeyd._worker import AsyncWorker, WorkerOptions
 
 
 class AsyncClient:
-    """A client of a whole cluster. It connects when it is first used, and learns the other nodes from the first.
+    """A cluster client. Connects on first use and discovers the other nodes automatically.
 
-    `address` is `host:port`, or several, in a list or with commas; `https://` or `ca_file` means TLS. `token` may be a
-    function, which is asked for each call. What fails for now is sent again for `retry_for` seconds.
+    `address` is `host:port`, or several addresses as a list or separated by commas; `https://` or `ca_file` means TLS.
+    `token` may be a function, which is called for each request. Transient failures are retried for `retry_for` seconds.
     """
 
     def __init__(
@@ -49,7 +49,7 @@ class AsyncClient:
         await self.close()
 
     async def close(self) -> None:
-        """Closes the connections. Let workers end first."""
+        """Closes the connections. Stop all workers first."""
         await self._nodes.close()
 
     async def track(
@@ -61,23 +61,26 @@ class AsyncClient:
         id: Id | None = None,
         occurred_at: datetime | None = None,
     ) -> EventResult:
-        """Sends one event, and returns when it is durable. Raises where it is rejected."""
+        """Sends one event, and returns when it is durable. Raises if the event is rejected."""
         [result] = await self.ingest([Event(customer_id, name, properties, id=id, occurred_at=occurred_at)])
         if result.error:
             raise result.error
         return result
 
     async def ingest(self, events: Iterable[Event], *, history: bool = False) -> list[EventResult]:
-        """Sends any number of events, those of one customer in their order. Never all or nothing: read the results.
+        """Sends any number of events, in order per customer. Not atomic: check the result of each event.
 
-        With `history` they update profiles and aggregates, and enter no journey.
+        With `history` the events update profiles and aggregates but trigger no journey.
         """
         return await Ingest(self._nodes, events, history).run(self._workspace, self._source)
 
     async def enroll(
         self, customer_id: Id, journey: str, input: Mapping[str, object] | None = None, *, id: Id | None = None
     ) -> api.EnrollResult:
-        """Lets a customer into a journey with `api: enroll`, once for each `id`. Raises where its rules refuse."""
+        """Enrolls a customer in a journey with `api: enroll`, once for each `id`.
+
+        Raises if the entry rules reject the customer.
+        """
         enrollment = api.Enrollment(
             customer_id=id_text(customer_id, "customer_id"),
             id=id_text(uuid4() if id is None else id, "id"),
@@ -98,7 +101,7 @@ class AsyncClient:
     async def decide(
         self, customer_id: Id, placement: str, context: Mapping[str, object] | None = None
     ) -> api.DecideResponse:
-        """What to show now: `arms`, the one to show first."""
+        """Decides which content to show now. The first of `arms` is the one to show."""
         request = api.DecideRequest(
             workspace=self._workspace,
             customer_id=id_text(customer_id, "customer_id"),
@@ -108,14 +111,14 @@ class AsyncClient:
         return await self.call(api.DecisionService.Decide, request, repeat=True)
 
     async def traits(self, customer_id: Id, *, after: EventResult | None = None) -> dict[str, Any]:
-        """A customer's traits; with `after`, not before that event of hers can be seen."""
+        """Returns a customer's traits. With `after`, waits until that event is visible."""
         request = api.GetCustomerRequest(workspace=self._workspace, customer_id=id_text(customer_id, "customer_id"))
         request.read.min_index = after.index if after else 0
         customer = (await self.call(api.CustomerService.GetCustomer, request)).customer
         return object_from_json(customer.traits_json or to_json(MessageToDict(customer.traits)))
 
     async def confirm(self, effect: Effect) -> bool:
-        """Whether an effect is still this worker's to act on, proven with a quorum."""
+        """Checks with a quorum whether this worker still holds the claim on an effect."""
         request = api.ConfirmRequest(effect_id=effect.id, attempt=effect.attempt)
         return (await self.call(api.WorkerService.Confirm, request)).stands
 
@@ -127,16 +130,16 @@ class AsyncClient:
         concurrency: int = limits.CONCURRENCY_DEFAULT,
         grace: float = limits.GRACE_DEFAULT,
     ) -> AsyncWorker:
-        """A worker that holds `credit` effects at most and runs `concurrency` handlers at once.
+        """Creates a worker that holds at most `credit` effects and runs `concurrency` handlers at once.
 
-        When it stops, it waits `grace` seconds for those that run.
+        When it stops, it waits `grace` seconds for running handlers.
         """
         return AsyncWorker(self._nodes, WorkerOptions(self._workspace, name, credit, concurrency, grace))
 
     async def call(self, method: Method[Request, Response], request: Request, *, repeat: bool = False) -> Response:
-        """Any call of `journeyd.api`, with the request as it is: also its `workspace`.
+        """Calls any method of `journeyd.api`. The request is sent unchanged, including its `workspace`.
 
-        After an unknown outcome it is made again only if it reads, or with `repeat`.
+        After an unknown outcome the call is retried only if it is a read or `repeat` is set.
         """
         if not isinstance(request, method.request):
             raise invalid("request", f"is a {type(request).__name__}, and must be an api.{method.request.__name__}")
@@ -155,7 +158,7 @@ class AsyncClient:
     async def stream(
         self, method: StreamMethod[Any, Any] | DuplexMethod[Any, Any], sent: Any, /
     ) -> AsyncGenerator[Any, None]:
-        """Any call of `journeyd.api` that answers with a stream. It is made once, at a node that answers."""
+        """Calls any server-streaming method of `journeyd.api`. The call is made once, on a reachable node."""
         await self.call(api.ClusterService.GetTable, api.GetTableRequest())
         node = self._nodes.current
         channel = self._nodes.channel(node)

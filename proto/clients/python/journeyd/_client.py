@@ -1,4 +1,4 @@
-"""The client for programs without asyncio: the same, in a thread of its own."""
+"""The blocking client, which runs the asyncio client in a background thread."""
 
 import asyncio
 import os
@@ -19,7 +19,7 @@ Result = TypeVar("Result")
 
 
 class Client:
-    """`AsyncClient` with calls that block; see there. Threads may share one."""
+    """`AsyncClient` with blocking calls; see that class for details. Thread-safe."""
 
     def __init__(
         self,
@@ -44,7 +44,7 @@ class Client:
         self.close()
 
     def close(self) -> None:
-        """Closes the connections. Let workers and calls end first."""
+        """Closes the connections. Wait for workers and calls to finish first."""
         with self._lock:
             running, self._running = self._running, None
         if running and running[1].is_alive():
@@ -63,32 +63,35 @@ class Client:
         id: Id | None = None,
         occurred_at: datetime | None = None,
     ) -> EventResult:
-        """Sends one event, and returns when it is durable. Raises where it is rejected."""
+        """Sends one event, and returns when it is durable. Raises if the event is rejected."""
         return self._wait(self._client.track(customer_id, name, properties, id=id, occurred_at=occurred_at))
 
     def ingest(self, events: Iterable[Event], *, history: bool = False) -> list[EventResult]:
-        """Sends any number of events, those of one customer in their order. Never all or nothing: read the results."""
+        """Sends any number of events, in order per customer. Not atomic: check the result of each event."""
         # Read in the caller's thread: what yields them may block, or belong to it.
         return self._wait(self._client.ingest(list(events), history=history))
 
     def enroll(
         self, customer_id: Id, journey: str, input: Mapping[str, object] | None = None, *, id: Id | None = None
     ) -> api.EnrollResult:
-        """Lets a customer into a journey with `api: enroll`, once for each `id`. Raises where its rules refuse."""
+        """Enrolls a customer in a journey with `api: enroll`, once for each `id`.
+
+        Raises if the entry rules reject the customer.
+        """
         return self._wait(self._client.enroll(customer_id, journey, input, id=id))
 
     def decide(
         self, customer_id: Id, placement: str, context: Mapping[str, object] | None = None
     ) -> api.DecideResponse:
-        """What to show now: `arms`, the one to show first."""
+        """Decides which content to show now. The first of `arms` is the one to show."""
         return self._wait(self._client.decide(customer_id, placement, context))
 
     def traits(self, customer_id: Id, *, after: EventResult | None = None) -> dict[str, Any]:
-        """A customer's traits; with `after`, not before that event of hers can be seen."""
+        """Returns a customer's traits. With `after`, waits until that event is visible."""
         return self._wait(self._client.traits(customer_id, after=after))
 
     def confirm(self, effect: Effect) -> bool:
-        """Whether an effect is still this worker's to act on, proven with a quorum."""
+        """Checks with a quorum whether this worker still holds the claim on an effect."""
         return self._wait(self._client.confirm(effect))
 
     def worker(
@@ -99,12 +102,15 @@ class Client:
         concurrency: int = limits.CONCURRENCY_DEFAULT,
         grace: float = limits.GRACE_DEFAULT,
     ) -> Worker:
-        """A worker that holds `credit` effects at most and runs `concurrency` handlers at once, in threads."""
+        """Creates a worker that holds at most `credit` effects and runs `concurrency` handlers at once, in threads."""
         options = WorkerOptions(self._client._workspace, name, credit, concurrency, grace)
         return Worker(self._client._nodes, options, self._wait)
 
     def call(self, method: Method[Request, Response], request: Request, *, repeat: bool = False) -> Response:
-        """Any call of `journeyd.api`. After an unknown outcome it is made again only if it reads, or with `repeat`."""
+        """Calls any method of `journeyd.api`.
+
+        After an unknown outcome the call is retried only if it is a read or `repeat` is set.
+        """
         return self._wait(self._client.call(method, request, repeat=repeat))
 
     @overload
@@ -118,7 +124,7 @@ class Client:
     ) -> Generator[Response, None, None]: ...
 
     def stream(self, method: Any, sent: Any, /) -> Generator[Any, None, None]:
-        """Any call of `journeyd.api` that answers with a stream."""
+        """Calls any server-streaming method of `journeyd.api`."""
         responses = self._client.stream(method, _from_thread(sent) if isinstance(method, DuplexMethod) else sent)
 
         async def next_response() -> Any:

@@ -1,4 +1,4 @@
-"""An action for the world as a handler sees it, and what a handler can say of it."""
+"""Effects as handlers receive them, and the outcomes that handlers can report."""
 
 from datetime import UTC, datetime, timedelta
 from enum import Enum
@@ -20,7 +20,7 @@ DELIVERED: Final = Delivered.DELIVERED
 
 
 class FailForNow(Exception):
-    """Raised by a handler: the effect comes again after a growing pause, not before `retry_after` (seconds)."""
+    """Raised by a handler: the effect is retried with exponential backoff, not before `retry_after` (seconds)."""
 
     def __init__(self, reason: str, retry_after: float | timedelta = 0) -> None:
         super().__init__(reason)
@@ -28,11 +28,11 @@ class FailForNow(Exception):
 
 
 class FailForGood(Exception):
-    """Raised by a handler: of a message the next channel is tried, of a call or task the step fails."""
+    """Raised by a handler: a message falls back to the next channel; a call or task fails its step."""
 
 
 class GiveBack(Exception):
-    """Raised by a handler that has done nothing: the effect comes again, and its retry budget stays whole."""
+    """Raised by a handler that has done nothing: the effect is redelivered without using its retry budget."""
 
 
 class Effect:
@@ -47,7 +47,7 @@ class Effect:
 
     @property
     def id(self) -> str:
-        """The same over all attempts: the idempotency key."""
+        """The idempotency key, which is the same for all attempts."""
         return self.wire.effect_id
 
     @property
@@ -81,42 +81,42 @@ class Effect:
 
     @property
     def address(self) -> str:
-        """Where the customer is reached on the channel, where a policy says so."""
+        """The customer's address on the channel, if a policy defines one."""
         return self.wire.address
 
     @property
     def message_token(self) -> str:
-        """An opaque token that finds this message again after a bounce. Empty without an address."""
+        """An opaque token that identifies this message after a bounce. Empty without an address."""
         return self.wire.message_token
 
     @cached_property
     def rendered(self) -> dict[str, str]:
-        """Of a message: `subject`, `body` and what else its content has."""
+        """For a message: `subject`, `body` and the other fields of its content."""
         return dict(self.wire.rendered)
 
     @cached_property
     def traits(self) -> dict[str, Any]:
-        """Of a message: `email`, `phone`, and the traits that its content lists."""
+        """For a message: `email`, `phone`, and the traits that its content lists."""
         return object_from_json(self.wire.traits_json)
 
     @cached_property
     def input(self) -> dict[str, Any]:
-        """What a call or task is given."""
+        """The input of a call or task."""
         return object_from_json(self.wire.input_json)
 
     @property
     def until(self) -> datetime:
-        """Unless it is answered by then, it is offered again."""
+        """When the claim expires. Without an outcome by then, the effect is redelivered."""
         return self.wire.until.ToDatetime(UTC)
 
     @property
     def send_by(self) -> datetime | None:
-        """It is not worth sending later."""
+        """The send deadline. Do not send the effect after this time."""
         return _instant(self.wire.send_by)
 
     @property
     def due_at(self) -> datetime | None:
-        """Of a task with `sla`."""
+        """The due time of a task with `sla`."""
         return _instant(self.wire.due_at)
 
 

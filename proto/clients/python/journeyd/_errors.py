@@ -1,4 +1,4 @@
-"""What can go wrong, as exceptions with the node's reason."""
+"""Exceptions, which carry the node's reason code."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ if TYPE_CHECKING:
 
 
 class FieldViolation(NamedTuple):
-    """A field that does not fit, and why."""
+    """An invalid field and the reason."""
 
     field: str
     description: str
 
 
 class JourneydError(Exception):
-    """Whatever this library raises of a call, an event or a webhook."""
+    """Base class of the errors that this library raises for a call, an event or a webhook."""
 
     #: Whether the same may succeed later. The library has tried for `retry_for` where that is safe.
     retry = False
@@ -45,37 +45,37 @@ class JourneydError(Exception):
 
 
 class InvalidArgumentError(JourneydError):
-    """The request does not fit; `fields` names what."""
+    """The request is invalid; `fields` lists the invalid fields."""
 
 
 class RejectedError(JourneydError):
-    """An event or an enrollment is not taken, and would not be if it came again."""
+    """An event or an enrollment was rejected permanently; a retry would be rejected too."""
 
 
 class NotFoundError(JourneydError):
-    """There is no such thing."""
+    """The requested object does not exist."""
 
 
 class UnauthenticatedError(JourneydError):
-    """The node does not know who calls, or its certificate is not trusted here."""
+    """The caller is not authenticated, or the client does not trust the node's certificate."""
 
 
 class PermissionDeniedError(JourneydError):
-    """The token is for other calls or workspaces."""
+    """The token does not permit this call or workspace."""
 
 
 class SignatureError(JourneydError):
-    """A webhook's request is not the node's, or not of now."""
+    """The signature of a webhook request is missing, wrong or expired."""
 
 
 class OverloadedError(JourneydError):
-    """Too much at once; nothing took effect."""
+    """The request was rejected because of overload; nothing took effect."""
 
     retry = True
 
 
 class UnavailableError(JourneydError):
-    """Not at the moment. With the reason `OUTCOME_UNKNOWN` it may have taken effect."""
+    """Temporarily unavailable. With the reason `OUTCOME_UNKNOWN`, the request may have taken effect."""
 
     retry = True
 
@@ -107,13 +107,16 @@ def invalid(field: str, description: str) -> InvalidArgumentError:
 
 
 def of_result(message: str, reason: str, retry: bool, retry_after_ms: int) -> JourneydError:
-    """The error of something that is answered one by one."""
+    """Converts the rejection of a single item to an error."""
     kind = RejectedError if not retry else OverloadedError if reason in _OVERLOADS else UnavailableError
     return kind(message, reason, retry_after=retry_after_ms / 1_000)
 
 
 def of_call(failure: AioRpcError, address: str, was_answered: bool) -> JourneydError:
-    """The error of a call. A certificate is a fault of the set-up until some node has been trusted."""
+    """Converts a failed call to an error.
+
+    A certificate failure is a configuration error until a node has been trusted.
+    """
     code, message = failure.code(), failure.details() or ""
     details = _details(failure)
     if "ErrorInfo" in details:

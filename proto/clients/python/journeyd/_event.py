@@ -1,4 +1,4 @@
-"""What a customer did, and what became of it."""
+"""Customer events and their ingestion results."""
 
 from collections.abc import Mapping
 from dataclasses import KW_ONLY, dataclass
@@ -16,7 +16,7 @@ Id: TypeAlias = str | int | UUID
 
 @dataclass(frozen=True)
 class Event:
-    """One thing that a customer did."""
+    """A customer event."""
 
     #: None for somebody who is known by `anonymous_id` alone.
     customer_id: Id | None
@@ -37,7 +37,7 @@ class Event:
 
 @dataclass(frozen=True)
 class EventResult:
-    """What became of an event."""
+    """The ingestion result of an event."""
 
     #: With its id.
     event: Event

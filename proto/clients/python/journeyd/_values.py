@@ -1,4 +1,4 @@
-"""Native values to the exact JSON text of the API, and back."""
+"""Converts between native values and the API's exact JSON text."""
 
 import dataclasses
 import json
@@ -22,20 +22,20 @@ _INSTANT = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,6})?Z", re.ASCII)
 
 
 def to_json(value: object, field: str = "value") -> str:
-    """The text for a field of the API that ends in `_json`.
+    """Encodes a value for an API field that ends in `_json`.
 
-    Raises `InvalidArgumentError`, with the place below `field`, for what would not arrive as it is.
+    Raises `InvalidArgumentError`, with the path below `field`, for a value that cannot be sent without loss.
     """
     return json.dumps(_plain(value, field, 0), separators=(",", ":"))
 
 
 def from_json(text: str | bytes) -> Value:
-    """The value of such a text: whole numbers are exact, instants are `datetime` in UTC."""
+    """Decodes a `_json` field. Integers are exact, and timestamps are `datetime` in UTC."""
     return revived(json.loads(text))
 
 
 def object_from_json(text: str) -> dict[str, Any]:
-    """The same of an object, which nodes leave out where it is empty."""
+    """Decodes a `_json` field that contains an object. Nodes omit an empty object."""
     value = from_json(text) if text else {}
     assert isinstance(value, dict), "nodes send an object"
     return value
@@ -50,7 +50,7 @@ def in_utc(instant: datetime, field: str) -> datetime:
 
 
 def revived(value: Value) -> Value:
-    """What `json` has read, with its instants."""
+    """Converts the timestamps in a value that `json` has parsed."""
     if isinstance(value, dict):
         return {name: revived(item) for name, item in value.items()}
     if isinstance(value, list):

@@ -1,4 +1,4 @@
-"""Proves that a request is a node's, and reads it."""
+"""Verifies the signature of a webhook request and parses the request."""
 
 import hmac
 import json
@@ -15,7 +15,7 @@ from journeyd._values import revived
 
 @dataclass(frozen=True)
 class Delivery:
-    """A message or a call as a webhook gets it."""
+    """A message or a call as a webhook receives it."""
 
     #: The same over all attempts: the idempotency key.
     effect_id: str
@@ -43,9 +43,9 @@ class Delivery:
 def verify_webhook(
     body: bytes, signature: str | None, secret: str | bytes, *, tolerance: float = SIGNATURE_TOLERANCE_DEFAULT
 ) -> Delivery:
-    """Reads the body of a request, byte for byte as it came, if its header `Journeyd-Signature` holds.
+    """Verifies the `Journeyd-Signature` header against the raw request body, and parses the body.
 
-    `secret` is what the connector's `secret-file` holds. Raises `SignatureError` with the reason
+    `secret` is the content of the connector's `secret-file`. Raises `SignatureError` with the reason
     `SIGNATURE_MISSING`, `SIGNATURE_WRONG`, or `SIGNATURE_EXPIRED` beyond `tolerance` seconds.
     """
     key = (secret.encode() if isinstance(secret, str) else secret).rstrip(b"\r\n")

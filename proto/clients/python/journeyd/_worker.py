@@ -1,4 +1,4 @@
-"""Workers as functions: one for each channel or queue."""
+"""Workers, with one handler function per channel or queue."""
 
 import asyncio
 import inspect
@@ -40,15 +40,15 @@ class _Handlers:
         self._stop_run: Callable[[], None] | None = None
 
     def message(self, channel: str) -> Callable[[Function], Function]:
-        """Decorates what sends the messages of a channel. When it returns, the message counts as sent."""
+        """Registers the handler for a channel's messages. When it returns, the message counts as sent."""
         return self._register("channel", channel, (channel, ""))
 
     def queue(self, queue: str) -> Callable[[Function], Function]:
-        """Decorates what does the calls and tasks of a queue. What it returns lands in `vars.<step>`."""
+        """Registers the handler for a queue's calls and tasks. Its result is stored in `vars.<step>`."""
         return self._register("queue", queue, ("", queue))
 
     def stop(self) -> None:
-        """Lets `run` end: nothing more is begun, and what waits is given back. From any thread or handler."""
+        """Stops `run`: no new handler starts, and queued effects are returned. Safe in any thread or handler."""
         self._is_stopped = True
         if self._stop_run:
             self._stop_run()
@@ -89,22 +89,22 @@ class _Handlers:
 
 
 class AsyncWorker(_Handlers):
-    """Made by `AsyncClient.worker`. Handlers are `async def`; plain ones run in threads."""
+    """Created by `AsyncClient.worker`. Handlers are `async def`; plain ones run in threads."""
 
     async def run(self) -> None:
-        """Works until it is stopped or cancelled, over the loss of any node. Raises what no other node can mend."""
+        """Runs until stopped or cancelled, and survives node failures. Raises errors that failover cannot fix."""
         await self._work(TaskRunners)
 
 
 class Worker(_Handlers):
-    """Made by `Client.worker`. Handlers run in threads."""
+    """Created by `Client.worker`. Handlers run in threads."""
 
     def __init__(self, nodes: Nodes, options: WorkerOptions, wait: Callable[[Coroutine[Any, Any, None]], None]) -> None:
         super().__init__(nodes, options)
         self._wait = wait
 
     def run(self) -> None:
-        """Works until it is stopped, over the loss of any node. Raises what no other node can mend.
+        """Runs until stopped, and survives node failures. Raises errors that failover cannot fix.
 
         In the main thread, the first SIGINT or SIGTERM stops it.
         """

@@ -1,4 +1,4 @@
-/** The client of a whole cluster. */
+/** The cluster client. */
 
 import { randomUUID } from 'node:crypto';
 import { Readable, type Writable } from 'node:stream';
@@ -26,9 +26,9 @@ import { toJson, type Values, valuesFromJson } from './values.js';
 import { Worker, type WorkerOptions } from './worker.js';
 
 export interface ClientOptions extends ConnectionOptions {
-  /** Of customers and workers; `default` unless set. */
+  /** The workspace of customers and workers. Defaults to `default`. */
   workspace?: string;
-  /** Which producer events come from; `default` unless set. */
+  /** The name of the event producer. Defaults to `default`. */
   source?: string;
 }
 
@@ -36,25 +36,25 @@ type Many<Item> = Iterable<Item> | AsyncIterable<Item>;
 
 const READING = /^(Await|Check|Confirm|Describe|Explain|Get|List|Plan|Preview|Read)/;
 
-/** It connects when it is first used, and learns the other nodes from the first. */
+/** Connects on first use and discovers the other nodes automatically. */
 export class Client {
   readonly #nodes: Nodes;
   readonly #workspace?: string;
   readonly #source?: string;
 
-  /** @param address `host:port`, or several, in a list or with commas; `https://` means TLS. */
+  /** @param address `host:port`, or several addresses as a list or separated by commas; `https://` means TLS. */
   constructor(address: string | readonly string[] = '127.0.0.1:7701', options: ClientOptions = {}) {
     this.#nodes = new Nodes(address, options);
     this.#workspace = options.workspace;
     this.#source = options.source;
   }
 
-  /** Closes the connections. Let workers end first. */
+  /** Closes the connections. Stop all workers first. */
   close(): void {
     this.#nodes.close();
   }
 
-  /** Sends one event, and returns when it is durable. Throws where it is rejected. */
+  /** Sends one event, and returns when it is durable. Throws if the event is rejected. */
   async track(
     customerId: Id,
     name: string,
@@ -67,14 +67,17 @@ export class Client {
   }
 
   /**
-   * Sends any number of events, those of one customer in their order. Never all or nothing: read the results.
-   * With `history` they update profiles and aggregates, and enter no journey.
+   * Sends any number of events, in order per customer. Not atomic: check the result of each event. With `history` the
+   * events update profiles and aggregates but trigger no journey.
    */
   async ingest(events: Iterable<Event>, { history = false } = {}): Promise<EventResult[]> {
     return new Ingest(this.#nodes, events, history).run({ workspace: this.#workspace, source: this.#source });
   }
 
-  /** Lets a customer into a journey with `api: enroll`, once for each `id`. Throws where its rules refuse. */
+  /**
+   * Enrolls a customer in a journey with `api: enroll`, once for each `id`. Throws if the entry rules reject the
+   * customer.
+   */
   async enroll(
     customerId: Id,
     journey: string,
@@ -97,20 +100,20 @@ export class Client {
     }
   }
 
-  /** What to show now: `arms`, the one to show first. */
+  /** Decides which content to show now. The first of `arms` is the one to show. */
   async decide(customerId: Id, placement: string, context: object = {}): Promise<api.DecideResponse> {
     const request = { ...this.#customer(customerId), placement, contextJson: toJson(context, 'context') };
     return this.call(api.DecisionService.method.decide, request, { repeat: true });
   }
 
-  /** A customer's traits; with `after`, not before that event of hers can be seen. */
+  /** Returns a customer's traits. With `after`, waits until that event is visible. */
   async traits(customerId: Id, { after }: { after?: EventResult } = {}): Promise<Values> {
     const request = { ...this.#customer(customerId), read: { minIndex: after?.index } };
     const { customer } = await this.call(api.CustomerService.method.getCustomer, request);
     return valuesFromJson(customer?.traitsJson || JSON.stringify(customer?.traits ?? {}));
   }
 
-  /** Whether an effect is still this worker's to act on, proven with a quorum. */
+  /** Checks with a quorum whether this worker still holds the claim on an effect. */
   async confirm({ id, attempt }: Effect): Promise<boolean> {
     return (await this.call(api.WorkerService.method.confirm, { effectId: id, attempt })).stands;
   }
@@ -120,8 +123,8 @@ export class Client {
   }
 
   /**
-   * Any call of `journeyd/api`, with the request as it is: also its `workspace`.
-   * After an unknown outcome it is made again only if it reads, or with `repeat`.
+   * Calls any method of `journeyd/api`. The request is sent unchanged, including its `workspace`. After an unknown
+   * outcome the call is retried only if it is a read or `repeat` is set.
    */
   async call<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
@@ -132,7 +135,7 @@ export class Client {
     return this.#nodes.call(method, request, repeat || READING.test(method.name));
   }
 
-  /** Any call of `journeyd/api` that answers with a stream. It is made once, at a node that answers. */
+  /** Calls any server-streaming method of `journeyd/api`. The call is made once, on a reachable node. */
   stream<I extends DescMessage, O extends DescMessage>(
     method: DescMethodServerStreaming<I, O>,
     request: MessageInitShape<I>,

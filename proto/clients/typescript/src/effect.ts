@@ -1,4 +1,4 @@
-/** An action for the world as a handler sees it, and what a handler can say of it. */
+/** Effects as handlers receive them, and the outcomes that handlers can report. */
 
 import { fromBinary } from '@bufbuild/protobuf';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
@@ -7,10 +7,10 @@ import { timestampDate, TimestampSchema } from '@bufbuild/protobuf/wkt';
 import { type Effect as WireEffect, EffectSchema } from './generated/journey/v1/workers_pb.js';
 import { type Values, valuesFromJson } from './values.js';
 
-/** Returned by the handler of a message: it is not only sent, it has arrived. */
+/** Returned by a message handler to report that the message was delivered, not only sent. */
 export const DELIVERED = Symbol('delivered');
 
-/** Thrown by a handler: the effect comes again after a growing pause, not before `retryAfterMs`. */
+/** Thrown by a handler: the effect is retried with exponential backoff, not before `retryAfterMs`. */
 export class FailForNow extends Error {
   constructor(
     reason: string,
@@ -20,26 +20,26 @@ export class FailForNow extends Error {
   }
 }
 
-/** Thrown by a handler: of a message the next channel is tried, of a call or task the step fails. */
+/** Thrown by a handler: a message falls back to the next channel; a call or task fails its step. */
 export class FailForGood extends Error {}
 
-/** Thrown by a handler that has done nothing: the effect comes again, and its retry budget stays whole. */
+/** Thrown by a handler that has done nothing: the effect is redelivered without using its retry budget. */
 export class GiveBack extends Error {}
 
 const FIELD = EffectSchema.field;
 
-/** A message, a call or a task. What a worker needs of it is decoded at once, the rest when it is read. */
+/** A message, a call or a task. Fields that the worker needs are decoded immediately, the others on access. */
 export class Effect {
-  /** The same over all attempts: the idempotency key. */
+  /** The idempotency key, which is the same for all attempts. */
   readonly id: string = '';
   readonly attempt: number = 0;
-  /** Of a message. */
+  /** Set for a message. */
   readonly channel: string = '';
-  /** Of a call or task. */
+  /** Set for a call or task. */
   readonly queue: string = '';
-  /** Unless it is answered by then, it is offered again. */
+  /** When the claim expires. Without an outcome by then, the effect is redelivered. */
   readonly until: Date = new Date(0);
-  /** It is not worth sending later. */
+  /** The send deadline. Do not send the effect after this time. */
   readonly sendBy?: Date;
   readonly #bytes: Uint8Array;
   #wire?: WireEffect;
@@ -79,27 +79,27 @@ export class Effect {
   get step(): string {
     return this.wire.step;
   }
-  /** Where the customer is reached on the channel, where a policy says so. */
+  /** The customer's address on the channel, if a policy defines one. */
   get address(): string {
     return this.wire.address;
   }
-  /** An opaque token that finds this message again after a bounce. Empty without an address. */
+  /** An opaque token that identifies this message after a bounce. Empty without an address. */
   get messageToken(): string {
     return this.wire.messageToken;
   }
-  /** Of a message: `subject`, `body` and what else its content has. */
+  /** For a message: `subject`, `body` and the other fields of its content. */
   get rendered(): Record<string, string> {
     return this.wire.rendered;
   }
-  /** Of a message: `email`, `phone`, and the traits that its content lists. */
+  /** For a message: `email`, `phone`, and the traits that its content lists. */
   get traits(): Values {
     return (this.#traits ??= valuesFromJson(this.wire.traitsJson));
   }
-  /** What a call or task is given. */
+  /** The input of a call or task. */
   get input(): Values {
     return (this.#input ??= valuesFromJson(this.wire.inputJson));
   }
-  /** Of a task with `sla`. */
+  /** The due time of a task with `sla`. */
   get dueAt(): Date | undefined {
     return this.wire.dueAt && timestampDate(this.wire.dueAt);
   }

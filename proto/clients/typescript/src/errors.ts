@@ -1,4 +1,4 @@
-/** What can go wrong, as errors with the node's reason. */
+/** Error classes, which carry the node's reason code. */
 
 import { fromBinary } from '@bufbuild/protobuf';
 import { durationMs } from '@bufbuild/protobuf/wkt';
@@ -7,26 +7,26 @@ import { type ServiceError, status } from '@grpc/grpc-js';
 import type { Event } from './event.js';
 import { BadRequestSchema, ErrorInfoSchema, RetryInfoSchema, StatusSchema } from './generated/clients/refusal_pb.js';
 
-/** A field that does not fit, and why. */
+/** An invalid field and the reason. */
 export interface FieldViolation {
   field: string;
   description: string;
 }
 
-/** Whatever this library throws of a call, an event or a webhook. */
+/** Base class of the errors that this library throws for a call, an event or a webhook. */
 export class JourneydError extends Error {
   override readonly name = this.constructor.name;
-  /** Whether the same may succeed later. The library has tried for `retryForMs` where that is safe. */
+  /** Whether a retry may succeed. The library has already retried for `retryForMs` if that is safe. */
   readonly retry: boolean = false;
-  /** Of `track` and `ingest`: the events with their ids, as they can be sent again. */
+  /** For `track` and `ingest`: the events with their ids, ready to be sent again. */
   declare events: readonly Event[];
 
   constructor(
     message: string,
-    /** What programs tell refusals apart by, such as `WORKSPACE_RATE` or `occurred_in_future`. */
+    /** The machine-readable reason code, such as `WORKSPACE_RATE` or `occurred_in_future`. */
     readonly reason: string,
     readonly fields: readonly FieldViolation[] = [],
-    /** How long the node asks to wait. */
+    /** The retry delay that the node requests. */
     readonly retryAfterMs = 0,
   ) {
     super(message);
@@ -35,23 +35,23 @@ export class JourneydError extends Error {
   }
 }
 
-/** The request does not fit; `fields` names what. */
+/** The request is invalid; `fields` lists the invalid fields. */
 export class InvalidArgumentError extends JourneydError {}
-/** An event or an enrollment is not taken, and would not be if it came again. */
+/** An event or an enrollment was rejected permanently; a retry would be rejected too. */
 export class RejectedError extends JourneydError {}
-/** There is no such thing. */
+/** The requested object does not exist. */
 export class NotFoundError extends JourneydError {}
-/** The node does not know who calls, or its certificate is not trusted here. */
+/** The caller is not authenticated, or the client does not trust the node's certificate. */
 export class UnauthenticatedError extends JourneydError {}
-/** The token is for other calls or workspaces. */
+/** The token does not permit this call or workspace. */
 export class PermissionDeniedError extends JourneydError {}
-/** A webhook's request is not the node's, or not of now. */
+/** The signature of a webhook request is missing, wrong or expired. */
 export class SignatureError extends JourneydError {}
-/** Too much at once; nothing took effect. */
+/** The request was rejected because of overload; nothing took effect. */
 export class OverloadedError extends JourneydError {
   override readonly retry = true;
 }
-/** Not at the moment. With the reason `OUTCOME_UNKNOWN` it may have taken effect. */
+/** Temporarily unavailable. With the reason `OUTCOME_UNKNOWN`, the request may have taken effect. */
 export class UnavailableError extends JourneydError {
   override readonly retry = true;
 }
@@ -65,9 +65,9 @@ const BY_CODE: Partial<Record<status, typeof JourneydError>> = {
   [status.UNAVAILABLE]: UnavailableError,
 };
 const OVERLOADS = ['NODE_BUSY', 'PARTITION_BUSY', 'WORKSPACE_BUSY', 'WORKSPACE_RATE', 'HOT_CUSTOMER', 'DISK_LOW'];
-/** Without a reason of the node's these mean that the connection broke, or that time was up. */
+/** Without a reason from the node, these codes mean a broken connection or a timeout. */
 const BROKEN = [status.UNAVAILABLE, status.UNKNOWN, status.CANCELLED, status.DEADLINE_EXCEEDED, status.INTERNAL];
-/** gRPC tells only in words that nothing was sent. Words that are not known here count as an unknown outcome. */
+/** Only gRPC's error text shows that nothing was sent. Any other text counts as an unknown outcome. */
 const NOT_SENT = /No connection established|Name resolution failed/;
 const NOT_TRUSTED = /certificate/;
 
@@ -75,7 +75,7 @@ export function invalid(field: string, description: string): InvalidArgumentErro
   return new InvalidArgumentError(`${field}: ${description}`, 'INVALID_ARGUMENT', [{ field, description }]);
 }
 
-/** The error of something that is answered one by one. */
+/** Converts the rejection of a single item to an error. */
 export function ofResult(
   result: { message: string; reason: string; retryAfterMs: number },
   retry: boolean,
@@ -84,7 +84,7 @@ export function ofResult(
   return new Kind(result.message, result.reason, [], result.retryAfterMs);
 }
 
-/** The error of a call. A certificate is a fault of the set-up until some node has been trusted. */
+/** Converts a failed call to an error. A certificate failure is a configuration error until a node has been trusted. */
 export function ofCall(
   { code, details: message, metadata }: ServiceError,
   address: string,

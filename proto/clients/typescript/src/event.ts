@@ -1,4 +1,4 @@
-/** What a customer did, and what became of it. */
+/** Customer events and their ingestion results. */
 
 import { create } from '@bufbuild/protobuf';
 import { timestampFromDate } from '@bufbuild/protobuf/wkt';
@@ -7,38 +7,38 @@ import { invalid, type JourneydError } from './errors.js';
 import { type CustomerEvent, CustomerEventSchema } from './generated/journey/v1/events_pb.js';
 import { checkedDate, checkedNumber, toJson } from './values.js';
 
-/** Ids are kept as text. */
+/** Ids are stored as text. */
 export type Id = string | number | bigint;
 
-/** One thing that a customer did. */
+/** A customer event. */
 export interface Event {
-  /** Left out for somebody who is known by `anonymousId` alone. */
+  /** Omit it for a customer who is known only by `anonymousId`. */
   customerId?: Id;
   name: string;
   properties?: object;
-  /** With `source`, what makes a repeat within 7 days a duplicate. Drawn when the event is sent, unless set. */
+  /** With `source`, the key for deduplication within 7 days. Generated when the event is sent, unless set. */
   id?: Id;
-  /** When it arrives at the node, unless set. */
+  /** Defaults to the time at which the node receives the event. */
   occurredAt?: Date;
   anonymousId?: Id;
   channel?: string;
   device?: string;
-  /** That of the client, unless set. */
+  /** Defaults to the client's setting. */
   source?: string;
-  /** That of the client, unless set. */
+  /** Defaults to the client's setting. */
   workspace?: string;
 }
 
-/** What became of an event. */
+/** The ingestion result of an event. */
 export interface EventResult {
-  /** With its id. */
+  /** The event, including its id. */
   event: Event;
   status: 'accepted' | 'duplicate' | 'rejected';
-  /** Why it is rejected; `not_merged_yet` of some that are accepted. */
+  /** The rejection reason, or `not_merged_yet` for some accepted events. */
   reason: string;
-  /** Of one that is rejected; with `error.retry` it may be sent again. */
+  /** Set for a rejected event. If `error.retry` is true, the event may be sent again. */
   error?: JourneydError;
-  /** Where it was journaled, for a read that is to see it. */
+  /** The event's journal position, for read-your-writes consistency. */
   index: bigint;
   /** The parts of an accepted event that were not applied as written. Absent if there are none. */
   warnings?: { code: string; message: string }[];

@@ -1,4 +1,7 @@
-/** The client of a journeyd cluster: events in, workers, webhooks, and the whole API in `journeyd/api`. Start at `Client`. */
+/**
+ * Client library for journeyd: event ingestion, workers, webhooks, and the full API in `journeyd/api`. Start with
+ * `Client`.
+ */
 
 export { Client, type ClientOptions } from './client.js';
 export { DELIVERED, Effect, FailForGood, FailForNow, GiveBack } from './effect.js';

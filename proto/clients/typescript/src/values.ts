@@ -1,4 +1,4 @@
-/** Native values to the exact JSON text of the API, and back. */
+/** Converts between native values and the API's exact JSON text. */
 
 import { randomUUID } from 'node:crypto';
 import { isDate, isMap } from 'node:util/types';
@@ -17,20 +17,20 @@ const TEXT_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const LONG = randomUUID();
 
 /**
- * The text for a field of the API that ends in `Json`. Fields that are `undefined` are left out.
+ * Encodes a value for an API field that ends in `Json`. Fields that are `undefined` are left out.
  *
- * @throws InvalidArgumentError with the place below `field`, for what would not arrive as it is.
+ * @throws InvalidArgumentError with the path below `field`, for a value that cannot be sent without loss.
  */
 export function toJson(value: unknown, field = 'value'): string {
   return written(value, field, 0);
 }
 
-/** The value of such a text: whole numbers are exact, instants are `Date`. */
+/** Decodes a `…Json` field. Integers are exact, and timestamps are `Date`. */
 export function fromJson(text: string): Value {
   return revived(readExact(text));
 }
 
-/** The same of an object, which nodes leave out where it is empty. */
+/** Decodes a `…Json` field that contains an object. Nodes omit an empty object. */
 export function valuesFromJson(text: string): Values {
   return text ? (fromJson(text) as Values) : {};
 }

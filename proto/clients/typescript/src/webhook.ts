@@ -1,4 +1,4 @@
-/** Proves that a request is a node's, and reads it. */
+/** Verifies the signature of a webhook request and parses the request. */
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 
@@ -6,9 +6,9 @@ import { invalid, SignatureError } from './errors.js';
 import { SIGNATURE_TOLERANCE_DEFAULT_MS } from './limits.js';
 import { readExact, revived, type Values } from './values.js';
 
-/** A message or a call as a webhook gets it. */
+/** A message or a call as a webhook receives it. */
 export interface Delivery {
-  /** The same over all attempts: the idempotency key. */
+  /** The idempotency key, which is the same for all attempts. */
   effectId: string;
   kind: 'message' | 'call';
   workspace: string;
@@ -33,10 +33,11 @@ export interface Delivery {
 const WITH_INSTANTS = ['created_at', 'send_by', 'traits', 'input'];
 
 /**
- * Reads the body of a request, byte for byte as it came, if its header `Journeyd-Signature` holds.
+ * Verifies the `Journeyd-Signature` header against the raw request body, and parses the body.
  *
- * @param secret What the connector's `secret-file` holds.
- * @throws SignatureError with the reason `SIGNATURE_MISSING`, `SIGNATURE_WRONG`, or `SIGNATURE_EXPIRED` beyond `toleranceMs`.
+ * @param secret The content of the connector's `secret-file`.
+ * @throws SignatureError with the reason `SIGNATURE_MISSING`, `SIGNATURE_WRONG`, or `SIGNATURE_EXPIRED` beyond
+ * `toleranceMs`.
  */
 export function verifyWebhook(
   body: Uint8Array | string,

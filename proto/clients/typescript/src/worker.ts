@@ -1,4 +1,4 @@
-/** Workers as functions: one for each channel or queue. */
+/** Workers, with one handler function per channel or queue. */
 
 import { invalid } from './errors.js';
 import * as limits from './limits.js';
@@ -7,19 +7,19 @@ import type { Warn } from './outcomes.js';
 import { type Handler, Work } from './work.js';
 
 export interface WorkerOptions {
-  /** For the nodes' logs. */
+  /** The worker's name in the nodes' logs. */
   name?: string;
-  /** Effects that it holds at most, 1 to 10,000; 100 unless set. */
+  /** Maximum number of effects in flight, 1 to 10,000. Defaults to 100. */
   credit?: number;
-  /** Handlers that run at once; 32 unless set. */
+  /** Maximum number of concurrent handlers. Defaults to 32. */
   concurrency?: number;
-  /** How long a stop waits for those that run; 30 s unless set. */
+  /** How long a stop waits for running handlers. Defaults to 30 s. */
   graceMs?: number;
-  /** Told of what goes wrong while the worker goes on; `console.warn` unless set. */
+  /** Called for errors that do not stop the worker. Defaults to `console.warn`. */
   warn?: Warn;
 }
 
-/** Made by `Client.worker`. */
+/** Created by `Client.worker`. */
 export class Worker {
   readonly #channels = new Map<string, Handler>();
   readonly #queues = new Map<string, Handler>();
@@ -37,17 +37,17 @@ export class Worker {
     }
   }
 
-  /** Names what sends the messages of a channel. When it returns, the message counts as sent. */
+  /** Registers the handler for a channel's messages. When it returns, the message counts as sent. */
   message(channel: string, handler: Handler): this {
     return this.#register(this.#channels, 'channel', channel, handler);
   }
 
-  /** Names what does the calls and tasks of a queue. What it returns lands in `vars.<step>`. */
+  /** Registers the handler for a queue's calls and tasks. Its result is stored in `vars.<step>`. */
   queue(queue: string, handler: Handler): this {
     return this.#register(this.#queues, 'queue', queue, handler);
   }
 
-  /** Works until it is stopped, over the loss of any node. Throws what no other node can mend. */
+  /** Runs until stopped, and survives node failures. Throws errors that failover cannot fix. */
   async run(): Promise<void> {
     if (this.#channels.size + this.#queues.size === 0)
       throw invalid('handlers', "there is none; name one, as with worker.message('email', send)");
@@ -65,7 +65,7 @@ export class Worker {
     if (!this.#isStopped) await this.#work.run();
   }
 
-  /** Lets `run` end: nothing more is begun, and what waits is given back. Also from a handler. */
+  /** Stops `run`: no new handler starts, and queued effects are returned. Safe to call from a handler. */
   stop(): void {
     this.#isStopped = true;
     this.#work?.stop();
