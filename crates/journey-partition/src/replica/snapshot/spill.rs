@@ -14,7 +14,8 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use journey_storage::{
-    ENCRYPTION_OVERHEAD_BYTES, Engine, KeyWriter, Put, Scan, SealingKey, StorageError, Table, Tree,
+    ENCRYPTION_OVERHEAD_BYTES, EncryptionKey, Engine, KeyWriter, Put, Scan, StorageError, Table,
+    Tree,
 };
 use journey_types::Lsn;
 
@@ -27,7 +28,7 @@ use crate::replica::ReplicaOptions;
 pub(super) struct Spill {
     engine: Arc<dyn Engine>,
     tree: Arc<dyn Tree>,
-    key: Arc<SealingKey>,
+    key: Arc<EncryptionKey>,
     piece_size_bytes: usize,
     pub(super) n_rows: u64,
 }
@@ -43,7 +44,7 @@ impl Spill {
         Ok(Self {
             tree: options.engine.tree(&name)?,
             engine: options.engine,
-            key: Arc::new(SealingKey::ephemeral()),
+            key: Arc::new(EncryptionKey::ephemeral()),
             piece_size_bytes: options.row_size_bytes_max - ENCRYPTION_OVERHEAD_BYTES,
             n_rows: 0,
         })
@@ -55,7 +56,7 @@ impl Spill {
         while let Some(piece) = pieces.next() {
             let is_last = pieces.len() == 0;
             let key = row_key(slot, self.n_rows).u8(is_last.into()).finish();
-            let value = self.key.seal(&key, piece);
+            let value = self.key.encrypt(&key, piece);
             puts.push(Put::set(key, value));
             self.n_rows += 1;
         }
@@ -69,7 +70,7 @@ impl Spill {
         let (mut customers, mut customer, mut removals) = (Vec::new(), Vec::new(), Vec::new());
         for row in Scan::new(self.tree.as_ref(), start, end) {
             let (key, value) = row?;
-            let piece = self.key.open(&key, value);
+            let piece = self.key.decrypt(&key, value);
             customer.extend(piece.ok_or_else(|| StorageError::Damaged {
                 tree: self.tree.name().to_owned(),
                 reason: "a spilled row cannot be decrypted".to_owned(),
