@@ -113,7 +113,7 @@ fn tables_are_read_in_bounded_memory() {
             );
             std::fs::write(&map, MAP).unwrap();
             let n_written = write_rows(&path, size_bytes, "customer,at,text\n", |text, number| {
-                // Every other row is there twice.
+                // Every other row appears twice.
                 let number = number / 2;
                 let words = WORDS.repeat(8);
                 writeln!(text, "c{number},2026-01-05T09:00:00Z,\"{words}\"").unwrap();

@@ -56,7 +56,7 @@ impl Value {
     /// A number as it is written in decimal, by the number rule and without loss: one without
     /// fraction that fits an i64 is `Int` however it is written (`2`, `2.0`, `2e0`), other whole
     /// numbers in plain digits stay that text, and all others are the nearest `Double`. `None` for
-    /// what is no number, or beyond every double.
+    /// what is not a number, or beyond every double.
     #[must_use]
     pub fn decimal(text: &str) -> Option<Self> {
         if is_whole(text) {

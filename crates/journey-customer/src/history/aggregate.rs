@@ -100,7 +100,7 @@ pub(crate) fn amount_nanos(event: &CustomerEvent, property: &str) -> i128 {
 }
 
 /// Units of 10⁻⁹ of a number, or of a text that spells one: 0.1 is exactly 100,000,000. Digits
-/// beyond the ninth are cut; what is no number, or not below 10¹⁹ (twice the range of `int`),
+/// beyond the ninth are cut; what is not a number, or not below 10¹⁹ (twice the range of `int`),
 /// counts as 0.
 fn nanos(value: &Value) -> i128 {
     const NANOS_PER_UNIT: i128 = 1_000_000_000;

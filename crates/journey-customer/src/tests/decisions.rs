@@ -140,7 +140,7 @@ fn an_outcome_counts_as_forms_send_it_or_is_told_to_be_ignored() {
             "event decision_outcome ID value=lots",
             None,
             false,
-            "text is no number",
+            "text is not a number",
         ),
         (
             "event decision_outcome",

@@ -240,5 +240,5 @@ fn amount(value: &Value) -> Result<f64, String> {
         .map(f64::from)
         .or_else(|| number(value))
         .map(|it| it.clamp(-LEARNED_NUMBER_MAX, LEARNED_NUMBER_MAX))
-        .ok_or_else(|| format!("{} is no number", value.kind()))
+        .ok_or_else(|| format!("{} is not a number", value.kind()))
 }

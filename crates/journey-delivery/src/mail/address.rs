@@ -31,7 +31,7 @@ impl EmailAddress {
             let reason = format!("is longer than {EMAIL_ADDRESS_SIZE_BYTES_MAX} bytes");
             return Err(reason);
         }
-        let none = || "is no e-mail address, such as `ann@shop.example`".to_owned();
+        let none = || "is not an e-mail address, such as `ann@shop.example`".to_owned();
         let (mailbox, domain) = text.rsplit_once('@').ok_or_else(none)?;
         // The brackets of a written-out address and the signs of a list lie outside of both parts.
         if text.contains(['<', '>', ',', ';', '"', '(', ')']) {

@@ -138,7 +138,7 @@ fn given_address(delivery: &Delivery) -> Result<&str, String> {
 fn envelope(return_path: &str, recipient: &EmailAddress) -> Result<Envelope, String> {
     let return_path: Address = return_path
         .parse()
-        .map_err(|error| format!("the return path is no address: {error}"))?;
+        .map_err(|error| format!("the return path is not an address: {error}"))?;
     Envelope::new(Some(return_path), vec![recipient.to_lettre()])
         .map_err(|error| format!("it cannot be addressed: {error}"))
 }

@@ -26,7 +26,7 @@ pub(super) fn attempt_after(fault: SmtpFault, stage: Stage, recipient: &str) -> 
             Attempt::failed_for_now(AttemptClass::Network, reason)
         }
         SmtpFault::Unfit(reason) => {
-            let reason = format!("the mail server is of no use: {reason}");
+            let reason = format!("the mail server cannot be used: {reason}");
             Attempt::failed_for_now(AttemptClass::ServerError, reason)
         }
         SmtpFault::Unaddressable(reason) => {
@@ -56,14 +56,14 @@ pub(super) fn attempt_without_end(limit: Duration, stage: Stage, tls: SmtpTls) -
 /// The server did not come as far as the recipient: the next mail would fare no better.
 fn refused_sender(reply: &Reply, stage: Stage) -> Attempt {
     let what = match stage {
-        Stage::Login => "the mail server refuses the login",
-        Stage::Sender => "the mail server refuses the sender",
+        Stage::Login => "the mail server rejects the login",
+        Stage::Sender => "the mail server rejects the sender",
         Stage::Connecting
         | Stage::Greeting
         | Stage::Hello
         | Stage::Recipient
         | Stage::Content
-        | Stage::Accepting => "the mail server serves nobody",
+        | Stage::Accepting => "the mail server rejects the connection",
     };
     let is_too_large = reply.cause(FailureStage::Sender) == BounceCause::Rejected;
     let reason = format!("{what}: {}", reply.said());

@@ -27,7 +27,7 @@ impl Reply {
             n_left -= n_bytes.map_err(|error| SmtpFault::Broken(error.to_string()))?;
             if !line.ends_with(b"\n") {
                 return Err(if n_left == 0 {
-                    let reason = format!("it answers more than {REPLY_SIZE_BYTES_MAX} bytes");
+                    let reason = format!("its reply exceeds {REPLY_SIZE_BYTES_MAX} bytes");
                     SmtpFault::Unfit(reason)
                 } else {
                     SmtpFault::Broken("the server closed it".to_owned())
@@ -38,7 +38,7 @@ impl Reply {
             let code = line.get(..3).and_then(|code| code.parse::<u16>().ok());
             let (Some(code @ 200..=599), Some(rest)) = (code, line.get(3..)) else {
                 let said = shortened(line.as_bytes());
-                let reason = format!("it speaks no SMTP: it says `{said}`");
+                let reason = format!("it is not an SMTP server: it sent `{said}`");
                 return Err(SmtpFault::Unfit(reason));
             };
             let goes_on = rest.starts_with('-');

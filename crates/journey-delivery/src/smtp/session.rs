@@ -66,13 +66,13 @@ impl Session {
     /// Asks for TLS; the plain connection is what it begins on.
     pub(super) async fn leave_for_tls(mut self) -> Result<TcpStream, SmtpFault> {
         if self.ability("STARTTLS").is_none() {
-            let reason = "it offers no STARTTLS, and mail goes there only encrypted";
+            let reason = "it offers no STARTTLS, and the connector requires encryption";
             return Err(SmtpFault::Unfit(reason.to_owned()));
         }
         self.command("STARTTLS", 2).await?;
         // Whoever sits between could put answers here that would be taken for the server's.
         if !self.stream.buffer().is_empty() {
-            let reason = "it says more than it was asked before TLS begins";
+            let reason = "it sent unexpected data before TLS began";
             return Err(SmtpFault::Unfit(reason.to_owned()));
         }
         match self.stream.into_inner() {
@@ -114,7 +114,7 @@ impl Session {
         }
         if !mail.recipient.is_ascii() {
             if self.ability("SMTPUTF8").is_none() {
-                let reason = "the mail server takes no addresses beyond ASCII";
+                let reason = "the mail server does not support non-ASCII addresses";
                 return Err(SmtpFault::Unaddressable(reason.to_owned()));
             }
             parameters.push_str(" BODY=8BITMIME SMTPUTF8");
@@ -170,7 +170,7 @@ fn expect(reply: Reply, class: u16) -> Result<Reply, SmtpFault> {
         found if found == class => Ok(reply),
         4 | 5 => Err(SmtpFault::Refused(reply)),
         _ => {
-            let reason = format!("it answers out of turn: {}", reply.said());
+            let reason = format!("it sent an unexpected reply: {}", reply.said());
             Err(SmtpFault::Unfit(reason))
         }
     }

@@ -254,10 +254,10 @@ async fn what_speaks_no_smtp_is_told_as_such() {
     for (answer, expected) in [
         (
             "HTTP/1.1 400 Bad Request",
-            "it speaks no SMTP: it says `HTTP/1.1 400 Bad Request`",
+            "it is not an SMTP server: it sent `HTTP/1.1 400 Bad Request`",
         ),
-        ("\u{1}", "it speaks no SMTP"),
-        ("354 go on", "it answers out of turn: 354 go on"),
+        ("\u{1}", "it is not an SMTP server"),
+        ("354 go on", "it sent an unexpected reply: 354 go on"),
     ] {
         let server = answering("greeting", answer).await;
         let attempt = deliver(options(&server)).await;
@@ -285,7 +285,7 @@ async fn an_address_beyond_ascii_needs_a_server_that_takes_it() {
     assert_eq!(attempt.class, AttemptClass::Unaddressed);
     assert_eq!(
         reason(&attempt),
-        "the mail server takes no addresses beyond ASCII"
+        "the mail server does not support non-ASCII addresses"
     );
     let server = answering("EHLO", "250-test\r\n250-8BITMIME\r\n250 SMTPUTF8").await;
     let smtp = Smtp::new(options(&server)).unwrap();
@@ -328,7 +328,7 @@ async fn a_login_goes_by_the_way_that_the_server_offers() {
     assert_eq!(refused.class, AttemptClass::Unauthorized);
     assert_eq!(
         reason(&refused),
-        "the mail server refuses the login: 535 5.7.8 wrong password"
+        "the mail server rejects the login: 535 5.7.8 wrong password"
     );
     let server = answering("EHLO", "250 test").await;
     let refused = deliver(with_login(&server)).await;
@@ -384,7 +384,7 @@ async fn starttls_comes_before_everything_that_matters() {
     });
     let refused = deliver(with_tls(&server.await, None)).await;
     assert!(
-        reason(&refused).contains("more than it was asked"),
+        reason(&refused).contains("unexpected data before TLS"),
         "{refused:?}"
     );
 }
@@ -403,8 +403,8 @@ async fn what_cannot_be_a_mail_server_is_refused_with_its_key() {
     let problems: Vec<String> = options.problems().iter().map(ToString::to_string).collect();
     let expected = [
         "is not a server address",
-        "is no e-mail address",
-        "is no e-mail address",
+        "is not an e-mail address",
+        "is not an e-mail address",
         "must be",
         "PEM",
     ];

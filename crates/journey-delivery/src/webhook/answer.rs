@@ -53,7 +53,7 @@ pub(super) async fn judge(
         AttemptClass::Delivered if expected.wants_result => judge_result(body),
         AttemptClass::AlreadyTaken if expected.wants_result => {
             let said = reason(head.status.as_u16(), body.ok());
-            let reason = format!("it was taken before, but its answer is lost; {said}");
+            let reason = format!("it was already accepted, but its response is lost; {said}");
             Attempt::failed_for_good(class, reason)
         }
         AttemptClass::Delivered | AttemptClass::AlreadyTaken => Attempt::delivered(class, None),
@@ -120,7 +120,7 @@ fn judge_result(body: Result<Bytes, BodyFault>) -> Attempt {
         }
     };
     let Ok(text) = str::from_utf8(&body) else {
-        return bad("the answer is no UTF-8".to_owned());
+        return bad("the answer is not UTF-8".to_owned());
     };
     let parsed = match text.trim() {
         "" => Ok(Value::Map(BTreeMap::new())),
@@ -128,7 +128,7 @@ fn judge_result(body: Result<Bytes, BodyFault>) -> Attempt {
     };
     let result = match parsed {
         Ok(result) => result,
-        Err(fault) => return bad(format!("the answer is no JSON: {fault}")),
+        Err(fault) => return bad(format!("the answer is not JSON: {fault}")),
     };
     if !matches!(result, Value::Map(_)) {
         return bad(format!(

@@ -96,7 +96,7 @@ impl Catalog {
     /// Compiles published documents. Their order makes no difference.
     ///
     /// # Errors
-    /// [`CatalogError`] when a document cannot be read or is there twice.
+    /// [`CatalogError`] when a document cannot be read or appears twice.
     pub fn build(
         revision: CatalogRevision,
         published: &[PublishedDocument],

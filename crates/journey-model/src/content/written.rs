@@ -73,7 +73,7 @@ pub(super) fn money(state: &State, value: &Value, currency: &str) -> Result<Stri
     };
     let code = currency.to_ascii_uppercase();
     if !is_currency(&code) {
-        let reason = format!("`money`: `{currency}` is no currency such as `EUR`");
+        let reason = format!("`money`: `{currency}` is not a currency such as `EUR`");
         return Err(fault(reason));
     }
     let exception = CURRENCY_DECIMALS
@@ -130,7 +130,7 @@ fn on_customers_clock(state: &State, text: &str) -> Result<(civil::DateTime, boo
     }
     let local = text.parse::<civil::DateTime>().map_err(|_| {
         let example = "2026-01-05 or 2026-01-05T09:00:00Z";
-        fault(format!("`{text}` is no date such as {example}"))
+        fault(format!("`{text}` is not a date such as {example}"))
     })?;
     Ok((local, text.contains(':')))
 }
@@ -145,7 +145,8 @@ struct Amount {
 impl Amount {
     fn read(filter: &str, text: &str, n_decimals: Option<usize>) -> Result<Self, Error> {
         let number = Decimal::parse(text);
-        let number = number.ok_or_else(|| fault(format!("`{filter}`: `{text}` is no number")))?;
+        let number =
+            number.ok_or_else(|| fault(format!("`{filter}`: `{text}` is not a number")))?;
         let n_decimals = n_decimals.unwrap_or(number.fraction().len());
         let n_decimals = n_decimals.min(DECIMALS_MAX);
         let n_kept = number.fraction().len().min(n_decimals);

@@ -334,7 +334,7 @@ impl<'a> Evaluation<'a> {
                 continue;
             };
             if fields.insert(key.to_owned(), value).is_some() {
-                return Err(fault(format!("the key `{key}` is there twice")));
+                return Err(fault(format!("the key `{key}` appears twice")));
             }
         }
         Ok(Operand::MadeMap(Rc::new(fields)))

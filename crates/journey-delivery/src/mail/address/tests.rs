@@ -31,9 +31,9 @@ fn what_is_no_address_is_refused_with_its_reason() {
     for (text, expected) in [
         ("", "is empty"),
         ("  ", "is empty"),
-        ("ann", "is no e-mail address"),
-        ("ann@", "is no e-mail address"),
-        ("@shop.example", "is no e-mail address"),
+        ("ann", "is not an e-mail address"),
+        ("ann@", "is not an e-mail address"),
+        ("@shop.example", "is not an e-mail address"),
         ("ann@shop.example\r\nDATA", "a line break"),
         (
             "ann@shop.example\nRCPT TO:<ben@shop.example>",
@@ -43,8 +43,11 @@ fn what_is_no_address_is_refused_with_its_reason() {
         ("ann@shop.example\u{85}x", "a line break or another control"),
         ("ann lee@shop.example", "a space"),
         ("ann\u{2028}@shop.example", "a space"),
-        ("ann@shop.example,ben@shop.example", "is no e-mail address"),
-        ("<ann@shop.example>", "is no e-mail address"),
+        (
+            "ann@shop.example,ben@shop.example",
+            "is not an e-mail address",
+        ),
+        ("<ann@shop.example>", "is not an e-mail address"),
         (&long, "longer than 254 bytes"),
     ] {
         let refused = EmailAddress::parse(text).unwrap_err();

@@ -25,7 +25,7 @@ fn a_return_path_names_the_effect_where_it_is_asked_to() {
 #[test]
 fn return_paths_that_would_not_come_back_are_refused() {
     for (text, expected) in [
-        ("bounces", "is no e-mail address"),
+        ("bounces", "is not an e-mail address"),
         ("bounces{effect}@shop.example", "delimited by characters"),
         ("{effect}+{effect}@shop.example", "delimited by characters"),
         ("b+{efect}@shop.example", "a placeholder other than"),

@@ -173,7 +173,7 @@ fn a_content_may_name_its_sender() {
     let wrong = with(&[("body", "Hi"), ("sender", "care@")]);
     let refused = writer(None).write(&wrong, Timestamp::EPOCH).err().unwrap();
     assert!(
-        refused.contains("the content's `sender` is no e-mail address"),
+        refused.contains("the content's `sender` is not an e-mail address"),
         "{refused}"
     );
 }

@@ -107,8 +107,8 @@ fn numbers_are_rounded_and_never_lose_digits_by_themselves() {
         assert_eq!(body_for(None, source), expected, "{source}");
     }
     for (source, part) in [
-        ("{{ 'x' | number(2) }}", "`number`: `x` is no number"),
-        ("{{ 'x' | date }}", "`x` is no date such as"),
+        ("{{ 'x' | number(2) }}", "`number`: `x` is not a number"),
+        ("{{ 'x' | date }}", "`x` is not a date such as"),
         ("{{ customer.traits.day | time }}", "has no time of day"),
         (
             "{{ 3 | money(customer.traits.price) }}",

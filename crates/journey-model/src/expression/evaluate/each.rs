@@ -18,7 +18,7 @@ impl<'a> Evaluation<'a> {
             (Operand::MadeList(Rc::from(range.keys())), n_entries)
         } else {
             return Err(fault(format!(
-                "{} is {}: only lists and maps can be walked",
+                "{} is {}: only lists and maps can be iterated",
                 each.range.path(),
                 range.kind()
             )));
@@ -93,7 +93,7 @@ impl<'a> Evaluation<'a> {
 fn check_length(n_items: usize) -> Result<(), EvaluationError> {
     if n_items > LIST_ITEMS_MAX {
         return Err(fault(format!(
-            "a list of {n_items} items cannot be walked, at most {LIST_ITEMS_MAX} can"
+            "a list of {n_items} items cannot be iterated, at most {LIST_ITEMS_MAX} can"
         )));
     }
     Ok(())

@@ -77,7 +77,7 @@ impl<'a> Evaluation<'a> {
     ) -> Outcome<'a> {
         let (Some(text), Some(part)) = (receiver.as_text(), other.as_text()) else {
             return Err(fault(format!(
-                "text is tested for text, not {} for {}",
+                "both operands must be text, not {} and {}",
                 receiver.kind(),
                 other.kind()
             )));
@@ -160,7 +160,7 @@ fn to_int(receiver: Operand<'_>) -> Outcome<'_> {
             let wrong = if is_too_large {
                 "does not fit 64 bits"
             } else {
-                "is no whole number"
+                "is not an integer"
             };
             fault(format!("`int`: {} {wrong}", shown(text)))
         })
@@ -179,7 +179,7 @@ fn to_double(receiver: Operand<'_>) -> Outcome<'_> {
         let number = text.parse().ok().filter(|number: &f64| number.is_finite());
         number
             .map(Operand::Double)
-            .ok_or_else(|| fault(format!("`double`: {} is no number", shown(text))))
+            .ok_or_else(|| fault(format!("`double`: {} is not a number", shown(text))))
     } else {
         Err(no_such("double", &receiver))
     }
@@ -193,7 +193,7 @@ fn to_text(receiver: Operand<'_>) -> Outcome<'_> {
         Operand::Double(number) => number.to_string(),
         Operand::Time(unix_ms) => match jiff::Timestamp::from_millisecond(*unix_ms) {
             Ok(instant) => instant.to_string(),
-            Err(_) => return Err(fault("the time lies outside the years 1 to 9999")),
+            Err(_) => return Err(fault("the time is outside the years 1 to 9999")),
         },
         Operand::Span(ms) => TimeSpan::from_ms(*ms).to_string(),
         Operand::Null
@@ -230,7 +230,7 @@ fn to_time<'a>(receiver: &Operand<'a>) -> Outcome<'a> {
         let unix_ms = unix_ms.filter(|ms| jiff::Timestamp::from_millisecond(*ms).is_ok());
         unix_ms.map(Operand::Time).ok_or_else(|| {
             fault(format!(
-                "`timestamp({seconds})` takes seconds since 1970, and these lie out of range"
+                "`timestamp({seconds})` takes seconds since 1970, and the value is out of range"
             ))
         })
     } else if let Some(text) = receiver.as_text() {
@@ -254,7 +254,7 @@ fn to_span<'a>(receiver: &Operand<'a>) -> Outcome<'a> {
     match receiver.as_text() {
         // The reason quotes the text, which may be a customer's and long.
         Some(text) if text.len() > 32 => {
-            Err(fault(format!("`span`: {} is no duration", shown(text))))
+            Err(fault(format!("`span`: {} is not a duration", shown(text))))
         }
         Some(text) => TimeSpan::parse(text)
             .map(|span| Operand::Span(span.ms()))
@@ -302,7 +302,7 @@ fn time_part<'a>(
         },
         other => {
             return Err(fault(format!(
-                "only times have parts, not {}",
+                "only timestamps have date and time fields, not {}",
                 other.kind()
             )));
         }

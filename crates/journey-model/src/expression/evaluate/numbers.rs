@@ -197,7 +197,7 @@ fn with_times<'a>(
     let instant = |ms: Option<i64>| {
         ms.filter(|ms| TIME_RANGE_MS.contains(ms))
             .map(Operand::Time)
-            .ok_or_else(|| fault("the time lies outside the years 1 to 9999"))
+            .ok_or_else(|| fault("the time is outside the years 1 to 9999"))
     };
     let span = |ms: Option<i64>| {
         ms.map(Operand::Span)

@@ -88,15 +88,16 @@ impl<'a> Evaluation<'a> {
 /// An instant on the clock of a zone.
 pub(crate) fn zoned(unix_ms: i64, zone: &str) -> Result<jiff::Zoned, EvaluationError> {
     let instant = jiff::Timestamp::from_millisecond(unix_ms)
-        .map_err(|_| fault("the time lies outside the years 1 to 9999"))?;
-    let zone = find_zone(zone).ok_or_else(|| fault(format!("`{zone}` is no IANA time zone")))?;
+        .map_err(|_| fault("the time is outside the years 1 to 9999"))?;
+    let zone =
+        find_zone(zone).ok_or_else(|| fault(format!("`{zone}` is not an IANA time zone")))?;
     Ok(instant.to_zoned(zone))
 }
 
 /// Publish lets a place be named only where it exists, so this is a scope that was filled too
 /// little.
 fn absent(place: Place) -> EvaluationError {
-    fault(format!("`{}` is not known here", place.path()))
+    fault(format!("`{}` is not available here", place.path()))
 }
 
 fn event_field(event: &CustomerEvent, field: EventField) -> Option<Operand<'_>> {

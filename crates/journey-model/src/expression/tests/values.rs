@@ -89,7 +89,7 @@ fn text_from_outside_that_spells_a_number_meets_numbers_as_that_number() {
         ("event.properties.price == '60'", "false"),
         ("event.properties.price < '7'", "true"),
         ("event.properties.price + '1'", "\"60.001\""),
-        // Text that the expression itself writes is no number.
+        // Text that the expression itself writes is not a number.
         ("'60' == 60", "false"),
         ("size('60') == '2'", "false"),
         ("'60' < 70", "error: `<` does not compare text with int"),
@@ -271,7 +271,7 @@ fn text_lists_and_maps() {
             "{\"a\":1,\"b\":[\"purchase\"]}",
         ),
         ("{'a': 1}.a", "1"),
-        ("{'a': 1, 'a': 2}", "error: the key `a` is there twice"),
+        ("{'a': 1, 'a': 2}", "error: the key `a` appears twice"),
         (
             "event.properties.basket == {'total': 19.5, 'items': [3.0, 4, 5]}",
             "true",
@@ -307,10 +307,10 @@ fn text_lists_and_maps() {
 fn conversions_between_kinds() {
     gives(&[
         ("int('42') + int(1.9) + int(-1.9)", "42"),
-        ("int('4x')", "error: `int`: `4x` is no whole number"),
+        ("int('4x')", "error: `int`: `4x` is not an integer"),
         ("int(1e30)", "error: `int(1e30)` overflows"),
         ("double('1.5') + double(1)", "2.5"),
-        ("double('inf')", "error: `double`: `inf` is no number"),
+        ("double('inf')", "error: `double`: `inf` is not a number"),
         ("string(1) + string(1.5) + string(true)", "\"11.5true\""),
         (
             "string(timestamp('2026-01-05T09:00:00Z'))",
@@ -410,7 +410,7 @@ fn time_is_not_text() {
         ),
         (
             "now + span('999999999w')",
-            "error: the time lies outside the years 1 to 9999",
+            "error: the time is outside the years 1 to 9999",
         ),
         ("local.hour", "10"),
         ("local.minute", "30"),
@@ -424,7 +424,7 @@ fn time_is_not_text() {
         ("now.getHours('-05:00') + now.getHours('02:00')", "15"),
         (
             "now.getHours('Nowhere/Land')",
-            "error: `Nowhere/Land` is no IANA time zone",
+            "error: `Nowhere/Land` is not an IANA time zone",
         ),
         ("span('90m').getHours()", "1"),
         ("span('90m').getMonth()", "error: a span has no date"),
