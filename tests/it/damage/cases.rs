@@ -56,7 +56,7 @@ fn change_entry(directory: &Path, index: Option<u64>, change: impl FnOnce(&mut V
     let index = index.unwrap_or_else(|| last_index(tree.as_ref()));
     let (key, row_key) = (data.keys().log_entry(GROUP, index), entry_key(index));
     let (key, row) = (key.unwrap(), tree.get(&row_key).unwrap().unwrap());
-    let mut entry = key.open(&row_key, row).unwrap();
+    let mut entry = key.decrypt(&row_key, row).unwrap();
     change(&mut entry);
     let row = key.encrypt(&row_key, &entry);
     tree.put_ordered(&[Put::set(row_key, row)]).unwrap();
