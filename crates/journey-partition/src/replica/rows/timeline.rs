@@ -48,11 +48,13 @@ impl Rows {
         if state.timeline.marks().next_segment == 0 {
             return Ok(segments);
         }
+        // Listed before the scan, so that a concurrent checkpoint cannot hide a segment from both.
+        let unwritten: Vec<_> = state.timeline.segments_to_write().collect();
         for row in Scan::prefix(self.tree(), &prefix(place)) {
             let (key, row) = row.map_err(self.failed("scanning a timeline"))?;
             segments.insert(self.timeline_number(place, &key)?, row.into());
         }
-        for segment in state.timeline.segments_to_write() {
+        for segment in unwritten {
             segments.insert(segment.number, encode_timeline_segment(&segment.packed));
         }
         // Rows may be ahead of a state that somebody keeps.
