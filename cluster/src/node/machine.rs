@@ -63,7 +63,7 @@ impl StateMachine for PartitionMachine {
         Ok(OpenSnapshot {
             index: sender.at().get(),
             consensus: sender.consensus(),
-            source: Box::new(Outgoing(sender)),
+            source: Box::new(Outgoing(Some(sender))),
         })
     }
 
@@ -86,11 +86,22 @@ impl StateMachine for PartitionMachine {
 }
 
 /// A partition's snapshot on its way to another replica.
-struct Outgoing(SnapshotSender);
+struct Outgoing(Option<SnapshotSender>);
+
+impl Drop for Outgoing {
+    /// Closing a snapshot deletes its spilled rows, which must not block an async thread.
+    fn drop(&mut self) {
+        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            let sender = self.0.take();
+            drop(runtime.spawn_blocking(move || drop(sender)));
+        }
+    }
+}
 
 impl SnapshotSource for Outgoing {
     fn next_piece(&mut self) -> Result<Option<SnapshotPiece>, String> {
-        let chunk = self.0.next_chunk().map_err(|error| error.to_string())?;
+        let sender = self.0.as_mut().expect("only `drop` takes the sender");
+        let chunk = sender.next_chunk().map_err(|error| error.to_string())?;
         Ok(chunk.map(|chunk| SnapshotPiece {
             offset: chunk.offset,
             bytes: chunk.bytes,
