@@ -267,6 +267,7 @@ impl LocalPartitions {
         });
         add_metrics(&mut self.retired_metrics.lock(), local.probe.metrics());
         local.handle.stop().await;
+        local.replica.lock().cancel_snapshots();
     }
 
     fn change(&self, change: impl FnOnce(&mut BTreeMap<PartitionId, Arc<LocalPartition>>)) {

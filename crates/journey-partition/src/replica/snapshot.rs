@@ -44,10 +44,10 @@ pub(in crate::replica) use self::send::Sizes;
 pub use self::send::SnapshotSender;
 use self::spill::Spill;
 pub use self::wire::SnapshotChunk;
-use super::SharedReplica;
 use super::place::Place;
 use super::reads::is_in_state;
 use super::rows::Rows;
+use super::{Replica, SharedReplica};
 use crate::body::Body;
 use crate::error::PartitionError;
 use crate::limits::SNAPSHOT_SAVED_OVERHEAD_BYTES;
@@ -82,7 +82,7 @@ struct Stream {
     side_table_bytes: usize,
     side_table_bytes_max: usize,
     spill: Option<Spill>,
-    /// Set if spilling has failed. This ends the stream, but does not stop the replica.
+    /// Why the stream cannot continue. The replica itself keeps running.
     cancelled: Option<String>,
 }
 
@@ -127,6 +127,16 @@ impl Streams {
         };
         self.open.insert(self.n_opened, stream);
         self.n_opened
+    }
+}
+
+impl Replica {
+    /// Fails every open snapshot. Must be called before the replica's rows are deleted, or a
+    /// snapshot would end normally without the deleted customers.
+    pub fn cancel_snapshots(&mut self) {
+        for stream in self.streams.open.values_mut() {
+            stream.cancelled = Some("the replica is being removed from this node".to_owned());
+        }
     }
 }
 

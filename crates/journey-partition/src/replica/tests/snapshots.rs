@@ -395,6 +395,15 @@ fn snapshot_stays_exact_when_an_erasure_removes_the_rows_of_a_spilled_customer()
 }
 
 #[test]
+fn snapshot_of_a_replica_that_is_being_removed_fails() {
+    let world = busy_world(1, STATE_VALUE_SIZE_BYTES_MAX);
+    let sender = SnapshotSender::open_with(&world.replica, SMALL).unwrap();
+    world.replica.lock().cancel_snapshots();
+    let error = sender.into_state_hash().unwrap_err();
+    assert!(matches!(error, PartitionError::SnapshotCancelled { .. }));
+}
+
+#[test]
 fn failure_to_spill_cancels_the_snapshot_and_not_the_replica() {
     let mut world = busy_world(1, STATE_VALUE_SIZE_BYTES_MAX);
     let mut sender = fallen_behind(&mut world);
