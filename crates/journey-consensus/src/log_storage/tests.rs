@@ -593,7 +593,7 @@ async fn rows_of_a_later_release_are_refused_by_name() {
     let message = refusal(&engine).await;
     assert_eq!(
         message,
-        "the log of group 3 (partition 2) in memory holds entry 2 in format 9, and this release reads format 1; start the release that wrote it, or a later one"
+        "the log of group 3 (partition 2) in memory contains entry 2 in format 9, and this release reads format 1; start the release that wrote it, or a later one"
     );
     let engine = written().await;
     let (storage, log) = open(&engine).await;
@@ -601,5 +601,5 @@ async fn rows_of_a_later_release_are_refused_by_name() {
     storage.close().await;
     change_row(&engine, &keys::vote(GROUP), |row| row[0] = 9);
     let message = refusal(&engine).await;
-    assert!(message.contains("holds its vote in format 9"), "{message}");
+    assert!(message.contains("contains its vote in format 9"), "{message}");
 }

@@ -268,7 +268,7 @@ async fn what_speaks_no_smtp_is_told_as_such() {
     let server = answering("EHLO", endless).await;
     let attempt = deliver(options(&server)).await;
     assert!(
-        reason(&attempt).contains("more than 65536 bytes"),
+        reason(&attempt).contains("reply exceeds 65536 bytes"),
         "{attempt:?}"
     );
 }

@@ -258,7 +258,7 @@ async fn what_an_unanswered_attempt_may_have_brought_goes_nowhere_else() {
     assert_eq!(taken.verdict, Verdict::Delivered { result: None });
     assert_eq!(taken.class, AttemptClass::AlreadyTaken);
     let lost = webhook.deliver(&call(), again, now()).await;
-    assert!(reason(&lost).contains("its answer is lost"), "{lost:?}");
+    assert!(reason(&lost).contains("its response is lost"), "{lost:?}");
     assert!(matches!(lost.verdict, Verdict::FailedForGood { .. }));
     // Every earlier attempt was answered: then it is the content that is refused.
     let this = Try { number: 2, ..FIRST };
@@ -316,7 +316,7 @@ async fn a_call_is_answered_with_an_object_or_fails_for_good() {
     let deep = format!("{{\"a\": {deep}}}");
     let long = format!("{{\"a\": \"{}\"}}", "x".repeat(17_000));
     for (body, expected) in [
-        ("done", "no JSON"),
+        ("done", "not JSON"),
         ("[1]", "a JSON list"),
         ("null", "a JSON null"),
         (deep.as_str(), "too deep"),

@@ -112,7 +112,7 @@ fn numbers_are_rounded_and_never_lose_digits_by_themselves() {
         ("{{ customer.traits.day | time }}", "has no time of day"),
         (
             "{{ 3 | money(customer.traits.price) }}",
-            "`1234.5` is no currency",
+            "`1234.5` is not a currency",
         ),
     ] {
         let told = body_for(None, source);
