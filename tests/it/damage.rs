@@ -153,11 +153,11 @@ async fn damaged_directories_are_refused_and_crashed_ones_mended() -> anyhow::Re
     let directories = Directories::make().await?;
     let mut table = Refusals::new(
         "damage",
-        "Damaged data folders",
-        "What `journeyd start` says of a data folder that is damaged, lost in part, or written by a later release: it does not start, exit \
-         code 1, and changes nothing. Numbers of entries, terms and bytes are shown as N.",
+        "Damaged data directories",
+        "The errors of `journeyd start` for a data directory that is corrupt, incomplete or from a later release. The node exits\n\
+         with code 1 and changes nothing. Entry counts, terms and sizes are shown as N.",
     );
-    table.section("The start is refused");
+    table.section("The node does not start");
     for (name, left, damage, expected) in REFUSED {
         let directory = directories.copy_of(*left, name)?;
         table.replace(&directory.display().to_string(), "FOLDER");
@@ -171,7 +171,7 @@ async fn damaged_directories_are_refused_and_crashed_ones_mended() -> anyhow::Re
         let again = refusal_of(name, &start_and_end(&directory));
         assert_eq!(again, refusal, "{name}");
     }
-    table.section("What a crash leaves is mended, with one line that says so");
+    table.section("Damage from a crash is repaired, and logged in one line");
     for (name, left, damage, expected) in MENDED {
         let directory = directories.copy_of(*left, name)?;
         table.replace(&directory.display().to_string(), "FOLDER");

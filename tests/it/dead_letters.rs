@@ -200,9 +200,9 @@ async fn a_parked_customer_stays_parked_over_a_crash_until_it_is_released() -> a
     let client = Client::connect(node.address()).await?;
     let mut table = Refusals::new(
         "set-aside",
-        "Commands in quarantine and parked customers",
-        "What the caller hears when deciding a command panics, and when that happened three times in a minute to one customer. \
-         `journeyctl quarantine list|show|replay|discard|release` is for the operator.",
+        "Quarantined commands and parked customers",
+        "The errors that a caller gets when a command panics, and after three panics in a minute for one customer. Operators use\n\
+         `journeyctl quarantine list|show|replay|discard|release`.",
     );
     for id in ["1", "2", "3"] {
         let refused = send(&client, event("ann", id, "boom")).await?;

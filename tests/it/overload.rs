@@ -114,9 +114,9 @@ async fn a_saturated_node_refuses_at_once_and_goes_on_with_everything_else() -> 
     accept(client, event("ann", "before", "started")).await?;
     let mut table = Refusals::new(
         "busy",
-        "Too much at once",
-        "Each is refused before anything of it is taken in. `PARTITION_BUSY` and `NODE_BUSY` say the same of a partition's requests and of \
-         a node's events.",
+        "Overload",
+        "Each request is rejected before any part of it is accepted. `PARTITION_BUSY` means the same for a partition's requests,\n\
+         and `NODE_BUSY` for a node's events.",
     );
     let herd = wire::IngestRequest {
         events: (0..200)
@@ -301,8 +301,8 @@ async fn a_full_disk_refuses_by_name_and_the_node_comes_back_by_itself() -> anyh
     };
     let mut table = Refusals::new(
         "disk",
-        "A disk that fills up",
-        "What is said while the room is below `disk.high` and below `disk.critical`. It ends by itself when there is room again.",
+        "Low disk space",
+        "The errors while free space is below `disk.high` and `disk.critical`. They stop automatically when space is freed.",
     );
     table.section(
         "Below `disk.high`: no events and publishes; timers fire, workers settle, reads go on",

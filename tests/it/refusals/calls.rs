@@ -386,12 +386,12 @@ async fn every_call_that_does_not_fit_has_its_answer_in_the_table() -> anyhow::R
     accept(&world.client, event("ann", "first", "seen")).await?;
     let mut table = Refusals::new(
         "calls",
-        "Calls of the API",
-        "What a node answers to requests that do not fit, as the client shows it: the words, the reason in brackets, and advice on when \
-         to try again. Where events, customers and outcomes are answered one by one, the answer stands as JSON, and what does not fit \
-         leaves its neighbours alone. `LONG` is a text of 300 bytes, `LARGE` one of 40,000, `DEEP` are 40 lists in one another, `MANY` \
-         makes 1,001 of what follows. Published are `hello` (entered by an event), `gold` and `keyed` (entered by `enroll`), and a schema \
-         of `paid`. The node stands alone.",
+        "API calls",
+        "The errors for invalid requests, as the client shows them: the message, the reason code in brackets, and retry advice.\n\
+         Results for individual events, customers and outcomes are shown as JSON; an invalid item does not affect the others.\n\
+         `LONG` is a string of 300 bytes, `LARGE` is one of 40,000, `DEEP` is 40 nested lists, and `MANY` repeats the next item\n\
+         1,001 times. The single node has the journeys `hello` (event trigger), `gold` and `keyed` (`enroll` trigger), and a\n\
+         schema for `paid`.",
     );
     for (short, long) in shorthands() {
         table.replace(&long, short);
@@ -407,7 +407,7 @@ async fn every_call_that_does_not_fit_has_its_answer_in_the_table() -> anyhow::R
             table.row(request, &timeless(&placeless(answer)))?;
         }
     }
-    table.section("What JSON cannot say");
+    table.section("Requests that JSON cannot express");
     let no_mode = wire::IngestRequest {
         events: vec![event("ann", "1", "seen")],
         mode: 7,

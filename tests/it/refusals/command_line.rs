@@ -160,9 +160,9 @@ fn every_misuse_of_journeyctl_has_its_answer_in_the_table() -> anyhow::Result<()
     let mut table = Refusals::new(
         "command-line",
         "The command line",
-        "What `journeyctl` says on standard error to what is typed wrong, cannot be read, or finds nobody. Exit codes: 1 the command \
-         failed, 2 wrong usage, 10 not healthy. `FOLDER/bad.yaml` holds a mistake, `FOLDER/map.yaml` half a map, nobody listens at the \
-         ports 1 and 2.",
+        "The errors that `journeyctl` writes to standard error for invalid usage, unreadable files and unreachable nodes. Exit\n\
+         codes: 1 the command failed, 2 invalid usage, 10 not healthy. `FOLDER/bad.yaml` contains an error, `FOLDER/map.yaml` is\n\
+         an incomplete map, and nothing listens on ports 1 and 2.",
     );
     table.replace(&place, "FOLDER");
     let ctl = Ctl::new(&programs(), "http://127.0.0.1:1");
@@ -170,7 +170,7 @@ fn every_misuse_of_journeyctl_has_its_answer_in_the_table() -> anyhow::Result<()
         ("Usage", USAGE),
         ("Arguments", ARGUMENTS),
         ("Files", FILES),
-        ("Nobody answers", NOBODY),
+        ("No node responds", NOBODY),
     ];
     for (title, cases) in sections {
         table.section(title);

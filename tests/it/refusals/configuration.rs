@@ -270,9 +270,9 @@ fn every_mistake_in_the_configuration_has_its_answer_in_the_table() -> anyhow::R
     std::fs::write(directory.path().join("binary.toml"), [0xc3, 0x28])?;
     let mut table = Refusals::new(
         "configuration",
-        "The configuration of a node",
-        "What `journeyd start` says to what does not fit in its file, in the environment and in its flags (and `journeyd` to what is \
-         typed wrong), each time with exit code 1, or 2 for wrong usage. `FOLDER/short` holds five bytes, `FOLDER/empty` none.",
+        "Node configuration",
+        "The errors of `journeyd` for invalid configuration files, environment variables and flags. The exit code is 1, or 2 for\n\
+         invalid usage. `FOLDER/short` contains five bytes, and `FOLDER/empty` is empty.",
     );
     table.replace(&place, "FOLDER");
     let zone = "z".repeat(300);

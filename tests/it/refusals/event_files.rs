@@ -14,7 +14,7 @@ const HELLO: &str = "journey: hello\nentry: [ { event: a } ]\nsteps: { s: { dela
 /// one another.
 const LINES: &[(&str, &[&str])] = &[
     (
-        "What is no event",
+        "Not an event",
         &[
             "nonsense",
             r#"{"customer_id":"ann","#,
@@ -155,10 +155,10 @@ fn every_line_that_cannot_be_read_has_its_answer_in_the_table() -> anyhow::Resul
     );
     let mut table = Refusals::new(
         "event-files",
-        "Files of events",
-        "What `journeyctl ingest` and `journeyctl simulate` say of lines and files that they cannot read: file, line, the reason as it \
-         is counted in the report, and the words for it. The rest of the file is read, and the exit code is 1. `LONG` are 300 \
-         bytes, `DEEP` are 40 lists in one another.",
+        "Event files",
+        "The errors of `journeyctl ingest` and `journeyctl simulate` for unreadable lines and files: the file, the line, the\n\
+         reason code that the report counts, and the message. The rest of the file is read, and the exit code is 1. `LONG` is 300\n\
+         bytes, and `DEEP` is 40 nested lists.",
     );
     table.replace(&format!("{place}/"), "");
     table.replace(&long, "LONG");

@@ -30,9 +30,9 @@ async fn every_start_that_fails_has_its_answer_in_the_table() -> anyhow::Result<
 
     let mut table = Refusals::new(
         "starts",
-        "Starts that fail",
-        "What `journeyd start` says when it cannot have what it needs, each time with exit code 1. A node runs at `API` and `HTTP` with \
-         its data in `FOLDER/data`; `FOLDER/founded` holds another node that is stopped, `FOLDER/file` is a file.",
+        "Startup failures",
+        "The errors of `journeyd start` when a resource is unavailable. The exit code is 1. A node runs at `API` and `HTTP` with\n\
+         its data in `FOLDER/data`. `FOLDER/founded` belongs to another, stopped node, and `FOLDER/file` is a file.",
     );
     table.replace(&api, "API");
     table.replace(&http, "HTTP");

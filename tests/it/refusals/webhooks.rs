@@ -101,21 +101,20 @@ async fn every_fault_of_a_webhook_has_its_answer_in_the_table() -> anyhow::Resul
     publish(&world.client, &names.map(journey).join("---\n")).await?;
     let mut table = Refusals::new(
         "webhooks",
-        "Faults of webhooks",
-        "What is told of a call whose webhook fails: what may pass is tried again within the retry budget (here one attempt) and then \
-         becomes a dead letter with the last reason (`journeyctl deadletter read`); what will not pass fails the step at once, or tries \
-         the next channel, with the reason in the timeline. Mistakes in the connector itself refuse the start, see \
-         [configuration](configuration.md).",
+        "Webhook failures",
+        "A temporary failure is retried within the retry budget (here one attempt). The call then becomes a dead letter with the\n\
+         last error (`journeyctl deadletter read`). A permanent failure immediately fails the step or falls back to the next\n\
+         channel, and the timeline shows the error. An invalid connector prevents startup; see [configuration](configuration.md).",
     );
     table.replace(&format!(":{port}"), ":PORT");
-    table.section("The far end answers");
+    table.section("The endpoint responds");
     for (number, (answer, what)) in ANSWERS.iter().enumerate() {
         receiver.answer(answer)?;
         let customer = format!("answered{number}");
         accept(&world.client, event(&customer, "1", "for_crm")).await?;
         table.row(what, &failure(&world, &customer).await?)?;
     }
-    table.section("The far end cannot be reached");
+    table.section("The endpoint is unreachable");
     for (name, what) in UNREACHABLE {
         accept(&world.client, event(name, "1", &format!("for_{name}"))).await?;
         table.row(what, &failure(&world, name).await?)?;
