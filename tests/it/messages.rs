@@ -47,7 +47,7 @@ async fn a_preview_shows_every_variant_as_a_customer_reads_it() -> anyhow::Resul
     let known = world.ctl.run(&[&of_ben[..], &score].concat())?;
     assert_eq!(known.code, 0, "{known:?}");
     for part in [
-        "offer on email for everybody, selected for this customer",
+        "offer on email for any locale, selected for this customer",
         "Hello Ben",
     ] {
         assert!(known.stdout.contains(part), "{part}: {known:?}");

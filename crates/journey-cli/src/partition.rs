@@ -164,7 +164,7 @@ fn replica_row(replica: &wire::PartitionReplica) -> Vec<String> {
         (false, _, _) => "silent",
         (true, true, _) => "leads",
         (true, false, true) => "follows",
-        (true, false, false) => "follows nobody",
+        (true, false, false) => "has no leader",
     };
     let known = |number: u64| match replica.answers {
         true => number.to_string(),

@@ -198,7 +198,7 @@ fn ways(step: &LivedStep) -> String {
     });
     let title = format!("{}: {}", step.id, step.designed);
     let headings = [
-        "path (! leaves the design)",
+        "path (! marks a deviation)",
         "cases",
         "reached goal",
         "examples",

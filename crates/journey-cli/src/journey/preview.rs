@@ -78,7 +78,7 @@ fn text(preview: &Preview) -> String {
     let Preview {
         content, channel, ..
     } = preview;
-    let locale = preview.locale.as_deref().unwrap_or("everybody");
+    let locale = preview.locale.as_deref().unwrap_or("any locale");
     let chosen = if preview.is_chosen {
         ", selected for this customer"
     } else {

@@ -186,7 +186,7 @@ impl Batch<'_> {
 
     fn send(&self, read: Read) -> anyhow::Result<()> {
         let sent = self.read.blocking_send(read);
-        sent.map_err(|_| anyhow::anyhow!("nobody takes what is read any more"))
+        sent.map_err(|_| anyhow::anyhow!("the enrollment has already stopped"))
     }
 }
 
