@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Listens to carts: one instance per cart, quiet as soon as the customer buys.
+# Recovers abandoned carts: one instance per cart, which ends when the customer buys.
 # Demo timing: seconds instead of hours.
 journey: abandoned_cart
 title: Bring back abandoned carts

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Confirms an appointment and reminds of it a day before, also when it has been moved.
+# Confirms an appointment and sends a reminder a day before, also after it is rescheduled.
 journey: appointment
 title: Appointments
 owner: service

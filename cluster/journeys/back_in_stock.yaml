@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Tells who asked for an article that it is there again, once.
+# Notifies a customer once when a requested product is back in stock.
 journey: back_in_stock
 title: Back in stock
 owner: shop

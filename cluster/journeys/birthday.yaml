@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# A present every year. The trait `birthday` is text such as `05-17`.
+# Sends a birthday gift every year. The trait `birthday` is a string such as `05-17`.
 journey: birthday
 title: Birthdays
 owner: growth

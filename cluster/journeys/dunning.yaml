@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Reminds of an unpaid invoice: friendly, firm, then a person calls.
+# Collects an unpaid invoice: a friendly reminder, a firm reminder, then a call from an agent.
 journey: dunning
 title: Unpaid invoices
 owner: billing

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# What holds for every journey of the house.
+# The policy for all sample journeys.
 policy: house
 purposes:
   marketing: { default: denied, channels: [email, push] }

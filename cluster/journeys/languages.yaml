@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# One message in the language and at an hour of whoever reads it.
+# Sends one message in each customer's language and at a suitable local time.
 journey: languages
 title: A change of our terms
 owner: legal

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Helps customers who struggle to send a meter reading, on the way that suits them.
+# Helps customers who struggle to submit a meter reading, on the channel that suits them.
 journey: meter_reading
 title: Help with meter readings
 owner: care

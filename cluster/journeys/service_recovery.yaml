@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Something went wrong: an apology at once, a person if it was not enough.
+# Apologizes immediately after a service failure, and escalates to an agent if needed.
 journey: service_recovery
 title: Put it right
 owner: care

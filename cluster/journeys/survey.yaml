@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Asks how it was, and follows up on the answer.
+# Sends a satisfaction survey and follows up on the response.
 journey: survey
 title: After a delivery
 owner: care

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Helps people to decide before their trial ends.
+# Helps customers decide before their trial ends.
 journey: trial_end
 title: End of a trial
 owner: growth

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Says hello to a new customer and reminds those who did not finish their profile.
+# Welcomes a new customer, and sends a reminder if the profile is incomplete.
 # Demo timing: real journeys would wait days, this one waits seconds so that you can watch it.
 journey: welcome
 title: Welcome new customers

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=journeyd.schema.json
-# Waits for silence after a purchase and asks once what went wrong.
+# Detects inactivity after a purchase, and asks the customer once for feedback.
 # Demo timing: 40 seconds instead of 90 days.
 journey: win_back
 title: Win back lapsed customers

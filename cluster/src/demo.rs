@@ -26,7 +26,7 @@ use crate::logging;
 use crate::node::RunningNode;
 use crate::signals::StopSignals;
 
-/// The sample journeys with the policy of the house, as they lie in `cluster/journeys`.
+/// The sample journeys and their policy, from `cluster/journeys`.
 const SAMPLES: [(&str, &str); 13] = [
     ("house.yaml", include_str!("../journeys/house.yaml")),
     (

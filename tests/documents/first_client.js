@@ -1,4 +1,4 @@
-// Sends an event, takes the message that a journey answers it with, and says that it was sent.
+// Sends an event, receives the resulting message, and reports it as sent.
 const grpc = require('@grpc/grpc-js');
 const { GrpcReflection } = require('grpc-js-reflection-client');
 
