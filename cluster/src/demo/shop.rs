@@ -39,6 +39,7 @@ pub(crate) async fn run(client: &Client, rate: u32, traffic: &Traffic) -> Result
     let mut shop = Shop::new(SystemClock.now().unix_ms());
     let mut session = client.ingest_stream().await?;
     let mut sent: VecDeque<Instant> = VecDeque::new();
+    let mut batch_sizes = batch_sizes(rate, ticks_per_second).cycle();
     let mut ticks = tokio::time::interval(Duration::from_secs(1) / ticks_per_second);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
     loop {
@@ -52,13 +53,20 @@ pub(crate) async fn run(client: &Client, rate: u32, traffic: &Traffic) -> Result
                 traffic.acknowledged(ack.results.len() as u64 - n_refused, n_refused, latency);
             }
             _ = ticks.tick(), if sent.len() < IN_FLIGHT_MAX => {
-                let n_events = (rate / ticks_per_second).max(1);
+                let n_events = batch_sizes.next().unwrap_or(1);
                 let events = (0..n_events).map(|_| shop.next_event()).collect();
                 sent.push_back(monotonic_now());
                 session.send(events, wire::IngestMode::Live).await?;
             }
         }
     }
+}
+
+/// The number of events in each batch of one second. The sizes add up to `rate`, or to 1 if `rate`
+/// is 0.
+fn batch_sizes(rate: u32, ticks_per_second: u32) -> impl Iterator<Item = u32> + Clone {
+    let (size, remainder) = (rate / ticks_per_second, rate % ticks_per_second);
+    (0..ticks_per_second).map(move |tick| (size + u32::from(tick < remainder)).max(1))
 }
 
 struct Shop {
@@ -213,3 +221,6 @@ impl Shop {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;
