@@ -278,7 +278,7 @@ pub(crate) struct DemoArguments {
     /// Events per second that the simulated shop generates, 1 to 10,000.
     #[arg(long, default_value_t = 200, value_parser = number::<u32>(1..=10_000, 500))]
     pub(crate) rate: u32,
-    /// Send e-mails to a mail catcher (a test SMTP server), such as `127.0.0.1:1025`.
+    /// Send emails to a mail catcher (a test SMTP server), such as `127.0.0.1:1025`.
     #[arg(long, value_name = "HOST:PORT", value_parser = MailCatcher::parse)]
     pub(crate) mail: Option<MailCatcher>,
 }
@@ -301,7 +301,7 @@ pub(crate) struct DevArguments {
     /// Log level or filter of the nodes.
     #[arg(long)]
     pub(crate) log_level: Option<String>,
-    /// Send e-mails to a mail catcher (a test SMTP server), such as `127.0.0.1:1025`.
+    /// Send emails to a mail catcher (a test SMTP server), such as `127.0.0.1:1025`.
     #[arg(long, value_name = "HOST:PORT", value_parser = MailCatcher::parse)]
     pub(crate) mail: Option<MailCatcher>,
 }

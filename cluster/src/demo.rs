@@ -88,7 +88,7 @@ pub(crate) async fn run(arguments: &DemoArguments, config: &Config) -> anyhow::R
     let (rate, known) = (arguments.rate, (client.clone(), Arc::clone(&traffic)));
     let shop = keep_on(async move || shop::run(&known.0, rate, &known.1).await);
     let shop = tokio::spawn(shop);
-    // The node itself sends e-mails where there is a catcher.
+    // The node itself sends emails where there is a catcher.
     let channels = catcher.map_or_else(Vec::new, |_| vec!["push".to_owned()]);
     let known = (client.clone(), Arc::clone(&traffic));
     let worker = keep_on(async move || worker::run(&known.0, &channels, &known.1).await);
@@ -166,8 +166,8 @@ fn announce(address: &str, console: Option<&str>, arguments: &DemoArguments, con
     let data_dir = config.data_dir.display();
     let rate = arguments.rate;
     let worker = match &arguments.mail {
-        Some(catcher) => format!("accepts and acknowledges every push message; e-mails go to {catcher}"),
-        None => "accepts and acknowledges every message; `--mail 127.0.0.1:1025` sends e-mails to a mail catcher at that address".to_owned(),
+        Some(catcher) => format!("accepts and acknowledges every push message; emails go to {catcher}"),
+        None => "accepts and acknowledges every message; `--mail 127.0.0.1:1025` sends emails to a mail catcher at that address".to_owned(),
     };
     let console = console.unwrap_or("off, because --http-listen is off");
     logging::say(&format!(

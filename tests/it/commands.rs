@@ -317,7 +317,7 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "overviews::who_is_inside_and_what_held_messages_back_is_listed",
     ),
     (
-        "journeyctl journey obstacles",
+        "journeyctl journey skip-reasons",
         "overviews::who_is_inside_and_what_held_messages_back_is_listed",
     ),
     (
@@ -365,7 +365,7 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "discovery::aggregates_are_told_and_exported",
     ),
     (
-        "journeyctl discover credit",
+        "journeyctl discover attribution",
         "discovery::aggregates_are_told_and_exported",
     ),
     (

@@ -356,7 +356,7 @@ fn the_demo_sends_its_mails_to_a_catcher() -> anyhow::Result<()> {
     assert!(ended.status.success(), "{said}");
     let address = server.address();
     for expected in [
-        format!("e-mails go to {address}"),
+        format!("emails go to {address}"),
         format!("mails sent to {address}"),
     ] {
         assert!(said.contains(&expected), "{expected}: {said}");

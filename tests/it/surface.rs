@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
+use std::process::Output;
 
 use tests::{Ctl, NodeProcess};
 
@@ -12,6 +13,18 @@ use crate::world::programs;
 
 /// Releases whose surface is kept.
 const RELEASES: &[&str] = &["0.1.0", "0.2.0"];
+
+/// Released commands that are hidden aliases, which no help lists.
+const COMMAND_ALIASES: &[&str] = &["journeyctl discover credit", "journeyctl journey obstacles"];
+
+/// Released flags that are hidden aliases, each with the flag that the help lists.
+const FLAG_ALIASES: &[(&str, &str)] = &[
+    ("--anew", "--force"),
+    ("--everybody", "--all"),
+    ("--noted", "--checkpoint"),
+    ("--refuse", "--deny"),
+    ("--said-by", "--requested-by"),
+];
 
 fn directory(release: &str) -> PathBuf {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("surface");
@@ -83,18 +96,29 @@ fn api() -> BTreeSet<String> {
     found
 }
 
-/// Every command with every flag, as its help has them.
+/// Runs the command `path` with `flags` and `--help`.
+fn help(path: &[String], flags: &[&str]) -> Output {
+    let mut command = programs().command(&path[0]);
+    command.args(&path[1..]).args(flags).arg("--help");
+    command.output().unwrap()
+}
+
+/// Every command with every flag: those in the help, and the hidden aliases that the program
+/// accepts.
 fn commands() -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     let mut open = vec![vec!["journeyctl".to_owned()], vec!["journeyd".to_owned()]];
+    for alias in COMMAND_ALIASES {
+        open.push(alias.split(' ').map(str::to_owned).collect());
+    }
     while let Some(path) = open.pop() {
-        let mut command = programs().command(&path[0]);
-        let help = command.args(&path[1..]).arg("--help").output().unwrap();
-        let help = String::from_utf8(help.stdout).unwrap();
         let name = path.join(" ");
+        let output = help(&path, &[]);
+        assert!(output.status.success(), "{name} --help: {output:?}");
+        let text = String::from_utf8(output.stdout).unwrap();
         found.insert(name.clone());
         let mut is_command = false;
-        for line in help.lines() {
+        for line in text.lines() {
             let word = line.split_whitespace().next().unwrap_or_default();
             if !line.starts_with(' ') {
                 is_command = line.to_lowercase().ends_with("commands:");
@@ -107,6 +131,15 @@ fn commands() -> BTreeSet<String> {
                     .split([' ', ',', '='])
                     .filter(|it| it.starts_with("--"));
                 found.extend(flags.map(|flag| format!("{name} {flag}")));
+            }
+        }
+        for &(alias, flag) in FLAG_ALIASES {
+            // Both spellings print the help, or report the same missing value. An unknown flag
+            // gets a different error.
+            if found.contains(&format!("{name} {flag}"))
+                && help(&path, &[alias]) == help(&path, &[flag])
+            {
+                found.insert(format!("{name} {alias}"));
             }
         }
     }

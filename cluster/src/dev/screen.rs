@@ -40,7 +40,7 @@ pub(super) fn announce(
         directory.display()
     ));
     if let Some(catcher) = catcher {
-        say(&format!("  e-mails go to the catcher at {catcher}"));
+        say(&format!("  emails go to the catcher at {catcher}"));
     }
 }
 

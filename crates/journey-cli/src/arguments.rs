@@ -332,7 +332,7 @@ pub enum Command {
   journeyctl worker --channel email --limit 1
   journeyctl worker --queue scoring --answer '{"points":7}' --wait 10s"#)]
     Worker(WorkerArguments),
-    /// Process e-mail bounces and spam complaints.
+    /// Process email bounces and spam complaints.
     #[command(subcommand)]
     #[command(after_help = "Examples:
   journeyctl mail bounce report.eml")]

@@ -1,4 +1,4 @@
-//! `journeyctl mail`: takes in what comes back of e-mails.
+//! `journeyctl mail`: reports bounces, spam complaints and delivery receipts.
 
 use std::fs::File;
 use std::io::Read;

@@ -19,13 +19,13 @@ pub enum AuditCommand {
     /// Verify the hash chain of the audit log and print its last entry.
     ///
     /// Store the printed entry where nobody with write access to the cluster can change it. Pass it
-    /// to --noted later to prove that the log was not rewritten.
+    /// to --checkpoint later to prove that the log was not rewritten.
     #[command(after_help = "Examples:
-  journeyctl audit verify --noted 7:9f0c51d2e4b7a8360c1f5e92d7b4a6038e5c2f19b0d74a63c8e1f5027b9d4a6e
+  journeyctl audit verify --checkpoint 7:9f0c51d2e4b7a8360c1f5e92d7b4a6038e5c2f19b0d74a63c8e1f5027b9d4a6e
   journeyctl audit verify")]
     Verify {
         /// Entry printed by an earlier run; the log must still contain it.
-        #[arg(long, value_name = "NUMBER:DIGEST")]
+        #[arg(long = "checkpoint", alias = "noted", value_name = "NUMBER:DIGEST")]
         noted: Option<KnownEntry>,
     },
 }

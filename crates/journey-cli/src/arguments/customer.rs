@@ -50,7 +50,7 @@ pub enum CustomerCommand {
     #[command(after_help = "Examples:
   journeyctl customer consent ann
   journeyctl customer consent ann --grant marketing
-  journeyctl customer consent ann --refuse marketing --channel sms")]
+  journeyctl customer consent ann --deny marketing --channel sms")]
     Consent(ConsentArguments),
     /// Show a customer's recent activity, with the reason for each entry.
     #[command(after_help = "Examples:
@@ -188,7 +188,7 @@ pub struct ConsentArguments {
     #[arg(long = "grant", value_name = "PURPOSE")]
     pub granted: Vec<String>,
     /// Opt out of messages of this purpose; repeatable.
-    #[arg(long = "refuse", value_name = "PURPOSE")]
+    #[arg(long = "deny", alias = "refuse", value_name = "PURPOSE")]
     pub refused: Vec<String>,
     /// Apply the change to this channel only.
     #[arg(long)]

@@ -51,10 +51,11 @@ pub enum DiscoverCommand {
     #[command(after_help = "Examples:
   journeyctl discover zones --since 7d")]
     Zones(EventArguments),
-    /// Attribute conversions to the features and content that customers used (attribution).
+    /// Attribute conversions to the features and content that customers used.
     #[command(after_help = "Examples:
-  journeyctl discover credit --goal purchase --value total
-  journeyctl discover credit --goal purchase --of content --rule first --within 30d")]
+  journeyctl discover attribution --goal purchase --value total
+  journeyctl discover attribution --goal purchase --of content --rule first --within 30d")]
+    #[command(name = "attribution", alias = "credit")]
     Credit(AttributionArguments),
     /// Count mentions by topic.
     #[command(after_help = "Examples:
@@ -150,7 +151,7 @@ pub struct LivedArguments {
     pub examples: usize,
 }
 
-/// `journeyctl discover credit`
+/// `journeyctl discover attribution`
 #[derive(Debug, Args)]
 pub struct AttributionArguments {
     /// The events to analyze.

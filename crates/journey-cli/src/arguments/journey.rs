@@ -131,8 +131,9 @@ pub enum JourneyCommand {
     /// customer. The most frequent reason comes first. For details about that customer, use
     /// `journeyctl customer explain`.
     #[command(after_help = "Examples:
-  journeyctl journey obstacles
-  journeyctl journey obstacles --all")]
+  journeyctl journey skip-reasons
+  journeyctl journey skip-reasons --all")]
+    #[command(name = "skip-reasons", alias = "obstacles")]
     Obstacles {
         /// Also show the reasons for entries, exits, goals and steps, and include earlier days.
         #[arg(long)]
@@ -208,7 +209,7 @@ pub enum JourneyCommand {
     #[command(after_help = r#"Examples:
   journeyctl journey launch newsletter --segment uk_customers --dry-run
   journeyctl journey launch newsletter --where 'customer.traits.region == "north"'
-  journeyctl journey launch newsletter --everybody --over 2d"#)]
+  journeyctl journey launch newsletter --all --over 2d"#)]
     Launch(LaunchArguments),
     /// Shorten waits, skip to a step or raise the priority of running instances.
     #[command(after_help = "Examples:

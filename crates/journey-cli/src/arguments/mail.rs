@@ -7,7 +7,7 @@ use clap::Subcommand;
 /// `journeyctl mail …`
 #[derive(Debug, Subcommand)]
 pub enum MailCommand {
-    /// Report a bounce, a spam complaint or a delivery receipt for an e-mail.
+    /// Report a bounce, a spam complaint or a delivery receipt for an email.
     ///
     /// Reads a delivery status notification (RFC 3464), a plain-text bounce or a feedback report
     /// (RFC 5965), and sends the event `message_bounced`, `message_complained` or
@@ -17,7 +17,7 @@ pub enum MailCommand {
   journeyctl mail bounce report.eml
   journeyctl mail bounce < report.eml")]
     Bounce {
-        /// File that contains the e-mail with the report [default: standard input].
+        /// File that contains the email with the report [default: standard input].
         file: Option<PathBuf>,
     },
 }

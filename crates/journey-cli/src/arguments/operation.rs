@@ -94,7 +94,8 @@ pub struct CareArguments {
 pub struct AskerArguments {
     /// Name to record as the requester.
     #[arg(
-        long,
+        long = "requested-by",
+        alias = "said-by",
         value_name = "NAME",
         env = "USER",
         default_value = "",
@@ -167,7 +168,7 @@ pub struct LaunchArguments {
     #[arg(long, conflicts_with_all = ["condition", "segment"])]
     pub file: Option<PathBuf>,
     /// Enroll all customers.
-    #[arg(long, conflicts_with_all = ["condition", "segment", "file"])]
+    #[arg(long = "all", alias = "everybody", conflicts_with_all = ["condition", "segment", "file"])]
     pub everybody: bool,
     /// Throttle the launch: spread the first steps evenly over this time, such as `2d`.
     #[arg(long, value_name = "DURATION", value_parser = TimeSpan::parse)]

@@ -33,7 +33,7 @@ pub enum SourceCommand {
     #[command(after_help = "Examples:
   journeyctl source resume orders --from earliest
   # Skip the backlog of a source that is not blocked
-  journeyctl source resume orders --from latest --anew")]
+  journeyctl source resume orders --from latest --force")]
     Resume {
         /// Source name.
         name: String,
@@ -41,7 +41,7 @@ pub enum SourceCommand {
         #[arg(long)]
         from: ResumeFrom,
         /// Also reset the position where the source is not blocked, to reread or skip all records.
-        #[arg(long)]
+        #[arg(long = "force", alias = "anew")]
         anew: bool,
     },
     /// Delete the stored position of a source that is no longer configured on any node.

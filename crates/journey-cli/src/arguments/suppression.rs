@@ -30,7 +30,7 @@ pub enum SuppressionCommand {
   journeyctl suppression add ann@example.com --channel email --reason complained
   journeyctl suppression add \"$DEVICE_TOKEN\" --channel push")]
     Add {
-        /// E-mail addresses or phone numbers. Other addresses, such as push tokens, need --channel.
+        /// Email addresses or phone numbers. Other addresses, such as push tokens, need --channel.
         #[arg(value_name = "ADDRESS", required = true)]
         addresses: Vec<String>,
         /// The channel and the reason.
@@ -55,7 +55,7 @@ pub enum SuppressionCommand {
         #[arg(long)]
         yes: bool,
     },
-    /// Add the addresses in a file, such as an export from an e-mail provider.
+    /// Add the addresses in a file, such as an export from an email provider.
     ///
     /// The file has one address per line, or is CSV with a header. The address column is named
     /// `email`, `address`, `recipient` or `phone`. The columns `reason`, `channel` and `created_at`

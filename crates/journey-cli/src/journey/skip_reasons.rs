@@ -1,4 +1,4 @@
-//! `journeyctl journey obstacles`: skip reasons, over all journeys.
+//! `journeyctl journey skip-reasons`: skip reasons, over all journeys.
 
 use std::process::ExitCode;
 

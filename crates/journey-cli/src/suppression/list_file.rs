@@ -1,4 +1,4 @@
-//! Parses a suppression list: one address per line, or CSV as e-mail providers export it.
+//! Parses a suppression list: one address per line, or CSV as email providers export it.
 //!
 //! An unreadable reason or time is a warning and not an error, because the address must be
 //! suppressed anyway.
