@@ -269,7 +269,7 @@ fn scenarios_are_listed_and_what_is_wrong_with_one_is_said() -> anyhow::Result<(
     let output = run(&["run", "advanec"])?;
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     assert!(
-        stderr.contains("there is no scenario `advanec`; there are ingest, advance"),
+        stderr.contains("there is no scenario `advanec`; use one of ingest, advance"),
         "{stderr}"
     );
     Ok(())

@@ -38,7 +38,7 @@ pub async fn resume(
         .map(|bookmark| bookmark.map(|it| Watermark::from(&it)))
         .collect::<Result<_, _>>()?;
     if moved.is_empty() {
-        let reason = "it is not stopped; use `--anew` to move its position anyway";
+        let reason = "it is not stopped; use `--force` to move its position anyway";
         return Err(SourceError::Failed(reason.to_owned()));
     }
     let advanced = sink.advance(moved.clone(), Vec::new()).await;

@@ -601,5 +601,8 @@ async fn rows_of_a_later_release_are_refused_by_name() {
     storage.close().await;
     change_row(&engine, &keys::vote(GROUP), |row| row[0] = 9);
     let message = refusal(&engine).await;
-    assert!(message.contains("contains its vote in format 9"), "{message}");
+    assert!(
+        message.contains("contains its vote in format 9"),
+        "{message}"
+    );
 }

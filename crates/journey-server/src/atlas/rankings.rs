@@ -154,7 +154,7 @@ fn ready(estate: &Estate, plan: &Plan) -> AtlasAdvice {
     let reason = "ready for a launch, and nobody has entered yet";
     let Some(Segment { id, members, .. }) = segments.max_by_key(|it| it.members) else {
         let reason = format!("{reason}; the dry run counts the matching customers");
-        return advice(("launch", " --everybody"), plan, 0, reason);
+        return advice(("launch", " --all"), plan, 0, reason);
     };
     let reason = format!("{reason}; its trigger requires segment `{id}`, which has {members}");
     let flags = format!(" --segment {id}");
