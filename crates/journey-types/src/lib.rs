@@ -11,6 +11,7 @@
 //! slot.
 
 mod address_id;
+mod backoff;
 mod customer_event;
 mod decimal;
 mod destination;
@@ -38,6 +39,7 @@ mod value;
 mod with_sources;
 
 pub use address_id::{ADDRESS_ID_SIZE_BYTES, AddressId};
+pub use backoff::Backoff;
 pub use customer_event::{CustomerEvent, DEFAULT_SOURCE, EventRefused};
 pub use decimal::Decimal;
 pub use destination::Destination;
