@@ -234,7 +234,7 @@ fn every_kind_of_fact_has_its_golden_bytes() {
                 kind.write_kind(&mut out);
                 let bytes = out.into_bytes();
                 let mut rest = bytes.as_slice();
-                u32::try_from(crate::wire::take_varint(&mut rest).unwrap() >> 3).unwrap()
+                u32::try_from(journey_types::take_varint(&mut rest).unwrap() >> 3).unwrap()
             })
             .collect()
     }

@@ -12,7 +12,7 @@ pub(crate) mod places;
 
 use std::sync::Arc;
 
-use journey_types::{CustomerEvent, CustomerKey};
+use journey_types::{CustomerEvent, CustomerKey, VarintError, push_varint, take_varint};
 
 use crate::error::CodecError;
 
@@ -112,11 +112,11 @@ impl<'c> Writer<'c> {
 
     /// Makes the one byte there the length of all that follows it.
     fn lead_by_long_length(&mut self, length_at: usize) {
-        let written = length_at + 1..self.bytes.len();
-        let (varint, n_bytes) = varint_bytes(written.len() as u64);
-        self.bytes.resize(self.bytes.len() + n_bytes - 1, 0);
-        self.bytes.copy_within(written, length_at + n_bytes);
-        self.bytes[length_at..length_at + n_bytes].copy_from_slice(&varint[..n_bytes]);
+        let end = self.bytes.len();
+        self.bare_varint((end - length_at - 1) as u64);
+        // The last byte of the length replaces the reserved byte. The others move in front of it.
+        self.bytes.swap_remove(length_at);
+        self.bring_forward(length_at, end);
     }
 
     /// Writes things of a customer behind what is there.
@@ -142,28 +142,8 @@ impl<'c> Writer<'c> {
     }
 
     /// A varint without a field's tag, for packed lists.
-    pub(crate) fn bare_varint(&mut self, mut value: u64) {
-        // Byte by byte: most have one, and a copy of unknown length is a call.
-        while value >= 0x80 {
-            self.bytes.push((value & 0x7f) as u8 | 0x80);
-            value >>= 7;
-        }
-        self.bytes.push((value & 0x7f) as u8);
-    }
-}
-
-fn varint_bytes(mut value: u64) -> ([u8; 10], usize) {
-    let mut bytes = [0; 10];
-    let mut n_bytes = 0;
-    loop {
-        let low = (value & 0x7f) as u8;
-        value >>= 7;
-        if value == 0 {
-            bytes[n_bytes] = low;
-            return (bytes, n_bytes + 1);
-        }
-        bytes[n_bytes] = low | 0x80;
-        n_bytes += 1;
+    pub(crate) fn bare_varint(&mut self, value: u64) {
+        push_varint(&mut self.bytes, value);
     }
 }
 
@@ -205,6 +185,13 @@ impl Fault {
             },
             Self::Inside(error) => error,
         }
+    }
+}
+
+impl From<VarintError> for Fault {
+    #[cold]
+    fn from(error: VarintError) -> Self {
+        Self::new(error.to_string())
     }
 }
 
@@ -304,24 +291,6 @@ impl<'a> Fields<'a> {
         };
         Ok((number, payload))
     }
-}
-
-/// Takes a varint off the front.
-#[inline]
-pub(crate) fn take_varint(bytes: &mut &[u8]) -> Result<u64, Fault> {
-    let mut value = 0_u64;
-    for (byte_idx, byte) in bytes.iter().copied().enumerate().take(10) {
-        let bits = u64::from(byte & 0x7f);
-        if byte_idx == 9 && bits > 1 {
-            return Err(Fault::new("varint exceeds 64 bits"));
-        }
-        value |= bits << (7 * byte_idx);
-        if byte < 0x80 {
-            *bytes = &bytes[byte_idx + 1..];
-            return Ok(value);
-        }
-    }
-    Err(Fault::new("truncated varint"))
 }
 
 /// One field's value as it lies in the bytes.

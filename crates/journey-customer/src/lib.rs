@@ -77,7 +77,6 @@ mod measure;
 mod packed_map;
 mod part;
 mod phrases;
-mod varint;
 
 pub use address::{
     Address, AddressBook, AddressChange, AddressFact, AddressLookup, AddressRecord, AddressRequest,

@@ -8,9 +8,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use journey_types::{TimeSpan, Timestamp, Value};
-
-use crate::varint::{self, push_varint, take_varint};
+use journey_types::{
+    TimeSpan, Timestamp, Value, push_varint, take_canonical_varint, unzigzag, zigzag,
+};
 
 macro_rules! phrases {
     ($($name:ident $kind:literal = $words:literal,)*) => {
@@ -252,8 +252,8 @@ impl Phrases {
                     self.bytes.extend_from_slice(text.as_bytes());
                 }
                 PhraseValue::Number(number) => self.push_number(*number, NUMBER),
-                PhraseValue::At(at) => self.push_number(varint::zigzag(at.unix_ms()), AT),
-                PhraseValue::Span(span) => self.push_number(varint::zigzag(span.ms()), SPAN),
+                PhraseValue::At(at) => self.push_number(zigzag(at.unix_ms()), AT),
+                PhraseValue::Span(span) => self.push_number(zigzag(span.ms()), SPAN),
             }
         }
     }
@@ -418,14 +418,14 @@ fn take_piece(bytes: &mut &[u8]) -> Option<Piece> {
 }
 
 fn take_part(bytes: &mut &[u8], out: &mut String) {
-    let Some(number) = take_varint(bytes) else {
+    let Some(number) = take_canonical_varint(bytes) else {
         return;
     };
     let (number, kind) = (number / KINDS, number % KINDS);
     let written = match kind {
         NUMBER => write!(out, "{number}"),
-        AT => write!(out, "{}", Timestamp::from_unix_ms(varint::unzigzag(number))),
-        SPAN => write!(out, "{}", TimeSpan::from_ms(varint::unzigzag(number))),
+        AT => write!(out, "{}", Timestamp::from_unix_ms(unzigzag(number))),
+        SPAN => write!(out, "{}", TimeSpan::from_ms(unzigzag(number))),
         _ => {
             let length = usize::try_from(number).unwrap_or(usize::MAX);
             let (text, rest) = bytes.split_at(length.min(bytes.len()));
@@ -444,7 +444,7 @@ pub(crate) fn are_phrases(mut bytes: &[u8]) -> bool {
             return false;
         };
         for _ in 0..n_parts(words) {
-            let Some(number) = take_varint(&mut bytes) else {
+            let Some(number) = take_canonical_varint(&mut bytes) else {
                 return false;
             };
             if number % KINDS == TEXT {

@@ -18,14 +18,15 @@ mod segment;
 use std::fmt;
 use std::sync::Arc;
 
-use journey_types::{InstanceNumber, Sequence, Timestamp};
+use journey_types::{
+    InstanceNumber, Sequence, Timestamp, push_varint, take_canonical_varint, unzigzag, zigzag,
+};
 
 pub use self::items::{TimelineItem, is_effect_withdrawal, timeline_kinds};
 pub use self::segment::{TimelineMarks, TimelineSegment};
 use crate::identity::Stretch;
 use crate::limits::TIMELINE_ENTRIES_MAX;
 use crate::phrases::{self, Phrase, Phrases};
-use crate::varint::{push_varint, take_varint, unzigzag, zigzag};
 
 /// A line of the customer's timeline.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -274,19 +275,19 @@ fn sift<'a>(mut rest: &'a [u8], stretch: &'a Stretch) -> impl Iterator<Item = (b
 
 /// Takes a line off the front if it is one.
 fn take_line<'a>(rest: &mut &'a [u8]) -> Option<Line<'a>> {
-    let ms = unzigzag(take_varint(rest)?);
+    let ms = unzigzag(take_canonical_varint(rest)?);
     let stamp = Timestamp::from_unix_ms(ms);
     if stamp.unix_ms() != ms {
         return None;
     }
-    let sequence = Sequence::new(take_varint(rest)?);
-    let flags = take_varint(rest)?;
+    let sequence = Sequence::new(take_canonical_varint(rest)?);
+    let flags = take_canonical_varint(rest)?;
     let instance = match flags {
         0 | 2 => None,
-        1 | 3 => Some(InstanceNumber::new(take_varint(rest)?)),
+        1 | 3 => Some(InstanceNumber::new(take_canonical_varint(rest)?)),
         _ => return None,
     };
-    let length = usize::try_from(take_varint(rest)?).ok()?;
+    let length = usize::try_from(take_canonical_varint(rest)?).ok()?;
     let (said, behind) = rest.split_at_checked(length)?;
     *rest = behind;
     Some(Line {

@@ -36,6 +36,7 @@ mod slot;
 mod stored_format;
 mod time;
 mod value;
+mod varint;
 mod with_sources;
 
 pub use address_id::{ADDRESS_ID_SIZE_BYTES, AddressId};
@@ -76,4 +77,5 @@ pub use slot::{ClusterKey, Fingerprint, N_SLOTS, Slot, customer_hash, slot_of};
 pub use stored_format::StoredFormat;
 pub use time::{TimeSpan, Timestamp};
 pub use value::{Value, json_of_map};
+pub use varint::{VarintError, push_varint, take_canonical_varint, take_varint, unzigzag, zigzag};
 pub use with_sources::with_sources;

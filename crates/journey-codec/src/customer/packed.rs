@@ -12,13 +12,13 @@ use std::sync::Arc;
 use journey_customer::{CustomerState, IdSegment, Timeline, TimelineMarks, TimelineSegment};
 use journey_types::{
     CustomerId, CustomerKey, Fingerprint, Generation, InstanceNumber, Sequence, Timestamp,
-    WorkspaceId,
+    WorkspaceId, take_varint, unzigzag, zigzag,
 };
 
 use super::part::{self, PartId};
 use crate::error::CodecError;
-use crate::wire::field::{Field, Plain, unzigzag, zigzag};
-use crate::wire::{Fields, ReadContext, Writer, take_varint};
+use crate::wire::field::{Field, Plain};
+use crate::wire::{Fields, ReadContext, Writer};
 
 const NAME: &str = "packed customer";
 /// The field with the number of the part that follows. Parts lie in the fields of their kinds.

@@ -1,9 +1,8 @@
 //! Lists of instants, packed: mostly each is a little later than the one before.
 
-use journey_types::Timestamp;
+use journey_types::{Timestamp, take_varint, unzigzag, zigzag};
 
-use crate::wire::field::{unzigzag, zigzag};
-use crate::wire::{Fault, Wire, Writer, take_varint};
+use crate::wire::{Fault, Wire, Writer};
 
 /// Writes each instant as the difference to the one before, the first to 1970.
 pub(super) fn write(stamps: impl Iterator<Item = Timestamp>, number: u32, out: &mut Writer<'_>) {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
+use journey_types::{unzigzag, zigzag};
 
 use crate::error::CodecError;
 use crate::wire::message::Message;
@@ -243,16 +244,6 @@ macro_rules! unsigned {
     )*};
 }
 unsigned!(u8, u16, u32, u64);
-
-/// Signed numbers as small varints.
-pub(crate) const fn zigzag(value: i64) -> u64 {
-    ((value << 1) ^ (value >> 63)).cast_unsigned()
-}
-
-/// Back from [`zigzag`].
-pub(crate) const fn unzigzag(value: u64) -> i64 {
-    (value >> 1).cast_signed() ^ -((value & 1).cast_signed())
-}
 
 impl Plain for i64 {
     fn put(&self, number: u32, out: &mut Writer<'_>) {

@@ -1,6 +1,6 @@
 //! Numbers, lengths, and bytes that are no fields.
 
-use super::field::{Plain, unzigzag, zigzag};
+use super::field::Plain;
 use super::*;
 
 fn round_trip<T: Plain>(value: &T) -> (usize, T) {
@@ -28,14 +28,6 @@ fn wide_numbers_take_no_more_bytes_than_they_need() {
     ] {
         assert_eq!(round_trip(&number), (2 + n_bytes, number));
     }
-}
-
-#[test]
-fn signed_numbers_near_zero_are_small() {
-    for number in [0, 1, -1, i64::MAX, i64::MIN] {
-        assert_eq!(unzigzag(zigzag(number)), number);
-    }
-    assert_eq!(zigzag(-1), 1);
 }
 
 #[test]

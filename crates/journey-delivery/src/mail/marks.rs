@@ -10,7 +10,8 @@
 
 use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use journey_types::{
-    CustomerId, CustomerKey, EffectId, EffectOrigin, Generation, Incarnation, Sequence, WorkspaceId,
+    CustomerId, CustomerKey, EffectId, EffectOrigin, Generation, Incarnation, Sequence,
+    WorkspaceId, push_varint, take_varint,
 };
 
 use crate::idempotency_key::idempotency_key;
@@ -55,7 +56,7 @@ pub(super) fn message_token(word: &str) -> Option<String> {
 pub(super) fn packed(effect: &EffectId) -> String {
     let mut bytes = vec![PACKED_FORM];
     bytes.extend(effect.origin.cluster_id.to_be_bytes());
-    put_number(&mut bytes, u64::from(effect.origin.incarnation.get()));
+    push_varint(&mut bytes, u64::from(effect.origin.incarnation.get()));
     let workspace = &effect.customer.workspace;
     let is_default = *workspace == WorkspaceId::default_workspace();
     put_text(&mut bytes, if is_default { "" } else { workspace.as_str() });
@@ -68,9 +69,9 @@ pub(super) fn packed(effect: &EffectId) -> String {
         }
         None => put_text(&mut bytes, customer),
     }
-    put_number(&mut bytes, effect.generation.get());
-    put_number(&mut bytes, effect.sequence.get());
-    put_number(&mut bytes, u64::from(effect.ordinal));
+    push_varint(&mut bytes, effect.generation.get());
+    push_varint(&mut bytes, effect.sequence.get());
+    push_varint(&mut bytes, u64::from(effect.ordinal));
     BASE32_NOPAD.encode(&bytes).to_ascii_lowercase()
 }
 
@@ -111,21 +112,8 @@ pub(super) fn unpacked(text: &str) -> Option<EffectId> {
 }
 
 fn put_text(bytes: &mut Vec<u8>, text: &str) {
-    put_number(bytes, text.len() as u64);
+    push_varint(bytes, text.len() as u64);
     bytes.extend(text.as_bytes());
-}
-
-/// Seven bits a byte, the lowest first; the highest bit says that more follow.
-fn put_number(bytes: &mut Vec<u8>, mut number: u64) {
-    loop {
-        let low = u8::try_from(number & 0x7f).expect("seven bits fit into a byte");
-        number >>= 7;
-        if number == 0 {
-            bytes.push(low);
-            return;
-        }
-        bytes.push(low | 0x80);
-    }
 }
 
 /// What is not read yet.
@@ -139,20 +127,7 @@ impl<'p> Packed<'p> {
     }
 
     fn number(&mut self) -> Option<u64> {
-        let mut number = 0;
-        for shift in (0..u64::BITS).step_by(7) {
-            let byte = self.take(1)?[0];
-            let part = u64::from(byte & 0x7f);
-            let shifted = part << shift;
-            if shifted >> shift != part {
-                return None;
-            }
-            number |= shifted;
-            if byte < 0x80 {
-                return Some(number);
-            }
-        }
-        None
+        take_varint(&mut self.0).ok()
     }
 
     fn text(&mut self) -> Option<&'p str> {

@@ -2,6 +2,8 @@
 //! much it holds. What does not read is left to the decoder behind, which says what is wrong with
 //! it.
 
+use journey_types::take_varint;
+
 use crate::limits::EVENTS_PER_BATCH_MAX;
 
 /// Bytes before a gRPC message: whether it is compressed, and its length.
@@ -84,14 +86,14 @@ impl<'m> Fields<'m> {
     /// The number of the next whole field, and its bytes where it has a length.
     fn next_field(&mut self) -> Option<(u64, &'m [u8])> {
         let mut rest = self.0;
-        let tag = varint(&mut rest)?;
+        let tag = take_varint(&mut rest).ok()?;
         let size_bytes = match tag & 7 {
             0 => {
-                varint(&mut rest)?;
+                take_varint(&mut rest).ok()?;
                 0
             }
             1 => 8,
-            2 => usize::try_from(varint(&mut rest)?).ok()?,
+            2 => usize::try_from(take_varint(&mut rest).ok()?).ok()?,
             5 => 4,
             _ => return None,
         };
@@ -99,17 +101,4 @@ impl<'m> Fields<'m> {
         self.0 = rest;
         Some((tag >> 3, value))
     }
-}
-
-fn varint(bytes: &mut &[u8]) -> Option<u64> {
-    let mut value = 0_u64;
-    for shift in (0..64).step_by(7) {
-        let (byte, rest) = bytes.split_first()?;
-        *bytes = rest;
-        value |= u64::from(byte & 0x7f) << shift;
-        if byte & 0x80 == 0 {
-            return Some(value);
-        }
-    }
-    None
 }

@@ -8,7 +8,7 @@
 //!
 //! ```text
 //!   segment   crc32 (4), position (8), stable position (8), messages, until a cap or too little room
-//!   message   crc32 (4), kind (1), length, segment's number, page (varints), body
+//!   message   crc32 (4), kind (1), length, segment's number, page (sled integers), body
 //! ```
 //!
 //! The format is that of the pinned sled 0.34.7.
@@ -244,9 +244,9 @@ fn header_at(segment: &[u8], at: usize) -> Option<(Message, usize)> {
     if kind == 0 || kind > KIND_MAX {
         return None;
     }
-    let (length, n_length) = varint(segment.get(at + 5..)?)?;
-    let (segment_number, n_number) = varint(segment.get(at + 5 + n_length..)?)?;
-    let (_, n_page) = varint(segment.get(at + 5 + n_length + n_number..)?)?;
+    let (length, n_length) = sled_integer(segment.get(at + 5..)?)?;
+    let (segment_number, n_number) = sled_integer(segment.get(at + 5 + n_length..)?)?;
+    let (_, n_page) = sled_integer(segment.get(at + 5 + n_length + n_number..)?)?;
     let body = at + 5 + n_length + n_number + n_page;
     let end = body.checked_add(usize::try_from(length).ok()?)?;
     let message = Message {
@@ -268,8 +268,9 @@ fn message_at(segment: &[u8], at: usize) -> Option<Message> {
     is_whole.then_some(message)
 }
 
-/// sled's form of numbers: one byte up to 240, else a first byte that tells how many follow.
-fn varint(bytes: &[u8]) -> Option<(u64, usize)> {
+/// Decodes sled's length-prefixed integer, which is not LEB128, and returns it with its size.
+/// A value up to 240 takes one byte. Otherwise the first byte determines how many bytes follow.
+fn sled_integer(bytes: &[u8]) -> Option<(u64, usize)> {
     let first = *bytes.first()?;
     let byte = |at: usize| bytes.get(at).map(|byte| u64::from(*byte));
     Some(match first {
