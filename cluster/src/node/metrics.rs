@@ -8,9 +8,9 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use journey_delivery::BreakerState;
-use journey_partition::{DepthHistogram, PartitionStatus, ReplicaStats, SpanHistogram};
+use journey_partition::{LATENESS_BOUNDS_MS, MAILBOX_DEPTH_BOUNDS, PartitionStatus, ReplicaStats};
 use journey_server::metric_names::{MICROSECONDS, MetricName, MetricSink as _};
-use journey_types::{DURATION_BOUNDS_US, HistogramCounts};
+use journey_types::{DURATION_BOUNDS_US, HistogramCounts, TimeSpan};
 use rustix::time::ClockId;
 
 use crate::files::{self, Ports};
@@ -23,13 +23,6 @@ use crate::node::observed_node::{ObservedNode, ObserverState};
 
 /// Milliseconds of a second.
 const MILLISECONDS: f64 = 1_000.0;
-/// The bounds of the core's histograms of spans; a test holds them together.
-const LATENESS_BOUNDS_MS: &[u64] = &[
-    1, 2, 5, 10, 50, 100, 500, 1_000, 5_000, 10_000, 60_000, 300_000, 1_800_000, 3_600_000,
-];
-
-/// The bounds of the core's histogram of mailboxes; a test holds them together.
-const DEPTH_BOUNDS: &[u64] = &[1, 2, 4, 8, 16, 32, 64];
 
 /// The text of `/metrics`. Never waits for a partition: what one said last counts.
 pub(crate) fn text(observed: &ObserverState) -> String {
@@ -244,27 +237,25 @@ fn partitions(text: &mut Exposition, watched: &ObservedNode) {
 
 /// Lateness of what fired, and how long what did not fire has been due.
 fn timers(text: &mut Exposition, statuses: &[PartitionStatus]) {
-    let (mut late, mut overdue) = (SpanHistogram::default(), SpanHistogram::default());
+    let mut late = HistogramCounts::new(LATENESS_BOUNDS_MS);
+    let mut overdue = HistogramCounts::new(LATENESS_BOUNDS_MS);
     for status in statuses {
-        late.merge(&status.counters.of_facts.timer_lateness);
-        overdue.merge(&status.timers_overdue);
+        late.add(&status.counters.of_facts.timer_lateness);
+        overdue.add(&status.timers_overdue);
     }
-    let counts = late.buckets().map(|(_, n)| n);
-    let late = HistogramCounts::from_counts(LATENESS_BOUNDS_MS, counts, late.sum_ms());
     text.histogram(&names::TIMER_LATENESS, &[], &late, MILLISECONDS);
     for (bound, n) in overdue.buckets() {
+        let bound = bound.map(|ms| TimeSpan::from_ms(ms.cast_signed()));
         let bucket = bound.map_or_else(|| "longer".to_owned(), |span| span.to_string());
         text.value(&names::TIMERS_OVERDUE, &[("bucket", &bucket)], as_f64(n));
     }
 }
 
 fn mailboxes(text: &mut Exposition, statuses: &[PartitionStatus]) {
-    let mut depth = DepthHistogram::default();
+    let mut depth = HistogramCounts::new(MAILBOX_DEPTH_BOUNDS);
     for status in statuses {
-        depth.merge(&status.counters.mailbox_depth);
+        depth.add(&status.mailbox_depth);
     }
-    let counts = depth.buckets().map(|(_, n)| n);
-    let depth = HistogramCounts::from_counts(DEPTH_BOUNDS, counts, depth.sum());
     text.histogram(&names::MAILBOX_DEPTH, &[], &depth, 1.0);
 }
 

@@ -21,7 +21,6 @@ mod clock;
 mod counters;
 mod customers;
 mod dispatch;
-mod histogram;
 pub mod limits;
 mod lone_records;
 mod mailbox;
@@ -53,7 +52,9 @@ use journey_customer::{
     ExpectedValues, Learned, Rejection,
 };
 use journey_model::Catalog;
-use journey_types::{ClusterKey, CustomerKey, Lsn, Producers, StoredFormat, TimeSpan, Timestamp};
+use journey_types::{
+    ClusterKey, CustomerKey, HistogramCounts, Lsn, Producers, StoredFormat, TimeSpan, Timestamp,
+};
 
 pub use activation::MemoryBounds;
 pub use active_customer::Lifecycle;
@@ -62,8 +63,9 @@ pub use api::{
     QuarantineEntry, Refusal, Subscription, TicketId, WorkerCredit, WorkerId,
 };
 pub use clock::ClockHeld;
-pub use counters::{FactMetrics, PartitionCounters, PartitionStatus, Role};
-pub use histogram::{DepthHistogram, SpanHistogram};
+pub use counters::{
+    FactMetrics, LATENESS_BOUNDS_MS, MAILBOX_DEPTH_BOUNDS, PartitionCounters, PartitionStatus, Role,
+};
 pub use order::SubmissionOrder;
 pub use quarantine::QuarantinedCommand;
 pub use stopped_queues::StoppedQueue;
@@ -149,6 +151,7 @@ pub struct PartitionCore {
     /// As of the turns that are decided.
     producers: Producers,
     counters: PartitionCounters,
+    mailbox_depth: HistogramCounts,
     applied: Lsn,
     n_proposals: u64,
     n_openings: u64,
@@ -211,6 +214,7 @@ impl PartitionCore {
             stored_format: StoredFormat::default(),
             producers: Producers::default(),
             counters: PartitionCounters::default(),
+            mailbox_depth: HistogramCounts::new(MAILBOX_DEPTH_BOUNDS),
             applied: Lsn::default(),
             n_proposals: 0,
             n_openings: 0,
@@ -314,6 +318,7 @@ impl PartitionCore {
             clock_held: self.clock.held(),
             n_hosted: self.customers.len(),
             n_mailed: self.customers.n_mailed(),
+            mailbox_depth: self.mailbox_depth.clone(),
             n_timers_in_memory: self.timers.len(),
             n_timers_overdue: usize::try_from(timers_overdue.n()).unwrap_or(usize::MAX),
             timers_overdue,

@@ -43,11 +43,11 @@ pub use crate::applier::{Applier, Committed, EntryForm};
 pub use crate::archive_sink::{ArchiveSink, JournalPosition};
 pub use crate::clock::Clock;
 pub use crate::core::{
-    Answer, ClockHeld, ConfirmationId, CoreOptions, Decide, DepthHistogram, Destinations, Dispatch,
-    FactMetrics, FullWorkspaces, Input, Lifecycle, MemoryBounds, Output, PartitionCore,
-    PartitionCounters, PartitionStatus, ProposalId, QuarantineEntry, QuarantinedCommand, Refusal,
-    Role, SpanHistogram, StoppedQueue, SubmissionOrder, Subscription, TicketId, WorkerCredit,
-    WorkerId,
+    Answer, ClockHeld, ConfirmationId, CoreOptions, Decide, Destinations, Dispatch, FactMetrics,
+    FullWorkspaces, Input, LATENESS_BOUNDS_MS, Lifecycle, MAILBOX_DEPTH_BOUNDS, MemoryBounds,
+    Output, PartitionCore, PartitionCounters, PartitionStatus, ProposalId, QuarantineEntry,
+    QuarantinedCommand, Refusal, Role, StoppedQueue, SubmissionOrder, Subscription, TicketId,
+    WorkerCredit, WorkerId,
 };
 pub use decided::DecidedEntry;
 pub use error::PartitionError;

@@ -12,45 +12,45 @@ pub const DURATION_BOUNDS_US: &[u64] = &[
 /// Bounds for how many things went together: 1 to 4,096.
 pub const COUNT_BOUNDS: &[u64] = &[1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_024, 4_096];
 
-/// What was counted, as plain numbers. Histograms of the same bounds add up.
+/// Maximum number of buckets, including the overflow bucket.
+const BUCKETS_MAX: usize = DURATION_BOUNDS_US.len() + 1;
+
+/// Bucket counts and their sum. Histograms with the same bounds can be added.
+///
+/// Creating or cloning one never allocates, so every batch can carry its own.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HistogramCounts {
     bounds: &'static [u64],
-    /// One per bound, and one for what lies above the last.
-    counts: Vec<u64>,
+    /// One count per bound, then the overflow bucket. The remaining counts stay zero.
+    counts: [u64; BUCKETS_MAX],
     sum: u64,
 }
 
 impl HistogramCounts {
-    /// Nothing counted yet.
+    /// An empty histogram with these ascending, inclusive upper bounds.
+    ///
+    /// # Panics
+    ///
+    /// Panics if there are more bounds than in [`DURATION_BOUNDS_US`].
     #[must_use]
-    pub fn new(bounds: &'static [u64]) -> Self {
+    pub const fn new(bounds: &'static [u64]) -> Self {
+        assert!(bounds.len() < BUCKETS_MAX, "too many histogram bounds");
         Self {
             bounds,
-            counts: vec![0; bounds.len() + 1],
+            counts: [0; BUCKETS_MAX],
             sum: 0,
         }
     }
 
-    /// What somebody else counted: one count per bound, and one for what lies above the last.
-    #[must_use]
-    pub fn from_counts(
-        bounds: &'static [u64],
-        counts: impl IntoIterator<Item = u64>,
-        sum: u64,
-    ) -> Self {
-        let mut of_bounds = Self::new(bounds);
-        for (mine, count) in of_bounds.counts.iter_mut().zip(counts) {
-            *mine = count;
-        }
-        of_bounds.sum = sum;
-        of_bounds
-    }
-
     /// Counts one value.
     pub fn record(&mut self, value: u64) {
-        self.counts[bucket(self.bounds, value)] += 1;
-        self.sum = self.sum.saturating_add(value);
+        self.record_many(value, 1);
+    }
+
+    /// Counts the same value `n_values` times.
+    pub fn record_many(&mut self, value: u64, n_values: u64) {
+        self.counts[bucket(self.bounds, value)] += n_values;
+        self.sum = self.sum.saturating_add(value.saturating_mul(n_values));
     }
 
     /// Adds what another one of the same bounds has counted; one of other bounds adds nothing.
@@ -76,6 +76,12 @@ impl HistogramCounts {
         self.sum
     }
 
+    /// Each bucket's upper bound and its own count. The overflow bucket is last and has no bound.
+    pub fn buckets(&self) -> impl Iterator<Item = (Option<u64>, u64)> {
+        let bounds = self.bounds.iter().copied().map(Some);
+        bounds.chain([None]).zip(self.counts)
+    }
+
     /// Each bound with the number of values at or below it; what lies above the last is in
     /// [`Self::n`] only.
     pub fn cumulative(&self) -> impl Iterator<Item = (u64, u64)> {
@@ -99,7 +105,7 @@ pub struct Histogram {
 }
 
 impl Histogram {
-    /// Nothing counted yet.
+    /// An empty histogram. The bounds are limited as in [`HistogramCounts::new`].
     #[must_use]
     pub fn new(bounds: &'static [u64]) -> Self {
         Self {
@@ -118,15 +124,12 @@ impl Histogram {
     /// What was counted so far; values counted meanwhile may be missing.
     #[must_use]
     pub fn counts(&self) -> HistogramCounts {
-        HistogramCounts {
-            bounds: self.bounds,
-            counts: self
-                .counts
-                .iter()
-                .map(|count| count.load(Ordering::Relaxed))
-                .collect(),
-            sum: self.sum.load(Ordering::Relaxed),
+        let mut snapshot = HistogramCounts::new(self.bounds);
+        for (count, shared) in snapshot.counts.iter_mut().zip(&self.counts) {
+            *count = shared.load(Ordering::Relaxed);
         }
+        snapshot.sum = self.sum.load(Ordering::Relaxed);
+        snapshot
     }
 }
 

@@ -2,26 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use journey_partition::{DepthHistogram, InstanceMetrics, SpanHistogram};
+use journey_partition::{InstanceMetrics, LATENESS_BOUNDS_MS, MAILBOX_DEPTH_BOUNDS};
 use journey_types::JourneyId;
 
 use super::journeys::bounded;
-use super::{DEPTH_BOUNDS, LATENESS_BOUNDS_MS};
 
 #[test]
-fn the_bounds_of_lateness_are_those_of_the_core() {
-    let histogram = SpanHistogram::default();
-    let bounds = histogram.buckets().filter_map(|(bound, _)| bound);
-    let bounds: Vec<u64> = bounds.map(|bound| bound.ms().unsigned_abs()).collect();
-    assert_eq!(bounds, LATENESS_BOUNDS_MS);
-}
-
-#[test]
-fn the_bounds_of_mailboxes_are_those_of_the_core() {
-    let histogram = DepthHistogram::default();
-    let bounds = histogram.buckets().filter_map(|(bound, _)| bound);
-    let bounds: Vec<u64> = bounds.map(|bound| bound as u64).collect();
-    assert_eq!(bounds, DEPTH_BOUNDS);
+fn histogram_bounds_are_the_released_ones() {
+    let lateness_ms = [
+        1, 2, 5, 10, 50, 100, 500, 1_000, 5_000, 10_000, 60_000, 300_000, 1_800_000, 3_600_000,
+    ];
+    assert_eq!(LATENESS_BOUNDS_MS, lateness_ms);
+    assert_eq!(MAILBOX_DEPTH_BOUNDS, [1, 2, 4, 8, 16, 32, 64]);
 }
 
 #[test]

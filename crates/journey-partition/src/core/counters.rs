@@ -2,11 +2,24 @@
 
 use journey_codec::Held;
 use journey_customer::{EffectFact, Fact, FactBody, InstanceFact, Outcome};
-use journey_types::{CatalogRevision, Lsn, SessionId, Timestamp};
+use journey_types::limits::CUSTOMER_MAILBOX_MAX;
+use journey_types::{CatalogRevision, HistogramCounts, Lsn, SessionId, TimeSpan, Timestamp};
 
 use crate::core::clock::ClockHeld;
-use crate::core::histogram::{DepthHistogram, SpanHistogram};
 use crate::core::stopped_queues::StoppedQueue;
+
+/// Histogram bounds for late and overdue timers, in milliseconds: 1 ms to 1 h.
+pub const LATENESS_BOUNDS_MS: &[u64] = &[
+    1, 2, 5, 10, 50, 100, 500, 1_000, 5_000, 10_000, 60_000, 300_000, 1_800_000, 3_600_000,
+];
+
+/// Histogram bounds for mailbox depth, up to a mailbox's capacity. Claims can exceed the capacity.
+pub const MAILBOX_DEPTH_BOUNDS: &[u64] = &[1, 2, 4, 8, 16, 32, CUSTOMER_MAILBOX_MAX as u64];
+
+/// The histogram value of a timer's delay. A negative delay counts as zero.
+pub(crate) fn lateness_ms(delay: TimeSpan) -> u64 {
+    delay.ms().max(0).unsigned_abs()
+}
 
 /// Counts since the core was made; they only grow.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -62,17 +75,14 @@ pub struct PartitionCounters {
     pub n_passivations_for_number: u64,
     /// Customers passivated because all together took too much memory.
     pub n_passivations_for_memory: u64,
-    /// How many commands waited with a customer when one came, itself included:
-    /// `journey_mailbox_depth`.
-    pub mailbox_depth: DepthHistogram,
 }
 
 /// What is counted of facts.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FactMetrics {
     /// How long after its instant each timer was stamped that fired:
     /// `journey_timer_lateness_seconds`.
-    pub timer_lateness: SpanHistogram,
+    pub timer_lateness: HistogramCounts,
     /// Times an instance left a step.
     pub n_transitions: u64,
     /// Times an instance was parked.
@@ -81,11 +91,23 @@ pub struct FactMetrics {
     pub n_returns: u64,
 }
 
+impl Default for FactMetrics {
+    fn default() -> Self {
+        Self {
+            timer_lateness: HistogramCounts::new(LATENESS_BOUNDS_MS),
+            n_transitions: 0,
+            n_parkings: 0,
+            n_returns: 0,
+        }
+    }
+}
+
 impl FactMetrics {
     pub(crate) fn count(&mut self, fact: &Fact) {
         if let FactBody::Instance(of_instance) = &fact.body {
             if let InstanceFact::TimerFired { due_at, .. } = of_instance {
-                self.timer_lateness.record(fact.stamp.since(*due_at));
+                let delay = fact.stamp.since(*due_at);
+                self.timer_lateness.record(lateness_ms(delay));
             }
             self.n_transitions += u64::from(matches!(of_instance, InstanceFact::StepMoved { .. }));
             self.n_parkings += u64::from(matches!(of_instance, InstanceFact::Parked { .. }));
@@ -95,7 +117,7 @@ impl FactMetrics {
     }
 
     pub(crate) fn merge(&mut self, others: &Self) {
-        self.timer_lateness.merge(&others.timer_lateness);
+        self.timer_lateness.add(&others.timer_lateness);
         self.n_transitions += others.n_transitions;
         self.n_parkings += others.n_parkings;
         self.n_returns += others.n_returns;
@@ -141,13 +163,16 @@ pub struct PartitionStatus {
     pub n_hosted: usize,
     /// Commands that wait in mailboxes.
     pub n_mailed: usize,
+    /// Mailbox depth at the arrival of each command, including that command:
+    /// `journey_mailbox_depth`.
+    pub mailbox_depth: HistogramCounts,
     /// Customers with timers in the heap, `journey_timers_armed`: all that are armed, up to its
     /// cap.
     pub n_timers_in_memory: usize,
     /// Those of them that are due and did not fire yet.
     pub n_timers_overdue: usize,
     /// The same by how long they have been due: `journey_timers_overdue{bucket}`.
-    pub timers_overdue: SpanHistogram,
+    pub timers_overdue: HistogramCounts,
     /// When the earliest timer is due.
     pub next_due_at: Option<Timestamp>,
     /// Effects in memory that wait for a worker.
@@ -167,3 +192,6 @@ pub struct PartitionStatus {
     /// The counts.
     pub counters: PartitionCounters,
 }
+
+#[cfg(test)]
+mod tests;

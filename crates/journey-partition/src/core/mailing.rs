@@ -122,7 +122,7 @@ impl PartitionCore {
         }
         if active.has_room() {
             active.mailbox.push_back(mail);
-            self.counters.mailbox_depth.record(active.mailbox.len());
+            self.mailbox_depth.record(active.mailbox.len() as u64);
             self.customers.queue(idx);
             return;
         }

@@ -16,11 +16,11 @@ mod by_due;
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_storage::IndexPlace;
-use journey_types::{ClusterKey, CustomerKey, Timestamp, WorkspaceId};
+use journey_types::{ClusterKey, CustomerKey, HistogramCounts, Timestamp, WorkspaceId};
 
 use self::by_customer::ByCustomer;
 use self::by_due::ByDue;
-use crate::core::histogram::SpanHistogram;
+use crate::core::counters::{LATENESS_BOUNDS_MS, lateness_ms};
 use crate::core::limits::{
     TIMER_PAGES_PER_LOAD_MAX, TIMERS_AHEAD_MAX, TIMERS_AHEAD_MIN, TIMERS_IN_MEMORY_MAX,
     TIMERS_LOADED_AT_ONCE,
@@ -229,11 +229,11 @@ impl TimerHeap {
     }
 
     /// The ages of the timers that are due strictly before the stamp.
-    pub(crate) fn overdue(&self, stamp: Timestamp) -> SpanHistogram {
-        let mut ages = SpanHistogram::default();
+    pub(crate) fn overdue(&self, stamp: Timestamp) -> HistogramCounts {
+        let mut ages = HistogramCounts::new(LATENESS_BOUNDS_MS);
         for due in self.workspaces.values() {
             for (due_at, n_timers) in due.by_due.counts_before(stamp) {
-                ages.record_many(stamp.since(due_at), n_timers);
+                ages.record_many(lateness_ms(stamp.since(due_at)), n_timers);
             }
         }
         ages

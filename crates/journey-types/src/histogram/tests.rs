@@ -26,3 +26,16 @@ fn counts_of_the_same_bounds_add_up_and_others_change_nothing() {
     sum.add(&HistogramCounts::new(&[5]));
     assert_eq!((sum.n(), sum.sum()), (2, 14));
 }
+
+#[test]
+fn buckets_are_not_cumulative_and_end_with_the_overflow_bucket() {
+    let mut counts = HistogramCounts::new(BOUNDS);
+    counts.record_many(10, 3);
+    counts.record(101);
+    let buckets: Vec<_> = counts.buckets().collect();
+    assert_eq!(
+        buckets,
+        [(Some(1), 0), (Some(10), 3), (Some(100), 0), (None, 1)]
+    );
+    assert_eq!((counts.n(), counts.sum()), (4, 131));
+}

@@ -103,7 +103,7 @@ fn a_storm_of_timers_lets_events_and_other_workspaces_through() {
     assert_eq!(usize::try_from(lateness.n()), Ok(N_STORM + N_CALM));
     let about_a_second = lateness.buckets().find(|(_, n)| *n > 0);
     let bound = about_a_second.and_then(|(bound, _)| bound);
-    assert_eq!(bound, Some(TimeSpan::from_secs(1)), "{lateness:?}");
+    assert_eq!(bound, Some(1_000), "{lateness:?}");
     assert_eq!(harness.core.status(harness.now).timers_overdue.n(), 0);
     let counters = harness.core.counters();
     let mean_bytes = counters.n_proposed_bytes / counters.n_proposals;

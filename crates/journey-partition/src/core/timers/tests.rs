@@ -210,7 +210,7 @@ fn the_overdue_are_counted_as_they_are_armed_moved_fired_and_pressed_out() {
     heap.load(&Rows::default(), at(0), &|_| false).unwrap();
     let overdue = |heap: &TimerHeap| {
         let ages = heap.overdue(at(60));
-        (ages.n(), ages.sum_ms())
+        (ages.n(), ages.sum())
     };
     let age_ms = |due_at| at(60).since(at(due_at)).ms().unsigned_abs();
     for n in 1..=4 {
