@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::num::NonZeroI64;
+use std::time::Duration;
 
 /// An instant: milliseconds since 1970-01-01T00:00:00Z, leap seconds not counted. There is no
 /// `now()`: every function that needs the time is given it.
@@ -133,6 +134,18 @@ impl TimeSpan {
     #[must_use]
     pub const fn from_days(days: i64) -> Self {
         Self::from_hours(days.saturating_mul(24))
+    }
+
+    /// The whole milliseconds of a duration, saturating at the longest span.
+    #[must_use]
+    pub fn from_duration(duration: Duration) -> Self {
+        Self(i64::try_from(duration.as_millis()).unwrap_or(i64::MAX))
+    }
+
+    /// This span as a duration. A negative span becomes zero.
+    #[must_use]
+    pub fn to_duration(self) -> Duration {
+        Duration::from_millis(self.0.max(0).unsigned_abs())
     }
 
     /// Its milliseconds.

@@ -13,6 +13,7 @@ use hyper::body::Incoming;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use journey_transport::crypto_provider;
+use journey_types::Backoff;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -80,7 +81,7 @@ impl Http {
     ) -> Result<Answer, BackupError> {
         let uri: Uri = url.parse().map_err(|error| failed(url, &error))?;
         let host = uri.authority().map(ToString::to_string).unwrap_or_default();
-        let mut pause = REPEAT_PAUSE;
+        let mut backoff = Backoff::new(REPEAT_PAUSE, Duration::MAX);
         for attempt in 1.. {
             let sent = timeout(ANSWER_MAX, self.send_once(&uri, &method, body.clone()));
             let refused = match sent.await {
@@ -94,8 +95,7 @@ impl Http {
             if attempt == ATTEMPTS_MAX {
                 return Err(failed(&host, &refused));
             }
-            tokio::time::sleep(pause).await;
-            pause *= 2;
+            tokio::time::sleep(backoff.next_delay()).await;
         }
         Err(failed(&host, &"no request was sent"))
     }

@@ -117,10 +117,10 @@ pub const RETRY_AFTER_MAX: TimeSpan = TimeSpan::from_hours(24);
 pub const RETURNS_AT_ONCE_MAX: u32 = 3;
 /// Initial backoff after [`RETURNS_AT_ONCE_MAX`] consecutive returns. It doubles with each further
 /// return.
-pub const RETURN_PAUSE_FIRST: TimeSpan = TimeSpan::from_secs(1);
+pub const RETURN_PAUSE_FIRST: Duration = Duration::from_secs(1);
 /// Maximum backoff for returned effects, before jitter. A repaired worker receives all effects
 /// within minutes, and a broken one costs almost nothing.
-pub const RETURN_PAUSE_MAX: TimeSpan = TimeSpan::from_secs(5 * 60);
+pub const RETURN_PAUSE_MAX: Duration = Duration::from_secs(5 * 60);
 /// Number of panics within [`STRIKES_WINDOW`] that parks a customer, until an operator releases it.
 pub const STRIKES_MAX: usize = 3;
 /// The window in which panics count toward [`STRIKES_MAX`].
@@ -140,9 +140,9 @@ pub const QUARANTINED_COMMANDS_MAX: usize = 256;
 /// Maximum size of a panic message that is stored and returned. A longer message is truncated.
 pub const PANIC_TEXT_SIZE_BYTES_MAX: usize = 512;
 /// Initial backoff before a failed session is reopened. It doubles up to [`SESSION_PAUSE_MAX`].
-pub const SESSION_PAUSE_FIRST: TimeSpan = TimeSpan::from_ms(20);
+pub const SESSION_PAUSE_FIRST: Duration = Duration::from_millis(20);
 /// Maximum backoff between attempts to open a session: well below a caller's timeout.
-pub const SESSION_PAUSE_MAX: TimeSpan = TimeSpan::from_secs(1);
+pub const SESSION_PAUSE_MAX: Duration = Duration::from_secs(1);
 /// Interval at which an idle leader reads its clock, so that hours of idleness are not mistaken for
 /// a clock jump.
 pub const CLOCK_LOOK: TimeSpan = TimeSpan::from_hours(1);

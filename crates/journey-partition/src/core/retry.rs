@@ -4,7 +4,7 @@
 use std::hash::Hasher as _;
 
 use journey_customer::{CustomerState, Outcome, RetryBudget};
-use journey_types::{CustomerKey, EffectKey, Generation, TimeSpan, Timestamp};
+use journey_types::{Backoff, CustomerKey, EffectKey, Generation, TimeSpan, Timestamp};
 use xxhash_rust::xxh3::Xxh3;
 
 use crate::core::PartitionCore;
@@ -76,26 +76,31 @@ pub(crate) fn backoff_until(
     budget: RetryBudget,
     stamp: Timestamp,
 ) -> Timestamp {
-    let n_doublings = failed.n_attempts.saturating_sub(1).min(32);
-    let doubled = budget.pause_first.ms().saturating_mul(1_i64 << n_doublings);
-    let is_kept = !budget.allows_another(failed.n_attempts);
-    // Kept beyond its budget because there is no room among the dead letters: as seldom as ever.
-    let pause_ms = if is_kept { i64::MAX } else { doubled }.min(budget.pause_max.ms());
-    stamp.plus(spread(failed, pause_ms))
+    let pause = if budget.allows_another(failed.n_attempts) {
+        let backoff = Backoff::new(
+            budget.pause_first.to_duration(),
+            budget.pause_max.to_duration(),
+        );
+        TimeSpan::from_duration(backoff.delay_after(failed.n_attempts.saturating_sub(1)))
+    } else {
+        // The effect outlives its budget because the dead-letter queue is full.
+        budget.pause_max
+    };
+    stamp.plus(spread(failed, pause))
 }
 
 /// The instant from which an effect that came back unbegun so often in a row (`n_attempts`) is
 /// offered again; `None`: at once.
 fn return_until(returned: FailedAttempt<'_>, stamp: Timestamp) -> Option<Timestamp> {
-    let n_doublings = returned.n_attempts.checked_sub(RETURNS_AT_ONCE_MAX + 1)?;
-    let doubled = RETURN_PAUSE_FIRST.ms() << n_doublings.min(32);
-    Some(stamp.plus(spread(returned, doubled.min(RETURN_PAUSE_MAX.ms()))))
+    let n_retries = returned.n_attempts.checked_sub(RETURNS_AT_ONCE_MAX + 1)?;
+    let pause = Backoff::new(RETURN_PAUSE_FIRST, RETURN_PAUSE_MAX).delay_after(n_retries);
+    Some(stamp.plus(spread(returned, TimeSpan::from_duration(pause))))
 }
 
 /// Up to a quarter more, so that effects which failed together do not come back together.
-fn spread(failed: FailedAttempt<'_>, pause_ms: i64) -> TimeSpan {
+fn spread(failed: FailedAttempt<'_>, pause: TimeSpan) -> TimeSpan {
     let share = i64::try_from(jitter(failed) % 1_000).expect("below 1,000");
-    TimeSpan::from_ms(pause_ms + pause_ms * share / 4_000)
+    TimeSpan::from_ms(pause.ms() + pause.ms() * share / 4_000)
 }
 
 fn jitter(failed: FailedAttempt<'_>) -> u64 {

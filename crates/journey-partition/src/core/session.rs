@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use journey_codec::{Batch, CatalogAdopted, JournalEntry, Record, SessionOpened, encode_entry};
 use journey_model::Catalog;
-use journey_types::{BatchNumber, CatalogRevision, Lsn, SessionId, TimeSpan, Timestamp};
+use journey_types::{Backoff, BatchNumber, CatalogRevision, Lsn, SessionId, TimeSpan, Timestamp};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::core::PartitionCore;
@@ -31,12 +31,12 @@ pub(crate) enum Leadership {
     Waiting {
         reason: String,
         retry_at: Option<Timestamp>,
-        pause: TimeSpan,
+        backoff: Backoff,
     },
     /// `SessionOpened` is proposed.
     Opening {
         proposal: ProposalId,
-        pause: TimeSpan,
+        backoff: Backoff,
     },
     Leading(Session),
     Stopped {
@@ -139,11 +139,11 @@ impl PartitionCore {
     pub(crate) fn advance_session(&mut self, now: Timestamp) {
         match &self.leadership {
             Leadership::Waiting {
-                retry_at, pause, ..
+                retry_at, backoff, ..
             } => {
-                let pause = *pause;
+                let backoff = *backoff;
                 if retry_at.is_some_and(|at| at <= now) {
-                    self.open_session(pause);
+                    self.open_session(backoff);
                 }
             }
             Leadership::Leading(session) => {
@@ -166,7 +166,7 @@ impl PartitionCore {
         }
     }
 
-    fn open_session(&mut self, pause: TimeSpan) {
+    fn open_session(&mut self, backoff: Backoff) {
         match self.usable_catalog() {
             Ok(catalog) => self.catalog = catalog,
             Err(reason) => {
@@ -179,7 +179,7 @@ impl PartitionCore {
                 self.leadership = Leadership::Waiting {
                     reason,
                     retry_at,
-                    pause,
+                    backoff,
                 };
                 return;
             }
@@ -189,7 +189,7 @@ impl PartitionCore {
         let entry = JournalEntry::SessionOpened(SessionOpened { opener });
         let encoded = encode_entry(&entry);
         let proposal = self.next_proposal(encoded.len());
-        self.leadership = Leadership::Opening { proposal, pause };
+        self.leadership = Leadership::Opening { proposal, backoff };
         let entry = Arc::new(DecidedEntry::new(entry, Vec::new()));
         self.outputs.push(Output::Propose {
             proposal,
@@ -416,13 +416,15 @@ impl PartitionCore {
     }
 
     fn await_session(&mut self, reason: String, now: Timestamp) {
-        let (pause, retry_at) = match &self.leadership {
+        let (backoff, retry_at) = match self.leadership {
             // The first attempt, and the first after a session that worked, are made at once.
-            Leadership::Follower | Leadership::Leading(_) => (TimeSpan::ZERO, Timestamp::EPOCH),
-            Leadership::Waiting { pause, .. } | Leadership::Opening { pause, .. } => {
-                let doubled = TimeSpan::from_ms(pause.ms() * 2);
-                let pause = doubled.clamp(SESSION_PAUSE_FIRST, SESSION_PAUSE_MAX);
-                (pause, now.plus(pause))
+            Leadership::Follower | Leadership::Leading(_) => {
+                let backoff = Backoff::new(SESSION_PAUSE_FIRST, SESSION_PAUSE_MAX);
+                (backoff, Timestamp::EPOCH)
+            }
+            Leadership::Waiting { mut backoff, .. } | Leadership::Opening { mut backoff, .. } => {
+                let delay = TimeSpan::from_duration(backoff.next_delay());
+                (backoff, now.plus(delay))
             }
             Leadership::Stopped { .. } => return,
         };
@@ -430,7 +432,7 @@ impl PartitionCore {
         self.leadership = Leadership::Waiting {
             reason,
             retry_at,
-            pause,
+            backoff,
         };
     }
 
