@@ -107,20 +107,20 @@ impl Content {
             let variants = variants.iter().enumerate();
             variants.map(move |(position, variant)| ((channel, position), variant))
         });
-        for (at, variant) in listed {
+        for ((channel, position), variant) in listed {
             let mut reads = Reads {
-                has_html_body: has_html_body(at.0, variant),
+                has_html_body: has_html_body(channel, variant),
                 ..Reads::default()
             };
             if variant.fields.len() > FIELDS_PER_VARIANT_MAX {
-                problems.push(too_many_fields(at, variant));
+                problems.push(too_many_fields(channel, position, variant));
                 continue;
             }
             for (field, source) in &variant.fields {
-                let name = template_name(at, field, is_html(field, reads.has_html_body));
+                let name = VariantField::new(channel, position, field, &reads).template_name();
                 let findings = check::check(&name, source, site, &mut reads);
                 let is_sound = findings.is_empty();
-                let place = |finding| placed(at, field, source, finding);
+                let place = |finding| placed(channel, position, field, source, finding);
                 problems.extend(findings.into_iter().map(place));
                 for read in bare_reads(source) {
                     let is_trait = read.path.starts_with("customer.");
@@ -139,7 +139,7 @@ impl Content {
                     problems.push(place(finding));
                 }
             }
-            reads_by_channel.insert((at.0.clone(), at.1), reads);
+            reads_by_channel.insert((channel.clone(), position), reads);
         }
         if !problems.is_empty() {
             return Err(problems);
@@ -272,17 +272,14 @@ impl Content {
         let mut bytes_left = MESSAGE_SIZE_BYTES_MAX;
         let mut rendered = Rendered::new();
         for (field, source) in &variant.fields {
-            let is_html = is_html(field, reads.has_html_body);
-            let context = html_context.as_ref().filter(|_| is_html);
+            let variant_field = VariantField::new(channel, position, field, reads);
+            let context = html_context.as_ref().filter(|_| variant_field.is_html);
             let context = context.unwrap_or(&text_context);
-            let text = match is_plain(source)
-                && source.len() <= bytes_left.min(FIELD_SIZE_BYTES_MAX)
-            {
-                true => source.clone(),
-                false => {
-                    self.render_field((channel, position), (field, is_html), context, bytes_left)?
-                }
-            };
+            let text =
+                match is_plain(source) && source.len() <= bytes_left.min(FIELD_SIZE_BYTES_MAX) {
+                    true => source.clone(),
+                    false => self.render_field(variant_field, context, bytes_left)?,
+                };
             bytes_left -= text.len();
             rendered.insert(field.clone(), text);
         }
@@ -291,8 +288,7 @@ impl Content {
 
     fn render_field(
         &self,
-        at: (&Channel, usize),
-        (field, is_html): (&str, bool),
+        field: VariantField<'_>,
         context: &minijinja::value::Value,
         bytes_left: usize,
     ) -> Result<String, EvaluationError> {
@@ -304,15 +300,15 @@ impl Content {
         let template = self
             .templates
             .environment
-            .get_template(&template_name(at, field, is_html));
+            .get_template(&field.template_name());
         let outcome = template.and_then(|template| {
             template
                 .render_captured_to(context.clone(), &mut text)
                 .map(drop)
         });
-        let channel = at.0;
+        let VariantField { channel, name, .. } = field;
         let at = |reason: String| EvaluationError {
-            reason: format!("content `{}`, {channel} `{field}`{reason}", self.id),
+            reason: format!("content `{}`, {channel} `{name}`{reason}", self.id),
         };
         if text.is_full {
             return Err(at(format!(
@@ -343,10 +339,31 @@ fn is_plain(source: &str) -> bool {
     !source.contains('{') && !source.ends_with(['\n', '\r'])
 }
 
-/// The name decides about escaping.
-fn template_name((channel, position): (&Channel, usize), field: &str, is_html: bool) -> String {
-    let suffix = if is_html { HTML_SUFFIX } else { "" };
-    format!("{channel}/{position}/{field}{suffix}")
+/// One field of one variant, which is compiled to one template.
+#[derive(Clone, Copy)]
+struct VariantField<'v> {
+    channel: &'v Channel,
+    /// The index of the variant among the variants of its channel.
+    position: usize,
+    name: &'v str,
+    is_html: bool,
+}
+
+impl<'v> VariantField<'v> {
+    fn new(channel: &'v Channel, position: usize, name: &'v str, reads: &Reads) -> Self {
+        Self {
+            channel,
+            position,
+            name,
+            is_html: is_html(name, reads.has_html_body),
+        }
+    }
+
+    /// The suffix of the template's name selects the escaping.
+    fn template_name(self) -> String {
+        let suffix = if self.is_html { HTML_SUFFIX } else { "" };
+        format!("{}/{}/{}{suffix}", self.channel, self.position, self.name)
+    }
 }
 
 /// `, line 3: `customer.traits.first_name` is undefined`.
@@ -367,7 +384,8 @@ fn reason(error: &minijinja::Error) -> String {
 }
 
 fn placed(
-    (channel, position): (&Channel, usize),
+    channel: &Channel,
+    position: usize,
     field: &str,
     source: &str,
     finding: Finding,
@@ -384,7 +402,7 @@ fn placed(
     }
 }
 
-fn too_many_fields(at: (&Channel, usize), variant: &Variant) -> ContentProblem {
+fn too_many_fields(channel: &Channel, position: usize, variant: &Variant) -> ContentProblem {
     let n_fields = variant.fields.len();
     let finding = Finding {
         range: 0..0,
@@ -393,7 +411,7 @@ fn too_many_fields(at: (&Channel, usize), variant: &Variant) -> ContentProblem {
         ),
         suggestion: None,
     };
-    placed(at, "", "", finding)
+    placed(channel, position, "", "", finding)
 }
 
 /// Takes text up to a bound and refuses the rest.

@@ -82,7 +82,12 @@ impl Context {
     }
 
     /// Takes what was said under such an id.
-    pub(crate) fn say(&mut self, id: &str, said: (u32, ContextValue)) -> Result<(), InvalidId> {
+    pub(crate) fn say(
+        &mut self,
+        id: &str,
+        version: u32,
+        value: ContextValue,
+    ) -> Result<(), InvalidId> {
         let (name, sayings) = match id.split_once(' ') {
             Some((name, workspace)) => {
                 let workspace = WorkspaceId::new(workspace)?;
@@ -90,7 +95,7 @@ impl Context {
             }
             None => (id, &mut self.said),
         };
-        sayings.insert(name.to_owned(), said);
+        sayings.insert(name.to_owned(), (version, value));
         Ok(())
     }
 
@@ -106,7 +111,8 @@ impl Context {
     #[must_use]
     pub fn said_at(
         &self,
-        (name, workspace): (&str, Option<&WorkspaceId>),
+        name: &str,
+        workspace: Option<&WorkspaceId>,
         now: Timestamp,
     ) -> Option<&ContextValue> {
         let own = workspace.and_then(|workspace| self.said_for.get(workspace));
@@ -127,7 +133,7 @@ impl Context {
     ) -> (BTreeMap<String, Value>, Option<Timestamp>) {
         let mut ends_at: Option<Timestamp> = None;
         let facts = self.declared.facts.iter().map(|(name, fact)| {
-            let said = self.said_at((name, workspace), now);
+            let said = self.said_at(name, workspace, now);
             ends_at = ends_at
                 .into_iter()
                 .chain(said.and_then(|said| said.until))

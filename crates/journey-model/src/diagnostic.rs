@@ -48,11 +48,7 @@ impl Diagnostic {
     /// Something that is probably not meant with a whole document of a source; it is shown where
     /// the document begins.
     #[must_use]
-    pub fn of_document(
-        source: &Source,
-        document: &str,
-        (message, suggestion): (String, &str),
-    ) -> Self {
+    pub fn of_document(source: &Source, document: &str, message: String, suggestion: &str) -> Self {
         let start = source.text.find(document).unwrap_or(0);
         let lines = document.split_inclusive('\n');
         let above = lines.take_while(|line| line.trim().is_empty() || line.starts_with('#'));

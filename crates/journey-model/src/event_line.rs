@@ -92,7 +92,8 @@ impl JsonEventReader {
     pub fn read_record(
         &mut self,
         text: &str,
-        (id, at): (&str, Timestamp),
+        id: &str,
+        at: Timestamp,
     ) -> Result<Vec<Result<CustomerEvent, LineProblem>>, LineProblem> {
         let events = values_in(text)?.into_iter().enumerate();
         let read = events.map(|(event_idx, mut event)| {

@@ -31,7 +31,7 @@ pub use self::dependencies::Dependencies;
 pub use self::problem::ExpressionProblem;
 pub use self::site::{Entrances, Position, Site};
 
-pub(crate) use self::doubts::{Absence, Doubt, doubts};
+pub(crate) use self::doubts::{Absence, Doubt, Doubts, doubts};
 pub(crate) use self::evaluate::zoned;
 pub(crate) use self::path::{is_name, required_by};
 pub(crate) use self::problem::{nearest, one_of};

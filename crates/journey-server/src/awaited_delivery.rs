@@ -47,7 +47,7 @@ pub(crate) fn warn(
                 "step `{}` has `await: delivered`, but an SMTP connector serves `{channel}`: SMTP confirms only that the mail server accepted the mail, so the step keeps waiting",
                 step.id
             );
-            let warning = Diagnostic::of_document(source, &document.source, (message, ADVICE));
+            let warning = Diagnostic::of_document(source, &document.source, message, ADVICE);
             report.diagnostics.push(warning);
         }
     }

@@ -99,7 +99,7 @@ fn facts_to_wire(
 ) -> Vec<wire::ContextFact> {
     let (values, _) = context.at(now, workspace);
     let facts = context.declared.facts.iter().map(|(name, fact)| {
-        let said = context.said_at((name, workspace), now);
+        let said = context.said_at(name, workspace, now);
         wire::ContextFact {
             name: name.clone(),
             r#type: fact.kind.to_string(),

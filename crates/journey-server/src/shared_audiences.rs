@@ -61,7 +61,7 @@ pub(crate) async fn warn(
                 Some((source, document.source.as_str()))
             });
             if let Some((source, text)) = place {
-                let told = Diagnostic::of_document(source, text, (message, advice));
+                let told = Diagnostic::of_document(source, text, message, advice);
                 report.diagnostics.push(told);
             }
         }

@@ -129,14 +129,14 @@ fn json(format: &LineFormat, text: &str, (id, at): (&str, Timestamp)) -> Option<
     }
     let mut reader = JsonEventReader::new(format.defaults().clone());
     let in_words = |read: Result<CustomerEvent, LineProblem>| read.map_err(|it| it.to_string());
-    let problem = match reader.read_record(text, (id, at)) {
+    let problem = match reader.read_record(text, id, at) {
         Ok(events) => return Some(events.into_iter().map(in_words).collect()),
         Err(problem) => problem,
     };
     let mut read = Vec::new();
     let lines = text.lines().filter(|line| !line.trim().is_empty());
     for (line_idx, line) in lines.take(EVENTS_PER_RECORD_MAX + 1).enumerate() {
-        match reader.read_record(line, (&format!("{id}.{line_idx}"), at)) {
+        match reader.read_record(line, &format!("{id}.{line_idx}"), at) {
             Ok(events) => read.extend(events.into_iter().map(in_words)),
             // A row of a table may begin with a bracket too.
             Err(_) if line_idx == 0 && format.map().is_some() => return None,

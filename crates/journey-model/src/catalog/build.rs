@@ -242,7 +242,7 @@ impl Documents {
     fn add_context_value(&mut self, document: &PublishedDocument) -> Result<(), CatalogError> {
         let value = ContextValue::read(&document.source);
         let value = value.map_err(|problem| unreadable(document, problem))?;
-        let said = self.context.say(&document.id, (document.version, value));
+        let said = self.context.say(&document.id, document.version, value);
         said.map_err(|_| misfiled(document))
     }
 

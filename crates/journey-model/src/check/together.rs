@@ -39,7 +39,7 @@ pub(super) fn check(files: &mut [File<'_>], published: &Catalog) {
     let mut found = Vec::new();
     for (at, part, plan) in plans.clone() {
         for step in &plan.steps {
-            found.extend(misfit((part, plan), step, &plan_of).map(|it| (at, it)));
+            found.extend(misfit(part, plan, step, &plan_of).map(|it| (at, it)));
         }
     }
     for (at, it) in found {
@@ -51,7 +51,8 @@ pub(super) fn check(files: &mut [File<'_>], published: &Catalog) {
 }
 
 fn misfit<'p>(
-    (part, plan): (&Part, &Plan),
+    part: &Part,
+    plan: &Plan,
     step: &Step,
     plan_of: &impl Fn(&JourneyId) -> Option<&'p Plan>,
 ) -> Option<Misfit> {

@@ -42,12 +42,12 @@ fn what_was_said_holds_until_it_ends() {
     for (name, value) in values {
         let (text, _) = value.to_document();
         assert_eq!(ContextValue::read(&text).unwrap(), value);
-        context.say(name, (1, value)).unwrap();
+        context.say(name, 1, value).unwrap();
     }
     let shop = WorkspaceId::new("the shop").unwrap();
     let storm = said(Value::Bool(true), Some(500));
     let id = Context::id_of_saying("storm", Some(&shop));
-    context.say(&id, (2, storm)).unwrap();
+    context.say(&id, 2, storm).unwrap();
     assert_eq!(context.n_sayings(), 5);
     let at_of = |unix_ms, workspace| {
         let (facts, ends_at) = context.at(Timestamp::from_unix_ms(unix_ms), workspace);

@@ -66,7 +66,8 @@ struct Doubting<'d> {
 pub(crate) fn doubts(
     source: &str,
     site: &Site<'_>,
-    (absence, instead): (Absence, Option<&'static str>),
+    absence: Absence,
+    instead: Option<&'static str>,
     variables: &BTreeSet<String>,
 ) -> Doubts {
     let Ok(parsed) = parse(source) else {
@@ -313,8 +314,8 @@ impl Doubting<'_> {
             event_properties: None,
             ..*self.site
         };
-        let usage = (Absence::CountsAsFalse, Some("false"));
-        let within = doubts(source, &site, usage, self.variables);
+        let absence = Absence::CountsAsFalse;
+        let within = doubts(source, &site, absence, Some("false"), self.variables);
         let range = self.parsed.range(argument.id);
         let problems = within.problems.into_iter();
         self.found

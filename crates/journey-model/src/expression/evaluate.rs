@@ -90,7 +90,7 @@ impl<'a> Evaluation<'a> {
                 operands,
             } => {
                 let (left, right) = self.both(operands)?;
-                self.compare(*comparison, (&left, &right), operands)
+                self.compare(*comparison, &left, &right, operands)
             }
             Node::Equal {
                 is_negated,

@@ -97,7 +97,8 @@ fn syntax_problems(source: &str, errors: &[ParseError]) -> Vec<ExpressionProblem
 }
 
 fn syntax_problem(source: &str, error: &ParseError) -> ExpressionProblem {
-    let at = offset_of(source, error.pos);
+    let (line, column) = error.pos;
+    let at = offset_of(source, line, column);
     let mut range = at..token_end(source, at);
     let words = error
         .msg
@@ -220,7 +221,7 @@ pub(crate) fn quoted(text: &str) -> String {
 
 /// The byte of a (line, column) as the parser counts them: lines from 1, columns from 1 in
 /// characters.
-fn offset_of(source: &str, (line, column): (isize, isize)) -> usize {
+fn offset_of(source: &str, line: isize, column: isize) -> usize {
     let line_idx = usize::try_from(line - 1).unwrap_or(0);
     let column_idx = usize::try_from(column - 1).unwrap_or(0);
     let mut line_start = 0;

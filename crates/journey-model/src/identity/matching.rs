@@ -84,8 +84,9 @@ impl Matcher {
     #[must_use]
     pub fn candidates(&self) -> Vec<Candidate> {
         let mut patterns: BTreeMap<Pattern, Vec<(usize, usize)>> = BTreeMap::new();
-        for pair in self.blocked_pairs() {
-            patterns.entry(self.compare(pair)).or_default().push(pair);
+        for (one, other) in self.blocked_pairs() {
+            let pattern = self.compare(one, other);
+            patterns.entry(pattern).or_default().push((one, other));
         }
         let (by_chance, n_pairs) = (self.by_chance(), self.n_pairs() as f64);
         let (mut of_one, mut n_matches) = (
@@ -96,7 +97,7 @@ impl Matcher {
             let (mut seen, mut n_seen) = (vec![PRIOR_OF_ONE; self.traits.len()], 1.0);
             for (pattern, pairs) in &patterns {
                 let weight = pairs.len() as f64
-                    * probability(pattern, (&of_one, &by_chance), n_matches / n_pairs);
+                    * probability(pattern, &of_one, &by_chance, n_matches / n_pairs);
                 count(&mut seen, pattern, weight);
                 n_seen += weight;
             }
@@ -104,7 +105,7 @@ impl Matcher {
         }
         let mut candidates = Vec::new();
         for (agreements, pairs) in patterns {
-            let probability = probability(&agreements, (&of_one, &by_chance), n_matches / n_pairs);
+            let probability = probability(&agreements, &of_one, &by_chance, n_matches / n_pairs);
             let mut traits = self.traits.iter().zip(&agreements);
             if probability >= 0.5
                 || traits
@@ -161,7 +162,7 @@ impl Matcher {
         pairs
     }
 
-    fn compare(&self, (one, other): (usize, usize)) -> Pattern {
+    fn compare(&self, one: usize, other: usize) -> Pattern {
         let values = self.records[one].iter().zip(&self.records[other]);
         let compared = self
             .traits
@@ -198,7 +199,7 @@ impl Matcher {
             let one = drawn * 7_919 % n;
             count(
                 &mut seen,
-                &self.compare((one, (one + 1 + drawn * 104_729 % (n - 1)) % n)),
+                &self.compare(one, (one + 1 + drawn * 104_729 % (n - 1)) % n),
                 1.0,
             );
         }
@@ -223,7 +224,7 @@ fn count(tally: &mut Tally, pattern: &Pattern, weight: f64) {
     }
 }
 
-fn probability(pattern: &Pattern, (of_one, by_chance): (&Tally, &Tally), prior_odds: f64) -> f64 {
+fn probability(pattern: &Pattern, of_one: &Tally, by_chance: &Tally, prior_odds: f64) -> f64 {
     let share =
         |seen: &[f64; 3], agreement: Agreement| seen[agreement as usize] / seen.iter().sum::<f64>();
     let compared = pattern

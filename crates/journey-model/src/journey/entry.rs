@@ -36,7 +36,7 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EntryRule
     {
         let (zone, condition) = (fields.take("zone"), fields.take("where"));
         fields.finish(reader.problems);
-        return read_schedule(reader, schedule, (zone, condition));
+        return read_schedule(reader, schedule, zone, condition);
     }
     if fields.has("journey")
         && let Some(journey) = fields.take("journey")
@@ -65,15 +65,16 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EntryRule
     );
     fields.finish(reader.problems);
     match api {
-        Some(api) => read_api(reader, api, (event.or(max_age), condition), span),
-        None => read_event(reader, event?, (condition, max_age)),
+        Some(api) => read_api(reader, api, event.or(max_age), condition, span),
+        None => read_event(reader, event?, condition, max_age),
     }
 }
 
 fn read_event(
     reader: &mut Reader<'_, '_>,
     event: &Node,
-    (condition, max_age): (Option<&Node>, Option<&Node>),
+    condition: Option<&Node>,
+    max_age: Option<&Node>,
 ) -> Option<EntryRule> {
     let name: Option<EventName> = reader.id(event);
     let site = ExpressionSite::of_event(Position::EntryWhere, name.as_ref());
@@ -91,7 +92,8 @@ fn read_event(
 fn read_api(
     reader: &mut Reader<'_, '_>,
     api: &Node,
-    (of_event, condition): (Option<&Node>, Option<&Node>),
+    of_event: Option<&Node>,
+    condition: Option<&Node>,
     span: Range<usize>,
 ) -> Option<EntryRule> {
     let way = reader.word(api, &API);
@@ -113,7 +115,8 @@ fn read_api(
 fn read_schedule(
     reader: &mut Reader<'_, '_>,
     schedule: &Node,
-    (zone, condition): (Option<&Node>, Option<&Node>),
+    zone: Option<&Node>,
+    condition: Option<&Node>,
 ) -> Option<EntryRule> {
     let zone = zone.map(|node| reader.zone(node));
     let site = ExpressionSite::at(Position::ScheduleWhere);

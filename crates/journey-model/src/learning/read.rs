@@ -35,7 +35,7 @@ pub(crate) fn read_inbound(
     let channel = fields
         .take("channel")
         .map_or(Channel::new("web").ok(), |node| reader.id(node));
-    let point = read_point(reader, fields, (placement, arms), Position::EnrollWhere)?;
+    let point = read_point(reader, fields, placement, arms, Position::EnrollWhere)?;
     Some((
         point.placement.clone(),
         InboundPoint {
@@ -50,7 +50,8 @@ pub(crate) fn read_inbound(
 pub(crate) fn read_point(
     reader: &mut Reader<'_, '_>,
     mut fields: Fields<'_>,
-    (placement, listed): (Option<JourneyId>, &[Node]),
+    placement: Option<JourneyId>,
+    listed: &[Node],
     position: Position,
 ) -> Option<DecisionPoint> {
     let [score, when, guard, learn, features, explore, window, reward] = [

@@ -196,7 +196,7 @@ impl MapReader {
                 NameSource::Fixed(name) => name.clone(),
                 NameSource::Made(template) => row.id(template, "name")?,
             },
-            occurred_at: row.occurred_at(&map.occurred_at)?,
+            occurred_at: row.occurred_at(&map.occurred_at.0, &map.occurred_at.1)?,
             channel: match &map.channel {
                 None => None,
                 Some(template) => Some(row.text(template)?).filter(|text| !text.is_empty()),

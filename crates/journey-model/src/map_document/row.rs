@@ -138,7 +138,8 @@ impl Row<'_> {
 
     pub(super) fn occurred_at(
         &self,
-        (column, format): &(ColumnRef, TimeFormat),
+        column: &ColumnRef,
+        format: &TimeFormat,
     ) -> Result<Timestamp, LineProblem> {
         let text = self.column(column)?;
         let unix_ms = self.unix_ms(text, column, format).map_err(|reason| {

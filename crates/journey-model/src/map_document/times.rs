@@ -136,8 +136,8 @@ fn written(text: &str, order: Option<DateOrder>) -> Result<civil::DateTime, Stri
             .to_owned()
     };
     let (day, time) = text.split_once([' ', 'T']).unwrap_or((text, ""));
-    let date = if let Some(parts) = numbers(day, '.') {
-        date(parts, DateOrder::DayFirst)
+    let date = if let Some((first, second, year)) = numbers(day, '.') {
+        date(first, second, year, DateOrder::DayFirst)
     } else if let Some((first, second, year)) = slashed(day) {
         let may_be_either = first <= 12 && second <= 12 && first != second;
         let Some(order) = order.or((!may_be_either).then(|| DateOrder::of(first))) else {
@@ -147,7 +147,7 @@ fn written(text: &str, order: Option<DateOrder>) -> Result<civil::DateTime, Stri
                     .to_owned(),
             );
         };
-        date((first, second, year), order)
+        date(first, second, year, order)
     } else {
         let (year, month, day) = numbers(day, '-')
             .or_else(|| numbers(day, '/'))
@@ -186,7 +186,7 @@ fn numbers(day: &str, separator: char) -> Option<(i16, i16, i16)> {
     parts.next().is_none().then_some(three)
 }
 
-fn date((first, second, year): (i16, i16, i16), order: DateOrder) -> Option<civil::Date> {
+fn date(first: i16, second: i16, year: i16, order: DateOrder) -> Option<civil::Date> {
     // Two digits mean the years from 1970 on, as everything here is from then on.
     let year = match year {
         0..70 => year + 2000,

@@ -6,7 +6,7 @@ use std::ops::Range;
 use journey_types::{EventName, Value};
 
 use super::Reader;
-use crate::expression::{Absence, Doubt, Expression, Position, Site, doubts};
+use crate::expression::{Absence, Doubt, Doubts, Expression, Position, Site, doubts};
 use crate::notes::Form;
 use crate::plan::ValueSource;
 use crate::schema::EventSchema;
@@ -53,10 +53,10 @@ impl Reader<'_, '_> {
     ) -> Option<Expression> {
         self.problems.note_as(node, || [Form::Text, Form::Flag]);
         match &node.value {
-            NodeValue::Text(text) => self.compile(node, text, (site, Some("false"))),
+            NodeValue::Text(text) => self.compile(node, text, site, Some("false")),
             NodeValue::Bool(flag) => {
                 let text = if *flag { "true" } else { "false" };
-                self.compile(node, text, (site, None))
+                self.compile(node, text, site, None)
             }
             NodeValue::Null
             | NodeValue::Int(_)
@@ -79,7 +79,7 @@ impl Reader<'_, '_> {
     ) -> Option<Expression> {
         self.problems.note_as(node, || [Form::Text]);
         if let NodeValue::Text(text) = &node.value {
-            return self.compile(node, text, (site, None));
+            return self.compile(node, text, site, None);
         }
         self.expected_expression(node, expected);
         None
@@ -95,7 +95,7 @@ impl Reader<'_, '_> {
             .note_as(node, || [Form::Text, Form::Number, Form::Flag, Form::Null]);
         match &node.value {
             NodeValue::Text(text) => {
-                let compiled = self.compile(node, text, (site.needed(), Some("null")));
+                let compiled = self.compile(node, text, site.needed(), Some("null"));
                 compiled.map(ValueSource::Expression)
             }
             NodeValue::Null => Some(ValueSource::Literal(Value::Null)),
@@ -136,7 +136,8 @@ impl Reader<'_, '_> {
         &mut self,
         node: &Node,
         text: &str,
-        (place, instead): (ExpressionSite<'_>, Option<&'static str>),
+        place: ExpressionSite<'_>,
+        instead: Option<&'static str>,
     ) -> Option<Expression> {
         if node.is_anchored && node.notation == Notation::Plain {
             let meant = meant_value(self.problems.text(), node.span.start, node.is_in_flow);
@@ -167,7 +168,8 @@ impl Reader<'_, '_> {
                         (true, false) => Absence::Fails,
                         (false, _) => Absence::CountsAsFalse,
                     };
-                    self.doubt(node, text, &site, (absence, instead));
+                    let found = doubts(text, &site, absence, instead, &self.variables);
+                    self.note_doubts(node, text, found);
                 }
                 Some(expression)
             }
@@ -190,14 +192,7 @@ impl Reader<'_, '_> {
     }
 
     /// Notes what its author probably does not mean. It is told when nothing is wrong.
-    fn doubt(
-        &mut self,
-        node: &Node,
-        text: &str,
-        site: &Site<'_>,
-        usage: (Absence, Option<&'static str>),
-    ) {
-        let found = doubts(text, site, usage, &self.variables);
+    fn note_doubts(&mut self, node: &Node, text: &str, found: Doubts) {
         for problem in found.problems {
             let range = self.place_of(node, text, problem.range);
             let suggestion = problem.suggestion;

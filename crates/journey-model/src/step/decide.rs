@@ -28,7 +28,7 @@ pub(super) fn read(
         .take("else")
         .and_then(|node| names.target(reader, node))
         .unwrap_or(context.next);
-    let point = read_point(reader, fields, (placement, arms), Position::Step)?;
+    let point = read_point(reader, fields, placement, arms, Position::Step)?;
     Some(DecideStep {
         point,
         targets: arms

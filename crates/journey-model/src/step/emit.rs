@@ -64,16 +64,11 @@ fn read_properties(
 ) -> Option<Vec<(String, ValueSource)>> {
     let entries = Fields::of(node, "`properties` of an `emit`", reader.problems)?.rest();
     let mut properties = Vec::new();
-    for Entry { key, value } in entries {
-        let source = reader.value_source(value, ExpressionSite::at(Position::Step));
+    for entry in entries {
+        let source = reader.value_source(&entry.value, ExpressionSite::at(Position::Step));
         let Some(source) = source else { continue };
-        check_declared(
-            reader,
-            event,
-            (&key.text, &key.span),
-            (&source, &value.span),
-        );
-        properties.push((key.text.clone(), source));
+        check_declared(reader, event, entry, &source);
+        properties.push((entry.key.text.clone(), source));
     }
     Some(properties)
 }
@@ -82,9 +77,11 @@ fn read_properties(
 fn check_declared(
     reader: &mut Reader<'_, '_>,
     event: Option<&EventName>,
-    (name, name_span): (&String, &std::ops::Range<usize>),
-    (source, source_span): (&ValueSource, &std::ops::Range<usize>),
+    entry: &Entry,
+    source: &ValueSource,
 ) {
+    let Entry { key, value: node } = entry;
+    let name = &key.text;
     let known = reader.known;
     let Some((event, schema)) = event.and_then(|event| Some((event, known.schemas.event(event)?)))
     else {
@@ -97,13 +94,13 @@ fn check_declared(
             let suggestion = near.map(|meant| format!("did you mean `{meant}`?"));
             reader
                 .problems
-                .error_with(name_span.clone(), message, suggestion);
+                .error_with(key.span.clone(), message, suggestion);
         }
         (Some(expected), ValueSource::Literal(value)) if !fits(*expected, value) => {
             let found = value.kind();
             let message =
                 format!("`{name}` of event `{event}` is declared {expected}, found {found}");
-            reader.problems.error_only(source_span.clone(), message);
+            reader.problems.error_only(node.span.clone(), message);
         }
         (Some(_), _) => {}
     }

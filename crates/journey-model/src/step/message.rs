@@ -94,7 +94,7 @@ pub(super) fn read_channels(
         let contents = reader.known.contents.as_ref();
         let variants = content.and_then(|id| contents?.get(id));
         if let (Some(variants), Some(content)) = (variants, content) {
-            check_variant(reader, item, (&channel, content), variants);
+            check_variant(reader, item, &channel, content, variants);
         }
         channels.push(channel);
     }
@@ -105,12 +105,13 @@ pub(super) fn read_channels(
 fn check_variant(
     reader: &mut Reader<'_, '_>,
     node: &Node,
-    (channel, content): (&Channel, &ContentId),
+    channel: &Channel,
+    content: &ContentId,
     variants: &BTreeMap<Channel, Needs>,
 ) {
     if let Some(needs) = variants.get(channel) {
         for read in &needs.names {
-            doubt(reader, node, (channel, content), read);
+            doubt(reader, node, channel, content, read);
         }
         for lack in lacks(needs, reader.entrances) {
             let message = format!(
@@ -144,7 +145,8 @@ fn check_variant(
 fn doubt(
     reader: &mut Reader<'_, '_>,
     node: &Node,
-    (channel, content): (&Channel, &ContentId),
+    channel: &Channel,
+    content: &ContentId,
     read: &BareRead,
 ) {
     let path = read.path.as_str();

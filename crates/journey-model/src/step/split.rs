@@ -33,7 +33,7 @@ pub(super) fn read(
             let advice = "put `else` last";
             reader.problems.error(item.span.clone(), message, advice);
         }
-        arms.extend(read_arm(reader, item, (site, context)));
+        arms.extend(read_arm(reader, item, site, context));
     }
     (reader.problems.n_errors() == n_errors).then_some(arms)
 }
@@ -41,7 +41,8 @@ pub(super) fn read(
 fn read_arm(
     reader: &mut Reader<'_, '_>,
     node: &Node,
-    (site, context): (ExpressionSite<'_>, &KindContext<'_>),
+    site: ExpressionSite<'_>,
+    context: &KindContext<'_>,
 ) -> Option<SplitArm> {
     let mut fields = Fields::of(node, "an arm of `split`", reader.problems)?;
     let [when, otherwise] = fields.take_one_of(["when", "else"]);

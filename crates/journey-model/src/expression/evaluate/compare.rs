@@ -18,7 +18,8 @@ impl<'a> Evaluation<'a> {
     pub(super) fn compare(
         &mut self,
         comparison: Comparison,
-        (left, right): (&Operand<'a>, &Operand<'a>),
+        left: &Operand<'a>,
+        right: &Operand<'a>,
         sides: &[Node; 2],
     ) -> Outcome<'a> {
         let Some(ordering) = self.order(left, right, sides)? else {
@@ -133,10 +134,10 @@ impl<'a> Evaluation<'a> {
             return Ok(self.order_of_texts(left, right, sides)?.is_eq());
         }
         if let (Some(n_left), Some(n_right)) = (left.n_items(), right.n_items()) {
-            return self.equal_lists((left, n_left), (right, n_right), sides);
+            return Ok(n_left == n_right && self.equal_lists(left, right, n_left, sides)?);
         }
         if let (Some(n_left), Some(n_right)) = (left.n_entries(), right.n_entries()) {
-            return self.equal_maps((left, n_left), (right, n_right), sides);
+            return Ok(n_left == n_right && self.equal_maps(left, right, n_left, sides)?);
         }
         match (left, right) {
             (Operand::Null, Operand::Null) => Ok(true),
@@ -156,17 +157,16 @@ impl<'a> Evaluation<'a> {
         }
     }
 
+    /// Compares two lists that both have `length` items.
     fn equal_lists(
         &mut self,
-        (left, n_left): (&Operand<'a>, usize),
-        (right, n_right): (&Operand<'a>, usize),
+        left: &Operand<'a>,
+        right: &Operand<'a>,
+        length: usize,
         sides: &[Node; 2],
     ) -> Result<bool, EvaluationError> {
-        if n_left != n_right {
-            return Ok(false);
-        }
-        self.spend(n_left)?;
-        for idx in 0..n_left {
+        self.spend(length)?;
+        for idx in 0..length {
             if let (Some(left), Some(right)) = (left.item(idx), right.item(idx))
                 && !self.equal(&left, &right, sides)?
             {
@@ -176,16 +176,15 @@ impl<'a> Evaluation<'a> {
         Ok(true)
     }
 
+    /// Compares two maps that both have `length` entries.
     fn equal_maps(
         &mut self,
-        (left, n_left): (&Operand<'a>, usize),
-        (right, n_right): (&Operand<'a>, usize),
+        left: &Operand<'a>,
+        right: &Operand<'a>,
+        length: usize,
         sides: &[Node; 2],
     ) -> Result<bool, EvaluationError> {
-        if n_left != n_right {
-            return Ok(false);
-        }
-        self.spend(n_left)?;
+        self.spend(length)?;
         for key in left.keys() {
             let name = key.as_text().unwrap_or_default();
             let (Some(left), Some(right)) = (left.field(name), right.field(name)) else {

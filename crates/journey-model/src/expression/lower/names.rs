@@ -78,7 +78,16 @@ impl Lowering<'_> {
                         "`now` is a time and has no fields: call `now.getHours()`, or use `local.hour`",
                     );
                 }
-                Some(root) => return self.field_of_root(root, operand.id, field, (mode, id)),
+                Some(root) => {
+                    if let Some(reason) = self.site.refusal(root) {
+                        let range = self.parsed.range(operand.id);
+                        return self.refuse(
+                            range,
+                            format!("`{}` cannot be used here: {reason}", root.name()),
+                        );
+                    }
+                    return self.field_of_root(root, field, mode, id);
+                }
                 None => return self.unknown_name(operand.id, name, false),
             }
         }
@@ -100,15 +109,11 @@ impl Lowering<'_> {
     fn field_of_root(
         &mut self,
         root: Root,
-        root_id: u64,
         field: &str,
-        (mode, id): (SelectMode, u64),
+        mode: SelectMode,
+        id: u64,
     ) -> Option<Node> {
         let name = root.name();
-        if let Some(reason) = self.site.refusal(root) {
-            let range = self.parsed.range(root_id);
-            return self.refuse(range, format!("`{name}` cannot be used here: {reason}"));
-        }
         let field_range = self.parsed.field_range(id, field);
         if let Some(place) = place_of(root, field) {
             if let Some(reason) = self.site.refusal_of(place) {
