@@ -90,7 +90,7 @@ fn verdict(
             .within(&workspace)
             .as_drawn_by(journey, test),
     );
-    let mut world = World::new(&drawn, (journey, workspace), test.start, is_over)?;
+    let mut world = World::new(&drawn, journey, workspace, test.start, is_over)?;
     let differences = match world.play(test) {
         Ok(()) => world.differences(&test.expect)?,
         Err(Fault::OfTest(fault)) => vec![fault],

@@ -57,7 +57,8 @@ pub(super) struct World {
 impl World {
     pub(super) fn new(
         catalog: &Arc<Catalog>,
-        (journey, workspace): (&JourneyId, WorkspaceId),
+        journey: &JourneyId,
+        workspace: WorkspaceId,
         start: Timestamp,
         is_over: &IsOver,
     ) -> Result<Self, PartitionError> {
