@@ -70,7 +70,8 @@ impl AttributionStudy {
     /// Credits the event `goal`, worth its property `value`, to the values of these fields.
     #[must_use]
     pub fn new(
-        (goal, value): (String, Option<String>),
+        goal: String,
+        value: Option<String>,
         fields: Vec<String>,
         rule: AttributionRule,
         within: TimeSpan,

@@ -66,8 +66,8 @@ pub(super) async fn attribution(
         Rule::Even => AttributionRule::Even,
     };
     let has_values = arguments.value.is_some();
-    let goal = (arguments.goal, arguments.value);
-    let study = AttributionStudy::new(goal, arguments.of, rule, arguments.within);
+    let (goal, value) = (arguments.goal, arguments.value);
+    let study = AttributionStudy::new(goal, value, arguments.of, rule, arguments.within);
     let attribution = reader.analyze(&arguments.events, study).await?;
     if output.is_json() {
         return output.json(&attribution);

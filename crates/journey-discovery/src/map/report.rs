@@ -160,7 +160,9 @@ impl Map {
             transitions,
             paths: paths(sums, names, ranked(&sums.paths).take(options.n_walks)),
             paths_to_goal: paths(sums, names, to_goal.take(options.n_walks)),
-            loops: loops.map(|it| Walk::of(it, names)).collect(),
+            loops: loops
+                .map(|(steps, walked)| Walk::of(steps, walked, names))
+                .collect(),
             shortfall: walks.iter().map(|it| it.shortfall).max().unwrap_or(0),
             moment_of_truth: (goal.filter(|_| sums.n_reached > 0))
                 .and_then(|goal| MomentOfTruth::among(&outcomes(sums, names, goal))),
@@ -187,7 +189,7 @@ impl Walk {
         steps.cloned().collect()
     }
 
-    fn of((steps, walked): (&Vec<Name>, &Walked), names: &Names) -> Self {
+    fn of(steps: &[Name], walked: &Walked, names: &Names) -> Self {
         Self {
             steps: names.texts(steps),
             count: walked.n_times,
@@ -233,15 +235,15 @@ fn paths<'s>(
     let told: Vec<_> = told.collect();
     let mut variants: BTreeMap<&[Name], Vec<Walk>> =
         told.iter().map(|it| (&it.0[..], Vec::new())).collect();
-    for variant in ranked(&sums.variants) {
-        let of_path = variants.get_mut(&without_loops(variant.0, |_, _| {})[..]);
+    for (steps, walked) in ranked(&sums.variants) {
+        let of_path = variants.get_mut(&without_loops(steps, |_, _| {})[..]);
         if let Some(of_path) = of_path.filter(|it| it.len() < VARIANTS_TOLD_MAX) {
-            of_path.push(Walk::of(variant, names));
+            of_path.push(Walk::of(steps, walked, names));
         }
     }
-    let path = |it: (&Vec<Name>, &Walked)| Path {
-        variants: variants.remove(&it.0[..]).unwrap_or_default(),
-        walk: Walk::of(it, names),
+    let path = |(steps, walked): (&Vec<Name>, &Walked)| Path {
+        variants: variants.remove(&steps[..]).unwrap_or_default(),
+        walk: Walk::of(steps, walked, names),
     };
     told.into_iter().map(path).collect()
 }

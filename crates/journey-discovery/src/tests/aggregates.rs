@@ -53,9 +53,9 @@ fn each_goal_is_attributed_once_by_its_rule() {
         (AttributionRule::First, "- 1 4, a 1 10, b 0 0, old 0 0"),
         (AttributionRule::Even, "- 1 4, a 0.5 5, b 0.5 5, old 0 0"),
     ] {
-        let goal = ("buy".to_owned(), Some("total".to_owned()));
         let study = AttributionStudy::new(
-            goal,
+            "buy".to_owned(),
+            Some("total".to_owned()),
             vec!["feature".to_owned()],
             rule,
             TimeSpan::from_secs(300),
