@@ -295,7 +295,7 @@ impl ContactFact {
                 due_at,
                 message,
                 ..
-            } => digest::gather(&mut contact.digests, (cap, *due_at), message),
+            } => digest::gather(&mut contact.digests, cap, *due_at, message),
             Self::DigestDue { cap } => {
                 contact.digests.remove(cap);
             }

@@ -250,7 +250,7 @@ impl JourneyCounts {
         stamp: Timestamp,
         format: StoredFormat,
     ) {
-        self.record_skip_reason(count, (customer, stamp), format);
+        self.record_skip_reason(count, customer, stamp, format);
         match count {
             Count::Entered {
                 step,
@@ -395,7 +395,8 @@ impl JourneyCounts {
     fn record_skip_reason(
         &mut self,
         count: Count<'_>,
-        (customer, stamp): (&CustomerKey, Timestamp),
+        customer: &CustomerKey,
+        stamp: Timestamp,
         format: StoredFormat,
     ) {
         let tells_day = format >= StoredFormat::SKIP_REASONS_OF_DAY;

@@ -224,7 +224,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
             effect,
             attempt,
             outcome,
-        } => settle::decide(turn, *generation, (*effect, *attempt), outcome),
+        } => settle::decide(turn, *generation, *effect, *attempt, outcome),
         Command::ReplayDeadLetter {
             generation,
             effect,

@@ -18,8 +18,8 @@ use std::sync::Arc;
 use journey_model::Ask;
 use journey_types::{EventName, InstanceNumber, JourneyId, Timestamp, Value};
 
-pub(crate) use self::choice::rank;
 pub use self::choice::{Choice, Question, RankedArm};
+pub(crate) use self::choice::{ChoiceInputs, rank};
 pub use self::fact::LearningFact;
 pub use self::habits::Habit;
 pub use self::model::{ArmStanding, Learned, Model, half_width};

@@ -80,6 +80,19 @@ struct Line<'a> {
     said: &'a [u8],
 }
 
+/// The fields of a new line that precede its phrases.
+#[derive(Clone, Copy)]
+pub(crate) struct LineHead {
+    /// The stamp of the fact.
+    pub(crate) stamp: Timestamp,
+    /// The sequence number of the fact.
+    pub(crate) sequence: Sequence,
+    /// The instance that the line is about, if any.
+    pub(crate) instance: Option<InstanceNumber>,
+    /// Whether the fact was recorded for a merged identifier.
+    pub(crate) is_of_member: bool,
+}
+
 impl Timeline {
     /// How many lines there are.
     #[must_use]
@@ -106,11 +119,10 @@ impl Timeline {
         let mut rest = packed;
         while !rest.is_empty() {
             let line = take_line(&mut rest)?;
-            let of = (line.sequence, line.instance);
             match form {
                 TimelineForm::Words => {
                     let text = std::str::from_utf8(line.said).ok()?;
-                    timeline.push_text(line.stamp, of, text);
+                    timeline.push_text(line.stamp, line.sequence, line.instance, text);
                 }
                 TimelineForm::Phrases if phrases::are_phrases(line.said) => {
                     timeline.n_entries = timeline.n_entries.checked_add(1)?;
@@ -178,24 +190,25 @@ impl Timeline {
     pub fn push_text(
         &mut self,
         stamp: Timestamp,
-        of: (Sequence, Option<InstanceNumber>),
+        sequence: Sequence,
+        instance: Option<InstanceNumber>,
         text: &str,
     ) {
         let mut said = Phrases::up_to(usize::MAX);
         said.say(Phrase::Text, &[text.into()]);
-        self.append(stamp, of, &said, false);
+        let head = LineHead {
+            stamp,
+            sequence,
+            instance,
+            is_of_member: false,
+        };
+        self.append(head, &said);
     }
 
     /// Adds a line; the oldest ones make room, and decisions among them are kept.
-    pub(crate) fn push(
-        &mut self,
-        stamp: Timestamp,
-        of: (Sequence, Option<InstanceNumber>),
-        said: &Phrases,
-        is_of_member: bool,
-    ) {
+    pub(crate) fn push(&mut self, head: LineHead, said: &Phrases) {
         self.close_segment_if_due();
-        self.append(stamp, of, said, is_of_member);
+        self.append(head, said);
     }
 
     /// Leaves of a stretch only what the customer said under its own id: every other line may quote
@@ -219,13 +232,13 @@ impl Timeline {
         }
     }
 
-    fn append(
-        &mut self,
-        stamp: Timestamp,
-        (sequence, instance): (Sequence, Option<InstanceNumber>),
-        said: &Phrases,
-        is_of_member: bool,
-    ) {
+    fn append(&mut self, head: LineHead, said: &Phrases) {
+        let LineHead {
+            stamp,
+            sequence,
+            instance,
+            is_of_member,
+        } = head;
         if self.is_empty() && self.marks.next_segment == 0 {
             self.marks.complete_since = stamp;
         }
@@ -329,8 +342,7 @@ impl FromIterator<TimelineEntry> for Timeline {
     fn from_iter<I: IntoIterator<Item = TimelineEntry>>(entries: I) -> Self {
         let mut timeline = Self::default();
         for entry in entries {
-            let of = (entry.sequence, entry.instance);
-            timeline.push_text(entry.stamp, of, &entry.text);
+            timeline.push_text(entry.stamp, entry.sequence, entry.instance, &entry.text);
         }
         timeline
     }

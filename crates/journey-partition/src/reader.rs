@@ -178,7 +178,8 @@ impl CommittedReader for SharedReplica {
         CanaryPlaces::of(
             catalog,
             replica.counts(),
-            (replica.partition().get(), n_partitions),
+            replica.partition().get(),
+            n_partitions,
         )
     }
 

@@ -179,7 +179,7 @@ fn customer() -> CustomerState {
     let stamp = Timestamp::from_unix_ms(5);
     state
         .timeline
-        .push_text(stamp, (Sequence::new(3), None), "born");
+        .push_text(stamp, Sequence::new(3), None, "born");
     state
 }
 

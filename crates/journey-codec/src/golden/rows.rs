@@ -224,8 +224,10 @@ pub(super) fn customer() -> CustomerState {
     };
     state.incidents.dead_letters = BTreeMap::from([(EffectKey::own(5), Arc::new(letter))]);
     quarantine(&mut state);
-    let of = (Sequence::new(6), Some(InstanceNumber::new(4)));
-    state.timeline.push_text(at(60), of, "sent cart/reminder");
+    let (sequence, instance) = (Sequence::new(6), Some(InstanceNumber::new(4)));
+    state
+        .timeline
+        .push_text(at(60), sequence, instance, "sent cart/reminder");
     state
 }
 

@@ -7,6 +7,7 @@ use crate::limits::TIMELINE_LINE_SIZE_BYTES_MAX;
 use crate::phrases::Phrases;
 use crate::printer;
 use crate::state::CustomerState;
+use crate::timeline::LineHead;
 use crate::traces::Told;
 
 /// Adds a fact that people want to see; the machinery between such facts is left to the journal.
@@ -21,9 +22,13 @@ pub(super) fn remember(state: &mut CustomerState, fact: &Fact) {
     }
     let mut said = Phrases::up_to(TIMELINE_LINE_SIZE_BYTES_MAX);
     printer::tell(&fact.body, &mut said);
-    let of = (fact.sequence, instance);
-    let is_of_member = state.identity.speaker.is_some();
-    state.timeline.push(fact.stamp, of, &said, is_of_member);
+    let head = LineHead {
+        stamp: fact.stamp,
+        sequence: fact.sequence,
+        instance,
+        is_of_member: state.identity.speaker.is_some(),
+    };
+    state.timeline.push(head, &said);
 }
 
 /// Whether the fact is a return among others, which would push everything else out: of those in a

@@ -143,7 +143,7 @@ fn hold(
         .peekable();
     caps.peek()?;
     let held = caps.filter_map(|(id, cap)| {
-        let until = free_at(look, (id, cap), ask, counted)?;
+        let until = free_at(look, id, cap, ask, counted)?;
         Some(Hold {
             until,
             action: cap.action,
@@ -179,14 +179,15 @@ fn is_of_kind(cap: &Cap, ask: Ask<'_>) -> bool {
 /// When the cap has room for the message, if it has none now.
 fn free_at(
     look: Look<'_>,
-    (id, cap): (&CapId, &Cap),
+    id: &CapId,
+    cap: &Cap,
     ask: Ask<'_>,
     counted: &[Counted<'_>],
 ) -> Option<Timestamp> {
     let is_alike = |other| scope_of(cap, other) == scope_of(cap, ask);
     let counts = counted
         .iter()
-        .filter(|it| is_alike(it.message) && counts(look, (id, cap), it));
+        .filter(|it| is_alike(it.message) && counts(look, id, cap, it));
     frees_at(look, cap, counts.map(|it| it.at).collect())
 }
 
@@ -201,7 +202,7 @@ fn scope_of<'m>(cap: &Cap, message: Ask<'m>) -> &'m str {
 }
 
 /// Whether the cap counts the message now.
-fn counts(look: Look<'_>, (id, cap): (&CapId, &Cap), counted: &Counted<'_>) -> bool {
+fn counts(look: Look<'_>, id: &CapId, cap: &Cap, counted: &Counted<'_>) -> bool {
     let names_cap = |journey: &JourneyId| {
         let plan = look.catalog.newest_plan(journey);
         plan.is_some_and(|plan| plan.policy.caps.contains(id))

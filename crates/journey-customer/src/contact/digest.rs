@@ -51,7 +51,8 @@ pub struct GatheredMessage {
 /// Adds a message to those of its cap, which are sent then.
 pub(super) fn gather(
     digests: &mut BTreeMap<CapId, Digest>,
-    (cap, due_at): (&CapId, Timestamp),
+    cap: &CapId,
+    due_at: Timestamp,
     message: &Arc<GatheredMessage>,
 ) {
     let digest = digests.entry(cap.clone()).or_default();

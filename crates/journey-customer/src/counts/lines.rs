@@ -29,7 +29,8 @@ pub struct SkipReasonLine<'c> {
 /// The place of a line among others: place by place, and there the most frequent first.
 #[must_use]
 pub fn skip_reason_order<'t>(
-    (kind, name): (&'t str, &'t str),
+    kind: &'t str,
+    name: &'t str,
     n: u64,
     text: &'t str,
 ) -> impl Ord + use<'t> {
@@ -63,8 +64,7 @@ impl JourneyCounts {
             }
         }
         fn order<'l>(line: &'l SkipReasonLine<'_>) -> impl Ord + use<'l> {
-            let place = (line.place.kind(), line.place.name());
-            skip_reason_order(place, line.n, &line.text)
+            skip_reason_order(line.place.kind(), line.place.name(), line.n, &line.text)
         }
         lines.sort_by(|one, other| order(one).cmp(&order(other)));
         lines

@@ -114,7 +114,7 @@ fn expire(turn: &mut Turn<'_>, row: &OutboxRow) -> Reply {
     message::expire(turn, row, reason);
     match &row.body {
         _ if row.is_replay() => {}
-        EffectBody::Message(body) => message::lose(turn, (row, body), reason),
+        EffectBody::Message(body) => message::lose(turn, row, body, reason),
         EffectBody::Work(_) => work::fail(turn, row.effect, reason),
     }
     Reply::Withdrawn {

@@ -36,9 +36,9 @@ pub(super) fn give_up(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) {
     match &row.body {
         _ if row.is_replay() => {}
         EffectBody::Message(body) if row.is_cancelled() => {
-            message::lose(turn, (row, body), reason);
+            message::lose(turn, row, body, reason);
         }
-        EffectBody::Message(body) => message::fall_back(turn, (row, body), reason),
+        EffectBody::Message(body) => message::fall_back(turn, row, body, reason),
         EffectBody::Work(_) => work::fail(turn, row.effect, reason),
     }
 }
@@ -46,7 +46,8 @@ pub(super) fn give_up(turn: &mut Turn<'_>, row: &OutboxRow, reason: &str) {
 /// A worker said late that a dead letter had gone out after all.
 pub(super) fn settle_late(
     turn: &mut Turn<'_>,
-    (effect, attempt): (EffectKey, u32),
+    effect: EffectKey,
+    attempt: u32,
     outcome: &Outcome,
 ) -> bool {
     let is_done = match outcome {

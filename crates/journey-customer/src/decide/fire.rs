@@ -28,7 +28,7 @@ pub(super) fn decide(turn: &mut Turn<'_>) -> Reply {
         turn.review_standing_due(due_at);
         turn.send_digests(due_at);
         for (number, kind) in due_now(turn, due_at) {
-            n_fired += u32::from(fire(turn, number, (kind, due_at)));
+            n_fired += u32::from(fire(turn, number, kind, due_at));
         }
         turn.advance();
     }
@@ -61,11 +61,7 @@ fn due_now(turn: &Turn<'_>, due_at: Timestamp) -> Vec<(InstanceNumber, TimerKind
 }
 
 /// Lets one timer take effect if it is still armed; false when it changes nothing.
-fn fire(
-    turn: &mut Turn<'_>,
-    number: InstanceNumber,
-    (kind, due_at): (TimerKind, Timestamp),
-) -> bool {
+fn fire(turn: &mut Turn<'_>, number: InstanceNumber, kind: TimerKind, due_at: Timestamp) -> bool {
     let Some(instance) = turn.state().instances.get(&number).cloned() else {
         return false;
     };
@@ -92,7 +88,7 @@ fn fire(
     if kind == TimerKind::Recheck {
         return recheck(turn, &position, due_at);
     }
-    record_fired(turn, &position, (kind, due_at));
+    record_fired(turn, &position, kind, due_at);
     let step = position.step;
     match kind {
         TimerKind::Delay => turn.go(&position, Departure::Done, step.next),
@@ -118,7 +114,7 @@ fn recheck<'a>(turn: &mut Turn<'a>, position: &Position<'a>, due_at: Timestamp) 
     let ages = |condition: &Expression| condition.dependencies().ages;
     match turn.consequence(position, ages) {
         Some(consequence) => {
-            record_fired(turn, position, (TimerKind::Recheck, due_at));
+            record_fired(turn, position, TimerKind::Recheck, due_at);
             turn.carry_out(position, consequence);
             true
         }
@@ -129,11 +125,11 @@ fn recheck<'a>(turn: &mut Turn<'a>, position: &Position<'a>, due_at: Timestamp) 
     }
 }
 
-fn record_fired(turn: &mut Turn<'_>, position: &Position<'_>, timer: (TimerKind, Timestamp)) {
+fn record_fired(turn: &mut Turn<'_>, position: &Position<'_>, timer: TimerKind, due_at: Timestamp) {
     turn.record(InstanceFact::TimerFired {
         instance: position.instance_ref(),
-        timer: timer.0,
-        due_at: timer.1,
+        timer,
+        due_at,
     });
 }
 

@@ -22,14 +22,16 @@ pub(super) fn decide(
         event.customer,
         turn.state().key
     );
-    take(turn, (event, event), (mode, 0))
+    take(turn, event, event, mode, 0)
 }
 
 /// The same for an event as this customer has it, and as it was sent: to one of its identifiers.
 pub(super) fn take(
     turn: &mut Turn<'_>,
-    (event, sent): (&Arc<CustomerEvent>, &Arc<CustomerEvent>),
-    (mode, depth): (IngestMode, u8),
+    event: &Arc<CustomerEvent>,
+    sent: &Arc<CustomerEvent>,
+    mode: IngestMode,
+    depth: u8,
 ) -> Result<Reply, Rejection> {
     turn.refuse_erased(event.occurred_at)?;
     let fingerprint = Fingerprint::of(turn.context.cluster_key, &event.source, &event.id);

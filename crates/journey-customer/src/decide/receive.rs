@@ -79,7 +79,7 @@ fn open(turn: &mut Turn<'_>, body: &RelayBody) -> Result<(), Rejection> {
             via,
             link,
             transfer,
-        } => turn.take_member((member, via, *link), transfer.as_deref()),
+        } => turn.take_member(member, via, *link, transfer.as_deref()),
         RelayBody::Event { event, mode, depth } => {
             let member = &event.customer.customer;
             let own = Arc::new(CustomerEvent {
@@ -87,7 +87,7 @@ fn open(turn: &mut Turn<'_>, body: &RelayBody) -> Result<(), Rejection> {
                 ..CustomerEvent::clone(event)
             });
             let taken = turn.speaking_for(member, |turn| {
-                ingest::take(turn, (&own, event), (*mode, *depth))
+                ingest::take(turn, &own, event, *mode, *depth)
             });
             return unless_for_good(taken);
         }
@@ -103,10 +103,7 @@ fn open(turn: &mut Turn<'_>, body: &RelayBody) -> Result<(), Rejection> {
             outcome,
         } => {
             return unless_for_good(settle::of_emitter(
-                turn,
-                (emitter, *sequence),
-                *attempt,
-                outcome,
+                turn, emitter, *sequence, *attempt, outcome,
             ));
         }
         RelayBody::Unlink { member, link } => turn.unlink(member, *link),
@@ -120,7 +117,7 @@ fn open(turn: &mut Turn<'_>, body: &RelayBody) -> Result<(), Rejection> {
             member,
             is_of_its_past,
             counted,
-        } => turn.take_earlier((member, *is_of_its_past), counted),
+        } => turn.take_earlier(member, *is_of_its_past, counted),
         RelayBody::Disown { identifiers } => return turn.disown(identifiers),
         RelayBody::Readmit => return turn.readmit(),
         RelayBody::Import { origin, share } => return turn.import(origin, share),

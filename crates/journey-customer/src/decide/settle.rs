@@ -21,7 +21,8 @@ use crate::turn::Turn;
 pub(super) fn decide(
     turn: &mut Turn<'_>,
     generation: Generation,
-    (effect, attempt): (EffectKey, u32),
+    effect: EffectKey,
+    attempt: u32,
     outcome: &Outcome,
 ) -> Result<Reply, Rejection> {
     let state = turn.state();
@@ -30,7 +31,7 @@ pub(super) fn decide(
         origin => state.identity.merges.emitters.get(&origin),
     };
     match emitter.cloned() {
-        Some(emitter) => of_emitter(turn, (&emitter, effect.sequence), attempt, outcome),
+        Some(emitter) => of_emitter(turn, &emitter, effect.sequence, attempt, outcome),
         None => Ok(Reply::Settled),
     }
 }
@@ -38,7 +39,8 @@ pub(super) fn decide(
 /// The same by who emitted the effect. The outcome of one that has moved goes after it.
 pub(super) fn of_emitter(
     turn: &mut Turn<'_>,
-    (emitter, sequence): (&CustomerId, Sequence),
+    emitter: &CustomerId,
+    sequence: Sequence,
     attempt: u32,
     outcome: &Outcome,
 ) -> Result<Reply, Rejection> {
@@ -64,7 +66,7 @@ pub(super) fn of_emitter(
             is_news(row, attempt, outcome)
         }
         None => {
-            if dead_letters::settle_late(turn, (effect, attempt), outcome) {
+            if dead_letters::settle_late(turn, effect, attempt, outcome) {
                 return Ok(Reply::Recorded);
             }
             is_late_receipt(turn, effect, outcome)

@@ -39,7 +39,7 @@ impl EffectFact {
                 attempt,
                 until,
                 worker,
-            } => claim(state, (*effect, *attempt), *until, worker),
+            } => claim(state, *effect, *attempt, *until, worker),
             Self::Withdrawn {
                 effect,
                 reason,
@@ -148,7 +148,8 @@ fn escalate(state: &mut CustomerState, effect: EffectKey, escalated_to: Option<&
 /// Marks a row as handed to a worker.
 fn claim(
     state: &mut CustomerState,
-    (effect, attempt): (EffectKey, u32),
+    effect: EffectKey,
+    attempt: u32,
     until: Timestamp,
     worker: &str,
 ) {

@@ -20,7 +20,8 @@ impl CanaryPlaces {
     pub fn of(
         catalog: &Catalog,
         counts: &BTreeMap<(JourneyId, DefinitionVersion), JourneyCounts>,
-        (partition, n_partitions): (u32, u32),
+        partition: u32,
+        n_partitions: u32,
     ) -> Self {
         let places = catalog.controls.iter().filter_map(|(journey, control)| {
             let canary = control.canary.as_ref()?;

@@ -82,7 +82,7 @@ impl CustomerState {
             self.identity.merges.stretch_of(named),
         );
         let mut sifted = Incidents::clone(&self.incidents);
-        let is_shared = |row: &OutboxRow| row.is_shared(named, (own, brought));
+        let is_shared = |row: &OutboxRow| row.is_shared(named, own, brought);
         sifted
             .dead_letters
             .retain(|_, it| is_shared(&it.row) == may_quote);
@@ -140,7 +140,7 @@ pub(super) fn forget_names(state: &mut CustomerState, named: &Named) {
     if let Some(stretch) = state.identity.stretch_of(named) {
         // It also keeps the marks of segments, which an empty timeline is stored without.
         let told = "left out what may tell of somebody who was split off and is erased";
-        (state.timeline).push_text(state.stamp, (state.last_sequence, None), told);
+        (state.timeline).push_text(state.stamp, state.last_sequence, None, told);
         state.timeline.leave_out(&stretch);
     }
     let identity = &mut *state.identity;
@@ -162,7 +162,7 @@ impl Holdings {
     pub(crate) fn disown(&mut self, named: &Named, stretch: Option<Stretch>) {
         let brought = self.merges.stretch_of(named);
         for row in self.outbox.values_mut() {
-            if row.is_shared(named, (stretch, brought)) {
+            if row.is_shared(named, stretch, brought) {
                 Arc::make_mut(row).blank(named);
                 let reason = self.dead_letters.get_mut(&row.effect);
                 reason
@@ -212,7 +212,7 @@ impl Holdings {
 
 impl OutboxRow {
     /// Whether it was written while its customer, or the member that brought it, was one with any of them.
-    fn is_shared(&self, named: &Named, (own, brought): (Option<Stretch>, Option<Stretch>)) -> bool {
+    fn is_shared(&self, named: &Named, own: Option<Stretch>, brought: Option<Stretch>) -> bool {
         let is_of = |stretch: Option<Stretch>| stretch.is_some_and(|it| it.spans(self.created_at));
         let emitter = self.emitter.as_ref();
         is_of(own) || emitter.is_some_and(|it| named.contains_key(it) || is_of(brought))

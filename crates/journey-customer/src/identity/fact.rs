@@ -201,7 +201,7 @@ impl IdentityFact {
             Self::Sent(message) => send(identity, message),
             Self::ResendArmed { at } => identity.resend_at = Some(*at),
             Self::Delivered { numbers } => deliver(identity, numbers, stamp),
-            Self::Received { sender, number } => receive(identity, *sender, (*number, stamp)),
+            Self::Received { sender, number } => receive(identity, *sender, *number, stamp),
             Self::LinkSet { link } => identity.link.clone_from(link),
             Self::HoldingsSet {
                 holdings,
@@ -255,9 +255,9 @@ impl IdentityFact {
     }
 }
 
-fn receive(identity: &mut Identity, sender: u64, newest: (Sequence, Timestamp)) {
+fn receive(identity: &mut Identity, sender: u64, number: Sequence, stamp: Timestamp) {
     let received = &mut identity.received;
-    received.insert(sender, newest);
+    received.insert(sender, (number, stamp));
     if received.len() > SENDERS_MAX {
         let oldest = received
             .iter()
@@ -297,7 +297,7 @@ fn forget(state: &mut CustomerState) {
 }
 
 fn reduce_to(state: &mut CustomerState, remains: &Remains, is_pseudonymized: bool) {
-    *state = remains.tombstone(state.key.clone(), (state.last_sequence, state.stamp));
+    *state = remains.tombstone(state.key.clone(), state.last_sequence, state.stamp);
     state.identity.is_pseudonymized = is_pseudonymized;
 }
 

@@ -48,9 +48,14 @@ impl Remains {
 
     /// The tombstone of that address, as of a fact and its stamp.
     #[must_use]
-    pub fn tombstone(&self, key: CustomerKey, as_of: (Sequence, Timestamp)) -> CustomerState {
+    pub fn tombstone(
+        &self,
+        key: CustomerKey,
+        last_sequence: Sequence,
+        stamp: Timestamp,
+    ) -> CustomerState {
         let mut state = CustomerState::new(key);
-        (state.last_sequence, state.stamp) = as_of;
+        (state.last_sequence, state.stamp) = (last_sequence, stamp);
         (state.generation, state.next_instance) = (self.generation, self.next_instance);
         state.dedupe.next_segment = self.next_id_segment;
         state.standing.operation = self.operation;

@@ -26,7 +26,7 @@ impl InstanceFact {
                 from,
                 how,
                 to,
-            } => step_move(state, instance.number, (from, how), to.as_ref()),
+            } => step_move(state, instance.number, from, how, to.as_ref()),
             Self::Waiting { position, wait } => wait_on(of(state, position.instance), wait),
             Self::TimerFired {
                 instance,
@@ -67,7 +67,7 @@ impl InstanceFact {
                 paused_total,
                 delayed_by,
                 timers,
-            } => pauses::resume(state, *instance, (*paused_total, *delayed_by), timers),
+            } => pauses::resume(state, *instance, *paused_total, *delayed_by, timers),
             Self::WaitMoved {
                 instance,
                 operation,
@@ -198,7 +198,8 @@ fn enter(state: &mut CustomerState, entered: &InstanceEntered) {
 fn step_move(
     state: &mut CustomerState,
     number: InstanceNumber,
-    (from, how): (&StepId, &Departure),
+    from: &StepId,
+    how: &Departure,
     to: Option<&StepId>,
 ) {
     let stamp = state.stamp;

@@ -20,6 +20,14 @@ pub struct Question {
     pub context: BTreeMap<String, Value>,
 }
 
+/// The inputs of a choice, which are logged with it.
+pub(crate) struct ChoiceInputs {
+    /// The value of each feature of the decision point.
+    pub(crate) features: Vec<f64>,
+    /// The context of the question; null for a step.
+    pub(crate) context: Value,
+}
+
 /// The answer.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Choice {

@@ -50,7 +50,7 @@ pub struct ArmStanding<'l> {
 /// Half of the way from bound to bound for the mean of so many, which vary so much each: the normal-mixture
 /// confidence sequence of Waudby-Smith and others, which may be read after every case.
 #[must_use]
-pub fn half_width(cases: f64, variance: f64, (error_chance, tightest_at): (f64, f64)) -> f64 {
+pub fn half_width(cases: f64, variance: f64, error_chance: f64, tightest_at: f64) -> f64 {
     let log = -2.0 * error_chance.ln();
     let rho2 = (log + log.ln() + 1.0) / tightest_at;
     let k = cases * rho2 + 1.0;
@@ -76,7 +76,9 @@ impl Learned {
     #[must_use]
     pub fn model(
         &self,
-        (workspace, subject, shape): (&WorkspaceId, &JourneyId, u64),
+        workspace: &WorkspaceId,
+        subject: &JourneyId,
+        shape: u64,
         name: &str,
     ) -> &Model {
         static EMPTY: Model = Model {
@@ -103,26 +105,26 @@ impl Learned {
         workspace: &WorkspaceId,
         point: &DecisionPoint,
     ) -> Vec<ArmStanding<'_>> {
-        let of = (
-            workspace,
-            &point.placement,
-            shape_of(&point.features, point.window),
-        );
-        let models: Vec<&Model> = point.arms.iter().map(|arm| self.model(of, arm)).collect();
+        let shape = shape_of(&point.features, point.window);
+        let models: Vec<&Model> = point
+            .arms
+            .iter()
+            .map(|arm| self.model(workspace, &point.placement, shape, arm))
+            .collect();
         let [n, rewarded, harmed, r, rr] =
             [Term::Cases, Term::Rewarded, Term::Harmed, Term::R, Term::Rr]
                 .map(|term| models.iter().map(|it| it.get(term)).sum::<f64>());
         // With one toss of a coin, so that it is never 0.
         let variance = ((rr - r * r / n.max(1.0)).max(0.0) + 0.25) / (n + 1.0);
-        let level = (ERROR_CHANCE / models.len() as f64, TIGHTEST_AT);
+        let error_chance = ERROR_CHANCE / models.len() as f64;
+        let width = |cases, variance| half_width(cases, variance, error_chance, TIGHTEST_AT);
         let standings = models.into_iter().map(|model| {
             let [w, wr, ww, wwr, wwrr] =
                 [Term::W, Term::Wr, Term::Ww, Term::Wwr, Term::Wwrr].map(|term| model.get(term));
             let (value, n_effective) = (wr / w.max(1.0), w * w / ww.max(1.0));
             let own_variance = (wwrr - 2.0 * value * wwr) / ww + value * value;
             let has_bounds = n_effective >= CASES_MIN && n_effective * rewarded / n >= OUTCOMES_MIN;
-            let half =
-                has_bounds.then(|| half_width(n_effective, own_variance.max(variance), level));
+            let half = has_bounds.then(|| width(n_effective, own_variance.max(variance)));
             let (n_own, n_others) = (model.cases(), n - model.cases());
             // Without chance an arm for those in trouble would be taken for its cause.
             let is_retired = point.explore > 0.0
@@ -133,7 +135,7 @@ impl Learned {
                         harmed / n,
                         model.harmed() / n_own - (harmed - model.harmed()) / n_others,
                     );
-                    excess > half_width(n_own * n_others / n, share * (1.0 - share), level)
+                    excess > width(n_own * n_others / n, share * (1.0 - share))
                 };
             ArmStanding {
                 model,

@@ -5,6 +5,7 @@ use journey_types::Value;
 
 use super::StepFailure;
 use crate::Departure;
+use crate::learning::ChoiceInputs;
 use crate::turn::{EvaluationSubject, Position, Turn};
 
 pub(super) fn run<'a>(
@@ -23,12 +24,11 @@ pub(super) fn run<'a>(
         .first()
         .and_then(|first| (0..).zip(&point.arms).find(|(_, arm)| **arm == first.arm));
     let id = chosen.map(|_| {
-        turn.log_choice(
-            point,
-            (&choice, features),
-            Some(turn.root_of(number)),
-            Value::Null,
-        )
+        let inputs = ChoiceInputs {
+            features,
+            context: Value::Null,
+        };
+        turn.log_choice(point, &choice, inputs, Some(turn.root_of(number)))
     });
     let told = [("id", id), ("arm", chosen.map(|(_, arm)| arm.clone()))]
         .map(|(name, text)| (name.to_owned(), Value::Text(text.unwrap_or_default())));

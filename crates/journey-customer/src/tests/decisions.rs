@@ -277,7 +277,9 @@ steps:
         .unwrap();
     let tenths = (0..10).map(|tenth| {
         last.learned.model(
-            (&last.state.key.workspace, &plan.journey, shape),
+            &last.state.key.workspace,
+            &plan.journey,
+            shape,
             &format!("goal foreseen {tenth}"),
         )
     });

@@ -13,7 +13,7 @@ channels: { email: { address: customer.traits.email, suppress_on: [complained] }
 ";
 
 /// Ingests an event, and leaves its requests to address records unanswered.
-fn ingest(world: &mut World, name: &str, (property, text): (&str, &str)) {
+fn ingest(world: &mut World, name: &str, property: &str, text: &str) {
     let mut event = world.new_event(name);
     let value = Value::text(text);
     event.properties.insert(property.to_owned(), value);
@@ -33,10 +33,10 @@ fn resend(world: &mut World) -> i64 {
 #[test]
 fn lookups_back_off_until_a_suppression_joins_them() {
     let mut world = World::new(POLICY);
-    ingest(&mut world, "identify", ("email", "ann@home.example"));
+    ingest(&mut world, "identify", "email", "ann@home.example");
     let pauses = [(); 6].map(|()| resend(&mut world));
     assert_eq!(pauses, [10, 30, 90, 270, 300, 300]);
 
-    ingest(&mut world, "message_complained", ("channel", "email"));
+    ingest(&mut world, "message_complained", "channel", "email");
     assert_eq!([(); 3].map(|()| resend(&mut world)), [1, 3, 3]);
 }

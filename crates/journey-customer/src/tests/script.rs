@@ -230,7 +230,8 @@ impl World {
             self.note("nothing to change");
             return;
         };
-        self.store((DocumentKind::Control, journey), changed.to_document());
+        let (source, hash) = changed.to_document();
+        self.store(DocumentKind::Control, journey, source, hash);
     }
 
     /// An operator says something of a global variable.
@@ -243,10 +244,11 @@ impl World {
             until: span.map(|span| self.now.plus(span)),
             said: Instruction::new(self.now, "ops"),
         };
-        self.store((DocumentKind::ContextValue, fact), value.to_document());
+        let (source, hash) = value.to_document();
+        self.store(DocumentKind::ContextValue, fact, source, hash);
     }
 
-    fn store(&mut self, (kind, id): (DocumentKind, &str), (source, hash): (String, String)) {
+    fn store(&mut self, kind: DocumentKind, id: &str, source: String, hash: String) {
         let version = self.next_version(kind, id);
         self.documents.push(PublishedDocument {
             kind,

@@ -68,7 +68,7 @@ fn a_line_takes_little_more_than_its_text() {
     let mut timeline = Timeline::default();
     let stamp = Timestamp::from_unix_ms(1_800_000_000_000);
     let instance = Some(InstanceNumber::new(3));
-    timeline.push_text(stamp, (Sequence::new(900), instance), "event advanced");
+    timeline.push_text(stamp, Sequence::new(900), instance, "event advanced");
     assert_eq!(timeline.size_bytes(), 13 + "event advanced".len());
 }
 

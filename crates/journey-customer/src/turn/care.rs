@@ -30,6 +30,15 @@ const SURVEYS: [(&str, [f64; 3], [f64; 4]); 3] = [
 /// What the sentiment of a text weighs.
 const OF_TEXT: [f64; 4] = [0.4, 0.0, 0.0, 0.0];
 
+/// The cause of a change of emotion.
+struct Signal<'s> {
+    /// Its label in the emotion curve.
+    name: String,
+    source: &'s SourceName,
+    /// From 0 to 1.
+    confidence: f64,
+}
+
 impl Turn<'_> {
     fn cares(&self) -> bool {
         self.context.catalog.policies.care.is_used
@@ -91,7 +100,7 @@ impl Turn<'_> {
         }
         for (value, weights) in signals {
             // One that does not read stands in the curve all the same, so that its author sees it.
-            let signal = format!(
+            let name = format!(
                 "{}{}",
                 event.name,
                 value.map_or(" (its value does not read)", |_| "")
@@ -101,22 +110,22 @@ impl Turn<'_> {
                 weights.map(|it| it * value.unwrap_or_default().clamp(-1.0, 1.0) * confidence),
             );
             let change = change.faded(self.stamp.since(event.occurred_at));
-            self.feel((signal, &event.source, confidence), change, mode);
+            let signal = Signal {
+                name,
+                source: &event.source,
+                confidence,
+            };
+            self.feel(signal, change, mode);
         }
     }
 
-    fn feel(
-        &mut self,
-        (signal, source, confidence): (String, &SourceName, f64),
-        change: Emotion,
-        mode: IngestMode,
-    ) {
+    fn feel(&mut self, signal: Signal<'_>, change: Emotion, mode: IngestMode) {
         let emotion = self.state.care.emotion(self.stamp).plus(change);
         let point = CurvePoint {
             at: self.stamp,
-            signal,
-            source: source.clone(),
-            confidence: Level::of(confidence),
+            signal: signal.name,
+            source: signal.source.clone(),
+            confidence: Level::of(signal.confidence),
             change,
             emotion,
         };

@@ -58,7 +58,7 @@ impl<'a> Turn<'a> {
         let taken = branches.find(|(branch_idx, branch)| {
             matches!(&branch.trigger, WaitTrigger::When { condition, rising }
                 if is_looked_at(condition)
-                    && self.branch_turned_true(position, (*branch_idx, condition, *rising)))
+                    && self.branch_turned_true(position, *branch_idx, condition, *rising))
         });
         taken.map(|(branch_idx, branch)| Consequence::Branch(branch_idx, branch))
     }
@@ -78,7 +78,9 @@ impl<'a> Turn<'a> {
     pub(super) fn branch_turned_true(
         &self,
         position: &Position<'a>,
-        (branch_idx, condition, rising): (u16, &Expression, bool),
+        branch_idx: u16,
+        condition: &Expression,
+        rising: bool,
     ) -> bool {
         let was_true = || position.instance.wait.when_values.get(&branch_idx) == Some(&true);
         let subject = EvaluationSubject::of(&position.instance, position.plan);

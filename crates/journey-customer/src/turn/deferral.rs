@@ -4,6 +4,7 @@
 use journey_model::{StepKind, WaitTrigger};
 use journey_types::{CustomerEvent, InstanceNumber, JourneyId};
 
+use super::listen::PlacedMatch;
 use super::{ConditionPlace, Position, Turn};
 use crate::instance::InstanceFact;
 use crate::step::wait_until;
@@ -34,7 +35,8 @@ impl<'a> Turn<'a> {
                     .instances
                     .get(&instance.number)
                     .is_some_and(|it| wait_until::foreseen(it, &wait.id, branch_idx).is_some());
-                if !is_known && self.matches((matching, place), instance, plan, event) {
+                let pattern = PlacedMatch { matching, place };
+                if !is_known && self.matches(pattern, instance, plan, event) {
                     self.record(InstanceFact::MatchedEarly {
                         instance: instance.number,
                         step: wait.id.clone(),

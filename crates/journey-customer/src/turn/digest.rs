@@ -31,7 +31,8 @@ impl<'a> Turn<'a> {
     pub(super) fn gather(
         &mut self,
         intent: &Intent<'a>,
-        (cap, due_at): (&CapId, Timestamp),
+        cap: &CapId,
+        due_at: Timestamp,
         reason: &Reason,
     ) {
         let messages = match &intent.gathered {
@@ -108,7 +109,7 @@ impl<'a> Turn<'a> {
                         true => Digest::PAUSED,
                         false => self.stamp.plus(HELD_BACK_LOOK_MIN),
                     };
-                    self.gather(&intent, (cap, due_at), &Reason::Paused);
+                    self.gather(&intent, cap, due_at, &Reason::Paused);
                 }
                 Ok(_) => wanted.push(intent),
             }
@@ -172,7 +173,7 @@ impl<'a> Turn<'a> {
         }
         if let Some(earliest) = held.iter().map(|(until, ..)| *until).min() {
             for (_, reason, item) in held {
-                self.gather(&item, (cap, earliest), &reason);
+                self.gather(&item, cap, earliest, &reason);
             }
         }
         cleared
@@ -202,7 +203,7 @@ impl<'a> Turn<'a> {
                 if stays {
                     message::withdraw_items(self, item.instance.number, |_| true, "of a split");
                 } else if let Some(intent) = self.intent_of(cap, item) {
-                    self.gather(&intent, (cap, self.stamp), &Reason::DigestChanged);
+                    self.gather(&intent, cap, self.stamp, &Reason::DigestChanged);
                 }
             }
         }

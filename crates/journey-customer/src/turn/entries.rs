@@ -133,7 +133,7 @@ impl<'a> Turn<'a> {
                 let candidate = Candidate { plan, entry, key };
                 self.admit(candidate, self.admission(candidate));
             }
-            Err(detail) => self.refuse_entry((plan, entry), KEY_INVALID, detail),
+            Err(detail) => self.refuse_entry(plan, entry, KEY_INVALID, detail),
         }
     }
 
@@ -153,7 +153,7 @@ impl<'a> Turn<'a> {
         let key = match self.key_of(plan, entry) {
             Ok(key) => key,
             Err(detail) => {
-                self.refuse_entry((plan, entry), KEY_INVALID, detail);
+                self.refuse_entry(plan, entry, KEY_INVALID, detail);
                 return Reply::NotEnrolled {
                     reason: KEY_INVALID,
                 };
@@ -227,8 +227,7 @@ impl<'a> Turn<'a> {
     fn admit(&mut self, candidate: Candidate<'a, '_>, admission: Admission) {
         match admission {
             Admission::Refuse(reason) => {
-                let refused = (candidate.plan, candidate.entry);
-                self.refuse_entry(refused, reason, String::new());
+                self.refuse_entry(candidate.plan, candidate.entry, reason, String::new());
             }
             Admission::Queue => self.queue_entry(candidate),
             Admission::Enter { restarting } => {

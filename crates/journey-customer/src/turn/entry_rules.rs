@@ -79,7 +79,8 @@ impl Turn<'_> {
     /// Refuses an entry whose rule matches, with what is known beyond the reason.
     pub(super) fn refuse_entry(
         &mut self,
-        (plan, entry): (&Plan, &EntrySource),
+        plan: &Plan,
+        entry: &EntrySource,
         reason: &str,
         detail: String,
     ) {

@@ -7,6 +7,7 @@ use journey_model::{Content, LocaleFit, MessageAwait};
 use journey_types::limits::EMIT_DEPTH_MAX;
 use journey_types::{Channel, ContentVersion, MessageStatus, Timestamp, Value};
 
+use super::tracking::Refusal;
 use super::{EvaluationSubject, Position, Turn};
 use crate::arbiter::{self, Intent, IntentOrigin, Reason, Ruling, address_traits};
 use crate::contact::DigestItems;
@@ -104,7 +105,7 @@ impl<'a> Turn<'a> {
                 }
             },
             Ruling::Defer { until, reason } => self.defer(intent, until, &reason),
-            Ruling::Gather { cap, until, reason } => self.gather(intent, (&cap, until), &reason),
+            Ruling::Gather { cap, until, reason } => self.gather(intent, &cap, until, &reason),
             Ruling::Refuse(reason) => {
                 let reason = reason.code();
                 self.refuse(intent, MessageStatus::Suppressed, &reason);
@@ -147,13 +148,18 @@ impl<'a> Turn<'a> {
             None => vec![intent.instance.clone()],
         };
         let content = &intent.message.content;
+        let refusal = Refusal {
+            content,
+            status,
+            reason,
+        };
         for instance in instances {
             let effect = self.record(EffectFact::MessageRefused {
                 instance: instance.clone(),
                 content: content.clone(),
                 reason: reason.to_owned(),
             });
-            self.track_refusal(effect.into(), (&instance, content), status, reason);
+            self.track_refusal(effect.into(), &instance, refusal);
         }
     }
 

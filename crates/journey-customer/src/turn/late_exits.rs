@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use journey_model::ExitTrigger;
 use journey_types::{CustomerEvent, InstanceNumber};
 
+use super::listen::PlacedMatch;
 use super::{ConditionPlace, EvaluationSubject, Turn};
 use crate::effect::{OutboxRow, Request};
 use crate::step::message;
@@ -45,12 +46,12 @@ impl Turn<'_> {
     fn ending_by(&self, request: &Request<'_>, event: &CustomerEvent) -> Option<String> {
         let (scope, plan) = (request.scope?, request.plan(self.context.catalog)?);
         let subject = EvaluationSubject::of_fallback(scope, request.step, plan);
-        let keyed = (scope.key.as_deref(), subject);
+        let key = scope.key.as_deref();
         let exit = plan.exits.iter().find(|exit| {
             let place = ConditionPlace::Exit(&exit.reason);
             match &exit.trigger {
                 ExitTrigger::Event(matching) => {
-                    self.matches_as((matching, place), keyed, plan, event)
+                    self.matches_as(PlacedMatch { matching, place }, key, subject, event)
                 }
                 ExitTrigger::When(condition) => {
                     self.changes
@@ -60,10 +61,10 @@ impl Turn<'_> {
             }
         });
         let goal = || {
-            plan.goals.iter().filter(|goal| goal.exit).find(|goal| {
-                let reached_by = (&goal.reached_by, ConditionPlace::Goal(&goal.id));
-                self.matches_as(reached_by, keyed, plan, event)
-            })
+            plan.goals
+                .iter()
+                .filter(|goal| goal.exit)
+                .find(|goal| self.matches_as(PlacedMatch::of_goal(goal), key, subject, event))
         };
         let exit = exit.map(|exit| format!("exit {} matched", exit.reason));
         exit.or_else(|| goal().map(|goal| format!("goal {} was reached", goal.id)))

@@ -22,6 +22,23 @@ use crate::limits::GOALS_COUNT_FOR;
 use crate::skip_reason::SkipReason;
 use crate::step::{message, wait_until};
 
+/// An event pattern with its place in the journey, where evaluation errors are reported.
+#[derive(Clone, Copy)]
+pub(super) struct PlacedMatch<'m> {
+    pub(super) matching: &'m EventMatch,
+    pub(super) place: ConditionPlace<'m>,
+}
+
+impl<'m> PlacedMatch<'m> {
+    /// The pattern that reaches a goal.
+    pub(super) fn of_goal(goal: &'m Goal) -> Self {
+        Self {
+            matching: &goal.reached_by,
+            place: ConditionPlace::Goal(&goal.id),
+        }
+    }
+}
+
 impl<'a> Turn<'a> {
     /// Every instance hears the event, in order of number, then the goals of ended ones.
     pub(super) fn listen(&mut self, event: &Arc<CustomerEvent>) {
@@ -141,8 +158,9 @@ impl<'a> Turn<'a> {
             .filter(|it| it.listeners.of_event(&event.name).is_some());
         plan.is_some_and(|plan| {
             let place = ConditionPlace::Step(&instance.step);
-            plan.event_matches()
-                .any(|it| self.matches((it, place), instance, plan, event))
+            plan.event_matches().any(|matching| {
+                self.matches(PlacedMatch { matching, place }, instance, plan, event)
+            })
         })
     }
 
@@ -155,7 +173,7 @@ impl<'a> Turn<'a> {
         let exit = plan.exits.iter().find(|exit| match &exit.trigger {
             ExitTrigger::Event(matching) => {
                 let place = ConditionPlace::Exit(&exit.reason);
-                self.matches((matching, place), instance, plan, event)
+                self.matches(PlacedMatch { matching, place }, instance, plan, event)
             }
             ExitTrigger::When(condition) => {
                 self.changes
@@ -186,7 +204,7 @@ impl<'a> Turn<'a> {
                 .open_goals
                 .get(&goal.id)
                 .is_some_and(|until| until.is_none_or(|until| at <= until));
-            let reached_by = (&goal.reached_by, ConditionPlace::Goal(&goal.id));
+            let reached_by = PlacedMatch::of_goal(goal);
             if is_open && self.matches(reached_by, instance, plan, event) {
                 self.reach(instance.to_ref(), goal);
                 if goal.exit && ending.is_none() {
@@ -219,10 +237,10 @@ impl<'a> Turn<'a> {
             input: watched.entry.input(),
             ..EvaluationSubject::outside(plan)
         };
-        let subject = (watched.key.as_deref(), subject);
+        let key = watched.key.as_deref();
         let counts_still = at <= watched.until;
-        let reached_by = (&goal.reached_by, ConditionPlace::Goal(&goal.id));
-        if counts_still && self.matches_as(reached_by, subject, plan, event) {
+        let reached_by = PlacedMatch::of_goal(goal);
+        if counts_still && self.matches_as(reached_by, key, subject, event) {
             let instance = InstanceRef {
                 number: watched.instance,
                 journey: watched.journey.clone(),
@@ -284,12 +302,12 @@ impl<'a> Turn<'a> {
             .zip(branches)
             .find(|(branch_idx, branch)| match &branch.trigger {
                 WaitTrigger::Event { matching, .. } => {
-                    self.matches((matching, place), instance, plan, event)
+                    self.matches(PlacedMatch { matching, place }, instance, plan, event)
                 }
                 WaitTrigger::When { condition, rising } => {
                     self.changes
                         .touch(condition.dependencies(), instance.number)
-                        && self.branch_turned_true(position, (*branch_idx, condition, *rising))
+                        && self.branch_turned_true(position, *branch_idx, condition, *rising)
                 }
                 WaitTrigger::After { .. } | WaitTrigger::At { .. } => false,
             })
@@ -307,14 +325,10 @@ impl<'a> Turn<'a> {
                 continue;
             };
             let trigger = &branches[usize::from(*branch_idx)].trigger;
+            let place = ConditionPlace::Step(&step.id);
             if let WaitTrigger::Event { matching, .. } = trigger
                 && wait_until::foreseen(instance, &step.id, *branch_idx).is_none()
-                && self.matches(
-                    (matching, ConditionPlace::Step(&step.id)),
-                    instance,
-                    plan,
-                    event,
-                )
+                && self.matches(PlacedMatch { matching, place }, instance, plan, event)
             {
                 self.record(InstanceFact::MatchedEarly {
                     instance: instance.number,
@@ -329,47 +343,43 @@ impl<'a> Turn<'a> {
 
     pub(super) fn matches(
         &self,
-        (matching, place): (&EventMatch, ConditionPlace<'_>),
+        pattern: PlacedMatch<'_>,
         instance: &Instance,
         plan: &Plan,
         event: &CustomerEvent,
     ) -> bool {
         // The name first: for most events nothing else is looked at.
         let key = instance.key.as_deref();
-        matching.event == event.name
-            && self.matches_as(
-                (matching, place),
-                (key, EvaluationSubject::of(instance, plan)),
-                plan,
-                event,
-            )
+        pattern.matching.event == event.name
+            && self.matches_as(pattern, key, EvaluationSubject::of(instance, plan), event)
     }
 
     pub(super) fn matches_as(
         &self,
-        (matching, place): (&EventMatch, ConditionPlace<'_>),
-        (key, subject): (Option<&str>, EvaluationSubject<'_>),
-        plan: &Plan,
+        pattern: PlacedMatch<'_>,
+        key: Option<&str>,
+        subject: EvaluationSubject<'_>,
         event: &CustomerEvent,
     ) -> bool {
+        let PlacedMatch { matching, place } = pattern;
         if matching.event != event.name {
             return false;
         }
         let subject = subject.with_event(event);
         let has_key = match &matching.match_key {
             MatchKey::Any => true,
-            MatchKey::JourneyKey => match &plan.key {
+            MatchKey::JourneyKey => match subject.plan.and_then(|plan| plan.key.as_ref()) {
                 // Of the event, not of the call by which the instance entered.
                 Some(of_event) => {
                     let subject = EvaluationSubject {
                         input: None,
                         ..subject
                     };
-                    self.gives_key((of_event, place), subject, key)
+                    self.gives_key(of_event, place, subject, key)
                 }
                 None => false,
             },
-            MatchKey::Expression(of_event) => self.gives_key((of_event, place), subject, key),
+            MatchKey::Expression(of_event) => self.gives_key(of_event, place, subject, key),
         };
         let condition = matching.condition.as_ref();
         has_key && condition.is_none_or(|condition| self.holds(condition, subject, place))
@@ -378,7 +388,8 @@ impl<'a> Turn<'a> {
     /// What gives no key is no match, and told.
     fn gives_key(
         &self,
-        (of_event, place): (&Expression, ConditionPlace<'_>),
+        of_event: &Expression,
+        place: ConditionPlace<'_>,
         subject: EvaluationSubject<'_>,
         key: Option<&str>,
     ) -> bool {

@@ -214,17 +214,14 @@ impl<'a> Turn<'a> {
 
     /// Counts an instance for an operation.
     fn touch(&mut self, operation: &Operation, instance: &Instance, change: InstanceChange) {
-        self.touch_at(
-            operation,
-            (instance.to_ref(), instance.step.clone()),
-            change,
-        );
+        self.touch_at(operation, instance.to_ref(), instance.step.clone(), change);
     }
 
     fn touch_at(
         &mut self,
         operation: &Operation,
-        (instance, step): (InstanceRef, StepId),
+        instance: InstanceRef,
+        step: StepId,
         change: InstanceChange,
     ) {
         let operation = operation.number;

@@ -118,14 +118,14 @@ impl<'a> Turn<'a> {
                     && is_noted(self, *id)
             };
             let asked: Vec<Asked<'a>> = conditions.iter().filter(is_asked).collect();
-            let review = self.review(&asked, (None, false));
+            let review = self.review(&asked, None, false);
             self.record_review(review);
         }
     }
 
     fn look_again(&mut self, asked: Vec<Asked<'a>>, due_at: Option<Timestamp>) {
         // What cannot be evaluated is news only where something it reads has changed.
-        let review = self.review(&asked, (due_at, due_at.is_none()));
+        let review = self.review(&asked, due_at, due_at.is_none());
         let (begun, ended) = (review.begun.clone(), review.ended.clone());
         self.record_review(review);
         for (id, condition) in asked {
@@ -137,7 +137,7 @@ impl<'a> Turn<'a> {
                 }
                 ConditionOwner::Journey(journey) => {
                     if self.state.standing.met.contains(&id) {
-                        self.enter_qualified((id, journey), begun.contains(&id));
+                        self.enter_qualified(id, journey, begun.contains(&id));
                     }
                 }
             }
@@ -168,7 +168,7 @@ impl<'a> Turn<'a> {
     }
 
     /// Lets in whoever has come to qualify, or may enter once more and still does.
-    fn enter_qualified(&mut self, (id, journey): (ConditionId, &JourneyId), has_begun: bool) {
+    fn enter_qualified(&mut self, id: ConditionId, journey: &JourneyId, has_begun: bool) {
         let Some(plan) = self.context.catalog.newest_plan(journey) else {
             return;
         };
@@ -185,7 +185,7 @@ impl<'a> Turn<'a> {
 
     /// Holds the customer against conditions. Given are the instant whose looks are due, and
     /// whether it is told what cannot be evaluated.
-    fn review(&self, asked: &[Asked<'a>], (due_at, is_told): (Option<Timestamp>, bool)) -> Review {
+    fn review(&self, asked: &[Asked<'a>], due_at: Option<Timestamp>, is_told: bool) -> Review {
         let mut review = Review::default();
         let standing = &self.state.standing;
         for (id, condition) in asked {

@@ -10,6 +10,14 @@ use crate::effect::{EffectBody, OutboxRow};
 use crate::fact::InstanceRef;
 use crate::limits::STATUS_REASON_SIZE_BYTES_MAX;
 
+/// A message that was stopped before it reached the outbox.
+#[derive(Clone, Copy)]
+pub(super) struct Refusal<'r> {
+    pub(super) content: &'r ContentId,
+    pub(super) status: MessageStatus,
+    pub(super) reason: &'r str,
+}
+
 impl Turn<'_> {
     /// Records the new status of an outbox row, after the fact that changed the row. Calls and
     /// tasks have no status.
@@ -56,10 +64,14 @@ impl Turn<'_> {
     pub(super) fn track_refusal(
         &mut self,
         effect: EffectKey,
-        (instance, content): (&InstanceRef, &ContentId),
-        status: MessageStatus,
-        reason: &str,
+        instance: &InstanceRef,
+        refusal: Refusal<'_>,
     ) {
+        let Refusal {
+            content,
+            status,
+            reason,
+        } = refusal;
         if self.stores_messaging() {
             let message = TrackedMessage {
                 status,

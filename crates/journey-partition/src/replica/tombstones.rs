@@ -28,8 +28,8 @@ impl Replica {
         let place = Place::of(&self.cluster_key, &customer.pseudonym(&self.cluster_key));
         let tombstone = self.state_as_it_lies(&place)?.filter(|it| was_created(it));
         Ok(tombstone.map(|tombstone| {
-            let as_of = (tombstone.last_sequence, tombstone.stamp);
-            let mut state = Remains::of(&tombstone).tombstone(customer.clone(), as_of);
+            let (sequence, stamp) = (tombstone.last_sequence, tombstone.stamp);
+            let mut state = Remains::of(&tombstone).tombstone(customer.clone(), sequence, stamp);
             state.identity.is_pseudonymized = true;
             Arc::new(state)
         }))
@@ -47,7 +47,7 @@ impl Replica {
             let pseudonym = customer.pseudonym(&self.cluster_key);
             self.put_tombstone(
                 lsn,
-                remains.tombstone(pseudonym, (event.sequence, event.stamp)),
+                remains.tombstone(pseudonym, event.sequence, event.stamp),
             )?;
         } else if let IdentityFact::Exhumed(_) = fact {
             // A restore does not count the tombstones that it finds in place of customers.

@@ -104,7 +104,7 @@ pub(crate) fn merge(sum: &mut Vec<wire::ObstacleCount>, others: Vec<wire::Obstac
         }
     }
     fn order(met: &wire::ObstacleCount) -> impl Ord + use<'_> {
-        skip_reason_order((&met.place, &met.name), met.count, &met.text)
+        skip_reason_order(&met.place, &met.name, met.count, &met.text)
     }
     sum.sort_by(|one, other| order(one).cmp(&order(other)));
 }

@@ -120,7 +120,13 @@ pub(super) async fn report(
         .into_iter()
         .flat_map(|fate| (0..10).map(move |tenth| (fate, tenth)));
     let calibration = tenths.filter_map(|(fate, tenth)| {
-        let model = learned.model(predicted?, &format!("{fate} foreseen {tenth}"));
+        let (workspace, journey, shape) = predicted?;
+        let model = learned.model(
+            workspace,
+            journey,
+            shape,
+            &format!("{fate} foreseen {tenth}"),
+        );
         model
             .foreseen_and_met()
             .map(|(foreseen, met)| wire::Calibration {

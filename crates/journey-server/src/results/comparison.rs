@@ -142,7 +142,7 @@ impl Difference {
 
 /// Half of the way from bound to bound for the mean of so many, which vary so much each.
 fn half_width(people: f64, variance: f64, error_chance: f64) -> f64 {
-    journey_customer::half_width(people, variance, (error_chance, TIGHTEST_AT))
+    journey_customer::half_width(people, variance, error_chance, TIGHTEST_AT)
 }
 
 /// The number of customers from which on something holds that comes with more of them.

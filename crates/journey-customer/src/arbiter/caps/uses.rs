@@ -52,7 +52,7 @@ pub fn cap_uses(state: &CustomerState, catalog: &Catalog, at: Timestamp) -> Vec<
         if cap.scope == CapScope::Customer && is_active {
             times_by_scope.insert("", Vec::new());
         }
-        for it in counted.iter().filter(|it| counts(look, (id, cap), it)) {
+        for it in counted.iter().filter(|it| counts(look, id, cap, it)) {
             let times = times_by_scope.entry(scope_of(cap, it.message));
             times.or_default().push(it.at);
         }

@@ -65,7 +65,8 @@ pub(super) fn take_kept(state: &mut CustomerState, number: InstanceNumber) {
 pub(super) fn resume(
     state: &mut CustomerState,
     number: InstanceNumber,
-    (paused_total, delayed_by): (TimeSpan, TimeSpan),
+    paused_total: TimeSpan,
+    delayed_by: TimeSpan,
     timers: &[ArmedTimer],
 ) {
     let stamp = state.stamp;

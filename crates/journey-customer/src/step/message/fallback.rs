@@ -18,11 +18,7 @@ use crate::turn::{Raising, Turn};
 const MESSAGE_FAILED: &str = "message_failed";
 
 /// A channel failed for good: asks the arbiter for the next one, or gives the message up.
-pub(crate) fn fall_back(
-    turn: &mut Turn<'_>,
-    (row, body): (&OutboxRow, &MessageBody),
-    reason: &str,
-) {
+pub(crate) fn fall_back(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody, reason: &str) {
     if let Some(digest) = &body.digest {
         let failed = failed_channels(row, body);
         let cap = turn.context.catalog.policies.caps.get(&digest.cap);
@@ -52,7 +48,7 @@ pub(crate) fn fall_back(
             depth: body.depth,
         });
     } else {
-        lose(turn, (row, body), reason);
+        lose(turn, row, body, reason);
     }
 }
 
@@ -75,14 +71,14 @@ pub(crate) fn bounce(turn: &mut Turn<'_>, effect: EffectKey, reason: &str, is_pe
     }
     let reason = &reason[..reason.floor_char_boundary(REASON_SIZE_BYTES_MAX)];
     if let Some((row, body)) = sent.as_ref().and_then(|row| Some((row, row.message()?))) {
-        fall_back(turn, (row, body), reason);
+        fall_back(turn, row, body, reason);
     } else if let Some(position) = awaiting(turn, effect) {
         turn.fail(&position, reason.to_owned());
     }
 }
 
 /// The message of this row will not be sent any more, on no channel.
-pub(crate) fn lose(turn: &mut Turn<'_>, (row, body): (&OutboxRow, &MessageBody), reason: &str) {
+pub(crate) fn lose(turn: &mut Turn<'_>, row: &OutboxRow, body: &MessageBody, reason: &str) {
     let lost = Lost {
         instance: instance_ref(row),
         step: &row.step,

@@ -174,7 +174,7 @@ fn lead_on(turn: &mut Turn<'_>, row: &OutboxRow, reason: String) {
         if let EffectBody::Message(body) = &row.body
             && !row.is_replay()
         {
-            fall_back(turn, (row, body), &reason);
+            fall_back(turn, row, body, &reason);
         }
     } else if let Some(position) = awaiting(turn, row.effect)
         && let StepKind::Message(message) = &position.step.kind

@@ -23,9 +23,12 @@ impl World {
                 let mut operation =
                     Operation::clone(&self.catalog.operations[&words.parse().unwrap()]);
                 operation.cancelled = Some(Instruction::new(self.now, "ops"));
+                let (source, hash) = operation.to_document();
                 self.store(
-                    (DocumentKind::Operations, &operation.document_id()),
-                    operation.to_document(),
+                    DocumentKind::Operations,
+                    &operation.document_id(),
+                    source,
+                    hash,
                 );
             }
             _ => {
@@ -66,10 +69,8 @@ impl World {
             return self.note(&format!("refused: {reason}"));
         }
         for (journey, control) in draft.changed_controls() {
-            self.store(
-                (DocumentKind::Control, journey.as_str()),
-                control.to_document(),
-            );
+            let (source, hash) = control.to_document();
+            self.store(DocumentKind::Control, journey.as_str(), source, hash);
         }
         for (journey, version) in &draft.republished {
             let key = (DocumentKind::Journey, journey.as_str());
@@ -77,11 +78,14 @@ impl World {
             let earlier = documents
                 .find(|it| (it.kind, it.id.as_str()) == key && it.version == version.get());
             let earlier = earlier.unwrap().clone();
-            self.store(key, (earlier.source, earlier.hash));
+            self.store(earlier.kind, &earlier.id, earlier.source, earlier.hash);
         }
+        let (source, hash) = draft.operation.to_document();
         self.store(
-            (DocumentKind::Operations, &draft.operation.document_id()),
-            draft.operation.to_document(),
+            DocumentKind::Operations,
+            &draft.operation.document_id(),
+            source,
+            hash,
         );
     }
 

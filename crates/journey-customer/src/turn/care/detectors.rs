@@ -25,8 +25,21 @@ const VIEWS: [&str; 2] = ["page_viewed", "screen_viewed"];
 /// The `channel` of a sighting whose page a property has named.
 const REAL_PAGE: &str = "page";
 
-/// The detector, what it is about, and its weight.
-pub(super) type Finding = (Detector, String, f64);
+/// A sign of struggle that a detector found.
+pub(super) struct Finding {
+    pub(super) detector: Detector,
+    /// The event name, page, target or topic that the finding concerns.
+    pub(super) about: String,
+    pub(super) weight: f64,
+}
+
+fn sighting_of(event: &CustomerEvent, about: &str, channel: &str) -> Sighting {
+    Sighting {
+        at: event.occurred_at,
+        about: about.to_owned(),
+        channel: channel.to_owned(),
+    }
+}
 
 impl Turn<'_> {
     pub(super) fn detect(&mut self, event: &CustomerEvent) -> Vec<Finding> {
@@ -47,7 +60,8 @@ impl Turn<'_> {
             let mut weight = rule.weight;
             let about = match detector {
                 Detector::RepeatedFailure => {
-                    let n = self.sight((*detector, rule), event, name, "").len() + 1;
+                    let sighting = sighting_of(event, name, "");
+                    let n = self.sight(*detector, rule, sighting).len() + 1;
                     weight = if n > rule.times {
                         weight.min(FURTHER_FAILURE_WEIGHT)
                     } else {
@@ -71,7 +85,11 @@ impl Turn<'_> {
                 Detector::LongDwell => has_moved.then(|| self.has_dwelt_long(event)).flatten(),
                 Detector::NoProgress => None,
             };
-            findings.extend(about.map(|about| (*detector, about, weight)));
+            findings.extend(about.map(|about| Finding {
+                detector: *detector,
+                about,
+                weight,
+            }));
         }
         findings
     }
@@ -79,16 +97,11 @@ impl Turn<'_> {
     /// Has a detector count an event; gives the channels of those like it in its window.
     fn sight(
         &mut self,
-        (detector, rule): (Detector, &DetectorRule),
-        event: &CustomerEvent,
-        about: &str,
-        channel: &str,
+        detector: Detector,
+        rule: &DetectorRule,
+        sighting: Sighting,
     ) -> Vec<String> {
-        let sighting = Sighting {
-            at: event.occurred_at,
-            about: about.to_owned(),
-            channel: channel.to_owned(),
-        };
+        let (about, channel) = (sighting.about.as_str(), sighting.channel.as_str());
         let is_alike = |it: &&Sighting| {
             it.about == about && (it.at.unix_ms() - sighting.at.unix_ms()).abs() <= rule.within.ms()
         };
@@ -112,10 +125,8 @@ impl Turn<'_> {
 
     /// Clicks that have made evidence make none again while the window slides over them.
     fn rages(&mut self, rule: &DetectorRule, event: &CustomerEvent, target: &str) -> bool {
-        let n_clicks = self
-            .sight((Detector::RageClicks, rule), event, target, "")
-            .len()
-            + 1;
+        let click = sighting_of(event, target, "");
+        let n_clicks = self.sight(Detector::RageClicks, rule, click).len() + 1;
         let at = event.occurred_at.min(self.stamp);
         let found = self.state.care.struggles.evidence.iter().filter(|it| {
             it.detector == Detector::RageClicks
@@ -131,12 +142,9 @@ impl Turn<'_> {
             .clone()
             .or_else(|| text(event, "channel"))
             .is_some_and(|channel| {
-                let mut channels = BTreeSet::from_iter(self.sight(
-                    (Detector::ChannelHopping, rule),
-                    event,
-                    topic,
-                    &channel,
-                ));
+                let sighting = sighting_of(event, topic, &channel);
+                let mut channels =
+                    BTreeSet::from_iter(self.sight(Detector::ChannelHopping, rule, sighting));
                 channels.insert(channel) && channels.len() >= rule.times
             })
     }

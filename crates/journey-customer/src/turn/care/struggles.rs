@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_model::{Detector, STRUGGLE_EVENTS, is_named_after};
 use journey_types::{CustomerEvent, EventName, JourneyId, SourceName, Timestamp, Value};
 
+use super::Signal;
 use super::detectors::Finding;
 use crate::arbiter::Reason;
 use crate::turn::queue::SOURCE;
@@ -56,7 +57,7 @@ impl Turn<'_> {
             );
             struggles
                 .evidence
-                .push(self.evidence_of(finding, (at, &event.source), journeys));
+                .push(self.evidence_of(finding, at, &event.source, journeys));
         }
         self.settle_struggles(struggles, false);
     }
@@ -82,18 +83,25 @@ impl Turn<'_> {
 
     fn evidence_of(
         &mut self,
-        (detector, about, weight): Finding,
-        (at, source): (Timestamp, &SourceName),
+        finding: Finding,
+        at: Timestamp,
+        source: &SourceName,
         journeys: BTreeSet<JourneyId>,
     ) -> Evidence {
+        let Finding {
+            detector,
+            about,
+            weight,
+        } = finding;
         // A text has moved the emotion by its sentiment.
         if detector != Detector::NegativeText {
             let change = Emotion::of(OF_EVIDENCE.map(|it| it * weight)).faded(self.stamp.since(at));
-            self.feel(
-                (format!("{}: {about}", detector.word()), source, 1.0),
-                change,
-                IngestMode::Live,
-            );
+            let signal = Signal {
+                name: format!("{}: {about}", detector.word()),
+                source,
+                confidence: 1.0,
+            };
+            self.feel(signal, change, IngestMode::Live);
         }
         Evidence {
             at,
@@ -157,11 +165,14 @@ impl Turn<'_> {
         {
             let journeys = &self.journeys_of(from, None) | &self.journeys_of(to, None);
             let source = SourceName::new(SOURCE).expect("a short text");
-            struggles.evidence.push(self.evidence_of(
-                (Detector::NoProgress, to.to_string(), rule.weight),
-                (at, &source),
-                journeys,
-            ));
+            let finding = Finding {
+                detector: Detector::NoProgress,
+                about: to.to_string(),
+                weight: rule.weight,
+            };
+            struggles
+                .evidence
+                .push(self.evidence_of(finding, at, &source, journeys));
         }
         self.settle_struggles(struggles, false);
     }

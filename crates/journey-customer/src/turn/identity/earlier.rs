@@ -41,7 +41,10 @@ impl Turn<'_> {
         let mut down_to = identity.handed_on.clone();
         down_to.retain(|id, (revision, _)| earlier.aggregates.get(id) == Some(&*revision));
         let mut by_member: BTreeMap<&CustomerId, Vec<_>> = BTreeMap::new();
-        for (sequence, event) in events.iter().filter(|it| !self.has_disowned(it)) {
+        for (sequence, event) in events {
+            if self.has_disowned(*sequence, event) {
+                continue;
+            }
             let mut feeds = self.feeds(event);
             feeds.retain(|feed| {
                 let revision = earlier.aggregates.get(&feed.aggregate);
@@ -78,16 +81,17 @@ impl Turn<'_> {
     }
 
     /// Whether it is of somebody who is erased, and the archive has yet to follow.
-    fn has_disowned(&self, (sequence, event): &(Sequence, CustomerEvent)) -> bool {
+    fn has_disowned(&self, sequence: Sequence, event: &CustomerEvent) -> bool {
         let pseudonym = event.customer.pseudonym(self.context.cluster_key).customer;
         let disowned = self.state.identity.disowned.get(&pseudonym);
-        disowned.is_some_and(|(_, stretch)| stretch.is_some_and(|it| *sequence <= it.through))
+        disowned.is_some_and(|(_, stretch)| stretch.is_some_and(|it| sequence <= it.through))
     }
 
     /// Takes what was handed on, or sends it after an identifier that was split off here.
     pub(crate) fn take_earlier(
         &mut self,
-        (member, is_of_its_past): (&CustomerId, bool),
+        member: &CustomerId,
+        is_of_its_past: bool,
         counted: &[(Timestamp, Vec<Feed>)],
     ) {
         let known = self.state.identity.merges.members.get(member);

@@ -87,7 +87,7 @@ impl Turn<'_> {
             self.must_have_room()?;
             let login_at = Some(event.occurred_at.min(self.stamp));
             if other.is_weaker_than(own) {
-                self.ask_to_join(&other, own, (login_at, false));
+                self.ask_to_join(&other, own, login_at, false);
             } else {
                 let join = Join {
                     named: own.clone(),
@@ -111,7 +111,8 @@ impl Turn<'_> {
         &mut self,
         named: &CustomerId,
         with: &CustomerId,
-        (login_at, is_asked): (Option<Timestamp>, bool),
+        login_at: Option<Timestamp>,
+        is_asked: bool,
     ) {
         let members = &self.state.identity.merges.members;
         if members.len() >= MEMBERS_MAX && !members.contains_key(named) {
@@ -182,7 +183,7 @@ impl Turn<'_> {
             // The join has followed a link to a placeholder.
             self.decline(join, PLACEHOLDER);
         } else if join.with.is_weaker_than(own) {
-            self.ask_to_join(&join.with, own, (None, join.is_asked));
+            self.ask_to_join(&join.with, own, None, join.is_asked);
         } else if size_bytes > CUSTOMER_STATE_SIZE_BYTES_MAX as u64 {
             self.decline(
                 join,

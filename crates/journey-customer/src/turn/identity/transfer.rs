@@ -93,7 +93,9 @@ impl Turn<'_> {
 
     pub(crate) fn take_member(
         &mut self,
-        (id, via, link): (&CustomerId, &CustomerId, Sequence),
+        id: &CustomerId,
+        via: &CustomerId,
+        link: Sequence,
         transfer: Option<&Transfer>,
     ) {
         let member = Member {

@@ -7,7 +7,7 @@ use journey_types::{InstanceNumber, Value};
 
 use super::amount;
 use crate::arbiter::rule_on_inbound;
-use crate::learning::rank;
+use crate::learning::{ChoiceInputs, rank};
 use crate::turn::{ConditionPlace, EvaluationSubject, Turn};
 use crate::{Choice, ContactFact, Question, Rejection, SkipReason, Trial, words_of_refusal};
 
@@ -78,10 +78,11 @@ impl Turn<'_> {
     pub(crate) fn log_choice(
         &mut self,
         point: &DecisionPoint,
-        (choice, features): (&Choice, Vec<f64>),
+        choice: &Choice,
+        inputs: ChoiceInputs,
         instance: Option<InstanceNumber>,
-        context: Value,
     ) -> String {
+        let ChoiceInputs { features, context } = inputs;
         let (id, chosen) = (format!("d{:016x}", self.next_trial()), &choice.arms[0]);
         let offered = point
             .arms
@@ -161,7 +162,8 @@ impl Turn<'_> {
         if self.state.last_sequence == journey_types::Sequence::default() {
             self.meet_conditions();
         }
-        choice.id = self.log_choice(&inbound.point, (&choice, features), None, context);
+        let inputs = ChoiceInputs { features, context };
+        choice.id = self.log_choice(&inbound.point, &choice, inputs, None);
         if let Some(until) = counted_until {
             let (journey, purpose, channel) = (
                 question.placement.clone(),

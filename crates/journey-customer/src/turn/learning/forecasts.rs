@@ -10,13 +10,17 @@ use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
 use crate::{FATES, Model, SkipReason, Trial};
 
 impl<'a> Turn<'a> {
-    fn models_at(&self, (plan, rule): (&Plan, &PredictionRule), step: &StepId) -> [&'a Model; 3] {
-        let of = (
-            &self.state.key.workspace,
-            &plan.journey,
-            shape_of(&rule.features, rule.within),
-        );
-        FATES.map(|fate| self.context.learned.model(of, &format!("{fate} at {step}")))
+    fn models_at(&self, plan: &Plan, rule: &PredictionRule, step: &StepId) -> [&'a Model; 3] {
+        let (learned, workspace) = (self.context.learned, &self.state.key.workspace);
+        let shape = shape_of(&rule.features, rule.within);
+        FATES.map(|fate| {
+            learned.model(
+                workspace,
+                &plan.journey,
+                shape,
+                &format!("{fate} at {step}"),
+            )
+        })
     }
 
     /// By the name of each field.
@@ -27,7 +31,7 @@ impl<'a> Turn<'a> {
         let (plan, step) = (subject.plan?, subject.instance?.step);
         let rule = plan.prediction.as_ref()?;
         let (models, features) = (
-            self.models_at((plan, rule), step),
+            self.models_at(plan, rule, step),
             self.read_features(&rule.features, subject, drop),
         );
         let fields = FATES.into_iter().zip(models).flat_map(|(fate, model)| {
@@ -80,7 +84,7 @@ impl<'a> Turn<'a> {
             arm: step.id.to_string(),
             shape: shape_of(&rule.features, rule.within),
             foreseen: self
-                .models_at((plan, rule), &step.id)
+                .models_at(plan, rule, &step.id)
                 .map(|it| it.chance(&features)[0])
                 .into(),
             features,

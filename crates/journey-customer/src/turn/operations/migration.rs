@@ -110,7 +110,7 @@ impl<'a> Turn<'a> {
     /// Lets the instance run that step from its start.
     fn run_at(&mut self, at: &Position<'a>, plan: &Plan, step: &Step) {
         work::recall(self, at.instance.number, "its step was left");
-        self.place(at, (plan, step), None);
+        self.place(at, plan, step, None);
         self.make_ready(at.instance.number);
         self.look_at_conditions(at.instance.number);
     }
@@ -148,7 +148,7 @@ impl<'a> Turn<'a> {
             timers,
             ..instance.wait.clone()
         };
-        self.place(at, (plan, step), Some(wait));
+        self.place(at, plan, step, Some(wait));
         let from_now = || {
             let anew = Instance {
                 step_entered_at: self.now_of(instance, operation),
@@ -183,7 +183,7 @@ impl<'a> Turn<'a> {
         self.look_at_conditions(instance.number);
     }
 
-    fn place(&mut self, at: &Position<'a>, (plan, step): (&Plan, &Step), wait: Option<WaitState>) {
+    fn place(&mut self, at: &Position<'a>, plan: &Plan, step: &Step, wait: Option<WaitState>) {
         self.leave(&at.instance);
         let early_matches = at.instance.early_matches.iter();
         let early_matches = early_matches.filter_map(|it| early_match_in(plan, it, at.plan));

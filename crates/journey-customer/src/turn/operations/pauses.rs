@@ -17,7 +17,7 @@ impl Turn<'_> {
         timers_run: bool,
     ) {
         let journey = &directive.journey;
-        for (instance, place) in self.meant_with_senders(directive) {
+        for (instance, (named, step)) in self.meant_with_senders(directive) {
             let known = self.state.steering.pauses.get(&instance).cloned();
             let mut pause = known.unwrap_or_else(|| InstancePause {
                 journey: journey.clone(),
@@ -30,7 +30,7 @@ impl Turn<'_> {
             if !timers_run {
                 pause.held_since.get_or_insert(operation.clock_of(journey));
             }
-            self.touch_at(operation, place, InstanceChange::Paused);
+            self.touch_at(operation, named, step, InstanceChange::Paused);
             let (pause, held_for) = (Some(pause), TimeSpan::ZERO);
             self.record(SteeringFact::PauseSet {
                 instance,
@@ -105,8 +105,8 @@ impl Turn<'_> {
         let mut places = self.meant_with_senders(&Directive::of_all(journey.clone(), Verb::Resume));
         for (instance, pause) in pauses {
             let is_over = pause.operations.is_empty();
-            if let Some(place) = places.remove(&instance).filter(|_| is_over) {
-                self.touch_at(operation, place, InstanceChange::Resumed);
+            if let Some((named, step)) = places.remove(&instance).filter(|_| is_over) {
+                self.touch_at(operation, named, step, InstanceChange::Resumed);
             }
             let held_since = pause.held_since.filter(|_| is_over);
             let held_for = held_since.map(|since| operation.clock_of(journey).since(since));

@@ -109,8 +109,8 @@ impl<'a> Turn<'a> {
             };
             withdrawn.entry(number).or_insert((instance, row.step));
         }
-        for place in withdrawn.into_values() {
-            self.touch_at(operation, place, InstanceChange::Withdrawn);
+        for (instance, step) in withdrawn.into_values() {
+            self.touch_at(operation, instance, step, InstanceChange::Withdrawn);
         }
     }
 
