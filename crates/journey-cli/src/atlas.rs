@@ -57,7 +57,7 @@ fn text(atlas: &Atlas) -> String {
         ("launch", &atlas.launch),
     ] {
         text += &format!("\n\nWhat to {question}");
-        text.extend((1..).zip(lines).map(ranked));
+        text.extend((1..).zip(lines).map(|(rank, line)| ranked(rank, line)));
         if lines.is_empty() {
             text += "\n  nothing";
         }
@@ -83,7 +83,7 @@ fn row(journey: &AtlasJourney) -> Vec<String> {
     ]
 }
 
-fn ranked((rank, line): (u32, &AtlasAdvice)) -> String {
+fn ranked(rank: u32, line: &AtlasAdvice) -> String {
     let subject = match line.journey.as_str() {
         "" => format!("a journey for segment {}", line.segment),
         journey => journey.to_owned(),

@@ -22,22 +22,21 @@ pub(crate) async fn run(
     output: &Output,
 ) -> anyhow::Result<ExitCode> {
     match command {
-        BackupCommand::Create { to, incremental } => {
-            create((to, incremental), nodes, output).await?
-        }
+        BackupCommand::Create { to, incremental } => create(to, incremental, nodes, output).await?,
         BackupCommand::List { place } => list(place, nodes, output).await?,
         BackupCommand::Verify {
             place,
             backup,
             key_file,
-        } => check(place, backup, (&key_file, output)).await?,
+        } => check(place, backup, &key_file, output).await?,
         BackupCommand::NewKey { file } => new_key(&file, output)?,
     }
     Ok(ExitCode::SUCCESS)
 }
 
 async fn create(
-    (to, incremental): (Option<Location>, bool),
+    to: Option<Location>,
+    incremental: bool,
     nodes: &Nodes,
     output: &Output,
 ) -> anyhow::Result<()> {
@@ -146,7 +145,8 @@ fn open(place: Location) -> anyhow::Result<Store> {
 async fn check(
     place: Location,
     backup: Option<BackupName>,
-    (key_file, output): (&Path, &Output),
+    key_file: &Path,
+    output: &Output,
 ) -> anyhow::Result<()> {
     let key = BackupKey::read(key_file)?;
     let store = open(place)?;

@@ -41,7 +41,8 @@ where
 pub(crate) async fn carry_out<F>(
     what: &IncidentArguments,
     filter: Option<wire::SetAsideFilter>,
-    (done, output): (&str, Output),
+    done: &str,
+    output: Output,
     call: impl Fn(wire::SetAsideRequest) -> F,
 ) -> anyhow::Result<ExitCode>
 where

@@ -66,7 +66,7 @@ pub(crate) async fn run(
             inside::run(&client, workspace, inside, *output).await?;
         }
         CustomerCommand::Explain { id, journey } => {
-            explain::run(&client, workspace, (id, journey), *output).await?;
+            explain::run(&client, workspace, id, journey, *output).await?;
         }
         CustomerCommand::Consent(arguments) => {
             return consent::run(&client, workspace, arguments, *output).await;
@@ -76,7 +76,7 @@ pub(crate) async fn run(
         }
         CustomerCommand::Emotion { id } => emotion::run(&client, workspace, id, *output).await?,
         CustomerCommand::Identity(command) => {
-            return identity::run(command, (nodes, &client), workspace, *output).await;
+            return identity::run(command, nodes, &client, workspace, *output).await;
         }
         CustomerCommand::Export { id: Some(id), .. } => {
             identity::export(&client, workspace, id, *output).await?

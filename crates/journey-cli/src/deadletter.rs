@@ -40,13 +40,13 @@ pub(crate) async fn run(
                     ..request
                 })
             };
-            carry_out(&what, filter, ("replayed", *output), call).await
+            carry_out(&what, filter, "replayed", *output, call).await
         }
         DeadLetterCommand::Discard { filter, what } => {
             let by_filter = confirm(&what, filter.is_empty(), "discard")?;
             let filter = by_filter.then(|| filter_of(&filter, workspace));
             let call = |request| client.discard_dead_letters(request);
-            carry_out(&what, filter, ("discarded", *output), call).await
+            carry_out(&what, filter, "discarded", *output, call).await
         }
     }
 }

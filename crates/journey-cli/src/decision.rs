@@ -55,19 +55,22 @@ pub(crate) async fn run(
         } => {
             let mut sums =
                 OffPolicy::new(&policy).map_err(|reason| anyhow!("--policy: {reason}"))?;
-            let n_bad = each_seen(
-                (&seen, Some(DECISION_CLOSED)),
-                (nodes, workspace),
-                |event| match event.properties.get("placement").and_then(Value::as_text)
-                    == Some(&placement)
-                {
-                    true => sums.add(&event).map_err(|reason| {
-                        anyhow!("the decision in event `{}`: {reason}", event.id)
-                    }),
-                    false => Ok(()),
-                },
-            )
-            .await?;
+            let n_bad =
+                each_seen(
+                    &seen,
+                    Some(DECISION_CLOSED),
+                    nodes,
+                    workspace,
+                    |event| match event.properties.get("placement").and_then(Value::as_text)
+                        == Some(&placement)
+                    {
+                        true => sums.add(&event).map_err(|reason| {
+                            anyhow!("the decision in event `{}`: {reason}", event.id)
+                        }),
+                        false => Ok(()),
+                    },
+                )
+                .await?;
             print_evaluation(&sums.evaluation().with_context(|| format!("no event `{DECISION_CLOSED}` of `{placement}` has an arm that this policy would choose"))?, output)?;
             return Ok(ExitCode::from(u8::from(n_bad > 0)));
         }

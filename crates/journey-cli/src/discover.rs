@@ -18,7 +18,7 @@ use crate::arguments::{DiscoverArguments, DiscoverCommand, EventArguments, PastI
 use crate::event;
 use crate::nodes::Nodes;
 use crate::output::{Output, table_text};
-use crate::seen_events::each_of;
+use crate::seen_events::{EventOrigin, each_of};
 
 /// Where events come from, and whether all of them could be read.
 struct Reader<'r> {
@@ -80,12 +80,17 @@ impl Reader<'_> {
             since: received_since.map(PastInstant::At),
             ..event::Selection::default()
         };
-        let files = (&events.files[..], events.map.as_deref());
+        let origin = EventOrigin {
+            files: &events.files,
+            map: events.map.as_deref(),
+            nodes: self.nodes,
+            workspace: self.workspace,
+        };
         let take = |event| match selection.takes(&event) {
             true => take(event),
             false => Ok(()),
         };
-        self.n_bad_lines += each_of(files, archived, (self.nodes, self.workspace), take).await?;
+        self.n_bad_lines += each_of(origin, archived, take).await?;
         Ok(())
     }
 

@@ -53,7 +53,7 @@ pub(crate) async fn run(
         JourneyCommand::Plan { paths } => {
             edit::plan(document_files::read(&paths)?, nodes, output).await
         }
-        JourneyCommand::Diff { id, from, to } => edit::diff(&id, (from, to), nodes, output).await,
+        JourneyCommand::Diff { id, from, to } => edit::diff(&id, from, to, nodes, output).await,
         JourneyCommand::Approve { paths } => {
             approve(document_files::read(&paths)?, nodes, output).await
         }

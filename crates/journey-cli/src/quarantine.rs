@@ -30,13 +30,13 @@ pub(crate) async fn run(
             let by_filter = confirm(&what, customer.is_none(), "replay")?;
             let filter = by_filter.then(|| filter_of(customer.as_deref(), workspace));
             let call = |request| client.replay_quarantined(request);
-            carry_out(&what, filter, ("replayed", *output), call).await
+            carry_out(&what, filter, "replayed", *output, call).await
         }
         QuarantineCommand::Discard { customer, what } => {
             let by_filter = confirm(&what, customer.is_none(), "discard")?;
             let filter = by_filter.then(|| filter_of(customer.as_deref(), workspace));
             let call = |request| client.discard_quarantined(request);
-            carry_out(&what, filter, ("discarded", *output), call).await
+            carry_out(&what, filter, "discarded", *output, call).await
         }
         QuarantineCommand::Release { customer } => {
             let request = wire::ReleaseCustomerRequest {

@@ -21,7 +21,7 @@ pub(crate) async fn run(
     let (SchemaCommand::Infer(seen) | SchemaCommand::Sources(seen) | SchemaCommand::Gaps(seen)) =
         &command;
     let mut inventory = Inventory::default();
-    let n_bad = each_seen((seen, None), (nodes, workspace), |it| {
+    let n_bad = each_seen(seen, None, nodes, workspace, |it| {
         inventory.add(it.name.as_str(), it.source.as_str(), &it.properties)
     })
     .await?;

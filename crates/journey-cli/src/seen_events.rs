@@ -11,10 +11,22 @@ use crate::event_files::{bad_line_text, files_at, line_format, tell_remarks};
 use crate::nodes::Nodes;
 use crate::output::{counted, remark};
 
+/// The origin of a report's events: the files or, if there are none, the workspace's archive.
+#[derive(Clone, Copy)]
+pub(crate) struct EventOrigin<'a> {
+    pub(crate) files: &'a [PathBuf],
+    /// The map document that describes the format of the files.
+    pub(crate) map: Option<&'a Path>,
+    pub(crate) nodes: &'a Nodes,
+    pub(crate) workspace: &'a str,
+}
+
 /// Gives each to `take`, or only those of a name. Answers how many lines do not read.
 pub(crate) async fn each_seen(
-    (seen, name): (&SeenArguments, Option<&str>),
-    (nodes, workspace): (&Nodes, &str),
+    seen: &SeenArguments,
+    name: Option<&str>,
+    nodes: &Nodes,
+    workspace: &str,
     take: impl FnMut(CustomerEvent) -> anyhow::Result<()>,
 ) -> anyhow::Result<u64> {
     let selection = Selection {
@@ -22,18 +34,28 @@ pub(crate) async fn each_seen(
         names: name.iter().map(|it| (*it).to_owned()).collect(),
         ..Selection::default()
     };
-    let files = (&seen.files[..], seen.map.as_deref());
-    each_of(files, selection, (nodes, workspace), take).await
+    let origin = EventOrigin {
+        files: &seen.files,
+        map: seen.map.as_deref(),
+        nodes,
+        workspace,
+    };
+    each_of(origin, selection, take).await
 }
 
-/// The same of files with their map, or without any of what is selected from the archive. In files
-/// only the names are selected.
+/// Passes each selected event to `take` and returns the number of unreadable lines. Only the event
+/// names of the selection apply to files.
 pub(crate) async fn each_of(
-    (files, map): (&[PathBuf], Option<&Path>),
+    origin: EventOrigin<'_>,
     selection: Selection,
-    (nodes, workspace): (&Nodes, &str),
     mut take: impl FnMut(CustomerEvent) -> anyhow::Result<()>,
 ) -> anyhow::Result<u64> {
+    let EventOrigin {
+        files,
+        map,
+        nodes,
+        workspace,
+    } = origin;
     let names = selection.names.clone();
     let is_named = |name: &str| names.is_empty() || names.iter().any(|it| it == name);
     if files.is_empty() {

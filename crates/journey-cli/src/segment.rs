@@ -31,7 +31,7 @@ pub(crate) async fn run(
             show(segment, output)?;
         }
         SegmentCommand::Members { id, limit } => {
-            members(&client, (workspace, id), limit, output).await?;
+            members(&client, workspace, id, limit, output).await?;
         }
     }
     Ok(ExitCode::SUCCESS)
@@ -110,7 +110,8 @@ fn still_counting(n_behind: u32) -> String {
 
 async fn members(
     client: &Client,
-    (workspace, segment): (&str, String),
+    workspace: &str,
+    segment: String,
     limit: Option<usize>,
     output: &Output,
 ) -> anyhow::Result<()> {

@@ -29,7 +29,8 @@ struct Pair {
 }
 
 pub(super) async fn run(
-    (nodes, client): (&Nodes, &Client),
+    nodes: &Nodes,
+    client: &Client,
     workspace: &str,
     limit: usize,
     output: Output,

@@ -8,7 +8,8 @@ use crate::output::{Output, instant};
 pub(super) async fn run(
     client: &Client,
     workspace: &str,
-    (customer, journey): (String, Option<String>),
+    customer: String,
+    journey: Option<String>,
     output: Output,
 ) -> anyhow::Result<()> {
     let request = wire::ExplainCustomerRequest {

@@ -21,7 +21,8 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) async fn run(
     command: IdentityCommand,
-    (nodes, client): (&Nodes, &Client),
+    nodes: &Nodes,
+    client: &Client,
     workspace: &str,
     output: Output,
 ) -> anyhow::Result<ExitCode> {
@@ -89,7 +90,7 @@ pub(super) async fn run(
             return erasures(client, wait, backups.unwrap_or_default(), output).await;
         }
         IdentityCommand::Candidates { limit } => {
-            return candidates::run((nodes, client), &workspace, limit, output).await;
+            return candidates::run(nodes, client, &workspace, limit, output).await;
         }
     };
     tell(&person, what, output)

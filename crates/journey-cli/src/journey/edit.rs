@@ -150,7 +150,8 @@ pub(super) async fn publish(
 /// Two versions of a journey: the newest and the one before it, unless others are named.
 pub(super) async fn diff(
     id: &str,
-    (from, to): (Option<u32>, Option<u32>),
+    from: Option<u32>,
+    to: Option<u32>,
     nodes: &Nodes,
     output: Output,
 ) -> anyhow::Result<ExitCode> {

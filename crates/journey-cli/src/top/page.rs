@@ -113,7 +113,7 @@ impl Summary {
             nodes: status
                 .nodes
                 .iter()
-                .map(|node| NodeSummary::between(node, (earlier, now), seconds))
+                .map(|node| NodeSummary::between(node, earlier, now, seconds))
                 .collect(),
             partitions: busiest(earlier, now, seconds),
         }
@@ -186,7 +186,7 @@ const NODE_HEADINGS: [&str; 10] = [
 ];
 
 impl NodeSummary {
-    fn between(node: &wire::ClusterNode, (earlier, now): (&Look, &Look), seconds: f64) -> Self {
+    fn between(node: &wire::ClusterNode, earlier: &Look, now: &Look, seconds: f64) -> Self {
         let metrics = now.samples.get(&node.node);
         let then = earlier.samples.get(&node.node);
         let metrics = metrics.zip(then).map(|(metrics, then)| {
