@@ -309,12 +309,12 @@ impl IngestService for FakeNode {
         let mut results = Vec::new();
         for event in request.into_inner().events {
             let partition = rule.partition_of(&event);
-            let result = state.take(
-                self,
-                &event,
-                (partition, is_direct),
-                broken.contains(&partition),
-            );
+            let routing = Routing {
+                partition,
+                is_direct,
+                is_broken: broken.contains(&partition),
+            };
+            let result = state.take(self, &event, routing);
             if result.retry {
                 broken.push(partition);
             }
@@ -333,13 +333,22 @@ impl IngestService for FakeNode {
     }
 }
 
+/// How an event reached a node.
+#[derive(Clone, Copy)]
+struct Routing {
+    partition: u32,
+    /// The client asked the node not to forward the event.
+    is_direct: bool,
+    /// An earlier event of the request failed in the same partition.
+    is_broken: bool,
+}
+
 impl State {
     fn take(
         &mut self,
         node: &FakeNode,
         event: &wire::CustomerEvent,
-        (partition, is_direct): (u32, bool),
-        is_broken: bool,
+        routing: Routing,
     ) -> wire::EventResult {
         let refused = |reason: &str, leader: &str| wire::EventResult {
             status: EventStatus::Rejected.into(),
@@ -348,11 +357,11 @@ impl State {
             leader_address: leader.to_owned(),
             ..Default::default()
         };
-        if is_broken {
+        if routing.is_broken {
             return refused("RETRY_IN_ORDER", "");
         }
-        let leader = self.leaders[&partition];
-        if leader != node.at && is_direct {
+        let leader = self.leaders[&routing.partition];
+        if leader != node.at && routing.is_direct {
             self.seen.n_redirects += 1;
             return refused("NOT_LEADER", &node.shared.addresses[leader]);
         }
