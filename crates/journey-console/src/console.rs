@@ -54,8 +54,8 @@ impl Console {
             layouts: Arc::default(),
             analyses: Arc::new(Semaphore::new(ANALYSES_AT_ONCE_MAX)),
         };
-        let way = (options.api_address.clone(), options.dialer.clone());
-        let pages = Pages::new(app.clone(), way, make_pages);
+        let (api_address, dialer) = (options.api_address.clone(), options.dialer.clone());
+        let pages = Pages::new(app.clone(), api_address, dialer, make_pages);
         Ok(Self { app, pages })
     }
 

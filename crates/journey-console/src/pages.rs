@@ -30,11 +30,7 @@ pub(crate) struct Pages {
 }
 
 impl Pages {
-    pub(crate) fn new(
-        app: App,
-        (api_address, dialer): (String, Dialer),
-        make: MakePages,
-    ) -> Arc<Self> {
+    pub(crate) fn new(app: App, api_address: String, dialer: Dialer, make: MakePages) -> Arc<Self> {
         Arc::new(Self {
             app,
             api_address,

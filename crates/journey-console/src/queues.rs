@@ -55,13 +55,13 @@ async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         @if !queue.is_empty() {
             h2 { "Tasks in " (queue) }
             @if listed.tasks.is_empty() { p.quiet { "No open tasks." } }
-            @for it in &listed.tasks { (task(it, (workspace, queue), visit.may_change())) }
+            @for it in &listed.tasks { (task(it, workspace, queue, visit.may_change())) }
         }
     };
     Ok(Page::new(Section::Queues, "Queues", main))
 }
 
-fn task(task: &Task, (workspace, queue): (&str, &str), may_change: bool) -> Markup {
+fn task(task: &Task, workspace: &str, queue: &str, may_change: bool) -> Markup {
     html! {
         h3 { (links::customer(workspace, &task.customer_id)) ": " (task.step) }
         p.quiet {

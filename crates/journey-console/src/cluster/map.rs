@@ -53,7 +53,7 @@ impl Mark {
     }
 
     /// Within a cell that begins there.
-    fn draw(self, (x, y): (usize, usize), width: usize) -> Markup {
+    fn draw(self, x: usize, y: usize, width: usize) -> Markup {
         let (width, height) = (width - 2, ROW_HEIGHT - 2);
         let (name, left, top, width, height) = match self {
             Self::Leads => ("leads", 1, 1, width, height),
@@ -78,7 +78,7 @@ pub(super) fn map(nodes: &[ClusterNode], partitions: &[Partition]) -> Markup {
     };
     html! {
         p.legend { @for (mark, meaning) in Mark::ALL { span {
-            svg.map width="18" height=(ROW_HEIGHT) aria-hidden="true" { (mark.draw((0, 0), 18)) }
+            svg.map width="18" height=(ROW_HEIGHT) aria-hidden="true" { (mark.draw(0, 0, 18)) }
             " " (meaning)
         } " " } }
         div.maps aria-hidden="true" {
@@ -109,7 +109,7 @@ fn draw(piece: &[Partition], nodes: &[ClusterNode], n_columns: usize) -> Markup 
                     @for (row, node) in nodes.iter().enumerate() {
                         @let mut replicas = partition.replicas.iter();
                         @if let Some(replica) = replicas.find(|it| it.node == node.node) {
-                            (Mark::of(replica).draw((x, (row + 1) * ROW_HEIGHT), width))
+                            (Mark::of(replica).draw(x, (row + 1) * ROW_HEIGHT, width))
                         }
                     }
                 }

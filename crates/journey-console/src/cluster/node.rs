@@ -29,13 +29,14 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         app.client.get_status(GetStatusRequest {}),
         app.client.list_partitions(ListPartitionsRequest {}),
     )?;
-    let main = render(&status, (node, &listed.partitions), visit.may_change())?;
+    let main = render(&status, node, &listed.partitions, visit.may_change())?;
     Ok(Page::new(Section::Cluster, format!("Node {node}"), main).live())
 }
 
 pub(super) fn render(
     status: &GetStatusResponse,
-    (node, partitions): (u64, &[Partition]),
+    node: u64,
+    partitions: &[Partition],
     may_change: bool,
 ) -> Result<Markup, Fault> {
     let found = status.nodes.iter().find(|it| it.node == node);

@@ -123,7 +123,7 @@ fn replicas_on_the_move_and_out_of_order_are_told_apart() {
 fn draining_says_first_what_it_costs() {
     let status = status_of(vec![node_of(1), node_of(2), node_of(3)]);
     let page = |may_change| {
-        let page = node::render(&status, (2, &[]), may_change);
+        let page = node::render(&status, 2, &[], may_change);
         page.expect("node 2 is a member").into_string()
     };
     assert!(page(true).contains("Its 3 replicas move to other nodes"));
@@ -135,7 +135,7 @@ fn draining_says_first_what_it_costs() {
 fn nobody_is_drained_while_another_node_is_silent() {
     let mut status = status_of(vec![node_of(1), node_of(2), node_of(3)]);
     status.nodes[2].answers = false;
-    let page = node::render(&status, (2, &[]), true);
+    let page = node::render(&status, 2, &[], true);
     let page = page.expect("node 2 is a member").into_string();
     assert!(!page.contains("Drain node 2") && page.contains("No node can be drained while"));
 }
@@ -145,7 +145,7 @@ fn a_node_can_be_removed_once_it_is_empty_and_stopped() {
     let mut status = status_of(vec![node_of(1), node_of(2)]);
     let button = "Remove node 2";
     let page = |status: &GetStatusResponse| {
-        let page = node::render(status, (2, &[]), true);
+        let page = node::render(status, 2, &[], true);
         page.expect("node 2 is a member").into_string()
     };
     assert!(!page(&status).contains(button));
@@ -153,7 +153,7 @@ fn a_node_can_be_removed_once_it_is_empty_and_stopped() {
     assert!(!page(&status).contains(button));
     status.nodes[1].replicas = 0;
     assert!(page(&status).contains(button));
-    assert!(node::render(&status, (7, &[]), true).is_err());
+    assert!(node::render(&status, 7, &[], true).is_err());
 }
 
 #[test]

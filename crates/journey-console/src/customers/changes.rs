@@ -16,7 +16,7 @@ use crate::visit::Sent;
 const SOURCE: &str = "console";
 
 /// Where a change of a customer, given by workspace and id, is sent.
-pub(super) fn address([workspace, id]: [&str; 2], change: &str) -> String {
+pub(super) fn address(workspace: &str, id: &str, change: &str) -> String {
     format!("{}/{change}", links::customer_address(workspace, id))
 }
 

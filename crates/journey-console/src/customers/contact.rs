@@ -83,9 +83,9 @@ fn form(customer: &Customer, policies: Option<&Policies>) -> Markup {
     let channels = policies
         .into_iter()
         .flat_map(|policies| policies.channels.keys());
-    let whom = [&*customer.workspace, &customer.customer_id];
+    let action = changes::address(&customer.workspace, &customer.customer_id, "consent");
     html! {
-        form.answer method="post" action=(changes::address(whom, "consent")) data-keep {
+        form.answer method="post" action=(action) data-keep {
             label { "Purpose " input name="purpose" list="purposes" required; }
             label { "Channel " input name="channel" list="channels" placeholder="all channels"; }
             button name="granted" value="yes" { "Opt in" }

@@ -42,7 +42,7 @@ fn form(customer: &Customer, journeys: Option<&[String]>) -> Markup {
     let address = links::customer_address(&customer.workspace, &customer.customer_id);
     html! {
         form.inline action=(address) data-keep {
-            label { "Check journey " (journey_choice(("why", ""), "select a journey", journeys)) }
+            label { "Check journey " (journey_choice("why", "", "select a journey", journeys)) }
             button { "Explain" }
         }
     }

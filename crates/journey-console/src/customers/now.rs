@@ -82,7 +82,7 @@ fn reason(instance: &Instance) -> String {
 
 /// A customer for whom nothing is decided until somebody says so.
 pub(super) fn standstill(parked: &ParkedCustomer, may_change: bool) -> Markup {
-    let whom = [&*parked.workspace, &parked.customer_id];
+    let action = super::changes::address(&parked.workspace, &parked.customer_id, "release");
     html! {
         div.standstill {
             p {
@@ -90,7 +90,7 @@ pub(super) fn standstill(parked: &ParkedCustomer, may_change: bool) -> Markup {
                 ": processing failed three times within a minute. Last error: " (parked.reason)
             }
             @if may_change {
-                form method="post" action=(super::changes::address(whom, "release")) {
+                form method="post" action=(action) {
                     button.first { "Release customer" }
                 }
             }

@@ -22,8 +22,8 @@ use crate::visit::Visit;
 
 /// Shows the customer that the address names.
 pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
-    let whom = (visit.part("workspace"), visit.part("id"));
-    Ok(page(&app, &visit, whom).await?)
+    let (workspace, id) = (visit.part("workspace"), visit.part("id"));
+    Ok(page(&app, &visit, workspace, id).await?)
 }
 
 /// Everything that the page tells.
@@ -43,37 +43,48 @@ pub(super) struct Known {
 
 impl Known {
     /// Asks for all of it at once. What only helps may be missing.
-    async fn of(client: &Client, whom: (&str, &str), journey: &str) -> Result<Self, ClientError> {
-        let (workspace, customer_id) = (whom.0.to_owned(), whom.1.to_owned());
+    async fn of(
+        client: &Client,
+        workspace: &str,
+        id: &str,
+        journey: &str,
+    ) -> Result<Self, ClientError> {
         let customer = client.get_customer(GetCustomerRequest {
-            workspace: workspace.clone(),
-            customer_id: customer_id.clone(),
+            workspace: workspace.to_owned(),
+            customer_id: id.to_owned(),
             read: None,
         });
         let instances = client.list_instances(ListInstancesRequest {
-            workspace: workspace.clone(),
-            customer_id: customer_id.clone(),
+            workspace: workspace.to_owned(),
+            customer_id: id.to_owned(),
             ..Default::default()
         });
         let emotion = client.get_emotion(IdentifierRequest {
-            workspace: workspace.clone(),
-            customer_id: customer_id.clone(),
+            workspace: workspace.to_owned(),
+            customer_id: id.to_owned(),
         });
         let latest = client.get_timeline(GetTimelineRequest {
-            workspace,
-            customer_id,
+            workspace: workspace.to_owned(),
+            customer_id: id.to_owned(),
             ..Default::default()
         });
         let why = async {
             match journey {
                 "" => None,
-                journey => Some(explain(client, whom, journey).await),
+                journey => Some(explain(client, workspace, id, journey).await),
             }
         };
         let (needed, why, parked, policies, journeys, emotion) = join!(
-            async { try_join!(customer, instances, latest, explain(client, whom, "")) },
+            async {
+                try_join!(
+                    customer,
+                    instances,
+                    latest,
+                    explain(client, workspace, id, "")
+                )
+            },
             why,
-            parked(client, whom),
+            parked(client, workspace, id),
             rules::active(client),
             timeline::journeys(client),
             emotion,
@@ -95,7 +106,8 @@ impl Known {
 
 async fn explain(
     client: &Client,
-    (workspace, id): (&str, &str),
+    workspace: &str,
+    id: &str,
     journey: &str,
 ) -> Result<ExplainCustomerResponse, ClientError> {
     let request = ExplainCustomerRequest {
@@ -108,7 +120,7 @@ async fn explain(
 }
 
 /// Whether the customer stands still after failures of the node itself.
-async fn parked(client: &Client, (workspace, id): (&str, &str)) -> Option<ParkedCustomer> {
+async fn parked(client: &Client, workspace: &str, id: &str) -> Option<ParkedCustomer> {
     let filter = SetAsideFilter {
         workspace: workspace.to_owned(),
         customer_id: id.to_owned(),
@@ -130,11 +142,12 @@ async fn parked(client: &Client, (workspace, id): (&str, &str)) -> Option<Parked
 pub(super) async fn page(
     app: &App,
     visit: &Visit,
-    whom: (&str, &str),
+    workspace: &str,
+    id: &str,
 ) -> Result<Page, ClientError> {
-    let known = Box::pin(Known::of(&app.client, whom, visit.asked("why"))).await?;
+    let known = Box::pin(Known::of(&app.client, workspace, id, visit.asked("why"))).await?;
     let main = render(&known, visit.may_change());
-    Ok(Page::new(Section::Customers, whom.1, main).live())
+    Ok(Page::new(Section::Customers, id, main).live())
 }
 
 /// The page, out of what is known.

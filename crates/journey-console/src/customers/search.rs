@@ -18,7 +18,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     }
     // Ids are exact; but who copies one often has a space with it.
     for id in [id, id.trim()] {
-        match one::page(&app, &visit, (&choice.workspace, id)).await {
+        match one::page(&app, &visit, &choice.workspace, id).await {
             Err(error) if error.is_not_found() => {}
             page => return Ok(page?),
         }

@@ -123,7 +123,8 @@ pub(super) async fn journeys(client: &Client) -> Result<Vec<String>, ClientError
 /// A field for a journey, with what it holds and what it says without: to choose where all are
 /// known, else to write.
 pub(super) fn journey_choice(
-    (name, chosen): (&str, &str),
+    name: &str,
+    chosen: &str,
     none: &str,
     journeys: Option<&[String]>,
 ) -> Markup {
@@ -183,7 +184,7 @@ fn filter(choice: &Choice<'_>, journeys: Option<&[String]>) -> Markup {
     let address = links::customer_address(choice.whom.0, choice.whom.1);
     html! {
         form.inline action={ (address) "/timeline" } data-keep {
-            label { "Journey " (journey_choice(("journey", choice.journey), "all journeys", journeys)) }
+            label { "Journey " (journey_choice("journey", choice.journey, "all journeys", journeys)) }
             label { "Type "
                 select name="kinds" {
                     option value="" { "All types" }

@@ -96,8 +96,8 @@ async fn page(state: &State, app: &App, visit: &Visit, question: &Question) -> R
             (summary(map))
             form.sliders {
                 (question.hidden())
-                (slider("events", "Rare events", (1, detail.n_events, n_events_max)))
-                (slider("paths", "Rare paths", (0, detail.n_further, MAP_DRAWN_MAX.1)))
+                (slider("events", "Rare events", 1, detail.n_events, n_events_max))
+                (slider("paths", "Rare paths", 0, detail.n_further, MAP_DRAWN_MAX.1))
                 button { "Update" }
             }
             div #picture { (picture) }
@@ -110,7 +110,7 @@ async fn page(state: &State, app: &App, visit: &Visit, question: &Question) -> R
     Ok(Page::new(Section::Discovery, "Discovery", main))
 }
 
-fn slider(name: &str, label: &str, (min, value, max): (usize, usize, usize)) -> Markup {
+fn slider(name: &str, label: &str, min: usize, value: usize, max: usize) -> Markup {
     html! { label {
         (label) input type="range" name=(name) min=(min) max=(max) value=(value) aria-label=(label);
         output { (value) }

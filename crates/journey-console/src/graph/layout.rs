@@ -96,7 +96,8 @@ impl Layout {
         graph.do_it(false, false, false, &mut paths);
         for (i, is_up) in downward {
             if let Some(label) = labels[i] {
-                paths.lead_through(i, graph.pos(label).bbox(false));
+                let (corner, end) = graph.pos(label).bbox(false);
+                paths.lead_through(i, corner, end);
             }
             if is_up {
                 paths.reverse(i);

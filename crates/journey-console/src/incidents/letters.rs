@@ -38,7 +38,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
         app.client.list_quarantined(quarantine),
     )?;
     let n_commands = quarantine.held.unwrap_or_default().count;
-    let main = render(&page, (&filter, n_commands), visit.may_change());
+    let main = render(&page, &filter, n_commands, visit.may_change());
     let page = Page::new(Section::DeadLetters, "Dead letters", main);
     // The node goes through all of them to find those of a filter: too much for every second.
     Ok(match choice::is_everything(&filter) {
@@ -49,7 +49,8 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
 
 pub(super) fn render(
     page: &ListDeadLettersResponse,
-    (filter, n_commands): (&SetAsideFilter, u64),
+    filter: &SetAsideFilter,
+    n_commands: u64,
     may_change: bool,
 ) -> Markup {
     let more = choice::address(LETTERS, filter, &page.next_page_token);

@@ -59,7 +59,7 @@ fn what_customers_and_authors_typed_is_text_everywhere() {
         dead_letters: vec![letter()],
         ..Default::default()
     };
-    let list = letters::render(&page, (&SetAsideFilter::default(), 0), true);
+    let list = letters::render(&page, &SetAsideFilter::default(), 0, true);
     let read = letter::render(&letter(), true);
     for page in [list, read].map(Markup::into_string) {
         assert!(page.contains("&lt;script&gt;"), "{page}");
@@ -74,7 +74,7 @@ fn letters_are_chosen_only_by_who_may_change_things() {
         ..Default::default()
     };
     let list = |may_change| {
-        let list = letters::render(&page, (&SetAsideFilter::default(), 0), may_change);
+        let list = letters::render(&page, &SetAsideFilter::default(), 0, may_change);
         list.into_string()
     };
     assert!(list(true).contains(&format!(r#"name="id" value="{ID}""#)));
@@ -89,7 +89,7 @@ fn letters_are_chosen_only_by_who_may_change_things() {
 #[test]
 fn an_empty_list_says_whether_that_is_good() {
     let list = |filter: &SetAsideFilter| {
-        letters::render(&ListDeadLettersResponse::default(), (filter, 0), true).into_string()
+        letters::render(&ListDeadLettersResponse::default(), filter, 0, true).into_string()
     };
     assert!(list(&SetAsideFilter::default()).contains("No dead letters. Everything was delivered"));
     let filter = SetAsideFilter {

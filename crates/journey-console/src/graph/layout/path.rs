@@ -25,7 +25,7 @@ impl Paths {
     }
 
     /// Leads a line through the middle of its label, which lies between these corners.
-    pub(super) fn lead_through(&mut self, line: usize, (corner, end): (Point, Point)) {
+    pub(super) fn lead_through(&mut self, line: usize, corner: Point, end: Point) {
         let curves = &mut self.0[line];
         let is_gap = |pair: &[Curve]| pair[0][3].y < pair[1][0].y;
         let Some(before) = curves.windows(2).position(is_gap) else {

@@ -4,7 +4,7 @@ use journey_client::wire::Diagnostic;
 
 use super::Place;
 
-fn find(text: &str, (line, column, length): (u32, u32, u32)) -> Place<'_> {
+fn find(text: &str, line: u32, column: u32, length: u32) -> Place<'_> {
     let finding = Diagnostic {
         line,
         column,
@@ -18,7 +18,7 @@ fn find(text: &str, (line, column, length): (u32, u32, u32)) -> Place<'_> {
 fn letters_before_a_mistake_count_as_browsers_count_them() {
     // `ä` is two bytes and one unit, `🎉` four bytes and two units.
     let text = "title: Grüße 🎉\nnext: ä🎉 rset, x\n";
-    let place = find(text, (2, 10, 4));
+    let place = find(text, 2, 10, 4);
     assert_eq!(
         (place.before, place.marked, place.after),
         ("next: ä🎉 ", "rset", ", x")
@@ -32,17 +32,17 @@ fn letters_before_a_mistake_count_as_browsers_count_them() {
 
 #[test]
 fn what_lies_behind_the_text_marks_nothing() {
-    for place in [(9, 1, 1), (1, 99, 3), (2, 1, 1)] {
-        let place = find("journey", place);
+    for (line, column, length) in [(9, 1, 1), (1, 99, 3), (2, 1, 1)] {
+        let place = find("journey", line, column, length);
         assert_eq!((place.marked, place.to), ("", 7));
     }
-    assert_eq!(find("", (1, 1, 1)).to, 0);
+    assert_eq!(find("", 1, 1, 1).to, 0);
 }
 
 #[test]
 fn of_a_long_line_only_what_is_near_is_shown() {
     let text = format!("{}x{}", "ä".repeat(100), "ö".repeat(100));
-    let place = find(&text, (1, 101, 1));
+    let place = find(&text, 1, 101, 1);
     assert_eq!(place.before, "ä".repeat(40));
     assert_eq!(place.after, "ö".repeat(40));
     assert_eq!(place.from, 100);
