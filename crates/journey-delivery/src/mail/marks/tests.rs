@@ -5,9 +5,9 @@ use proptest::prelude::*;
 
 use super::{effect_of_message_id, message_id, packed, unpacked};
 
-fn effect(customer: &str, workspace: &str, numbers: (u64, u64)) -> EffectId {
+fn effect(customer: &str, workspace: &str, generation: u64, sequence: u64) -> EffectId {
     let customer = customer.bytes().map(|byte| format!("%{byte:02X}"));
-    let (customer, (generation, sequence)) = (customer.collect::<String>(), numbers);
+    let customer: String = customer.collect();
     let id = format!("e1~00000000c0ffee01~1~{workspace}~{customer}~{generation}~{sequence}~0");
     id.parse().unwrap()
 }
@@ -15,7 +15,7 @@ fn effect(customer: &str, workspace: &str, numbers: (u64, u64)) -> EffectId {
 #[test]
 fn common_ids_fit_into_a_return_path() {
     for customer in ["ann", "4711", "0195d3a0-7c1e-7000-8000-00000000002a"] {
-        let id = packed(&effect(customer, "default", (1_234, 321)));
+        let id = packed(&effect(customer, "default", 1_234, 321));
         assert!(id.len() + "bounces+".len() <= 64, "{customer}: {id}");
     }
 }
@@ -46,9 +46,10 @@ proptest! {
             r"[a-zA-Z0-9._@ äß🙂]{1,40}",
         ],
         workspace in "default|[a-z]{1,9}",
-        numbers in (any::<u64>(), any::<u64>()),
+        generation in any::<u64>(),
+        sequence in any::<u64>(),
     ) {
-        let effect = effect(&customer, &workspace, numbers);
+        let effect = effect(&customer, &workspace, generation, sequence);
         let id = packed(&effect);
         prop_assert!(id.bytes().all(|byte| byte.is_ascii_alphanumeric()));
         prop_assert_eq!(unpacked(&id), Some(effect.clone()));
