@@ -267,9 +267,12 @@ impl World {
             } => {
                 self.asked.proposal = proposal.0;
                 self.n_proposals += 1;
-                let looked_at = (entry.entry(), encoded.len());
-                let clocks = (self.now, self.monotonic);
-                if self.watch.proposed(proposal, looked_at, clocks) {
+                let clocks = self.clock_readings();
+                let size_bytes = encoded.len();
+                if self
+                    .watch
+                    .proposed(proposal, entry.entry(), size_bytes, clocks)
+                {
                     self.count_fault("turn on a head in flight");
                 }
                 let fate = match self.end {

@@ -63,7 +63,7 @@ pub(super) fn check(world: &World) -> Result<(), String> {
                 attempt,
                 outcome: Outcome::Returned { retry_at },
             }) => {
-                if went_out(world, (customer, *effect), *attempt) {
+                if went_out(world, customer, *effect, *attempt) {
                     return Err(format!(
                         "{customer} at {lsn}: attempt {attempt} of effect {effect} went out and was given back"
                     ));

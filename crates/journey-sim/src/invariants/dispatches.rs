@@ -52,7 +52,7 @@ pub(super) fn look_at_each<'w>(
             effect, attempt, ..
         }) = &fact.body
             && let Some(message) = granted.get(&(customer, *effect))
-            && went_out(world, (customer, *effect), *attempt)
+            && went_out(world, customer, *effect, *attempt)
         {
             let dispatch = Dispatch {
                 customer,
@@ -71,7 +71,8 @@ pub(super) fn look_at_each<'w>(
 /// Whether an attempt was handed to a worker.
 pub(super) fn went_out(
     world: &World,
-    (customer, effect): (&CustomerKey, EffectKey),
+    customer: &CustomerKey,
+    effect: EffectKey,
     attempt: u32,
 ) -> bool {
     let attempts = world.oracle.dispatches.get(&(customer.clone(), effect));

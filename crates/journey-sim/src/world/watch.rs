@@ -17,6 +17,13 @@ use crate::oracle::CustomerEffect;
 /// commands of a run.
 const INPUTS_AT_ONE_INSTANT_MAX: u64 = 50_000;
 
+/// The wall clock and the monotonic clock, read at the same moment.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct ClockReadings {
+    pub(super) now: Timestamp,
+    pub(super) monotonic: Timestamp,
+}
+
 /// What is remembered from one look to the next.
 #[derive(Debug)]
 pub(crate) struct Watch {
@@ -61,9 +68,11 @@ impl Watch {
     pub(super) fn proposed(
         &mut self,
         proposal: ProposalId,
-        (entry, size_bytes): (&JournalEntry, usize),
-        (now, monotonic): (Timestamp, Timestamp),
+        entry: &JournalEntry,
+        size_bytes: usize,
+        clocks: ClockReadings,
     ) -> bool {
+        let ClockReadings { now, monotonic } = clocks;
         let JournalEntry::Batch(batch) = entry else {
             self.restart();
             return false;
@@ -147,6 +156,13 @@ impl Watch {
 }
 
 impl World {
+    pub(super) const fn clock_readings(&self) -> ClockReadings {
+        ClockReadings {
+            now: self.now,
+            monotonic: self.monotonic,
+        }
+    }
+
     /// Looks at the core after an input.
     pub(super) fn watch_core(&mut self) {
         if self.watch.now == self.now {
