@@ -72,7 +72,7 @@ impl SourceService for SourceApi {
         }
         if let Some(source) = node.sources().get(&request.name) {
             let sink = ClusterSink::new(node, &source.options);
-            let moved = resume(&source.options, &sink, (from, request.anew)).await;
+            let moved = resume(&source.options, &sink, from, request.anew).await;
             let moved = moved.map_err(refused)?.into_iter();
             let watermarks = moved.map(watermark_to_wire).collect();
             return Ok(Response::new(wire::ResumeSourceResponse { watermarks }));

@@ -16,13 +16,13 @@ pub(crate) struct Bookmark {
 
 impl Bookmark {
     /// Goes on behind a record.
-    pub(crate) const fn pass(&mut self, (serial, part): (u64, u64), witness: (u64, u64)) {
-        self.next = self.position_of((serial, part));
+    pub(crate) const fn pass(&mut self, serial: u64, part: u64, witness: (u64, u64)) {
+        self.next = self.position_of(serial, part);
         self.witness = Some(witness);
     }
 
     /// The position of a record in this epoch.
-    pub(crate) const fn position_of(&self, (serial, part): (u64, u64)) -> Position {
+    pub(crate) const fn position_of(&self, serial: u64, part: u64) -> Position {
         Position {
             epoch: self.next.epoch,
             serial,

@@ -53,7 +53,7 @@ pub(crate) fn decode(format: &LineFormat, records: Vec<Record>, now: Timestamp) 
             Content::Read(read) => vec![*read],
             Content::Raw { value, witness, at } => {
                 let id = format!("{}@{witness}", record.place);
-                events_of(format, value, (&id, at.unwrap_or(now)))
+                events_of(format, value, &id, at.unwrap_or(now))
             }
         };
         let (source_partition, mut position) = (record.source_partition, record.position);
@@ -103,15 +103,15 @@ fn fit(format: &LineFormat, event: CustomerEvent, now: Timestamp) -> Read {
     Ok(event)
 }
 
-fn events_of(format: &LineFormat, value: Bytes, own: (&str, Timestamp)) -> Vec<Read> {
+fn events_of(format: &LineFormat, value: Bytes, id: &str, at: Timestamp) -> Vec<Read> {
     if value.len() > RECORD_SIZE_BYTES_MAX {
         return vec![Err(too_large(value.len()))];
     }
     let text = std::str::from_utf8(&value).ok();
     let text = text.map(|text| text.trim_start_matches('\u{feff}').trim());
-    let read = match text.and_then(|text| json(format, text, own)) {
+    let read = match text.and_then(|text| json(format, text, id, at)) {
         Some(read) => read,
-        None => as_file(format, value, own.0),
+        None => as_file(format, value, id),
     };
     match read.len() {
         0 => vec![Err("no_event: the record holds no event".to_owned())],
@@ -123,7 +123,7 @@ fn events_of(format: &LineFormat, value: Bytes, own: (&str, Timestamp)) -> Vec<R
 }
 
 /// One JSON value, or one on each line; `None` for what is left to the readers of files.
-fn json(format: &LineFormat, text: &str, (id, at): (&str, Timestamp)) -> Option<Vec<Read>> {
+fn json(format: &LineFormat, text: &str, id: &str, at: Timestamp) -> Option<Vec<Read>> {
     if !text.starts_with(['{', '[']) {
         return None;
     }

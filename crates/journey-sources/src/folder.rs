@@ -128,7 +128,7 @@ impl Reader for Folder {
                 for line in lines {
                     match line {
                         Line::Event { number, item, read } => {
-                            let mut position = bookmark.position_of((file.serial, number));
+                            let mut position = bookmark.position_of(file.serial, number);
                             position.item = item;
                             if position >= bookmark.next {
                                 bookmark.next = position;
@@ -142,7 +142,7 @@ impl Reader for Folder {
                             }
                         }
                         Line::End(ending) => {
-                            let behind = bookmark.position_of((file.serial + 1, 0));
+                            let behind = bookmark.position_of(file.serial + 1, 0);
                             bookmark.next = bookmark.next.max(behind);
                             reading.needs_advance = true;
                             self.stage = Stage::Read(file.clone(), ending);

@@ -60,14 +60,15 @@ impl Topic {
     /// The message at an offset, unless it is gone.
     async fn message_at(
         &self,
-        (partition, offset): (u64, u64),
+        partition: u64,
+        offset: u64,
     ) -> Result<Option<Message>, SourceError> {
         let mut leaders = self.leaders.iter();
         let Some((broker, _)) = leaders.find(|(_, led)| led.contains(&partition)) else {
             return Ok(None);
         };
         let wanted = [(partition, offset)];
-        let fetched = broker.fetch(&self.name, &wanted, (1, None)).await?;
+        let fetched = broker.fetch(&self.name, &wanted, 1, None).await?;
         let Some(fetched) = fetched.into_values().next() else {
             return Ok(None);
         };
@@ -82,7 +83,8 @@ impl Topic {
     async fn fault_of(
         &self,
         known: &Bookmark,
-        (earliest, latest): (u64, u64),
+        earliest: u64,
+        latest: u64,
     ) -> Result<Option<Fault>, SourceError> {
         let (partition, next) = (known.source_partition, known.next.serial);
         let which = format!("partition {partition} of topic {}", self.name);
@@ -99,7 +101,7 @@ impl Topic {
         let Some((offset, at_ms)) = known.witness else {
             return Ok(None);
         };
-        let there = self.message_at((partition, offset)).await?;
+        let there = self.message_at(partition, offset).await?;
         let what = || format!("offset {offset} of {which} is not the record that was read");
         let other = there.filter(|it| it.at_ms.cast_unsigned() != at_ms);
         Ok(other.map(|_| Fault::Replaced(what())))
@@ -131,7 +133,7 @@ impl Reader for Topic {
                 partitions.iter().zip(earliest).zip(latest)
             {
                 let fault = match known.get(source_partition) {
-                    Some(known) => self.fault_of(known, (earliest, latest)).await?,
+                    Some(known) => self.fault_of(known, earliest, latest).await?,
                     None => None,
                 };
                 statuses.push(SourcePartitionStatus {
@@ -163,14 +165,18 @@ impl Reader for Topic {
         for (_, partitions) in &mut self.leaders {
             partitions.rotate_left(1);
         }
-        let bounds = (READ_SIZE_BYTES_TARGET, (!self.is_busy).then_some(POLL_WAIT));
+        let wait = (!self.is_busy).then_some(POLL_WAIT);
         let fetches = self.leaders.iter().map(|(broker, partitions)| {
             let wanted = partitions.iter().filter_map(|it| bookmarks.get(it));
             let wanted: Vec<_> = wanted
                 .map(|it| (it.source_partition, it.next.serial))
                 .collect();
             let topic = &self.name;
-            async move { broker.fetch(topic, &wanted, bounds).await }
+            async move {
+                broker
+                    .fetch(topic, &wanted, READ_SIZE_BYTES_TARGET, wait)
+                    .await
+            }
         });
         let fetched = try_join_all(fetches).await?;
         let fetched: BTreeMap<_, _> = fetched.into_iter().flatten().collect();
@@ -183,11 +189,11 @@ impl Reader for Topic {
             let end = u64::try_from(fetched.high_watermark.0).unwrap_or(0);
             let (messages, next) = committed(fetched, bookmark.next.serial);
             for message in messages {
-                let position = bookmark.position_of((message.offset, 0));
+                let position = bookmark.position_of(message.offset, 0);
                 bookmark.witness = Some((message.offset, message.at_ms.cast_unsigned()));
                 records.extend(record_of(partition, position, message));
             }
-            bookmark.next = bookmark.next.max(bookmark.position_of((next, 0)));
+            bookmark.next = bookmark.next.max(bookmark.position_of(next, 0));
             lag.n_records += end.saturating_sub(next);
         }
         self.is_busy = !records.is_empty();
@@ -202,7 +208,7 @@ impl Reader for Topic {
         let numbers = place.split_once('/');
         let numbers = numbers.and_then(|(one, other)| one.parse().ok().zip(other.parse().ok()));
         let (partition, offset) = numbers.ok_or_else(|| no_place("3/1042"))?;
-        let message = self.message_at((partition, offset)).await?;
+        let message = self.message_at(partition, offset).await?;
         let record = message.and_then(|it| record_of(partition, Position::default(), it));
         Ok(record.into_iter().collect())
     }

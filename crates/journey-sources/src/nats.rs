@@ -104,7 +104,8 @@ impl Stream {
     async fn fault_of(
         &self,
         known: &Bookmark,
-        (earliest, latest): (u64, u64),
+        earliest: u64,
+        latest: u64,
     ) -> Result<Option<Fault>, SourceError> {
         let (name, next) = (&self.name, known.next.serial);
         if next > latest {
@@ -186,7 +187,7 @@ impl Reader for Stream {
     ) -> Result<Vec<SourcePartitionStatus>, SourceError> {
         let (earliest, latest) = self.ends().await?;
         let fault = match known.get(&0) {
-            Some(known) => self.fault_of(known, (earliest, latest)).await?,
+            Some(known) => self.fault_of(known, earliest, latest).await?,
             None => None,
         };
         Ok(vec![SourcePartitionStatus {
@@ -233,9 +234,9 @@ impl Reader for Stream {
                 (self.consumer, self.n_received) = (None, 0);
                 break;
             }
-            let position = bookmark.position_of((message.sequence, 0));
+            let position = bookmark.position_of(message.sequence, 0);
             let witness = (message.sequence, message.at_ms.cast_unsigned());
-            bookmark.pass((message.sequence + 1, 0), witness);
+            bookmark.pass(message.sequence + 1, 0, witness);
             if self.wants(&message.subject) {
                 records.push(message.into_record(position));
             }

@@ -157,9 +157,9 @@ impl Reader for Outbox {
         let mut records = Vec::with_capacity(rows.len());
         for row in rows {
             let (tx, part) = row.place;
-            records.push(record_of(bookmark.position_of(row.place), row));
-            let behind = part.checked_add(1).map_or((tx + 1, 0), |next| (tx, next));
-            bookmark.pass(behind, (part, tx));
+            records.push(record_of(bookmark.position_of(tx, part), row));
+            let (next_tx, next_part) = part.checked_add(1).map_or((tx + 1, 0), |next| (tx, next));
+            bookmark.pass(next_tx, next_part, (part, tx));
         }
         let is_fresh = |at: Instant| at.elapsed() < STATUS_POLL_INTERVAL && !has_caught_up;
         let lag = match self.counted_at.is_some_and(is_fresh) {

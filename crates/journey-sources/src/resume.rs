@@ -19,7 +19,8 @@ use crate::sink::Sink;
 pub async fn resume(
     options: &SourceOptions,
     sink: &dyn Sink,
-    (from, anew): (Start, bool),
+    from: Start,
+    anew: bool,
 ) -> Result<Vec<Watermark>, SourceError> {
     if options.kind.is_local() {
         let reason = "a directory source has no position to resume from; add a file again to have it read \
@@ -71,15 +72,12 @@ pub(crate) fn beginning(
     let skips = options.start == Start::Latest && known.is_empty();
     let bookmarks = statuses.iter().map(|status| {
         let first = || {
-            at(
-                status,
-                1,
-                if skips {
-                    status.latest
-                } else {
-                    status.earliest
-                },
-            )
+            let (serial, part) = if skips {
+                status.latest
+            } else {
+                status.earliest
+            };
+            at(status, 1, serial, part)
         };
         let bookmark = known
             .get(&status.source_partition)
@@ -123,7 +121,7 @@ fn moved(
     from: Start,
 ) -> Result<Bookmark, SourceError> {
     let stood = (known.next.serial, known.next.part);
-    let place = match from {
+    let (serial, part) = match from {
         Start::Earliest => status.earliest,
         Start::Latest => status.latest,
         Start::Same if (status.earliest..=status.latest).contains(&stood) => stood,
@@ -134,14 +132,14 @@ fn moved(
     };
     if let Some(Fault::Cut(_)) = fault {
         // Its numbers mean what they did, so partitions keep those that they have taken.
-        let mut bookmark = at(status, known.next.epoch, place);
+        let mut bookmark = at(status, known.next.epoch, serial, part);
         bookmark.next = bookmark.next.max(known.next);
         return Ok(bookmark);
     }
-    Ok(at(status, known.next.epoch + 1, place))
+    Ok(at(status, known.next.epoch + 1, serial, part))
 }
 
-fn at(status: &SourcePartitionStatus, epoch: u64, (serial, part): (u64, u64)) -> Bookmark {
+fn at(status: &SourcePartitionStatus, epoch: u64, serial: u64, part: u64) -> Bookmark {
     Bookmark {
         source_partition: status.source_partition,
         next: Position {

@@ -181,7 +181,8 @@ impl Broker {
         &self,
         topic: &str,
         wanted: &[(u64, u64)],
-        (size_bytes, wait): (usize, Option<Duration>),
+        size_bytes: usize,
+        wait: Option<Duration>,
     ) -> Result<BTreeMap<u64, FetchResponsePartition>, SourceError> {
         let asked = wanted
             .iter()
