@@ -27,7 +27,8 @@ const CONSOLE_PAGES: [(&str, &str, u32); 4] = [
     ("discovery.png", "/console/discovery?goal=purchase", 1200),
 ];
 /// The privacy page is a single narrow column.
-const PRIVACY_PAGE_SIZE: (u32, u32) = (760, 1100);
+const PRIVACY_PAGE_WIDTH: u32 = 760;
+const PRIVACY_PAGE_HEIGHT: u32 = 1100;
 
 /// Replaces the images in `docs/images`.
 pub(crate) fn take(
@@ -56,10 +57,11 @@ pub(crate) fn take(
     let mut demo = Demo::start(&binaries, &scratch)?;
     demo.wait_for_traffic()?;
     for (name, path, height) in CONSOLE_PAGES {
-        browser.capture(&demo.url(path), (CONSOLE_WIDTH, height), &images.join(name))?;
+        browser.capture(&demo.url(path), CONSOLE_WIDTH, height, &images.join(name))?;
     }
     let url = demo.url(&demo.privacy_page()?);
-    browser.capture(&url, PRIVACY_PAGE_SIZE, &images.join("privacy-page.png"))
+    let image = images.join("privacy-page.png");
+    browser.capture(&url, PRIVACY_PAGE_WIDTH, PRIVACY_PAGE_HEIGHT, &image)
 }
 
 fn find_browser() -> Option<PathBuf> {
@@ -87,7 +89,7 @@ struct Browser {
 }
 
 impl Browser {
-    fn capture(&self, url: &str, (width, height): (u32, u32), to: &Path) -> anyhow::Result<()> {
+    fn capture(&self, url: &str, width: u32, height: u32, to: &Path) -> anyhow::Result<()> {
         let image = self.scratch.join("screenshot.png");
         let profile = self.scratch.join("browser");
         let output = Command::new(&self.program)
