@@ -88,7 +88,7 @@ impl NodeUnderTest {
                 (directory.path().join("data"), Some(directory))
             }
         };
-        let served = spawn(&launch, &data_dir, ("127.0.0.1:0", "127.0.0.1:0"))?;
+        let served = spawn(&launch, &data_dir, "127.0.0.1:0", "127.0.0.1:0")?;
         let process = Process {
             child: served.child,
             data_dir,
@@ -132,7 +132,7 @@ impl NodeUnderTest {
             .clone()
             .unwrap_or_else(|| "127.0.0.1:0".to_owned());
         let process = self.process.as_mut().context("no process of this run")?;
-        let served = spawn(&process.launch, &process.data_dir, (&listen, &http))?;
+        let served = spawn(&process.launch, &process.data_dir, &listen, &http)?;
         process.child = served.child;
         Ok(())
     }
@@ -168,7 +168,12 @@ impl Drop for NodeUnderTest {
     }
 }
 
-fn spawn(launch: &Launch, data_dir: &Path, listen: (&str, &str)) -> anyhow::Result<ServerProcess> {
+fn spawn(
+    launch: &Launch,
+    data_dir: &Path,
+    listen: &str,
+    http: &str,
+) -> anyhow::Result<ServerProcess> {
     let program = std::env::current_exe().context("locating this executable")?;
     let mut command = Command::new(program);
     command.args(&launch.program_prefix);
@@ -177,9 +182,9 @@ fn spawn(launch: &Launch, data_dir: &Path, listen: (&str, &str)) -> anyhow::Resu
             command.args(["floor-server", "--data-dir"]).arg(data_dir);
         }
         ServerKind::Node => {
-            command.args(["node", "--", "start", "--listen", listen.0]);
+            command.args(["node", "--", "start", "--listen", listen]);
             command
-                .args(["--http-listen", listen.1, "--data-dir"])
+                .args(["--http-listen", http, "--data-dir"])
                 .arg(data_dir);
             command.args(&launch.more);
             if !launch.config.is_empty() {

@@ -85,7 +85,7 @@ fn take_events(postgres: &Postgres, scenario: &Scenario) -> anyhow::Result<(Stri
             format!("{batch} events a commit"),
         ),
     };
-    let drive = |seconds: u32| postgres.drive(&script, n_clients, ("--time", seconds));
+    let drive = |seconds: u32| postgres.drive(&script, n_clients, "--time", seconds);
     let (warm_up, measured) = (drive(WARM_UP_SECONDS)?, drive(seconds_of(scenario)?)?);
     let n_events = (warm_up.n_transactions + measured.n_transactions) * u64::from(traffic.batch);
     for sum in [
@@ -104,7 +104,7 @@ fn fire_timers(postgres: &Postgres, n_timers: u32) -> anyhow::Result<(String, f6
     // Each poll takes a full share while there is one, so this many leave no timer behind.
     let n_polls = n_timers.div_ceil(POLLERS * TIMERS_PER_POLL);
     let script = format!("select fire_timers({TIMERS_PER_POLL});");
-    let driven = postgres.drive(&script, POLLERS, ("--transactions", n_polls))?;
+    let driven = postgres.drive(&script, POLLERS, "--transactions", n_polls)?;
     prove(postgres, "count(*) from outbox", u64::from(n_timers))?;
     let seconds = driven.n_transactions as f64 / driven.per_second;
     let method = format!("{POLLERS} pollers, {TIMERS_PER_POLL} timers a commit");

@@ -131,7 +131,8 @@ impl Postgres {
         &self,
         script: &str,
         n_clients: u32,
-        (flag, extent): (&str, u32),
+        flag: &str,
+        extent: u32,
     ) -> anyhow::Result<Driven> {
         let path = self.path("script.sql");
         std::fs::write(&path, script)?;

@@ -82,7 +82,7 @@ pub(crate) fn build(scenario: &Scenario, found: RunResults) -> Report {
         state_bytes_per_customer: state_bytes.map(|bytes| bytes as f64 / n_customers),
         timer_lateness_ms: storm
             .map(|storm| storm.lateness)
-            .or_else(|| scrapes.and_then(lateness)),
+            .or_else(|| scrapes.and_then(|(before, after)| lateness(before, after))),
         effects: found.seen.as_ref().map(|seen| EffectCounts {
             distinct: seen.by_content.values().sum(),
             again: seen.n_again,
@@ -211,7 +211,7 @@ fn maximum_of(scenario: &Scenario) -> Option<usize> {
     scenario.phases.iter().position(is_it)
 }
 
-fn lateness((before, after): &(Scrape, Scrape)) -> Option<Lateness> {
+fn lateness(before: &Scrape, after: &Scrape) -> Option<Lateness> {
     let of = |share| {
         let bound = after.quantile_since(before, "journey_timer_lateness_seconds", share)?;
         Some(bound * 1e3)
