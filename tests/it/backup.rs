@@ -155,7 +155,7 @@ async fn backup_under_load_is_restored_into_a_cluster_of_another_size() -> anyho
     let restored_to = tempfile::tempdir()?;
     let restored = restore(&place, &key, &restored_to.path().join("node1"))?;
     assert_eq!(restored.code, 0, "{restored:?}");
-    let cluster = ClusterProcess::start_together(&programs, (2, PARTITIONS), restored_to)?;
+    let cluster = ClusterProcess::start_together(&programs, 2, PARTITIONS, restored_to)?;
     cluster.wait_whole().await?;
 
     let client = Client::connect(cluster.nodes()[1].address()).await?;

@@ -232,8 +232,10 @@ async fn a_worker_and_a_stream_of_events_go_on_while_every_leader_is_moved() -> 
 /// elsewhere.
 async fn work_at(
     client: Client,
-    (name, n_held): (&'static str, usize),
-    (handed, held): (Arc<Mutex<Handed>>, Arc<Mutex<Vec<wire::Effect>>>),
+    name: &'static str,
+    n_held: usize,
+    handed: Arc<Mutex<Handed>>,
+    held: Arc<Mutex<Vec<wire::Effect>>>,
 ) -> Result<(), ClientError> {
     let subscribe = wire::Subscribe {
         worker: name.to_owned(),
@@ -282,18 +284,12 @@ async fn a_leader_that_was_frozen_dispatches_nothing_that_the_next_one_did() -> 
         let next = (old + 1) % 3;
         let held = Arc::new(Mutex::new(Vec::new()));
         let none = Arc::new(Mutex::new(Vec::new()));
-        let workers = [
-            (old, ("old", N_HELD), held.clone()),
-            (next, ("next", 0), none),
-        ];
+        let workers = [(old, "old", N_HELD, held.clone()), (next, "next", 0, none)];
         let mut working = Vec::new();
-        for (at, what, held) in workers {
+        for (at, name, n_held, held) in workers {
             let client = client_of(&cluster, at).await?;
-            working.push(tokio::spawn(work_at(
-                client,
-                what,
-                (Arc::clone(&handed), held),
-            )));
+            let worker = work_at(client, name, n_held, Arc::clone(&handed), held);
+            working.push(tokio::spawn(worker));
         }
         let before = handed.lock().await.n_by_worker.clone();
         wait_until("effects to flow through the leader", || async {
@@ -376,11 +372,7 @@ async fn a_leader_that_was_frozen_dispatches_nothing_that_the_next_one_did() -> 
     let n_sent = producing.await??;
     let last = client_of(&cluster, 0).await?;
     let nothing_held = Arc::new(Mutex::new(Vec::new()));
-    let working = tokio::spawn(work_at(
-        last,
-        ("last", 0),
-        (Arc::clone(&handed), nothing_held),
-    ));
+    let working = tokio::spawn(work_at(last, "last", 0, Arc::clone(&handed), nothing_held));
     // Claims that nobody wrote run out and are offered anew.
     wait_until("every effect to be handed over", || async {
         (handed.lock().await.ids.len() as u64 == n_sent).then_some(())

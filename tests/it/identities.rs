@@ -55,7 +55,8 @@ pub(crate) async fn tell(
 async fn expect_person(
     client: &Client,
     identifier: &str,
-    (id, n_seen): (&str, u64),
+    id: &str,
+    n_seen: u64,
 ) -> anyhow::Result<wire::Customer> {
     wait_until(
         &format!("{identifier} to be {id}, seen {n_seen} times"),
@@ -113,7 +114,7 @@ async fn visitors_log_in_on_other_nodes_while_all_are_killed_and_each_gets_one_r
     for n in 1..=VISITORS {
         let visitor = format!("anonymous:{n}");
         tell(&web, &visitor, "seen", "").await?;
-        let person = expect_person(&app, &visitor, (&format!("p{n}"), 3)).await?;
+        let person = expect_person(&app, &visitor, &format!("p{n}"), 3).await?;
         assert_eq!(
             (person.identifiers, person.segments, person.instances),
             (vec![visitor.clone()], vec!["regular".to_owned()], 1)
@@ -218,8 +219,8 @@ async fn customers_are_merged_and_split_while_a_worker_has_a_message() -> anyhow
         said(ctl, &["customer", "split", "ann"]).await?,
         "ann is a separate customer again\n"
     );
-    expect_person(client, "ann", ("ann", 2)).await?;
-    expect_person(client, "bob", ("bob", 1)).await?;
+    expect_person(client, "ann", "ann", 2).await?;
+    expect_person(client, "bob", "bob", 1).await?;
     assert!(
         ctl.run(&["customer", "merge", "ann", "nobody"])?
             .stderr

@@ -42,7 +42,8 @@ struct Flood {
 /// Sends batches, one after the other, until told to stop.
 async fn flood(
     client: Client,
-    (workspace, lane): (&'static str, u32),
+    workspace: &'static str,
+    lane: u32,
     seen: Arc<Flood>,
     stop: Arc<AtomicBool>,
 ) -> anyhow::Result<()> {
@@ -142,7 +143,7 @@ async fn a_saturated_node_refuses_at_once_and_goes_on_with_everything_else() -> 
             let (seen, stop) = (Arc::clone(&seen), Arc::clone(&stop));
             async move {
                 let client = Client::connect(&address).await?;
-                flood(client, ("noisy", lane), seen, stop).await
+                flood(client, "noisy", lane, seen, stop).await
             }
         })
         .map(tokio::spawn)

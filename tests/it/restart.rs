@@ -138,7 +138,7 @@ async fn directories_of_a_release_that_could_not_start_them_again_open_and_serve
     for archive in ["killed", "stopped"] {
         let directory = unpacked(archive)?;
         let cluster = tokio::task::block_in_place(|| {
-            ClusterProcess::start_together(&programs, (3, 2), directory)
+            ClusterProcess::start_together(&programs, 3, 2, directory)
         })?;
         expect_all(&cluster).await?;
         cluster.wait_whole().await?;
@@ -150,7 +150,7 @@ async fn directories_of_a_release_that_could_not_start_them_again_open_and_serve
 async fn one_join_list_for_all_nodes_founds_one_cluster() -> anyhow::Result<()> {
     let directory = tempfile::tempdir()?;
     let cluster = tokio::task::block_in_place(|| {
-        ClusterProcess::start_together(&programs(), (3, 2), directory)
+        ClusterProcess::start_together(&programs(), 3, 2, directory)
     })?;
     let mut founded = Vec::new();
     for peer in cluster.peers() {

@@ -123,7 +123,8 @@ impl ClusterProcess {
     /// When one ends before it serves: with its log.
     pub fn start_together(
         programs: &Programs,
-        (n_nodes, n_partitions): (usize, u32),
+        n_nodes: usize,
+        n_partitions: u32,
         directory: tempfile::TempDir,
     ) -> anyhow::Result<Self> {
         let mut cluster = Self {

@@ -144,15 +144,15 @@ async fn let_in(shared: Arc<Shared>, door: Door, visitor: TcpStream, from: Socke
         // Its process is gone, and with it whoever would read an answer.
         Ok(Owner::Nobody) | Err(_) => return,
     };
-    let links = match node {
+    let (there, back) = match node {
         Some(node) => (shared.link(node, door.node), shared.link(door.node, node)),
         None => (Arc::default(), Arc::default()),
     };
-    if links.0.refuses() || links.1.refuses() {
+    if there.refuses() || back.refuses() {
         return;
     }
     if let Ok(host) = TcpStream::connect(door.behind).await {
-        carry(visitor, host, links).await;
+        carry(visitor, host, there, back).await;
     }
 }
 

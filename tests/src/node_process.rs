@@ -127,8 +127,7 @@ impl NodeProcess {
         arguments: &[&str],
     ) -> anyhow::Result<Self> {
         let arguments: Vec<OsString> = arguments.iter().map(OsString::from).collect();
-        let program = (programs, "journeyd");
-        Self::start_listening(program, data_dir, listen, arguments)
+        Self::start_listening(programs, "journeyd", data_dir, listen, arguments)
     }
 
     /// [`Self::start_at`] with a disk that can be let hang: see [`Self::hang`].
@@ -142,8 +141,7 @@ impl NodeProcess {
         arguments: &[&str],
     ) -> anyhow::Result<Self> {
         let arguments: Vec<OsString> = arguments.iter().map(OsString::from).collect();
-        let program = (programs, "journeyd-hanging");
-        Self::start_listening(program, data_dir, listen, arguments)
+        Self::start_listening(programs, "journeyd-hanging", data_dir, listen, arguments)
     }
 
     /// [`Self::start`] of another program that is a node, such as `journeyd-hanging`.
@@ -156,18 +154,23 @@ impl NodeProcess {
         data_dir: &Path,
         arguments: &[OsString],
     ) -> anyhow::Result<Self> {
-        let program = (programs, program);
-        Self::start_listening(program, data_dir, &free_address()?, arguments.to_vec())
+        let listen = free_address()?;
+        Self::start_listening(programs, program, data_dir, &listen, arguments.to_vec())
     }
 
     fn start_listening(
-        (programs, program): (&Programs, &'static str),
+        programs: &Programs,
+        program: &'static str,
         data_dir: &Path,
         listen: &str,
         arguments: Vec<OsString>,
     ) -> anyhow::Result<Self> {
         let http = free_address()?;
-        let served = spawn((programs, program), data_dir, (listen, &http), &arguments)?;
+        let listen = ListenAddresses {
+            api: listen,
+            http: &http,
+        };
+        let served = spawn(programs, program, data_dir, listen, &arguments)?;
         let (programs, data_dir) = (programs.clone(), data_dir.to_path_buf());
         Ok(Self {
             programs,
@@ -298,9 +301,17 @@ impl NodeProcess {
     /// When it ends before it serves: with its log.
     pub fn restart(&mut self) -> anyhow::Result<()> {
         let listen = self.address.trim_start_matches("http://").to_owned();
-        let programs = (&self.programs, self.program);
-        let listen = (&*listen, &*self.http);
-        let served = spawn(programs, &self.data_dir, listen, &self.arguments)?;
+        let listen = ListenAddresses {
+            api: &listen,
+            http: &self.http,
+        };
+        let served = spawn(
+            &self.programs,
+            self.program,
+            &self.data_dir,
+            listen,
+            &self.arguments,
+        )?;
         anyhow::ensure!(
             served.address == self.address,
             "restarted on {} instead of {}",
@@ -416,10 +427,18 @@ struct Served {
     log: Log,
 }
 
+/// The values of `--listen` and `--http-listen`.
+#[derive(Clone, Copy)]
+struct ListenAddresses<'a> {
+    api: &'a str,
+    http: &'a str,
+}
+
 fn spawn(
-    (programs, program): (&Programs, &str),
+    programs: &Programs,
+    program: &str,
     data_dir: &Path,
-    (listen, http): (&str, &str),
+    listen: ListenAddresses<'_>,
     arguments: &[OsString],
 ) -> anyhow::Result<Served> {
     let mut command = programs.command(program);
@@ -432,8 +451,8 @@ fn spawn(
         ]);
     }
     let mut child = command
-        .args(["start", "--listen", listen])
-        .args(["--http-listen", http, "--data-dir"])
+        .args(["start", "--listen", listen.api])
+        .args(["--http-listen", listen.http, "--data-dir"])
         .arg(data_dir)
         .args(arguments)
         .stdin(Stdio::null())

@@ -91,7 +91,7 @@ async fn plant(client: &journey_client::Client) -> anyhow::Result<Vec<wire::Even
         results.push(tell(client, id, name, &planted).await?);
     }
     tell(client, HER, "login", r#"{"anonymous_id": "quetzal"}"#).await?;
-    expect_person(client, VISITOR, (HER, 1)).await?;
+    expect_person(client, VISITOR, HER, 1).await?;
     tell(
         client,
         HER,
@@ -102,7 +102,7 @@ async fn plant(client: &journey_client::Client) -> anyhow::Result<Vec<wire::Even
     for name in ["left"].into_iter().chain(["seen"; 20]) {
         results.push(tell(client, VISITOR, name, &planted).await?);
     }
-    expect_person(client, VISITOR, (HER, 21)).await?;
+    expect_person(client, VISITOR, HER, 21).await?;
     Ok(results)
 }
 
@@ -210,7 +210,7 @@ async fn expect_tombstone_in_backup(place: &str, key: &str, data: &Path) -> anyh
         journey_client::Client::connect(node.address()).await?,
         Ctl::new(&programs, node.address()),
     );
-    expect_person(&client, "bob", ("bob", 1)).await?;
+    expect_person(&client, "bob", "bob", 1).await?;
     assert!(
         ctl.run(&["customer", "show", HER])?
             .stderr
@@ -218,7 +218,7 @@ async fn expect_tombstone_in_backup(place: &str, key: &str, data: &Path) -> anyh
     );
     said(&ctl, &["customer", "readmit", HER]).await?;
     tell(&client, HER, "seen", "").await?;
-    expect_person(&client, HER, (HER, 1)).await.map(drop)
+    expect_person(&client, HER, HER, 1).await.map(drop)
 }
 
 /// One node with its clients.
@@ -243,7 +243,7 @@ impl Shop {
 
     /// He has his traits and his timeline, and she does not come back.
     async fn expect_him_alone(&self) -> anyhow::Result<()> {
-        let him = expect_person(&self.client, "bob", ("bob", 1)).await?;
+        let him = expect_person(&self.client, "bob", "bob", 1).await?;
         assert!(him.identifiers.is_empty());
         let timeline = said(&self.ctl, &["customer", "timeline", "bob"]).await?;
         assert!(
@@ -275,7 +275,7 @@ async fn whom_she_was_split_from_keeps_nothing_of_her_and_all_of_his_own_in_ever
         &format!(r#"{{"of": "{PLANTED}"}}"#),
     )
     .await?;
-    expect_person(client, HER, ("bob", 23)).await?;
+    expect_person(client, HER, "bob", 23).await?;
     tell(client, "bob", "identify", r#"{"when": "Meanwhile"}"#).await?;
     // His own message is written with her name.
     tell(client, "bob", "left", "").await?;

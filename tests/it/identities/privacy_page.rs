@@ -30,7 +30,7 @@ async fn a_person_sees_switches_pauses_corrects_exports_and_erases() -> anyhow::
     ] {
         tell(client, "ann", name, properties).await?;
     }
-    expect_person(client, "anonymous:1", ("ann", 1)).await?;
+    expect_person(client, "anonymous:1", "ann", 1).await?;
     assert_eq!(
         http_get(http, of_visitor.trim())?.code,
         404,
@@ -156,8 +156,8 @@ async fn an_export_is_imported_elsewhere_once_and_only_unchanged() -> anyhow::Re
         .await?;
     }
     let (was, is) = (
-        expect_person(&here.client, "ann", ("ann", 2)).await?,
-        expect_person(&there.client, "7", ("7", 3)).await?,
+        expect_person(&here.client, "ann", "ann", 2).await?,
+        expect_person(&there.client, "7", "7", 3).await?,
     );
     assert_eq!(
         (is.traits_json, is.consents, is.segments),

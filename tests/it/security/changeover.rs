@@ -20,7 +20,8 @@ const FILES: [(&str, &str); 4] = [
 /// Restarts one node after the other with that mode; the events of a customer go on meanwhile.
 async fn change(
     cluster: &mut ClusterProcess,
-    (certs, mode): (&Path, &str),
+    certs: &Path,
+    mode: &str,
     client: &ClusterClient,
 ) -> anyhow::Result<()> {
     for at in 0..N_NODES {
@@ -65,7 +66,7 @@ async fn a_running_cluster_is_closed_node_by_node() -> anyhow::Result<()> {
     cluster.wait_whole().await?;
 
     let plain = ClusterClient::new(cluster.addresses())?;
-    change(&mut cluster, (&certs, "allow"), &plain).await?;
+    change(&mut cluster, &certs, "allow", &plain).await?;
     // Clients change over while nodes take both.
     let token = std::fs::read_to_string(certs.join("admin.token"))?;
     let dialer = Dialer::of_client(Some(&certs.join("ca.crt")))?.with_token(&token)?;
@@ -73,7 +74,7 @@ async fn a_running_cluster_is_closed_node_by_node() -> anyhow::Result<()> {
     let secured = addresses.iter().map(|it| it.replace("http://", "https://"));
     let secured: Vec<String> = secured.collect();
     let closed = ClusterClient::new_by(&dialer, secured.clone())?;
-    change(&mut cluster, (&certs, "require"), &closed).await?;
+    change(&mut cluster, &certs, "require", &closed).await?;
 
     let customer = closed.repeat(|client| async move {
         let customer_id = "ann".to_owned();

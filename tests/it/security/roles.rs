@@ -31,7 +31,8 @@ const REFUSED_AFTER_MAX: Duration = Duration::from_secs(30);
 /// Makes a call with an empty message, and answers how it was refused.
 async fn refusal(
     address: &str,
-    (token, call): (Option<&str>, &str),
+    token: Option<&str>,
+    call: &str,
     is_expected: bool,
 ) -> anyhow::Result<Option<Code>> {
     let channel = Endpoint::from_shared(address.to_owned())?.connect().await?;
@@ -71,7 +72,7 @@ async fn each_role_makes_its_calls_and_no_others() -> anyhow::Result<()> {
         };
         for call in calls() {
             let is_theirs = role == Role::Admin || call.roles.contains(&role);
-            let refused = refusal(address, (Some(&everywhere.text), call.name), !is_theirs).await?;
+            let refused = refusal(address, Some(&everywhere.text), call.name, !is_theirs).await?;
             let expected = (!is_theirs).then_some(Code::PermissionDenied);
             assert_eq!(refused, expected, "{} as {role:?}", call.name);
             // What concerns all workspaces is refused whatever it asks for.
@@ -79,7 +80,7 @@ async fn each_role_makes_its_calls_and_no_others() -> anyhow::Result<()> {
                 && is_theirs
                 && call.reach == Reach::Everything
             {
-                let refused = refusal(address, (Some(&in_shop.text), call.name), true).await?;
+                let refused = refusal(address, Some(&in_shop.text), call.name, true).await?;
                 let name = call.name;
                 assert_eq!(
                     refused,
@@ -90,7 +91,7 @@ async fn each_role_makes_its_calls_and_no_others() -> anyhow::Result<()> {
         }
     }
     for call in calls() {
-        let refused = refusal(address, (None, call.name), true).await?;
+        let refused = refusal(address, None, call.name, true).await?;
         assert_eq!(refused, Some(Code::Unauthenticated), "{}", call.name);
     }
     // Probes have no token.

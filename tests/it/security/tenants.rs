@@ -68,7 +68,8 @@ struct Tried(BTreeSet<&'static str>);
 impl Tried {
     fn refused<R: std::fmt::Debug>(
         &mut self,
-        (call, code): (&'static str, Code),
+        call: &'static str,
+        code: Code,
         answer: Result<R, ClientError>,
     ) -> String {
         let refused = answer.expect_err(call);
@@ -100,16 +101,16 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
     let revision = publish(&shop, SHOPS).await?.revision;
     let mut tried = Tried::default();
 
-    let denied = ("JourneyService/PublishJourneys", Code::PermissionDenied);
+    let (call, code) = ("JourneyService/PublishJourneys", Code::PermissionDenied);
     let for_all = SHOPS.replace("workspace: shop", "");
-    let told = tried.refused(denied, publish(&shop, &for_all).await);
+    let told = tried.refused(call, code, publish(&shop, &for_all).await);
     assert!(
         told.contains("add `workspace: shop` to the document"),
         "{told}"
     );
-    let taken_id = ("JourneyService/PublishJourneys", Code::InvalidArgument);
+    let (call, code) = ("JourneyService/PublishJourneys", Code::InvalidArgument);
     let taken = OTHERS.replace("other", "shop");
-    let told = tried.refused(taken_id, publish(&shop, &taken).await);
+    let told = tried.refused(call, code, publish(&shop, &taken).await);
     assert!(
         told.contains("the id `theirs` is already used by a journey outside this workspace"),
         "{told}"
@@ -121,23 +122,23 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
     let request = wire::CheckJourneysRequest {
         files: files.clone(),
     };
-    let denied = ("JourneyService/CheckJourneys", Code::PermissionDenied);
-    tried.refused(denied, shop.check_journeys(request).await);
+    let (call, code) = ("JourneyService/CheckJourneys", Code::PermissionDenied);
+    tried.refused(call, code, shop.check_journeys(request).await);
     let request = wire::PlanEditRequest {
         files: files.clone(),
         ..Default::default()
     };
-    let denied = ("OperationService/PlanEdit", Code::PermissionDenied);
-    tried.refused(denied, shop.plan_edit(request).await);
+    let (call, code) = ("OperationService/PlanEdit", Code::PermissionDenied);
+    tried.refused(call, code, shop.plan_edit(request).await);
     let request = wire::PublishEditRequest {
         files: files.clone(),
         ..Default::default()
     };
-    let denied = ("OperationService/PublishEdit", Code::PermissionDenied);
-    tried.refused(denied, shop.publish_edit(request).await);
+    let (call, code) = ("OperationService/PublishEdit", Code::PermissionDenied);
+    tried.refused(call, code, shop.publish_edit(request).await);
     let request = wire::ApproveJourneysRequest { files };
-    let denied = ("JourneyService/ApproveJourneys", Code::PermissionDenied);
-    tried.refused(denied, shop.approve_journeys(request).await);
+    let (call, code) = ("JourneyService/ApproveJourneys", Code::PermissionDenied);
+    tried.refused(call, code, shop.approve_journeys(request).await);
 
     let listed = shop
         .list_journeys(wire::ListJourneysRequest::default())
@@ -168,7 +169,7 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
         macro_rules! not_found {
             ($($call:literal $method:ident $request:ident)*) => {
                 $(let request = wire::$request { id: id.clone(), ..Default::default() };
-                let told = tried.refused(($call, Code::NotFound), shop.$method(request).await);
+                let told = tried.refused($call, Code::NotFound, shop.$method(request).await);
                 assert!(!told.contains("did you mean"), "{told}");)*
             };
         }
@@ -187,8 +188,8 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
             id,
             version: 0,
         };
-        let absent = ("JourneyService/GetDocument", Code::NotFound);
-        tried.refused(absent, shop.get_document(request).await);
+        let (call, code) = ("JourneyService/GetDocument", Code::NotFound);
+        tried.refused(call, code, shop.get_document(request).await);
     }
 
     let of_theirs = |verb| {
@@ -205,24 +206,24 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
         ..Default::default()
     };
     let started = closed.admin.start_operation(request.clone()).await?;
-    let absent = ("OperationService/StartOperation", Code::NotFound);
-    tried.refused(absent, shop.start_operation(request).await);
+    let (call, code) = ("OperationService/StartOperation", Code::NotFound);
+    tried.refused(call, code, shop.start_operation(request).await);
     let revert = of_theirs(wire::directive::Verb::Revert(started.number));
     let request = wire::StartOperationRequest {
         directives: revert,
         ..Default::default()
     };
-    tried.refused(absent, shop.start_operation(request).await);
+    tried.refused(call, code, shop.start_operation(request).await);
     let request = wire::PreviewOperationRequest {
         directives,
         ..Default::default()
     };
-    let absent = ("OperationService/PreviewOperation", Code::NotFound);
-    tried.refused(absent, shop.preview_operation(request).await);
+    let (call, code) = ("OperationService/PreviewOperation", Code::NotFound);
+    tried.refused(call, code, shop.preview_operation(request).await);
     let number = started.number;
     let request = wire::CancelOperationRequest { number, by };
-    let absent = ("OperationService/CancelOperation", Code::NotFound);
-    tried.refused(absent, shop.cancel_operation(request).await);
+    let (call, code) = ("OperationService/CancelOperation", Code::NotFound);
+    tried.refused(call, code, shop.cancel_operation(request).await);
     let listed = shop
         .list_operations(wire::ListOperationsRequest::default())
         .await?;
@@ -239,15 +240,15 @@ async fn who_works_for_a_workspace_sees_and_changes_its_documents_alone() -> any
         workspace: workspace.to_owned(),
         ..Default::default()
     };
-    let denied = ("JourneyService/SetContext", Code::PermissionDenied);
-    tried.refused(denied, shop.set_context(say("other")).await);
-    let unnamed = ("JourneyService/SetContext", Code::InvalidArgument);
-    tried.refused(unnamed, shop.set_context(say("")).await);
+    let (call, code) = ("JourneyService/SetContext", Code::PermissionDenied);
+    tried.refused(call, code, shop.set_context(say("other")).await);
+    let (call, code) = ("JourneyService/SetContext", Code::InvalidArgument);
+    tried.refused(call, code, shop.set_context(say("")).await);
     let request = wire::ListContextRequest {
         workspace: "other".to_owned(),
     };
-    let denied = ("JourneyService/ListContext", Code::PermissionDenied);
-    tried.refused(denied, shop.list_context(request).await);
+    let (call, code) = ("JourneyService/ListContext", Code::PermissionDenied);
+    tried.refused(call, code, shop.list_context(request).await);
     assert_eq!(shop.set_context(say("shop")).await?.value_json, "\"long\"");
     let facts = closed
         .admin

@@ -126,11 +126,7 @@ impl Link {
 }
 
 /// Carries a connection until both sides have ended it, one of them broke, or a link breaks it.
-pub(super) async fn carry(
-    visitor: TcpStream,
-    host: TcpStream,
-    (there, back): (Arc<Link>, Arc<Link>),
-) {
+pub(super) async fn carry(visitor: TcpStream, host: TcpStream, there: Arc<Link>, back: Arc<Link>) {
     drop(visitor.set_nodelay(true));
     drop(host.set_nodelay(true));
     let (from_visitor, to_visitor) = visitor.into_split();

@@ -18,8 +18,8 @@ async fn connected(there: &Arc<Link>, back: &Arc<Link>) -> (TcpStream, TcpStream
     };
     let (visitor, inner_visitor) = pair().await;
     let (inner_host, host) = pair().await;
-    let links = (Arc::clone(there), Arc::clone(back));
-    tokio::spawn(carry(inner_visitor, inner_host, links));
+    let (there, back) = (Arc::clone(there), Arc::clone(back));
+    tokio::spawn(carry(inner_visitor, inner_host, there, back));
     (visitor, host)
 }
 

@@ -17,7 +17,8 @@ const ANSWER_MAX: Duration = Duration::from_secs(3);
 
 /// Sends until told to stop and everything begun is acknowledged.
 pub(super) async fn produce(
-    (addresses, history): (Vec<String>, Arc<History>),
+    addresses: Vec<String>,
+    history: Arc<History>,
     customers: Range<u32>,
     pause: Duration,
     stop: Arc<AtomicBool>,

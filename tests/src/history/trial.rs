@@ -73,7 +73,8 @@ impl Trial {
             let n_addresses = addresses.len();
             addresses.rotate_left(producer as usize % n_addresses);
             trial.producers.push(tokio::spawn(produce(
-                (addresses, Arc::clone(&trial.history)),
+                addresses,
+                Arc::clone(&trial.history),
                 first..first + plan.n_customers,
                 plan.pause,
                 Arc::clone(&trial.stop_producing),

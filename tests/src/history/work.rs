@@ -29,7 +29,7 @@ pub(super) async fn work(address: String, history: Arc<History>, stop: Arc<Atomi
         let opened = tokio::time::timeout(OPEN_MAX, open(&address)).await;
         if let Ok(Ok(session)) = opened {
             // Whatever ended it, another one is opened.
-            drop(take_effects(session, (&history, &stop), &mut unsettled).await);
+            drop(take_effects(session, &history, &stop, &mut unsettled).await);
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
@@ -42,7 +42,8 @@ async fn open(address: &str) -> Result<WorkerSession, ClientError> {
 
 async fn take_effects(
     mut session: WorkerSession,
-    (history, stop): (&History, &AtomicBool),
+    history: &History,
+    stop: &AtomicBool,
     unsettled: &mut Unsettled,
 ) -> Result<(), ClientError> {
     settle_again(&session, unsettled).await?;

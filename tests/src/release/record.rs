@@ -131,8 +131,8 @@ async fn checkpointed(client: &Client) -> anyhow::Result<()> {
 async fn in_log_only(client: &Client) -> anyhow::Result<(WorkerSession, Vec<wire::Effect>)> {
     sign_up(client, WAITING / 2..WAITING).await?;
     busy(client, IDS_REMEMBERED / 2..IDS_REMEMBERED).await?;
-    let purchase = |id: &str| with("loyal", id, "purchase", ("value", Value::Int(60)));
-    let booked = |id: &str, shop| with("visitor", id, "booked", ("shop", Value::text(shop)));
+    let purchase = |id: &str| with("loyal", id, "purchase", "value", Value::Int(60));
+    let booked = |id: &str, shop| with("visitor", id, "booked", "shop", Value::text(shop));
     accept(
         client,
         vec![
@@ -205,8 +205,8 @@ async fn enroll(client: &Client) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn with(customer: &str, id: &str, name: &str, property: (&str, Value)) -> wire::CustomerEvent {
-    let properties = [(property.0.to_owned(), property.1)].into();
+fn with(customer: &str, id: &str, name: &str, property: &str, value: Value) -> wire::CustomerEvent {
+    let properties = [(property.to_owned(), value)].into();
     wire::CustomerEvent {
         properties: Some(journey_client::struct_from_map(&properties)),
         properties_json: journey_client::exact_map(&properties),

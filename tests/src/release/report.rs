@@ -67,11 +67,11 @@ fn sorted(mut documents: Vec<Value>) -> Vec<Value> {
 #[must_use]
 pub fn differences(before: &Value, now: &Value) -> Vec<String> {
     let mut found = Vec::new();
-    compare("", (before, now), &mut found);
+    compare("", before, now, &mut found);
     found
 }
 
-fn compare(path: &str, (before, now): (&Value, &Value), found: &mut Vec<String>) {
+fn compare(path: &str, before: &Value, now: &Value, found: &mut Vec<String>) {
     match (before, now) {
         (Value::Object(before), Value::Object(now)) => {
             for (name, value) in before {
@@ -83,12 +83,12 @@ fn compare(path: &str, (before, now): (&Value, &Value), found: &mut Vec<String>)
                     continue;
                 }
                 let now = now.get(name).unwrap_or(&Value::Null);
-                compare(&format!("{path}/{name}"), (value, now), found);
+                compare(&format!("{path}/{name}"), value, now, found);
             }
         }
         (Value::Array(before), Value::Array(now)) if before.len() == now.len() => {
-            for (at, pair) in before.iter().zip(now).enumerate() {
-                compare(&format!("{path}/{at}"), pair, found);
+            for (at, (before, now)) in before.iter().zip(now).enumerate() {
+                compare(&format!("{path}/{at}"), before, now, found);
             }
         }
         _ if before == now => {}
