@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use journey_types::Backoff;
+
 /// Maximum number of batches queued on one ingest stream: enough to hide commit latency, and few
 /// enough to bound memory. When the queue is full, the sender waits.
 pub const INGEST_BATCHES_IN_FLIGHT_MAX: usize = 64;
@@ -30,6 +32,8 @@ pub const RETRIES_SPAN_MAX: Duration = Duration::from_secs(30);
 pub const RETRY_PAUSE_FIRST: Duration = Duration::from_millis(10);
 /// Maximum retry backoff. It is short compared to an election, so a new leader is found quickly.
 pub const RETRY_PAUSE_MAX: Duration = Duration::from_millis(250);
+/// The backoff between retries, before the first retry.
+pub(crate) const RETRY_BACKOFF: Backoff = Backoff::new(RETRY_PAUSE_FIRST, RETRY_PAUSE_MAX);
 /// Timeout of one attempt. It exceeds a node's timeout for a forwarded request, so the node's own
 /// error arrives first.
 pub const ATTEMPT_MAX: Duration = Duration::from_secs(12);

@@ -11,7 +11,7 @@ mod delivery;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_types::{RejectedRecord, Watermark};
+use journey_types::{Backoff, RejectedRecord, Watermark};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -37,7 +37,7 @@ pub async fn run(
     progress: &SharedProgress,
     stop: &CancellationToken,
 ) {
-    let mut pause = FAILURE_PAUSE_FIRST;
+    let mut backoff = Backoff::new(FAILURE_PAUSE_FIRST, FAILURE_PAUSE_MAX);
     loop {
         let mut pump = Pump::new(options, sink, progress);
         let ended = stop
@@ -46,13 +46,13 @@ pub async fn run(
         drop(timeout(LAST_ADVANCE_MAX, pump.advance()).await);
         let Some(error) = ended else { return };
         if pump.has_carried {
-            pause = FAILURE_PAUSE_FIRST;
+            backoff.reset();
         }
         pump.tell_of(&error);
+        let pause = backoff.next_delay();
         if stop.run_until_cancelled(sleep(pause)).await.is_none() {
             return;
         }
-        pause = (pause * 2).min(FAILURE_PAUSE_MAX);
     }
 }
 

@@ -26,8 +26,8 @@ use super::nodes::{NodeClient, Nodes, within};
 use super::table::{PartitionNumber, PartitionRule};
 use crate::error::ClientError;
 use crate::limits::{
-    ATTEMPT_MAX, REQUEST_EVENTS_SIZE_BYTES_MAX, REQUESTS_AT_ONCE_MAX, RETRY_PAUSE_FIRST,
-    RETRY_PAUSE_MAX,
+    ATTEMPT_MAX, REQUEST_EVENTS_SIZE_BYTES_MAX, REQUESTS_AT_ONCE_MAX, RETRY_BACKOFF,
+    RETRY_PAUSE_FIRST,
 };
 
 /// Names an event among those of one dispatch.
@@ -62,7 +62,8 @@ struct PartitionQueue {
     open: VecDeque<OpenEvent>,
     is_under_way: bool,
     not_before: Option<Instant>,
-    pause: Option<Duration>,
+    /// Retries since the last request without a failure.
+    n_retries: u32,
     /// The event that was given up: it has to come again before anything else.
     broken_at: Option<EventName>,
 }
@@ -303,7 +304,7 @@ impl Dispatch {
             again.push(open);
         }
         let Some(first) = again.first() else {
-            (line.pause, line.not_before) = (None, None);
+            (line.n_retries, line.not_before) = (0, None);
             return;
         };
         let now = Instant::now();
@@ -317,10 +318,8 @@ impl Dispatch {
             }
             return;
         }
-        let pause = line
-            .pause
-            .map_or(RETRY_PAUSE_FIRST, |pause| (pause * 2).min(RETRY_PAUSE_MAX));
-        line.pause = Some(pause);
+        let pause = RETRY_BACKOFF.delay_after(line.n_retries);
+        line.n_retries = line.n_retries.saturating_add(1);
         let wait = first
             .failed
             .as_ref()

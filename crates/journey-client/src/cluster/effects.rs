@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_proto::v1 as wire;
-use tokio::time::{Duration, Instant, sleep};
+use journey_types::Backoff;
+use tokio::time::{Instant, sleep};
 
 use super::effect_limit::EffectLimit;
 use super::nodes::{Nodes, within};
 use super::settle::settle_aside;
 use crate::error::ClientError;
-use crate::limits::{ATTEMPT_MAX, OUTCOMES_PER_MESSAGE_MAX, RETRY_PAUSE_FIRST, RETRY_PAUSE_MAX};
+use crate::limits::{ATTEMPT_MAX, OUTCOMES_PER_MESSAGE_MAX, RETRY_BACKOFF, RETRY_PAUSE_MAX};
 use crate::worker::{WorkerMessage, WorkerSession, returned};
 
 /// One attempt of one effect.
@@ -32,7 +33,7 @@ pub struct ClusterWorker {
     aside: Vec<wire::OutcomeResult>,
     /// When outcomes that were refused for now are sent again.
     settle_again_at: Option<Instant>,
-    pause: Duration,
+    backoff: Backoff,
     n_too_late: u64,
     n_sessions: u64,
 }
@@ -47,7 +48,7 @@ impl ClusterWorker {
             unsettled: BTreeMap::new(),
             aside: Vec::new(),
             settle_again_at: None,
-            pause: RETRY_PAUSE_FIRST,
+            backoff: RETRY_BACKOFF,
             n_too_late: 0,
             n_sessions: 0,
         }
@@ -108,7 +109,7 @@ impl ClusterWorker {
             };
             match message {
                 Ok(WorkerMessage::Effect(effect)) => {
-                    self.pause = RETRY_PAUSE_FIRST;
+                    self.backoff.reset();
                     if self.limit.as_mut().is_none_or(EffectLimit::take) {
                         return Ok(WorkerMessage::Effect(effect));
                     }
@@ -230,8 +231,7 @@ impl ClusterWorker {
             }
             Err(error) if error.is_retryable() => {
                 self.nodes.suspect(&asked.address);
-                sleep(self.pause).await;
-                self.pause = (self.pause * 2).min(RETRY_PAUSE_MAX);
+                sleep(self.backoff.next_delay()).await;
                 // Nodes that joined since are known by the table.
                 if self.nodes.is_stale([]) {
                     self.nodes.read_table().await;

@@ -8,7 +8,7 @@ use tokio::time::{Duration, Instant, sleep};
 use super::nodes::{Nodes, within};
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::limits::{ATTEMPT_MAX, RETRIES_SPAN_MAX, RETRY_PAUSE_FIRST, RETRY_PAUSE_MAX};
+use crate::limits::{ATTEMPT_MAX, RETRIES_SPAN_MAX, RETRY_BACKOFF};
 
 /// Calls until a node answers, or half a minute is over.
 pub(super) async fn repeat<R, F>(
@@ -19,7 +19,7 @@ where
     F: Future<Output = Result<R, ClientError>>,
 {
     let deadline = Instant::now() + RETRIES_SPAN_MAX;
-    let mut pause = RETRY_PAUSE_FIRST;
+    let mut backoff = RETRY_BACKOFF;
     loop {
         // Others to go on at are known as long as one of them answers.
         if nodes.is_stale([]) {
@@ -33,11 +33,11 @@ where
         if !error.is_overload() {
             nodes.suspect(&asked.address);
         }
+        let pause = backoff.next_delay();
         let wait = error.retry_after().unwrap_or(Duration::ZERO).max(pause);
         if Instant::now() + wait >= deadline {
             return Err(error);
         }
         sleep(wait).await;
-        pause = (pause * 2).min(RETRY_PAUSE_MAX);
     }
 }
