@@ -5,10 +5,11 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_types::{CustomerEvent, Timestamp};
 
+use crate::connect::connect;
 use crate::decode::decode;
 use crate::error::SourceError;
 use crate::options::SourceOptions;
-use crate::reader::{self, Content, blocking, in_time};
+use crate::reader::{Content, blocking, in_time};
 
 /// A record and what it gives.
 #[derive(Debug, Clone)]
@@ -31,7 +32,7 @@ pub async fn inspect(
     place: &str,
     now: Timestamp,
 ) -> Result<Inspected, SourceError> {
-    let mut reader = in_time(reader::open(options)).await?;
+    let mut reader = in_time(connect(options)).await?;
     let records = in_time(reader.find(place)).await?;
     let Some(first) = records.first() else {
         let reason = format!("{} has no record at {place}", options.kind);

@@ -25,6 +25,7 @@ mod pump;
 mod inspect;
 mod resume;
 
+mod connect;
 mod folder;
 mod kafka;
 mod nats;

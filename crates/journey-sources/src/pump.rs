@@ -15,6 +15,7 @@ use journey_types::{Backoff, RejectedRecord, Watermark};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use crate::connect::connect;
 use crate::decode::decode;
 use crate::error::SourceError;
 use crate::limits::{
@@ -23,7 +24,7 @@ use crate::limits::{
 };
 use crate::options::SourceOptions;
 use crate::progress::{SharedProgress, State};
-use crate::reader::{self, Bookmarks, Lag, Reader, blocking, in_time};
+use crate::reader::{Bookmarks, Lag, Reader, blocking, in_time};
 use crate::resume::{beginning, known};
 use crate::sink::Sink;
 
@@ -94,7 +95,7 @@ impl<'p> Pump<'p> {
     }
 
     async fn connect_and_carry(&mut self) -> SourceError {
-        let Err(error) = match in_time(reader::open(self.options)).await {
+        let Err(error) = match in_time(connect(self.options)).await {
             Ok(mut reader) => self.carry(reader.as_mut()).await,
             Err(error) => Err(error),
         };

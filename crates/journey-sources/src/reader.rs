@@ -11,8 +11,6 @@ use journey_types::{CustomerEvent, Position, Timestamp};
 use crate::bookmark::Bookmark;
 use crate::error::SourceError;
 use crate::limits::ANSWER_MAX;
-use crate::options::{SourceKind, SourceOptions};
-use crate::{folder, kafka, nats, postgres};
 
 /// By source partition.
 pub(crate) type Bookmarks = BTreeMap<u64, Bookmark>;
@@ -107,30 +105,6 @@ pub(crate) enum Content {
     },
     /// An event, or a stable word, a colon and why it is none.
     Read(Box<Result<CustomerEvent, String>>),
-}
-
-/// Connects.
-pub(crate) async fn open(options: &SourceOptions) -> Result<Box<dyn Reader>, SourceError> {
-    Ok(match &options.kind {
-        SourceKind::Kafka {
-            connection,
-            topic,
-            sasl,
-        } => Box::new(kafka::Topic::open(connection, topic, *sasl).await?),
-        SourceKind::Nats {
-            connection,
-            stream,
-            subjects,
-        } => Box::new(nats::Stream::open(connection, stream, subjects).await?),
-        SourceKind::Postgres {
-            connection,
-            database,
-            table,
-        } => Box::new(postgres::Outbox::open(connection, database, table).await?),
-        SourceKind::Folder { path, rest } => {
-            Box::new(folder::Folder::new(path, *rest, options.format.clone()))
-        }
-    })
 }
 
 /// A step of a reader, which does not take for ever.

@@ -3,9 +3,10 @@
 use journey_types::{Position, Watermark};
 
 use crate::bookmark::Bookmark;
+use crate::connect::connect;
 use crate::error::SourceError;
 use crate::options::{SourceOptions, Start};
-use crate::reader::{self, Bookmarks, Fault, SourcePartitionStatus, in_time};
+use crate::reader::{Bookmarks, Fault, SourcePartitionStatus, in_time};
 use crate::sink::Sink;
 
 /// Moves the watermarks of the source partitions whose history was cut or replaced, with `anew`
@@ -28,7 +29,7 @@ pub async fn resume(
         return Err(SourceError::Failed(reason.to_owned()));
     }
     let known = known(sink).await?;
-    let mut reader = in_time(reader::open(options)).await?;
+    let mut reader = in_time(connect(options)).await?;
     let statuses = in_time(reader.poll_status(&known)).await?;
     let moved = statuses.iter().filter_map(|status| {
         let known = known.get(&status.source_partition)?;
