@@ -1,7 +1,6 @@
-//! The invariants, one per file. The bounds are checked after every input, and the others at the
-//! end of every run.
+//! The invariants that are checked at the end of every run, one per file. `world/bounds.rs` checks
+//! the bounds after every input.
 
-mod bounds;
 mod caps;
 mod claims;
 mod consented;
@@ -16,8 +15,6 @@ mod once_per_id;
 mod producer_order;
 mod quiet_hours;
 mod timers;
-
-pub(crate) use bounds::{check as check_bounds, check_entry};
 
 use journey_partition::CustomerScan;
 use journey_types::{CustomerKey, WorkspaceId};

@@ -1,5 +1,10 @@
 //! How a run goes: its seed, its length, and which faults may happen.
 
+use journey_types::ClusterKey;
+
+/// The secret of the simulated cluster.
+pub(crate) const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
+
 /// What may go wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Faults {

@@ -7,7 +7,7 @@ use journey_codec::{JournalEntry, Record};
 use journey_customer::{Command, ContactFact, EffectFact, Fact, FactBody, HistoryFact, Outcome};
 use journey_types::{CustomerKey, EffectKey, EventId, Fingerprint, Lsn, Timestamp};
 
-use crate::world::CLUSTER_KEY;
+use crate::options::CLUSTER_KEY;
 
 /// An effect by its customer and the fact that emitted it.
 pub(crate) type CustomerEffect = (CustomerKey, EffectKey);

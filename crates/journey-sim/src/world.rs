@@ -1,6 +1,7 @@
 //! The simulated node: core, replica, journal and engine, driven one small step at a time.
 
 mod answers;
+mod bounds;
 mod clocks;
 mod follower;
 mod watch;
@@ -18,7 +19,7 @@ use journey_partition::{
     WorkerCredit, WorkerId, core::limits::CLOCK_STEP_MAX,
 };
 use journey_storage::{CrashPoint, Engine as _, Fault, MemoryEngine};
-use journey_types::{ClusterKey, CustomerKey, Lsn, PartitionId, TimeSpan, Timestamp, WorkspaceId};
+use journey_types::{CustomerKey, Lsn, PartitionId, TimeSpan, Timestamp, WorkspaceId};
 use parking_lot::Mutex;
 use rand::Rng as _;
 use rand::rngs::SmallRng;
@@ -26,7 +27,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 use crate::deciding;
 use crate::journal::JournalModel;
-use crate::options::{SessionEnd, SimOptions};
+use crate::options::{CLUSTER_KEY, SessionEnd, SimOptions};
 use crate::oracle::Oracle;
 use crate::world::follower::Follower;
 use crate::world::watch::Watch;
@@ -35,18 +36,16 @@ use crate::world::watch::Watch;
 const START: Timestamp = Timestamp::from_unix_ms(1_767_603_600_000);
 /// Longest row of the simulated state database, as on disk.
 const ROW_SIZE_BYTES_MAX: usize = 4_096;
-/// The secret of the simulated cluster.
-pub(crate) const CLUSTER_KEY: ClusterKey = ClusterKey::new([7; 16]);
 /// Changes of one write that may come before it tears: more than most writes of a run have.
 const TORN_AFTER_CHANGES_MAX: usize = 24;
 /// One in so many proposals is reported after the one behind it.
 const REPORTED_LATE_EVERY: u64 = 5;
 /// Bytes of customers that the replica keeps beside those it has to write: fewer than a run has.
-pub(crate) const CLEAN_SIZE_BYTES_MAX: usize = 16 * 1024;
+const CLEAN_SIZE_BYTES_MAX: usize = 16 * 1024;
 /// Customers kept in memory: fewer than a run has.
-pub(crate) const HOSTED_MAX: usize = 3;
+const HOSTED_MAX: usize = 3;
 /// Effects the simulated worker takes at once.
-pub(crate) const WORKER_CREDIT: u32 = 4;
+const WORKER_CREDIT: u32 = 4;
 
 /// Proof of leadership: the last proposal, the last confirmation.
 #[derive(Debug, Clone, Copy, Default)]

@@ -9,8 +9,7 @@ use journey_partition::ProposalId;
 use journey_partition::core::limits::{DISPATCH_AFTER_TURN_MAX, TIMER_FIRES_PER_BATCH_MAX};
 use journey_types::{CustomerKey, Timestamp};
 
-use super::World;
-use crate::invariants;
+use super::{World, bounds};
 use crate::oracle::CustomerEffect;
 
 /// Inputs at one instant of the clock after which the core counts as spinning: far more than the
@@ -108,7 +107,7 @@ impl Watch {
             n_fires <= TIMER_FIRES_PER_BATCH_MAX,
             "invariant 13 bounds: timers of {n_fires} customers fire in one batch"
         );
-        invariants::check_entry(batch.records.len(), size_bytes);
+        bounds::check_entry(batch.records.len(), size_bytes);
         let mut others = self.in_flight.values();
         let is_on_head = others.any(|in_flight| !in_flight.is_disjoint(&customers));
         self.in_flight.insert(proposal, customers);
@@ -184,7 +183,7 @@ impl World {
         );
         let status = self.core.status(self.now);
         self.watch.holds_timers = status.clock_held.is_some();
-        if let Err(reason) = invariants::check_bounds(self, &status) {
+        if let Err(reason) = bounds::check(self, &status) {
             panic!("invariant 13 bounds: {reason}");
         }
     }

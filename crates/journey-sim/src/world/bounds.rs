@@ -12,8 +12,8 @@ use journey_partition::{Lifecycle, PartitionStatus, Role};
 use journey_types::CustomerKey;
 use journey_types::limits::CUSTOMER_MAILBOX_MAX;
 
+use super::{CLEAN_SIZE_BYTES_MAX, HOSTED_MAX, WORKER_CREDIT, World};
 use crate::traffic::customer_key;
-use crate::world::{CLEAN_SIZE_BYTES_MAX, HOSTED_MAX, WORKER_CREDIT, World};
 
 /// Effects of one customer that are offered at once: of each of two channels the next one and the
 /// next of those that wait for a later hour, and the call or task of its one run of `works`.
@@ -21,7 +21,7 @@ const N_OFFERS: usize = 5;
 /// What a batch may have beyond its target: it is closed by the record that passes it.
 const BATCH_OVERSHOOT_BYTES: usize = BATCH_SIZE_BYTES_TARGET;
 
-pub(crate) fn check(world: &World, status: &PartitionStatus) -> Result<(), String> {
+pub(super) fn check(world: &World, status: &PartitionStatus) -> Result<(), String> {
     let n_customers = world.watch.n_customers as usize;
     let at_most = |what: &str, n: usize, n_max: usize| {
         if n <= n_max {
@@ -95,7 +95,7 @@ fn check_hosted(world: &World, n_hosted: usize) -> Result<(), String> {
 
 /// An entry of several turns stays about within the target, and none is beyond what an entry may
 /// be.
-pub(crate) fn check_entry(n_records: usize, size_bytes: usize) {
+pub(super) fn check_entry(n_records: usize, size_bytes: usize) {
     assert!(
         size_bytes <= ENTRY_SIZE_BYTES_MAX,
         "invariant 13 bounds: an entry of {size_bytes} bytes"
