@@ -12,6 +12,7 @@ use tokio::sync::Semaphore;
 use crate::access::Access;
 use crate::app::App;
 use crate::limits::{ANALYSES_AT_ONCE_MAX, STREAMS_MAX};
+use crate::links::HOME;
 use crate::notices::Notices;
 use crate::pages::{self, Pages};
 use crate::{
@@ -78,7 +79,7 @@ impl Console {
 }
 
 fn make_pages(app: App) -> Router {
-    let home = || async { Redirect::to(journeys::HOME) };
+    let home = || async { Redirect::to(HOME) };
     Router::new()
         .route("/", get(home))
         .route("/console", get(home))

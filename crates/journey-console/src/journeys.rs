@@ -19,10 +19,8 @@ use maud::{Markup, html};
 use crate::address::path;
 use crate::app::App;
 use crate::format::instant;
+use crate::links::HOME;
 use crate::live::{change, view};
-
-/// Where the console begins.
-pub(crate) const HOME: &str = "/console/journeys";
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()

@@ -4,6 +4,9 @@ use maud::{Markup, html};
 
 use crate::address::path;
 
+/// The start page of the console.
+pub(crate) const HOME: &str = "/console/journeys";
+
 /// The address of a customer's page.
 pub(crate) fn customer_address(workspace: &str, id: &str) -> String {
     path(&["console", "customers", workspace, id])

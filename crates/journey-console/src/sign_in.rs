@@ -15,7 +15,7 @@ use serde::Deserialize;
 
 use crate::fault::Fault;
 use crate::guard::{MayChange, cookie_of};
-use crate::journeys;
+use crate::links::HOME;
 use crate::page::{Page, Section};
 use crate::pages::Pages;
 
@@ -73,7 +73,7 @@ async fn open(
     let access = pages.access();
     let Some(session) = access.open_session(&shown.token) else {
         if request.extensions().get() == Some(&MayChange(true)) {
-            return Redirect::to(journeys::HOME).into_response();
+            return Redirect::to(HOME).into_response();
         }
         return Fault::unusable(
             "This sign-in link was already used or is more than ten minutes old. Run `journeyctl \
@@ -103,5 +103,5 @@ async fn sign_in(
 
 fn begin(headers: &HeaderMap, session: &str) -> Response {
     let cookie = cookie_of(headers, session);
-    ([(SET_COOKIE, cookie)], Redirect::to(journeys::HOME)).into_response()
+    ([(SET_COOKIE, cookie)], Redirect::to(HOME)).into_response()
 }

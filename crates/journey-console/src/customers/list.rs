@@ -6,7 +6,6 @@ use journey_types::{Timestamp, Value};
 use maud::{Markup, html};
 use tokio::time::Instant;
 
-use super::search;
 use crate::address::with_query;
 use crate::app::App;
 use crate::download::{self, Cell, Download, Row};
@@ -119,11 +118,22 @@ pub(super) async fn show(app: &App, visit: &Visit, choice: &Choice) -> Result<Pa
     let title = choice.title();
     let main = html! {
         h1 { (title) }
-        (search::form("", choice))
+        (search_form("", choice))
         (table(&page, &choice.with_query("/console/customers")))
         (download::links(&choice.download_address()))
     };
     Ok(Page::new(Section::Customers, title, main))
+}
+
+/// Asks for an id and a workspace.
+pub(super) fn search_form(id: &str, choice: &Choice) -> Markup {
+    html! {
+        form.inline action="/console/customers" role="search" {
+            label { "Id " input type="search" name="id" value=(id); }
+            label { "Workspace " input name="workspace" value=(choice.workspace_name()); }
+            button { "Search" }
+        }
+    }
 }
 
 /// Customers with the way to the next page, which is `address` from a token on.

@@ -26,7 +26,7 @@ pub(super) async fn show(app: App, visit: Visit) -> Result<Page, Fault> {
     let main = html! {
         h1 { "Customer not found" }
         (advice(id, choice.workspace_name()))
-        (form(id, &choice))
+        (list::search_form(id, &choice))
     };
     Ok(Page::new(Section::Customers, "Customers", main))
 }
@@ -39,17 +39,6 @@ fn advice(id: &str, workspace: &str) -> Markup {
             li { "The customer may be in another workspace. Enter it below." }
             li { "The id of a visitor who never signed in begins with " code { "anonymous:" } "." }
             li { "A customer is created by the first event with their id." }
-        }
-    }
-}
-
-/// Asks for an id and a workspace.
-pub(super) fn form(id: &str, choice: &Choice) -> Markup {
-    html! {
-        form.inline action="/console/customers" role="search" {
-            label { "Id " input type="search" name="id" value=(id); }
-            label { "Workspace " input name="workspace" value=(choice.workspace_name()); }
-            button { "Search" }
         }
     }
 }

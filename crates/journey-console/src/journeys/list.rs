@@ -9,12 +9,13 @@ use journey_client::{Client, ClientError, wire};
 use maud::{Markup, html};
 
 use super::health::{Health, PARKED};
-use super::{HOME, address_of, standing};
+use super::{address_of, standing};
 use crate::address::with_query;
 use crate::app::App;
 use crate::fault::Fault;
 use crate::format::count;
 use crate::limits::{JOURNEY_PAGES_MAX, JOURNEYS_PER_PAGE, LISTED_AT_ONCE};
+use crate::links::HOME;
 use crate::page::{Page, Section};
 use crate::prose::prose;
 use crate::visit::Visit;
