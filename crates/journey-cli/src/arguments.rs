@@ -36,7 +36,7 @@ use journey_types::TimeSpan;
 pub(crate) use self::audit::{AuditCommand, KnownEntry};
 pub(crate) use self::backup::BackupCommand;
 pub(crate) use self::cluster::{
-    ClockCommand, ClusterCommand, NodeCommand, PartitionCommand, UpgradeCommand,
+    ClockCommand, ClusterCommand, NodeChoice, NodeCommand, PartitionCommand, UpgradeCommand,
 };
 pub(crate) use self::config::ConfigCommand;
 pub(crate) use self::context::ContextCommand;

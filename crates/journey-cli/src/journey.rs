@@ -20,8 +20,8 @@ use journey_types::DefinitionVersion;
 use serde_json::json;
 
 use self::control::ControlAction;
-pub(crate) use self::control::{confirm, held, people_text, standing};
 use crate::arguments::{InsideArguments, JourneyCommand, PublishArguments};
+use crate::journey_status::held;
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, instant};
 use crate::{document_files, operation};

@@ -33,6 +33,7 @@ mod event_files;
 mod export_file;
 mod ingest;
 mod journey;
+mod journey_status;
 mod log_level;
 mod mail;
 mod message_text;

@@ -12,7 +12,6 @@ use anyhow::Context as _;
 use journey_client::wire;
 use journey_client::wire::cluster_node::State;
 
-pub(crate) use self::choice::NodeChoice;
 use crate::arguments::{ClockCommand, NodeCommand};
 use crate::asking::{CHANGE_MAX, LOOK_MAX, ask};
 use crate::nodes::Nodes;
@@ -35,7 +34,7 @@ pub(crate) async fn run(
             node,
             leaders: true,
             ..
-        } => leadership_drain::run(node.id(nodes).await?, nodes, *output).await?,
+        } => leadership_drain::run(choice::resolve(node, nodes).await?, nodes, *output).await?,
         NodeCommand::RestartSafe {
             node,
             wait,
@@ -45,7 +44,7 @@ pub(crate) async fn run(
             return restart_safe::run(node, patience, nodes, *output).await;
         }
         NodeCommand::Drain { node, wait, .. } => {
-            let node = node.id(nodes).await?;
+            let node = choice::resolve(node, nodes).await?;
             let drained = ask(nodes, CHANGE_MAX, |client| async move {
                 client.drain_node(wire::ChangeNodeRequest { node }).await
             });
@@ -55,7 +54,7 @@ pub(crate) async fn run(
             }
         }
         NodeCommand::Undrain { node } => {
-            let node = node.id(nodes).await?;
+            let node = choice::resolve(node, nodes).await?;
             let undrained = ask(nodes, CHANGE_MAX, |client| async move {
                 client.undrain_node(wire::ChangeNodeRequest { node }).await
             });

@@ -19,9 +19,9 @@ use self::printed::{describe, list, progress};
 use crate::arguments::{CareArguments, OperationCommand};
 use crate::asking::{CHANGE_MAX, LOOK_MAX, ask};
 use crate::document_files;
-use crate::journey::{confirm, held, people_text, standing};
+use crate::journey_status::{held, standing};
 use crate::nodes::Nodes;
-use crate::output::{Output, counted, remark};
+use crate::output::{Output, confirm, counted, people_text, remark};
 
 /// Pause between two looks at customers that are visited one after another.
 const LOOK_INTERVAL: Duration = Duration::from_millis(200);

@@ -4,7 +4,7 @@
 mod exact;
 
 use std::fmt::Display;
-use std::io::{BufRead as _, Write as _};
+use std::io::{BufRead as _, IsTerminal as _, Write as _};
 
 use comfy_table::{ContentArrangement, Table, presets};
 use journey_types::TimeSpan;
@@ -76,6 +76,26 @@ pub(crate) fn must_confirm(question: &str) -> anyhow::Result<()> {
         "cancelled; nothing was changed"
     );
     Ok(())
+}
+
+/// Asks the user to confirm an action.
+///
+/// # Errors
+/// Standard input is not a terminal, or the answer is not `y`.
+pub(crate) fn confirm(intention: &str) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        std::io::stdin().is_terminal(),
+        "this would {intention}; add --yes to confirm"
+    );
+    must_confirm(&format!("{intention}?"))
+}
+
+/// `1 customer` or `3 customers`.
+pub(crate) fn people_text(n: u64) -> String {
+    match n {
+        1 => "1 customer".to_owned(),
+        n => format!("{n} customers"),
+    }
 }
 
 /// Rows under headings as lines.

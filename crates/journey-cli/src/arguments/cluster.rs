@@ -5,7 +5,28 @@ use std::time::Duration;
 use clap::Subcommand;
 
 use super::{WatchArguments, duration, node_id, partition_id};
-use crate::node::NodeChoice;
+
+/// A node as it is named on the command line.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum NodeChoice {
+    /// The first of `--address` that answers.
+    This,
+    /// The node of that id.
+    Id(u64),
+}
+
+impl NodeChoice {
+    fn parse(text: &str) -> Result<Self, String> {
+        if text == "this" {
+            return Ok(Self::This);
+        }
+        text.parse().map(Self::Id).map_err(|_| {
+            "write the number that `journeyctl node list` shows, or `this` for the node that you \
+             connect to"
+                .to_owned()
+        })
+    }
+}
 
 /// `journeyctl cluster …`
 #[derive(Debug, Subcommand)]

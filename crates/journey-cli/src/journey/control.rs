@@ -1,7 +1,6 @@
 //! `journeyctl journey pause`, `resume`, `stop` and `retry`: each says first how many people it
 //! touches.
 
-use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -11,10 +10,11 @@ use journey_model::Verb;
 use serde_json::json;
 
 use crate::arguments::{AskerArguments, CareArguments, ControlArguments, RetryArguments};
-use crate::asking::{CHANGE_MAX, LOOK_MAX, ask};
+use crate::asking::{CHANGE_MAX, ask};
+use crate::journey_status::{since, standing};
 use crate::nodes::Nodes;
 use crate::operation;
-use crate::output::{Output, counted, instant};
+use crate::output::{Output, confirm, counted, people_text};
 
 /// Pause between two looks at customers that are visited one after another.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
@@ -146,17 +146,6 @@ fn is_final(error: &anyhow::Error) -> bool {
     refusal.is_some_and(|it| !it.is_retryable())
 }
 
-pub(crate) async fn standing(journey: &str, nodes: &Nodes) -> anyhow::Result<wire::JourneyControl> {
-    let asked = ask(nodes, LOOK_MAX, |client| {
-        let id = journey.to_owned();
-        async move {
-            let request = wire::GetJourneyControlRequest { id };
-            client.get_journey_control(request).await
-        }
-    });
-    asked.await
-}
-
 /// Customers whose journey goes on or ends have their turn one after another; the node sees to it
 /// whether anybody looks or not.
 async fn wait_for_visits(journey: &str, nodes: &Nodes) -> anyhow::Result<()> {
@@ -186,13 +175,6 @@ fn people(control: &wire::JourneyControl) -> String {
     format!("{people} ({})", counted(control.instances, "instance"))
 }
 
-pub(crate) fn people_text(n: u64) -> String {
-    match n {
-        1 => "1 customer".to_owned(),
-        n => format!("{n} customers"),
-    }
-}
-
 /// What is going to happen, and to how many.
 fn intention(action: ControlAction, before: &wire::JourneyControl) -> String {
     let (journey, people) = (&before.journey, people(before));
@@ -207,43 +189,6 @@ fn intention(action: ControlAction, before: &wire::JourneyControl) -> String {
             format!("close journey {journey} to new entries and end it for {people}")
         }
     }
-}
-
-pub(crate) fn confirm(intention: &str) -> anyhow::Result<()> {
-    anyhow::ensure!(
-        std::io::stdin().is_terminal(),
-        "this would {intention}; add --yes to confirm"
-    );
-    eprint!("{intention}? [y/N] ");
-    std::io::stderr().flush()?;
-    let mut answer = String::new();
-    std::io::stdin().lock().read_line(&mut answer)?;
-    anyhow::ensure!(
-        answer.trim().eq_ignore_ascii_case("y"),
-        "cancelled; nothing was changed"
-    );
-    Ok(())
-}
-
-/// `since … by …`.
-fn since(instruction: &wire::Instruction) -> String {
-    let by = match instruction.by.as_str() {
-        "" => String::new(),
-        by => format!(" by {by}"),
-    };
-    format!("since {}{by}", instant(instruction.at.as_ref()))
-}
-
-/// What operators have said of a journey, if it holds anybody up.
-pub(crate) fn held(
-    paused: &Option<wire::Instruction>,
-    stopped: &Option<wire::Instruction>,
-) -> Option<String> {
-    let paused = paused.as_ref().map(|it| format!("paused {}", since(it)));
-    let stopped = stopped.as_ref();
-    let stopped = stopped.map(|it| format!("closed to new entries {}", since(it)));
-    let said: Vec<String> = [paused, stopped].into_iter().flatten().collect();
-    (!said.is_empty()).then(|| said.join(", "))
 }
 
 /// What has happened.

@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use journey_client::{message_status_name, wire};
 use journey_model::EMOTIONS;
 
-use super::control;
+use crate::journey_status::held;
 use crate::nodes::Nodes;
 use crate::output::{Output, share};
 use crate::skip_reasons::{findings_of_node, findings_text};
@@ -27,7 +27,7 @@ pub(super) async fn run(
         output.json(&counts)?;
         return Ok(ExitCode::SUCCESS);
     }
-    if let Some(held) = control::held(&response.paused, &response.stopped) {
+    if let Some(held) = held(&response.paused, &response.stopped) {
         output.text(&held)?;
     }
     print(&counts, &response.steps, output)?;

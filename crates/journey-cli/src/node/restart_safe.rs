@@ -17,9 +17,9 @@ use journey_client::{FindingSubject, wire};
 use serde::Serialize;
 use tokio::time::Instant;
 
+use crate::arguments::NodeChoice;
 use crate::asking::{LOOK_MAX, ask};
 use crate::cluster::{UNHEALTHY, findings_text};
-use crate::node::NodeChoice;
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, remark};
 

@@ -6,8 +6,7 @@ use journey_client::wire;
 use journey_model::{DirectiveText, Verb};
 use journey_wire::directive_from_wire;
 
-use crate::journey::people_text;
-use crate::output::{Output, counted, instant, table_text};
+use crate::output::{Output, counted, instant, people_text, table_text};
 
 /// What becomes of how many at each step; `None` where nothing does.
 pub(crate) fn changes_table(effect: &wire::OperationEffect) -> Option<String> {
