@@ -15,6 +15,15 @@ pub(crate) struct Latency {
     pub(crate) max: f64,
 }
 
+/// Upper bounds in milliseconds: of the buckets that the node counts in, or in a storm of the
+/// harness's own looks.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Lateness {
+    pub(crate) p50: f64,
+    pub(crate) p99: f64,
+    pub(crate) p999: f64,
+}
+
 impl Latency {
     /// Of a histogram in microseconds.
     pub(crate) fn of(histogram: &Histogram<u64>) -> Self {

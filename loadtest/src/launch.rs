@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 use self::customers::{ingest_beside, waits};
 use self::estate::{Estate, LOOK_PAUSE, directive};
 use crate::arguments::LaunchArguments;
-use crate::run::say;
+use crate::output::say;
 use crate::scenario::Ending;
 
 const AFFORDABILITY: &str = "affordability";

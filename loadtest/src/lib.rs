@@ -27,6 +27,7 @@ mod limits;
 mod measure;
 mod node;
 mod nodes;
+mod output;
 mod peer;
 mod phase_runner;
 mod progress;

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::latency::Latency;
+use crate::latency::{Latency, Lateness};
 use crate::peer::PeerResults;
 use crate::sampler::Sample;
 use crate::sums::Proof;
@@ -170,15 +170,6 @@ pub(crate) struct OneNode {
     pub(crate) ack_latency_ms: Option<Latency>,
     pub(crate) cpu_us_per_event: Option<f64>,
     pub(crate) phases: Vec<PhaseReport>,
-}
-
-/// Upper bounds in milliseconds: of the buckets that the node counts in, or in a storm of the
-/// harness's own looks.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub(crate) struct Lateness {
-    pub(crate) p50: f64,
-    pub(crate) p99: f64,
-    pub(crate) p999: f64,
 }
 
 /// What the worker saw.

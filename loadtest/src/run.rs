@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::io::Write as _;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::Parser as _;
 
 use crate::arguments::{Arguments, BaselineArguments, Command, OutputFormat, Peer, RunArguments};
+use crate::output::say;
 use crate::{baseline, compare, launch, measure, peer, report, scenario, suite};
 
 /// Seconds of measuring where only the baseline is asked for.
@@ -57,7 +57,7 @@ fn carry_out(program_prefix: &[OsString], command: Command) -> anyhow::Result<()
             Ok(())
         }
         Command::Show { scenario: name } => {
-            let text = scenario::text_of(&name).with_context(|| unknown(&name))?;
+            let text = scenario::text_of(&name).with_context(|| scenario::unknown(&name))?;
             say(text.trim_end())
         }
         Command::Compare { first, second } => {
@@ -145,22 +145,9 @@ async fn run_baseline(
     Ok(())
 }
 
-/// What is said of a scenario that is not there.
-pub(crate) fn unknown(name: &str) -> String {
-    let names: Vec<_> = scenario::names().collect();
-    format!(
-        "there is no scenario `{name}`; use one of {}, or a TOML file",
-        names.join(", ")
-    )
-}
-
 fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build();
     runtime.context("starting the harness")
-}
-
-pub(crate) fn say(text: &str) -> anyhow::Result<()> {
-    writeln!(std::io::stdout(), "{text}").context("printing the result")
 }

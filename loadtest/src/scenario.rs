@@ -11,7 +11,7 @@ use journey_types::Value;
 
 use crate::sums::Sum;
 
-pub(crate) use embedded::{load, names, text_of};
+pub(crate) use embedded::{load, names, text_of, unknown};
 use parse::parse;
 
 /// Everything a scenario file says.

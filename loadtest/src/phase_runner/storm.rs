@@ -7,8 +7,8 @@ use journey_client::Client;
 use journey_partition::Clock as _;
 
 use super::PhaseRunner;
+use crate::latency::Lateness;
 use crate::node::ProcessMetrics;
-use crate::report::Lateness;
 
 /// Pause between two looks, and so how finely lateness is told.
 const LOOK_PAUSE: Duration = Duration::from_millis(100);

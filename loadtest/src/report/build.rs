@@ -1,8 +1,8 @@
 //! Puts a report together from what the parts of a run found.
 
 use super::stretches::{Usage, stretches};
-use super::{BaselineResult, EffectCounts, Lateness, Machine, PhaseReport, Report};
-use crate::latency::Latency;
+use super::{BaselineResult, EffectCounts, Machine, PhaseReport, Report};
+use crate::latency::{Latency, Lateness};
 use crate::ledger::Totals;
 use crate::node::Scrape;
 use crate::phase_runner::PhaseSpan;

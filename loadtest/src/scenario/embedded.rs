@@ -46,11 +46,20 @@ pub(crate) fn load(name: &str) -> anyhow::Result<Scenario> {
     }
     let path = Path::new(name);
     if !path.is_file() {
-        anyhow::bail!(crate::run::unknown(name));
+        anyhow::bail!(unknown(name));
     }
     let text = std::fs::read_to_string(path).with_context(|| format!("reading {name}"))?;
     let stem = path
         .file_stem()
         .map_or(name.into(), |stem| stem.to_string_lossy());
     parse(&stem, &text)
+}
+
+/// The error text for an unknown scenario name.
+pub(crate) fn unknown(name: &str) -> String {
+    let names: Vec<_> = names().collect();
+    format!(
+        "there is no scenario `{name}`; use one of {}, or a TOML file",
+        names.join(", ")
+    )
 }
