@@ -6,8 +6,8 @@ use std::str::FromStr;
 use journey_types::{CustomerKey, DefinitionVersion, JourneyId, TimeSpan, Timestamp, draw};
 use serde::{Deserialize, Serialize};
 
-use crate::journey::{share_of, share_text};
 use crate::plan::HOLDOUT_WHOLE;
+use crate::share::{share_of, share_text};
 use crate::stored;
 
 /// Stages before everybody enters the new version.

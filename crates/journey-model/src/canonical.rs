@@ -6,13 +6,10 @@
 
 mod json;
 
-use std::collections::BTreeMap;
-
 use journey_types::Value;
 use sha2::{Digest, Sha256};
 
 use crate::calendar::{WeekdaySet, Window, ZoneChoice};
-use crate::plan::{EventMatch, MatchKey, ValueSource};
 
 pub(crate) use json::canonical_json;
 
@@ -31,31 +28,6 @@ pub(crate) fn map<const N: usize>(fields: [(&str, Value); N]) -> Value {
 /// A field that is omitted when unset, so that documents without it keep their hash.
 pub(crate) fn optional_text(name: &str, text: Option<&str>) -> Option<(String, Value)> {
     Some((name.to_owned(), Value::text(text?)))
-}
-
-/// `{ event, where?, match_key }`.
-pub(crate) fn event_match(matching: &EventMatch) -> BTreeMap<String, Value> {
-    let match_key = match &matching.match_key {
-        MatchKey::Any => Value::Bool(false),
-        MatchKey::JourneyKey => Value::Bool(true),
-        MatchKey::Expression(expression) => Value::text(expression.source()),
-    };
-    let mut fields = BTreeMap::from([
-        ("event".to_owned(), Value::text(matching.event.as_str())),
-        ("match_key".to_owned(), match_key),
-    ]);
-    if let Some(condition) = &matching.condition {
-        fields.insert("where".to_owned(), Value::text(condition.source()));
-    }
-    fields
-}
-
-/// An expression's text, or the literal itself.
-pub(crate) fn value_source(source: &ValueSource) -> Value {
-    match source {
-        ValueSource::Literal(value) => value.clone(),
-        ValueSource::Expression(expression) => Value::text(expression.source()),
-    }
 }
 
 /// `{ zone, days, hours }`.

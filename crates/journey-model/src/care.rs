@@ -2,9 +2,9 @@
 //! struggle in one journey does to the others.
 
 mod canonical;
-mod detector;
-mod field;
-mod read;
+pub(crate) mod detector;
+pub(crate) mod field;
+pub(crate) mod read;
 mod sentiment;
 
 use std::collections::BTreeMap;
@@ -14,9 +14,10 @@ use journey_types::{EventName, JourneyId, TimeSpan};
 pub(crate) use self::canonical::canonical;
 pub use self::detector::{Detector, DetectorRule, is_named_after};
 pub use self::field::CareField;
-pub(crate) use self::read::read_care;
 pub use self::sentiment::SENTIMENT;
-use crate::{Expression, JourneyPattern, Plan};
+use crate::expression::Expression;
+use crate::plan::{EntryRule, EntryTrigger, Plan};
+use crate::policy::JourneyPattern;
 
 /// The dimensions of an emotion, in the order of every list of four here.
 pub const EMOTIONS: [&str; 4] = ["valence", "trust", "effort", "urgency"];
@@ -152,7 +153,7 @@ impl Plan {
     /// Whether it is entered by an event of this name, waits for one, ends by one or has it as a goal.
     #[must_use]
     pub fn names_event(&self, event: &str) -> bool {
-        let enters = |rule: &crate::EntryRule| matches!(&rule.trigger, crate::EntryTrigger::Event { name, .. } if name.as_str() == event);
+        let enters = |rule: &EntryRule| matches!(&rule.trigger, EntryTrigger::Event { name, .. } if name.as_str() == event);
         self.entry.iter().any(enters) || self.event_matches().any(|it| it.event.as_str() == event)
     }
 }

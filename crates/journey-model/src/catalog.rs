@@ -1,6 +1,7 @@
 //! Everything published up to one revision, compiled and indexed for the turn.
 
 mod build;
+mod decisions;
 mod index;
 mod standing;
 mod test_draws;
@@ -18,8 +19,8 @@ use crate::canary::Canary;
 use crate::content::Content;
 use crate::context::Context;
 use crate::control::JourneyControl;
-use crate::document::DocumentKind;
-use crate::expression::{Expression, nearest};
+use crate::document_kind::DocumentKind;
+use crate::expression::Expression;
 use crate::identity::IdentityRules;
 use crate::map_document::MapDocument;
 use crate::operation::{Operations, Verb};
@@ -28,6 +29,7 @@ use crate::plan::{Plan, StepKind};
 use crate::policy::{Policies, PolicyDocument};
 use crate::schema::Schemas;
 use crate::segment::Segment;
+use crate::suggest::nearest;
 
 pub use build::{CatalogError, PublishedDocument};
 pub(crate) use index::aggregates_of;

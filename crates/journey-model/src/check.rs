@@ -4,6 +4,7 @@ mod cap_edges;
 mod conditions;
 mod context;
 mod event_loops;
+mod names;
 mod outlook;
 mod policies;
 mod published;
@@ -16,11 +17,13 @@ use std::str::FromStr;
 
 use journey_types::{AggregateId, ConnectorId, ContentId, JourneyId, StoredFormat, WorkspaceId};
 
+use self::names::published_names;
 use self::outlook::Outlook;
 use crate::catalog::{Catalog, ConditionOwner, PublishedDocument, aggregates_of};
 use crate::context::CONTEXT_ID;
 use crate::diagnostic::{Diagnostic, Severity};
-use crate::document::{Document, DocumentKind, header, read_document};
+use crate::document::{Document, header, read_document};
+use crate::document_kind::DocumentKind;
 use crate::expression::AggregateNeed;
 use crate::graph::JourneyGraph;
 use crate::known::Known;
@@ -128,8 +131,9 @@ pub fn check_within(
     // What a document may name, by the workspace that it is for.
     let parts = files.iter().flat_map(|file| &file.parts);
     let workspaces: BTreeSet<_> = parts.map(|part| part.workspace.clone()).collect();
+    let connectors = surroundings.connectors.as_ref();
     let known = workspaces.into_iter().map(|workspace| {
-        let known = Known::of(published, workspace.as_ref(), surroundings);
+        let known = published_names(published, workspace.as_ref(), connectors);
         (workspace, known)
     });
     let mut known: KnownByWorkspace = known.collect();

@@ -7,10 +7,10 @@ use journey_types::{Channel, ContentId, ContentVersion, Value};
 
 use crate::content::{Content, ContentSite, Variant, canonical_locale};
 use crate::diagnostic::may_be_absent;
-use crate::expression::nearest;
 use crate::fields::Fields;
 use crate::owners;
 use crate::reading::Reader;
+use crate::suggest::nearest;
 use crate::yaml::{Entry, Node, NodeValue};
 
 /// What a variant may carry; a channel's worker takes what its channel knows.

@@ -7,12 +7,13 @@ use std::collections::BTreeMap;
 
 use journey_types::{InvalidId, Timestamp, Value, WorkspaceId};
 
-use crate::expression::{is_name, one_of};
+use crate::expression::is_name;
 use crate::fields::Fields;
 use crate::limits::{CONTEXT_TEXT_SIZE_BYTES_MAX, RULES_PER_LIST_MAX};
 use crate::notes::Form;
 use crate::reading::Reader;
 use crate::schema::{PropertyType, as_declared, fits};
+use crate::suggest::one_of;
 use crate::yaml::{Entry, Node, NodeValue};
 
 pub use said::ContextValue;

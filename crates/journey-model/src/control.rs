@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::canary::Canary;
 use crate::canonical::hash_of;
-use crate::operation::Directive;
+use crate::operation::directive::Directive;
 use crate::stored;
 
 /// How a journey is controlled. The default is that of a journey of which nothing was ever said.

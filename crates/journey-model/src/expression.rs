@@ -34,7 +34,6 @@ pub use self::site::{Entrances, Position, Site};
 pub(crate) use self::doubts::{Absence, Doubt, Doubts, doubts};
 pub(crate) use self::evaluate::zoned;
 pub(crate) use self::path::{is_name, required_by};
-pub(crate) use self::problem::{nearest, one_of};
 
 /// A compiled expression. Cheap to clone; equal when the sources are.
 #[derive(Clone)]

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use crate::expression::{nearest, one_of};
 use crate::notes::{FieldRules, Form};
 use crate::problems::Problems;
+use crate::suggest::{nearest, one_of};
 use crate::yaml::{Entry, Node, NodeValue};
 
 /// The fields of one map.

@@ -18,7 +18,7 @@ use journey_types::JourneyId;
 
 use crate::expression::{Entrances, Expression, Position};
 use crate::fields::Fields;
-use crate::learning::read_prediction;
+use crate::learning::read::read_prediction;
 use crate::limits::STEPS_PER_JOURNEY_MAX;
 use crate::owners;
 use crate::plan::{
@@ -31,7 +31,6 @@ use crate::yaml::{Entry, Node};
 
 pub(crate) use canonical::canonical;
 use embedded_test::Tested;
-pub(crate) use holdout::{share_of, share_text};
 
 /// The parts of a document before they are read.
 struct Parts<'n> {

@@ -13,7 +13,8 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use crate::document::{DocumentKind, header, read_document};
+use crate::document::{header, read_document};
+use crate::document_kind::DocumentKind;
 use crate::known::Known;
 use crate::problems::Problems;
 use crate::reading::Reader;

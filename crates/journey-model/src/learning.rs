@@ -1,14 +1,17 @@
 //! What documents say of decisions and predictions.
 
-mod read;
+pub(crate) mod field;
+pub(crate) mod read;
 
 use std::collections::BTreeMap;
 
 use journey_types::{Channel, EventName, JourneyId, TimeSpan, Value, draw};
 
-pub(crate) use self::read::{read_inbound, read_point, read_prediction};
-use crate::canonical::{map, text, texts, value_source};
-use crate::{Catalog, Expression, JourneyPolicy, Plan, StepKind, Target, ValueSource};
+pub use self::field::LearnedField;
+use crate::canonical::{map, text, texts};
+use crate::expression::Expression;
+use crate::plan::canonical::value_source;
+use crate::plan::{JourneyPolicy, Plan, StepKind, Target, ValueSource};
 
 /// The event by which the outcome of a decision comes back.
 pub const DECISION_OUTCOME: &str = "decision_outcome";
@@ -96,52 +99,6 @@ pub struct LearningRules {
     pub placements: BTreeMap<JourneyId, InboundPoint>,
     /// Whether any goes by habits: else none are kept.
     pub uses_habits: bool,
-}
-
-/// A field of `prediction` or `habits`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct LearnedField(u8);
-
-impl LearnedField {
-    const PATHS: [&str; 14] = [
-        "prediction.goal",
-        "prediction.goal_low",
-        "prediction.goal_high",
-        "prediction.leave",
-        "prediction.leave_low",
-        "prediction.leave_high",
-        "prediction.give_up",
-        "prediction.give_up_low",
-        "prediction.give_up_high",
-        "prediction.cases",
-        "habits.channel",
-        "habits.hour",
-        "habits.weekday",
-        "habits.topic",
-    ];
-
-    pub(crate) const fn path(self) -> &'static str {
-        Self::PATHS[self.0 as usize]
-    }
-
-    /// Without its root.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        self.path().split_once('.').map_or("", |(_, name)| name)
-    }
-
-    /// Whether it is of `habits`.
-    #[must_use]
-    pub fn is_habit(self) -> bool {
-        self.path().starts_with("habits")
-    }
-
-    pub(crate) fn of(root: &str) -> impl Iterator<Item = Self> {
-        (0..)
-            .map(Self)
-            .take(Self::PATHS.len())
-            .filter(move |it| it.path().starts_with(root))
-    }
 }
 
 /// Tells sums apart that must not be added: of other features, or over another time.
@@ -232,7 +189,7 @@ fn sources(expressions: &Features) -> Value {
 }
 
 impl Plan {
-    fn decision_points(&self) -> impl Iterator<Item = &DecisionPoint> {
+    pub(crate) fn decision_points(&self) -> impl Iterator<Item = &DecisionPoint> {
         self.steps.iter().filter_map(|step| {
             if let StepKind::Decide(it) = &step.kind {
                 Some(&it.point)
@@ -247,31 +204,5 @@ impl Plan {
             .iter()
             .any(|step| matches!(&step.kind, StepKind::Message(it) if it.is_placed_best))
             || self.expressions().iter().any(|it| it.dependencies().habits)
-    }
-}
-
-impl Catalog {
-    /// Those of policies, then those of journeys, newer versions first.
-    pub fn decision_points(&self) -> impl Iterator<Item = &DecisionPoint> {
-        let plans = self
-            .journeys
-            .values()
-            .flat_map(|it| it.versions.values().rev());
-        self.policies
-            .learning
-            .placements
-            .values()
-            .map(|it| &it.point)
-            .chain(plans.flat_map(|plan| plan.decision_points()))
-    }
-
-    /// Whether anything decides or predicts, in any workspace.
-    #[must_use]
-    pub fn learns(&self) -> bool {
-        let mut plans = self.journeys.values().flat_map(|it| it.versions.values());
-        self.policy_documents
-            .values()
-            .any(|it| !it.rules.learning.placements.is_empty())
-            || plans.any(|it| it.prediction.is_some() || it.decision_points().next().is_some())
     }
 }

@@ -16,11 +16,13 @@
 )]
 
 mod document;
+mod document_kind;
 mod source;
 
 mod check;
 mod diagnostic;
 mod problems;
+mod suggest;
 
 mod fields;
 mod known;
@@ -58,6 +60,7 @@ mod catalog;
 mod control;
 mod cycles;
 mod plan;
+mod share;
 mod stored;
 
 mod difference;
@@ -92,7 +95,7 @@ pub use context::{Context, ContextDocument, ContextFact, ContextValue, Sayings};
 pub use control::{Instruction, JourneyControl};
 pub use diagnostic::{Diagnostic, Severity};
 pub use difference::differences;
-pub use document::DocumentKind;
+pub use document_kind::DocumentKind;
 pub use event_line::{IgnoredFields, JsonEventReader, LineDefaults};
 pub use expression::{
     AggregateNeed, Dependencies, Entrances, EvaluationError, Expression, ExpressionProblem,
@@ -109,9 +112,9 @@ pub use line_problem::LineProblem;
 pub use map_document::{
     CustomerListReader, MapDocument, MapReader, RowEnd, RowPlace, line_size_bytes, n_line_ends,
 };
+pub use operation::draft::OperationDraft;
 pub use operation::{
-    ChangeSet, Directive, DirectiveText, Operation, OperationDraft, Operations, Verb,
-    read_change_set,
+    ChangeSet, Directive, DirectiveText, Operation, Operations, Verb, read_change_set,
 };
 pub use owners::Owners;
 pub use plan::{

@@ -5,8 +5,8 @@
 
 mod askers;
 mod change_set;
-mod directive;
-mod draft;
+pub(crate) mod directive;
+pub(crate) mod draft;
 mod verb;
 
 use std::collections::BTreeMap;
@@ -17,7 +17,6 @@ use serde::{Deserialize, Serialize};
 
 pub use self::change_set::{ChangeSet, read_change_set};
 pub use self::directive::{Directive, DirectiveText};
-pub use self::draft::OperationDraft;
 pub use self::verb::Verb;
 use crate::canonical::hash_of;
 use crate::control::Instruction;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use journey_types::WorkspaceId;
 
-use crate::document::DocumentKind;
+use crate::document_kind::DocumentKind;
 use crate::fields::Fields;
 use crate::reading::Reader;
 use crate::yaml::{Node, NodeValue};

@@ -3,6 +3,7 @@
 //!
 //! A plan is made once per published version and never changes.
 
+pub(crate) mod canonical;
 mod cooperation;
 mod embedded_test;
 mod event_reads;
@@ -12,7 +13,7 @@ mod goal_values;
 mod holdout;
 mod listeners;
 mod migration;
-mod waits_behind;
+mod reachability;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -6,8 +6,9 @@
 
 mod canonical;
 mod caps;
-mod hours;
-mod read;
+pub(crate) mod hours;
+pub(crate) mod names;
+pub(crate) mod read;
 
 use std::collections::BTreeMap;
 
@@ -20,8 +21,6 @@ use crate::learning::LearningRules;
 use crate::plan::MessageStep;
 
 pub(crate) use canonical::{canonical, of_hours};
-pub(crate) use hours::read_quiet_hours;
-pub(crate) use read::{named, read_key, read_patterns, read_policy, read_purpose};
 
 /// Consent purpose of journeys that name none, unless a policy sets `default_purpose`.
 pub const SERVICE_PURPOSE: &str = "service";

@@ -13,6 +13,7 @@ use crate::known::Known;
 use crate::limits::{LINE_SIZE_BYTES_MAX, RULES_PER_LIST_MAX};
 use crate::notes::Form;
 use crate::problems::Problems;
+use crate::suggest::{nearest, one_of};
 use crate::yaml::{Node, NodeValue};
 
 pub(crate) use expressions::ExpressionSite;
@@ -158,7 +159,7 @@ impl<'a, 's> Reader<'a, 's> {
         let Some(known) = self.known.journeys.as_ref().filter(|it| !it.contains(&id)) else {
             return Some(id);
         };
-        let near = crate::expression::nearest(id.as_str(), known.iter().map(JourneyId::as_str));
+        let near = nearest(id.as_str(), known.iter().map(JourneyId::as_str));
         let near = near.map(|meant| format!("did you mean `{meant}`?"));
         self.problems.error_with(
             node.span.clone(),
@@ -203,7 +204,7 @@ impl<'a, 's> Reader<'a, 's> {
     pub(crate) fn word<T: Copy>(&mut self, node: &Node, words: &[(&'static str, T)]) -> Option<T> {
         let known: Vec<&'static str> = words.iter().map(|(word, _)| *word).collect();
         self.problems.note_as(node, || [Form::Word(known.clone())]);
-        let expected = crate::expression::one_of(known.iter().copied());
+        let expected = one_of(known.iter().copied());
         let text = match &node.value {
             NodeValue::Text(text) => text.as_str(),
             NodeValue::Null
@@ -221,8 +222,7 @@ impl<'a, 's> Reader<'a, 's> {
             return Some(*found);
         }
 
-        let suggestion =
-            crate::expression::nearest(text, known).map(|meant| format!("did you mean `{meant}`?"));
+        let suggestion = nearest(text, known).map(|meant| format!("did you mean `{meant}`?"));
         self.expected_word(node, &expected, suggestion);
         None
     }

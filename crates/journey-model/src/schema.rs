@@ -4,7 +4,7 @@
 //! held to its types, and names beside it are refused with a suggestion.
 
 mod conform;
-mod read;
+pub(crate) mod read;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -15,7 +15,6 @@ use crate::canonical::map;
 
 pub use conform::SchemaRefusal;
 pub(crate) use conform::{as_declared, fits};
-pub(crate) use read::read_schema;
 
 /// The type of a declared property or trait.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

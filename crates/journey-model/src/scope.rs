@@ -1,7 +1,7 @@
 //! What an expression can see while it is evaluated: borrowed views, filled by the customer actor.
 
-use crate::care::CareField;
-use crate::learning::LearnedField;
+use crate::care::field::CareField;
+use crate::learning::field::LearnedField;
 
 use std::collections::BTreeMap;
 

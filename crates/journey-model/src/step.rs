@@ -25,10 +25,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_types::Value;
 
 use crate::canonical::optional_text;
-use crate::expression::{Position, one_of};
+use crate::expression::Position;
 use crate::fields::Fields;
 use crate::plan::{Step, StepKind, StepTimeout, Target};
 use crate::reading::{ExpressionSite, Reader};
+use crate::suggest::one_of;
 use crate::yaml::{Entry, Node};
 
 pub(crate) use message::read_content;

@@ -9,7 +9,7 @@ use jiff::tz::{Offset, TimeZone, TimeZoneDatabase};
 use journey_types::Value;
 
 use super::windows_zones::WINDOWS_ZONES;
-use crate::expression::nearest;
+use crate::suggest::nearest;
 
 /// The zone where nobody names a valid one.
 pub const DEFAULT_ZONE: &str = "UTC";

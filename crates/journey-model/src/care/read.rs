@@ -9,7 +9,7 @@ use crate::expression::{Position, is_name};
 use crate::fields::Fields;
 use crate::limits::{DEFER_SPAN_DEFAULT, DETECTOR_TIMES_MAX, RULES_PER_LIST_MAX};
 use crate::notes::Form;
-use crate::policy::{named, read_key, read_patterns};
+use crate::policy::names::{named, read_key, read_patterns};
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::{Entry, Node, NodeValue};
 

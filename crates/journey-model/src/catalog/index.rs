@@ -7,7 +7,7 @@ use std::sync::Arc;
 use journey_types::{AggregateId, Channel, EventName, SchemaId, WorkspaceId};
 
 use super::{AggregateSpec, Catalog, ConditionOwner, JourneyVersions};
-use crate::document::DocumentKind;
+use crate::document_kind::DocumentKind;
 use crate::expression::AggregateNeed;
 use crate::plan::{EntryTrigger, MessageAwait, MessageStep, Plan};
 use crate::schema::Schema;

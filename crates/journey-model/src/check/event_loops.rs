@@ -7,7 +7,8 @@ use journey_types::{EventName, WorkspaceId};
 use super::File;
 use crate::catalog::Catalog;
 use crate::cycles::cycles;
-use crate::document::{Document, DocumentKind};
+use crate::document::Document;
+use crate::document_kind::DocumentKind;
 use crate::plan::{EntryTrigger, Plan, StepIdx, StepKind, Target, WaitTrigger};
 use crate::step::{Rest, Way, rest_of, ways_out_of};
 

@@ -7,7 +7,8 @@ use journey_types::{CapId, JourneyId, PolicyId, WorkspaceId};
 
 use super::File;
 use crate::catalog::Catalog;
-use crate::document::{Document, DocumentKind};
+use crate::document::Document;
+use crate::document_kind::DocumentKind;
 use crate::plan::Plan;
 use crate::policy::{Cap, PolicyDocument, SERVICE_PURPOSE};
 

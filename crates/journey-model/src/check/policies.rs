@@ -8,7 +8,8 @@ use super::File;
 use crate::care::{Contagion, Restraint};
 use crate::catalog::Catalog;
 use crate::cycles::cycles;
-use crate::document::{Document, DocumentKind};
+use crate::document::Document;
+use crate::document_kind::DocumentKind;
 use crate::policy::{Policies, PolicyDocument};
 
 /// Two policies that name the same contradict each other, but for what a workspace says for itself.

@@ -3,7 +3,7 @@
 
 use super::{CheckReport, CheckedDocument, Surroundings, check, check_within};
 use crate::catalog::{Catalog, PublishedDocument};
-use crate::document::DocumentKind;
+use crate::document_kind::DocumentKind;
 use crate::source::Source;
 
 mod defaults;

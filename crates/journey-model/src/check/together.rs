@@ -7,7 +7,7 @@ use journey_types::{EventName, JourneyId};
 use super::{File, Part};
 use crate::catalog::aggregates_of;
 use crate::document::Document;
-use crate::expression::one_of;
+use crate::suggest::one_of;
 use crate::yaml::{Node, NodeValue};
 use crate::{Catalog, Plan, Recipient, Step, StepKind};
 

@@ -12,7 +12,7 @@ use super::limits::{PROBLEMS_MAX, TEMPLATE_SIZE_BYTES_MAX};
 use super::needs::{needs_entry, needs_input};
 use super::tags::{Tag, tags};
 use super::values::Reads;
-use crate::expression::{nearest, one_of};
+use crate::suggest::{nearest, one_of};
 
 /// One problem of a template.
 #[derive(Debug, Clone, PartialEq, Eq)]

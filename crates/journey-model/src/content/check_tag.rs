@@ -7,7 +7,7 @@ use super::foreign::{self, foreign_form};
 use super::limits::TAG_SIZE_BYTES_MAX;
 use super::tags::{Tag, Token, TokenKind};
 use super::written::{DECIMALS_MAX, is_currency};
-use crate::expression::{nearest, one_of};
+use crate::suggest::{nearest, one_of};
 
 const STATEMENTS: [&str; 6] = ["if", "elif", "else", "endif", "for", "endfor"];
 /// Statements of other tools, with what does the same here.

@@ -4,7 +4,8 @@
 use journey_types::{Channel, Value};
 
 use super::Content;
-use crate::{CareField, Scope};
+use crate::care::field::CareField;
+use crate::scope::Scope;
 
 impl Content {
     /// Which variant of a channel a customer gets.

@@ -8,8 +8,8 @@ use journey_types::{
 
 use super::LineDefaults;
 use super::fields::{LineFields, parse_id};
-use crate::expression::{nearest, one_of};
 use crate::line_problem::LineProblem;
+use crate::suggest::{nearest, one_of};
 use crate::yaml::shortened;
 
 const FIELDS: [&str; 10] = [

@@ -16,8 +16,8 @@ use super::LineDefaults;
 use super::clock::call_time;
 use super::fields::{LineFields, id_text, parse_id};
 use super::ignored::IgnoredFields;
-use crate::expression::{nearest, one_of};
 use crate::line_problem::{LineProblem, bad_id};
+use crate::suggest::{nearest, one_of};
 use crate::yaml::shortened;
 
 /// Fields that mark this form.

@@ -8,10 +8,11 @@ use cel::common::ast::{CallExpr, Expr, IdedExpr, LiteralValue, operators};
 
 use super::parse::{Parsed, literal_text, parse};
 use super::path::{OpenPlace, Path, asked_in, parts_of};
-use super::problem::{ExpressionProblem, nearest};
+use super::problem::ExpressionProblem;
 use super::site::{Position, Site};
 use crate::calendar::{find_zone, nearest_zone};
 use crate::diagnostic::may_be_absent;
+use crate::suggest::nearest;
 
 /// Something that is probably not meant.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -5,8 +5,8 @@
 //! work, and refuses arithmetic that mixes whole numbers and doubles. The tests hold this form
 //! against it where both should agree.
 
-use crate::care::CareField;
-use crate::learning::LearnedField;
+use crate::care::field::CareField;
+use crate::learning::field::LearnedField;
 
 use journey_types::{AggregateId, JourneyId, TimeSpan, Value};
 use regex::Regex;

@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 use journey_types::{EventName, StepId, TimeSpan, Timestamp, Value};
 
 use crate::content_document::TEMPLATE_FIELDS;
-use crate::expression::{nearest, one_of};
 use crate::fields::Fields;
 use crate::notes::Form;
 use crate::plan::{EmbeddedTest, Expectation, Given, GivenKind, Step, StepKind};
 use crate::reading::Reader;
 use crate::step::StepNames;
+use crate::suggest::{nearest, one_of};
 use crate::yaml::{Entry, Node, NodeValue};
 
 /// Where time begins when a test says nothing: a Monday.

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use journey_types::Value;
 
-use crate::canonical::event_match;
 use crate::event_match::read_event_match;
 use crate::expression::Position;
 use crate::fields::Fields;
+use crate::plan::canonical::event_match;
 use crate::plan::{ExitRule, ExitTrigger};
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::Node;

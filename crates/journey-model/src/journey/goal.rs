@@ -2,11 +2,11 @@
 
 use journey_types::{StepId, Value};
 
-use crate::canonical::event_match;
 use crate::event_match::read_event_match;
 use crate::fields::Fields;
 use crate::notes::Form;
 use crate::plan::Goal;
+use crate::plan::canonical::event_match;
 use crate::reading::Reader;
 use crate::yaml::{Node, NodeValue};
 

@@ -5,6 +5,7 @@ use journey_types::Value;
 use crate::notes::Form;
 use crate::plan::HOLDOUT_WHOLE;
 use crate::reading::Reader;
+use crate::share::{share_of, share_text};
 use crate::yaml::{Node, NodeValue};
 
 /// How many of [`HOLDOUT_WHOLE`] customers are held out.
@@ -37,26 +38,6 @@ pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<u16> {
         return None;
     }
     Some(share)
-}
-
-/// `5%`, `0.25 %` in hundredths of a percent; `None` where the text is something else or too fine.
-pub(crate) fn share_of(text: &str) -> Option<u16> {
-    let number = text.trim_end().strip_suffix('%')?.trim_end();
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    let are_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
-    if whole.is_empty() || whole.len() > 3 || fraction.len() > 2 || !are_digits(fraction) {
-        return None;
-    }
-    let whole: u32 = are_digits(whole).then(|| whole.parse().ok())??;
-    let fraction: u32 = format!("{fraction:0<2}").parse().ok()?;
-    u16::try_from(whole * 100 + fraction).ok()
-}
-
-/// The share as it is written.
-pub(crate) fn share_text(share: u16) -> String {
-    let (whole, fraction) = (share / 100, share % 100);
-    let number = format!("{whole}.{fraction:02}");
-    format!("{}%", number.trim_end_matches('0').trim_end_matches('.'))
 }
 
 pub(super) fn canonical(share: u16) -> Value {

@@ -7,12 +7,14 @@ use journey_types::{CapId, Value};
 
 use super::holdout;
 use crate::care::Restraint;
-use crate::expression::nearest;
 use crate::fields::Fields;
 use crate::limits::PRIORITY_MAX;
 use crate::plan::{JourneyPolicy, Plan, StepKind};
-use crate::policy::{SERVICE_PURPOSE, of_hours, read_purpose, read_quiet_hours};
+use crate::policy::hours::read_quiet_hours;
+use crate::policy::names::read_purpose;
+use crate::policy::{SERVICE_PURPOSE, of_hours};
 use crate::reading::Reader;
+use crate::suggest::nearest;
 use crate::yaml::Node;
 
 /// In the middle: there is room above and below.

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use journey_types::{Channel, JourneyId, TimeSpan};
 
 use super::{DecisionPoint, Features, InboundPoint, Learn, PredictionRule};
-use crate::expression::{Position, one_of};
+use crate::expression::Position;
 use crate::fields::Fields;
-use crate::journey::share_of;
 use crate::limits::{DECISION_ARMS_MAX, EXPLORE_MAX, FEATURES_MAX};
 use crate::plan::{HOLDOUT_WHOLE, JourneyPolicy, Step};
-use crate::policy::{read_key, read_purpose};
+use crate::policy::names::{read_key, read_purpose};
 use crate::reading::{ExpressionSite, Reader};
+use crate::share::share_of;
+use crate::suggest::one_of;
 use crate::yaml::{Entry, Node};
 
 pub(crate) fn read_inbound(

@@ -11,9 +11,9 @@ use super::row::{Row, RowPlace};
 use super::split::{Delimiter, RowEnd};
 use super::{MapDocument, NameSource};
 use crate::event_line::LineDefaults;
-use crate::expression::{nearest, one_of};
 use crate::line_problem::LineProblem;
 use crate::schema::PropertyType;
+use crate::suggest::{nearest, one_of};
 
 /// Reads one file, row by row from its first.
 #[derive(Debug)]

@@ -12,13 +12,13 @@ use journey_types::{DefinitionVersion, TimeSpan};
 
 use super::{DirectiveText, Verb};
 use crate::diagnostic::Diagnostic;
-use crate::expression::one_of;
 use crate::fields::Fields;
 use crate::known::Known;
 use crate::limits::PRIORITY_MAX;
 use crate::problems::Problems;
 use crate::reading::Reader;
 use crate::source::Source;
+use crate::suggest::one_of;
 use crate::yaml::{Node, documents};
 
 const VERBS: [&str; 7] = [

@@ -2,7 +2,8 @@
 
 use journey_types::{TimeSpan, Timestamp};
 
-use super::{Operation, OperationDraft, Verb, read_change_set};
+use super::draft::OperationDraft;
+use super::{Operation, Verb, read_change_set};
 use crate::{Catalog, Instruction, Source};
 
 const EVERY_VERB: &str = "

@@ -1,12 +1,9 @@
 //! Steps by which journeys work with one another, with themselves, and with the customer.
 
-use std::collections::BTreeSet;
-
 use journey_types::{JourneyId, TimeSpan};
 
-use super::{Step, StepIdx, Target, ValueSource};
-use crate::Expression;
-use crate::step::ways_out_of;
+use super::{StepIdx, ValueSource};
+use crate::expression::Expression;
 
 /// Who hears an event that a step raises.
 #[derive(Debug, Clone)]
@@ -48,27 +45,6 @@ pub struct Ask {
     pub max: usize,
     /// Within which time.
     pub per: TimeSpan,
-}
-
-impl StepIdx {
-    /// Whether it is one of some steps, or a way leads from them to it.
-    #[must_use]
-    pub fn is_reached_from(self, starts: &[Self], steps: &[Step]) -> bool {
-        let (mut seen, mut ahead) = (BTreeSet::new(), starts.to_vec());
-        while let Some(idx) = ahead.pop() {
-            if seen.insert(idx) {
-                let ways = ways_out_of(&steps[usize::from(idx.0)]).into_iter();
-                ahead.extend(ways.filter_map(|(to, _)| {
-                    if let Target::Step(to) = to {
-                        Some(to)
-                    } else {
-                        None
-                    }
-                }));
-            }
-        }
-        seen.contains(&self)
-    }
 }
 
 impl StartStep {

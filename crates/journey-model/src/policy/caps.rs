@@ -3,15 +3,15 @@
 use journey_types::{CapId, TimeSpan, Timestamp};
 
 use super::hours::read_cap_action;
-use super::read::{read_patterns, read_purposes};
+use super::names::{read_patterns, read_purposes};
 use super::{Cap, CapScope, Coverage, HoldAction};
 use crate::calendar::CalendarPeriod;
-use crate::expression::one_of;
 use crate::fields::Fields;
 use crate::limits::{CAP_MAX, CAP_SPAN_MAX};
 use crate::notes::Form;
 use crate::reading::Reader;
 use crate::step::read_content;
+use crate::suggest::one_of;
 use crate::yaml::{Entry, Node, NodeValue};
 
 /// What a cap may count by.

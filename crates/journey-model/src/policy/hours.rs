@@ -2,7 +2,8 @@
 
 use journey_types::{TimeSpan, Timestamp};
 
-use super::{HoldAction, QuietHours, read::read_purposes};
+use super::names::read_purposes;
+use super::{HoldAction, QuietHours};
 use crate::calendar::{WeekdaySet, Window, ZoneChoice};
 use crate::fields::Fields;
 use crate::limits::DEFER_SPAN_DEFAULT;

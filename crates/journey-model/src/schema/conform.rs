@@ -5,7 +5,7 @@ use journey_types::{
 };
 
 use super::{EventSchema, PropertyType, Schemas};
-use crate::expression::{nearest, one_of};
+use crate::suggest::{nearest, one_of};
 
 /// Why an event does not fit its schema; the reason goes back to its producer.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use journey_types::{ConnectorId, Destination, QueueId, Value};
 
 use super::{Authored, Rest, StepNames, input};
-use crate::expression::{nearest, one_of};
 use crate::fields::Fields;
 use crate::plan::CallStep;
 use crate::reading::Reader;
+use crate::suggest::{nearest, one_of};
 use crate::yaml::Node;
 
 pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<CallStep> {

@@ -6,12 +6,13 @@ use std::collections::BTreeMap;
 use journey_types::{EventName, Value};
 
 use super::{Authored, StepNames};
-use crate::canonical::value_source;
-use crate::expression::{Position, nearest};
+use crate::expression::Position;
 use crate::fields::Fields;
+use crate::plan::canonical::value_source;
 use crate::plan::{EmitStep, Recipient, ValueSource};
 use crate::reading::{ExpressionSite, Reader};
 use crate::schema::fits;
+use crate::suggest::nearest;
 use crate::yaml::{Entry, Node};
 
 pub(super) fn read(reader: &mut Reader<'_, '_>, node: &Node) -> Option<EmitStep> {

@@ -2,10 +2,10 @@
 
 use journey_types::Value;
 
-use crate::canonical::value_source;
 use crate::expression::Position;
 use crate::fields::Fields;
 use crate::plan::ValueSource;
+use crate::plan::canonical::value_source;
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::{Entry, Node};
 

@@ -8,10 +8,11 @@ use journey_types::{Channel, ContentId, Value};
 use super::{Authored, KindContext, Rest, StepNames};
 use crate::canonical::texts;
 use crate::content::{BareRead, Needs, lacks};
-use crate::expression::{Doubt, nearest, one_of};
+use crate::expression::Doubt;
 use crate::fields::Fields;
 use crate::plan::{MessageAwait, MessageStep, Target};
 use crate::reading::Reader;
+use crate::suggest::{nearest, one_of};
 use crate::yaml::Node;
 
 const AWAITS: [(&str, MessageAwait); 3] = [

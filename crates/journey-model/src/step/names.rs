@@ -5,9 +5,9 @@ use std::ops::Range;
 
 use journey_types::{StepId, Value};
 
-use crate::expression::nearest;
 use crate::plan::{StepIdx, Target};
 use crate::reading::Reader;
+use crate::suggest::nearest;
 use crate::yaml::{Entry, Node};
 
 /// The steps of one journey by id and by index.

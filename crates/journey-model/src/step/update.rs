@@ -6,12 +6,13 @@ use std::fmt;
 use journey_types::Value;
 
 use super::{Authored, StepNames};
-use crate::canonical::value_source;
-use crate::expression::{Position, is_name, nearest};
+use crate::expression::{Position, is_name};
 use crate::fields::Fields;
+use crate::plan::canonical::value_source;
 use crate::plan::{Assignment, Place, ValueSource};
 use crate::reading::{ExpressionSite, Reader};
 use crate::schema::fits;
+use crate::suggest::nearest;
 use crate::yaml::{Entry, Key, Node};
 
 const PLACES: &str =

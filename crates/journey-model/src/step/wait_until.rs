@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 use journey_types::{TimeSpan, Value};
 
 use super::{Authored, KindContext, Rest, StepNames};
-use crate::canonical::{event_match, window};
+use crate::canonical::window;
 use crate::event_match::read_event_match;
 use crate::expression::{Dependencies, Position};
 use crate::fields::Fields;
+use crate::plan::canonical::event_match;
 use crate::plan::{Target, WaitBranch, WaitSince, WaitTrigger};
 use crate::reading::{ExpressionSite, Reader};
 use crate::yaml::Node;

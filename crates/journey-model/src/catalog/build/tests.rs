@@ -4,7 +4,7 @@ use journey_types::{CatalogRevision, DefinitionVersion, EventName, JourneyId};
 
 use super::{Catalog, CatalogError, PublishedDocument};
 use crate::check::check;
-use crate::document::DocumentKind;
+use crate::document_kind::DocumentKind;
 use crate::source::Source;
 
 /// Publishes a text as `check` cut it, all documents with one version.

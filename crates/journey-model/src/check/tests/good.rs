@@ -5,7 +5,7 @@ use proptest::prelude::*;
 
 use super::{as_version_1, check_text};
 use crate::catalog::Catalog;
-use crate::document::DocumentKind;
+use crate::document_kind::DocumentKind;
 
 /// A complete sample journey that asks for a meter reading.
 pub(super) const METER: &str = include_str!("meter.yaml");

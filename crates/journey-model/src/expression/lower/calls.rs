@@ -10,8 +10,8 @@ use super::names::node_text;
 use crate::expression::limits::PATTERN_SIZE_BYTES_MAX;
 use crate::expression::node::{Function, Node, TimePart};
 use crate::expression::parse::{HAS_USAGE, literal_text};
-use crate::expression::problem::nearest;
 use crate::expression::site::Root;
+use crate::suggest::nearest;
 
 /// How a function is called, and with how many arguments beside its receiver.
 #[derive(Clone, Copy, PartialEq, Eq)]

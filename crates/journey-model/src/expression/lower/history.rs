@@ -12,8 +12,8 @@ use crate::expression::aggregate::{AggregateNeed, aggregate_id, canonical_source
 use crate::expression::limits::WINDOW_MAX;
 use crate::expression::node::{HistoryKind, HistoryRead, JourneysRead, Node};
 use crate::expression::parse::literal_text;
-use crate::expression::problem::{nearest, one_of};
 use crate::expression::site::{Position, Root, Site};
+use crate::suggest::{nearest, one_of};
 
 const HISTORY_CALLS: [(&str, HistoryKind); 5] = [
     ("count", HistoryKind::Count),

@@ -4,12 +4,13 @@ use cel::common::ast::{Expr, IdedExpr};
 use journey_types::{JourneyId, SegmentId, Value};
 
 use super::{Lowering, Variable};
-use crate::care::{CareField, Detector};
+use crate::care::detector::Detector;
+use crate::care::field::CareField;
 use crate::expression::node::{EventField, Node, Place, SelectMode};
 use crate::expression::parse::quoted;
-use crate::expression::problem::{nearest, one_of};
 use crate::expression::site::Root;
-use crate::learning::LearnedField;
+use crate::learning::field::LearnedField;
+use crate::suggest::{nearest, one_of};
 
 const CUSTOMER_FIELDS: [&str; 8] = [
     "id",

@@ -1,4 +1,4 @@
-//! The waits behind a step: what an instance comes to without time passing in between.
+//! Finds the steps and waits that an instance can reach from a step.
 
 use std::collections::BTreeSet;
 
@@ -31,6 +31,27 @@ impl Plan {
             }
         }
         waits
+    }
+}
+
+impl StepIdx {
+    /// Whether it is one of some steps, or a way leads from them to it.
+    #[must_use]
+    pub fn is_reached_from(self, starts: &[Self], steps: &[Step]) -> bool {
+        let (mut seen, mut ahead) = (BTreeSet::new(), starts.to_vec());
+        while let Some(idx) = ahead.pop() {
+            if seen.insert(idx) {
+                let ways = ways_out_of(&steps[usize::from(idx.0)]).into_iter();
+                ahead.extend(ways.filter_map(|(to, _)| {
+                    if let Target::Step(to) = to {
+                        Some(to)
+                    } else {
+                        None
+                    }
+                }));
+            }
+        }
+        seen.contains(&self)
     }
 }
 

@@ -1,0 +1,89 @@
+//! The kinds of documents that the catalog stores.
+
+use std::fmt;
+
+/// What a document is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum DocumentKind {
+    /// A journey.
+    Journey,
+    /// A content with its variants.
+    Content,
+    /// Declared events and traits.
+    Schema,
+    /// How a delimited file is read.
+    Map,
+    /// What holds for all journeys.
+    Policy,
+    /// A condition with a name, kept for every customer.
+    Segment,
+    /// The declared global variables.
+    Context,
+    /// What operators have said of a journey. No author writes it.
+    Control,
+    /// What operators have said of a global variable. No author writes it.
+    ContextValue,
+    /// What operators ask of many customers at once. No author writes it.
+    Operations,
+    /// What identifies a person.
+    Identity,
+}
+
+impl DocumentKind {
+    /// Every kind that authors write.
+    pub const ALL: [Self; 8] = [
+        Self::Journey,
+        Self::Content,
+        Self::Schema,
+        Self::Map,
+        Self::Policy,
+        Self::Segment,
+        Self::Context,
+        Self::Identity,
+    ];
+    /// Every kind that is stored.
+    pub const STORED: [Self; 11] = [
+        Self::Journey,
+        Self::Content,
+        Self::Schema,
+        Self::Map,
+        Self::Policy,
+        Self::Segment,
+        Self::Context,
+        Self::Identity,
+        Self::Control,
+        Self::ContextValue,
+        Self::Operations,
+    ];
+
+    /// Its word: the field that names a document of the kind.
+    #[must_use]
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Journey => "journey",
+            Self::Content => "content",
+            Self::Schema => "schema",
+            Self::Map => "map",
+            Self::Policy => "policy",
+            Self::Segment => "segment",
+            Self::Context => "context",
+            Self::Identity => "identity",
+            Self::Control => "control",
+            Self::ContextValue => "context_value",
+            Self::Operations => "operations",
+        }
+    }
+
+    /// The kind of that word.
+    #[must_use]
+    pub fn from_word(word: &str) -> Option<Self> {
+        let mut kinds = Self::STORED.into_iter();
+        kinds.find(|kind| kind.word() == word)
+    }
+}
+
+impl fmt::Display for DocumentKind {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(self.word())
+    }
+}

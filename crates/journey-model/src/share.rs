@@ -1,0 +1,21 @@
+//! Parses and formats percentages of customers, in hundredths of a percent.
+
+/// `5%`, `0.25 %` in hundredths of a percent; `None` where the text is something else or too fine.
+pub(crate) fn share_of(text: &str) -> Option<u16> {
+    let number = text.trim_end().strip_suffix('%')?.trim_end();
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let are_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
+    if whole.is_empty() || whole.len() > 3 || fraction.len() > 2 || !are_digits(fraction) {
+        return None;
+    }
+    let whole: u32 = are_digits(whole).then(|| whole.parse().ok())??;
+    let fraction: u32 = format!("{fraction:0<2}").parse().ok()?;
+    u16::try_from(whole * 100 + fraction).ok()
+}
+
+/// The share as it is written.
+pub(crate) fn share_text(share: u16) -> String {
+    let (whole, fraction) = (share / 100, share % 100);
+    let number = format!("{whole}.{fraction:02}");
+    format!("{}%", number.trim_end_matches('0').trim_end_matches('.'))
+}
