@@ -3,12 +3,11 @@
 use std::fmt;
 use std::str::FromStr;
 
-use journey_types::{CustomerKey, DefinitionVersion, JourneyId, TimeSpan, Timestamp, draw};
+use journey_types::{CustomerKey, DefinitionVersion, JourneyId, TimeSpan, Timestamp, draw, stored};
 use serde::{Deserialize, Serialize};
 
 use crate::plan::HOLDOUT_WHOLE;
 use crate::share::{share_of, share_text};
-use crate::stored;
 
 /// Stages before everybody enters the new version.
 const N_STAGES: u32 = 2;

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use journey_types::{
     AggregateId, CatalogRevision, ConnectorId, ContentId, DefinitionVersion, Destination,
     EventName, IdentityId, JourneyId, MapId, PolicyId, SchemaId, SegmentId, StoredFormat, TimeSpan,
-    Timestamp, WorkspaceId,
+    Timestamp, Verb, WorkspaceId,
 };
 
 use crate::canary::Canary;
@@ -23,7 +23,7 @@ use crate::document_kind::DocumentKind;
 use crate::expression::Expression;
 use crate::identity::IdentityRules;
 use crate::map_document::MapDocument;
-use crate::operation::{Operations, Verb};
+use crate::operation::Operations;
 use crate::owners::Owners;
 use crate::plan::{Plan, StepKind};
 use crate::policy::{Policies, PolicyDocument};

@@ -4,13 +4,12 @@
 //! writes it: its text is JSON of this very form, and `publish` refuses it by name.
 
 use journey_types::limits::INSTRUCTOR_SIZE_BYTES_MAX;
-use journey_types::{TimeSpan, Timestamp};
+use journey_types::{TimeSpan, Timestamp, stored};
 use serde::{Deserialize, Serialize};
 
 use crate::canary::Canary;
 use crate::canonical::hash_of;
 use crate::operation::directive::Directive;
-use crate::stored;
 
 /// How a journey is controlled. The default is that of a journey of which nothing was ever said.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]

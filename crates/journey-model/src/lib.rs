@@ -61,7 +61,6 @@ mod control;
 mod cycles;
 mod plan;
 mod share;
-mod stored;
 
 mod difference;
 mod graph;
@@ -103,6 +102,7 @@ pub use expression::{
 };
 pub use graph::{GraphStep, JourneyGraph, Transition};
 pub use identity::{Agreement, Candidate, IdentityDocument, IdentityRules, Matcher, Normaliser};
+pub use journey_types::{DirectiveText, Verb};
 pub use json_schema::json_schema;
 pub use learning::{
     DECISION_CLOSED, DECISION_OUTCOME, DecideStep, DecisionPoint, Features, InboundPoint, Learn,
@@ -113,9 +113,7 @@ pub use map_document::{
     CustomerListReader, MapDocument, MapReader, RowEnd, RowPlace, line_size_bytes, n_line_ends,
 };
 pub use operation::draft::OperationDraft;
-pub use operation::{
-    ChangeSet, Directive, DirectiveText, Operation, Operations, Verb, read_change_set,
-};
+pub use operation::{ChangeSet, Directive, Operation, Operations, read_change_set};
 pub use owners::Owners;
 pub use plan::{
     Again, Ask, Assignment, CallStep, Delay, EmbeddedTest, EmitStep, EntryRule, EntryTrigger,

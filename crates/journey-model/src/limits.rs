@@ -2,6 +2,8 @@
 
 use journey_types::TimeSpan;
 
+pub use journey_types::limits::PRIORITY_MAX;
+
 /// Number of operations that are kept for inspection and revert. Each is a metadata document that
 /// is compiled with every catalog. A new operation overwrites the oldest.
 pub const OPERATIONS_KEPT_MAX: u32 = 250;
@@ -11,8 +13,6 @@ pub const REVERTIBLE_FOR: TimeSpan = TimeSpan::from_days(7);
 /// Maximum number of filtered pauses and stops in effect for one journey. Each filter is evaluated
 /// at every entry. An operation that would add another is rejected.
 pub const FILTERS_PER_JOURNEY_MAX: usize = 32;
-/// The highest priority of a journey. A larger value fails validation.
-pub const PRIORITY_MAX: u8 = 100;
 /// Maximum number of steps in a journey. A step's index must fit in 16 bits. A larger journey fails
 /// validation.
 pub const STEPS_PER_JOURNEY_MAX: usize = 1_000;

@@ -7,21 +7,18 @@ mod askers;
 mod change_set;
 pub(crate) mod directive;
 pub(crate) mod draft;
-mod verb;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_types::{JourneyId, Timestamp};
+use journey_types::{JourneyId, Timestamp, Verb, stored};
 use serde::{Deserialize, Serialize};
 
 pub use self::change_set::{ChangeSet, read_change_set};
-pub use self::directive::{Directive, DirectiveText};
-pub use self::verb::Verb;
+pub use self::directive::Directive;
 use crate::canonical::hash_of;
 use crate::control::Instruction;
 use crate::limits::{OPERATIONS_KEPT_MAX, REVERTIBLE_FOR};
-use crate::stored;
 
 /// By their numbers, which count from 1.
 pub type Operations = BTreeMap<u32, Arc<Operation>>;

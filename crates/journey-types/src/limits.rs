@@ -12,6 +12,8 @@ pub const EVENT_NAME_SIZE_BYTES_MAX: usize = 128;
 /// Maximum size of the name of the operator who pauses or stops a journey: one line with a person
 /// and a ticket. A longer name is truncated.
 pub const INSTRUCTOR_SIZE_BYTES_MAX: usize = 128;
+/// The highest priority of a journey. A larger value fails validation.
+pub const PRIORITY_MAX: u8 = 100;
 /// Maximum encoded size of one event's properties. Large content should be sent as a reference. A
 /// larger event is rejected with `properties_too_large`.
 pub const PROPERTIES_SIZE_BYTES_MAX: usize = 32 * 1024;

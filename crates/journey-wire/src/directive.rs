@@ -1,11 +1,9 @@
 //! Directives, and the counts of what they do.
 
-use journey_model::limits::PRIORITY_MAX;
-use journey_model::{DirectiveText, Verb};
 use journey_proto::v1 as wire;
 use journey_proto::v1::directive::{Launch, Pause, Publish, Stop, Verb as WireVerb};
-use journey_types::limits::DELAY_MAX;
-use journey_types::{DefinitionVersion, StepId, TimeSpan};
+use journey_types::limits::{DELAY_MAX, PRIORITY_MAX};
+use journey_types::{DefinitionVersion, DirectiveText, StepId, TimeSpan, Verb};
 
 use crate::instant::{timestamp_from_wire, timestamp_to_wire};
 

@@ -3,9 +3,9 @@
 
 use std::mem::discriminant;
 
-use journey_types::JourneyId;
+use journey_types::{JourneyId, Verb};
 
-use super::{Directive, Operation, Verb};
+use super::{Directive, Operation};
 use crate::catalog::Catalog;
 use crate::control::Instruction;
 

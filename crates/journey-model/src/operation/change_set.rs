@@ -8,9 +8,8 @@
 //!   - { reschedule: meter_visit, to: +60d, where: customer.traits.region == "north" }
 //! ```
 
-use journey_types::{DefinitionVersion, TimeSpan};
+use journey_types::{DefinitionVersion, DirectiveText, TimeSpan, Verb};
 
-use super::{DirectiveText, Verb};
 use crate::diagnostic::Diagnostic;
 use crate::fields::Fields;
 use crate::known::Known;

@@ -1,12 +1,9 @@
 //! One thing that is asked of the customers of one journey.
 
-use std::fmt;
-
-use journey_types::{JourneyId, StepId, Value};
+use journey_types::{DirectiveText, JourneyId, StepId, Verb};
 use serde::{Deserialize, Serialize};
 
-use super::Verb;
-use crate::expression::{Expression, Site};
+use crate::expression::{Expression, Position, Site};
 
 /// A verb, and whom it is asked of.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -20,20 +17,6 @@ pub struct Directive {
     pub step: Option<StepId>,
     /// Only where this holds.
     pub condition: Option<Expression>,
-}
-
-/// A directive as it is typed, sent and stored: not yet held against what is published.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct DirectiveText {
-    /// The journey that it is about.
-    pub journey: String,
-    /// What is asked.
-    pub verb: Verb,
-    /// Only of instances at this step.
-    pub step: Option<String>,
-    /// Only where this holds.
-    pub condition: Option<String>,
 }
 
 impl Directive {
@@ -82,15 +65,15 @@ impl Directive {
     }
 }
 
-impl DirectiveText {
-    /// The condition for those who meet another one and are in a segment, as far as each is given.
+impl Site<'_> {
+    /// The site at which the filter of a directive with this verb is compiled.
     #[must_use]
-    pub fn condition_of(condition: Option<String>, segment: Option<&str>) -> Option<String> {
-        let segment = segment.map(|it| format!("{} in customer.segments", Value::text(it)));
-        match (condition, segment) {
-            (Some(condition), Some(segment)) => Some(format!("({condition}) && {segment}")),
-            (condition, segment) => condition.or(segment),
-        }
+    pub const fn of_filter(verb: &Verb) -> Self {
+        Self::at(if matches!(verb, Verb::Launch { .. }) {
+            Position::ScheduleWhere
+        } else {
+            Position::Step
+        })
     }
 }
 
@@ -117,7 +100,7 @@ impl TryFrom<DirectiveText> for Directive {
     type Error = String;
 
     fn try_from(text: DirectiveText) -> Result<Self, String> {
-        let site = Site::at(text.verb.position());
+        let site = Site::of_filter(&text.verb);
         let condition = text.condition.map(|it| Expression::compile(&it, &site));
         let step = text.step.map(StepId::new).transpose();
         Ok(Self {
@@ -128,21 +111,5 @@ impl TryFrom<DirectiveText> for Directive {
                 .transpose()
                 .map_err(|_| "a condition does not compile")?,
         })
-    }
-}
-
-impl fmt::Display for DirectiveText {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if !self.journey.is_empty() {
-            write!(out, "{}: ", self.journey)?;
-        }
-        self.verb.fmt(out)?;
-        if let Some(step) = &self.step {
-            write!(out, ", at step {step}")?;
-        }
-        if let Some(condition) = &self.condition {
-            write!(out, ", where {condition}")?;
-        }
-        Ok(())
     }
 }

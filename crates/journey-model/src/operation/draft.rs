@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use journey_types::{DefinitionVersion, JourneyId};
+use journey_types::{DefinitionVersion, JourneyId, Verb};
 
-use super::{Directive, Operation, Verb};
+use super::{Directive, Operation};
 use crate::canary::{Canary, CanarySettings};
 use crate::catalog::Catalog;
 use crate::control::{Instruction, JourneyControl};

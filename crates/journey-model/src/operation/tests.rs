@@ -1,9 +1,9 @@
 //! Change-sets as they are read, operations as they are stored, and by how much each moves a wait.
 
-use journey_types::{TimeSpan, Timestamp};
+use journey_types::{TimeSpan, Timestamp, Verb};
 
 use super::draft::OperationDraft;
-use super::{Operation, Verb, read_change_set};
+use super::{Operation, read_change_set};
 use crate::{Catalog, Instruction, Source};
 
 const EVERY_VERB: &str = "

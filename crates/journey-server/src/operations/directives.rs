@@ -147,7 +147,7 @@ fn condition_of(
         journeys: Some(&journeys),
         segments: Some(&segments),
         context: Some(&context),
-        ..Site::at(verb.position())
+        ..Site::of_filter(verb)
     };
     let condition = Expression::compile(text, &site).map_err(|problems| {
         let violations = problems.into_iter().map(|problem| {

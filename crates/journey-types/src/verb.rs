@@ -1,14 +1,15 @@
-//! What a directive asks.
+//! The actions that a directive of a bulk operation can request.
 
 use std::fmt;
 
-use journey_types::{DefinitionVersion, StepId, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::expression::Position;
+use crate::ids::StepId;
+use crate::numbers::DefinitionVersion;
 use crate::stored;
+use crate::time::{TimeSpan, Timestamp};
 
-/// What is asked.
+/// The action of a directive.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Verb {
@@ -92,16 +93,6 @@ impl Verb {
         let number = number.filter(|number| (1..=100).contains(number));
         let verb = number.map(Self::WaitShorter);
         verb.ok_or_else(|| "write a percentage, `1%` to `100%`".to_owned())
-    }
-
-    /// Where a condition on whom it is asked of stands.
-    #[must_use]
-    pub const fn position(&self) -> Position {
-        if matches!(self, Self::Launch { .. }) {
-            Position::ScheduleWhere
-        } else {
-            Position::Step
-        }
     }
 
     /// Whether it changes how the journey is controlled, which is in effect for all at once.

@@ -1,18 +1,27 @@
-//! Ids and times in the JSON of documents that no author writes, for `#[serde(with = …)]`.
+//! The JSON form of IDs and times in system documents, for `#[serde(with = …)]`.
 
 macro_rules! stored_as {
     ($($name:ident: $type:ty as $stored:ty = $write:expr, $read:expr;)*) => {$(
-        pub(crate) mod $name {
+        #[doc = concat!("Stores `", stringify!($type), "` as `", stringify!($stored), "`.")]
+        pub mod $name {
             use serde::{Deserialize as _, Deserializer, Serialize as _, Serializer, de::Error as _};
 
             use super::*;
 
-            pub(crate) fn serialize<S: Serializer>(it: &$type, to: S) -> Result<S::Ok, S::Error> {
+            /// Writes the stored form.
+            ///
+            /// # Errors
+            /// The serializer fails.
+            pub fn serialize<S: Serializer>(it: &$type, to: S) -> Result<S::Ok, S::Error> {
                 let write: fn(&$type) -> $stored = $write;
                 write(it).serialize(to)
             }
 
-            pub(crate) fn deserialize<'d, D: Deserializer<'d>>(from: D) -> Result<$type, D::Error> {
+            /// Reads the stored form.
+            ///
+            /// # Errors
+            /// The input is not a valid stored value.
+            pub fn deserialize<'d, D: Deserializer<'d>>(from: D) -> Result<$type, D::Error> {
                 let read: fn($stored) -> Result<$type, InvalidId> = $read;
                 read(<$stored>::deserialize(from)?).map_err(D::Error::custom)
             }
@@ -22,7 +31,10 @@ macro_rules! stored_as {
 
 use std::collections::BTreeMap;
 
-use journey_types::{DefinitionVersion, InvalidId, StepId, TimeSpan, Timestamp};
+use crate::error::InvalidId;
+use crate::ids::StepId;
+use crate::numbers::DefinitionVersion;
+use crate::time::{TimeSpan, Timestamp};
 
 stored_as! {
     step: StepId as String = ToString::to_string, StepId::new;
