@@ -6,7 +6,7 @@ use anyhow::{Context, anyhow};
 use journey_client::wire;
 use journey_dry_run::{Evaluation, OffPolicy};
 use journey_model::DECISION_CLOSED;
-use journey_types::Value;
+use journey_types::{CustomerEvent, Value};
 
 use crate::arguments::DecisionCommand;
 use crate::nodes::Nodes;
@@ -55,22 +55,15 @@ pub(crate) async fn run(
         } => {
             let mut sums =
                 OffPolicy::new(&policy).map_err(|reason| anyhow!("--policy: {reason}"))?;
-            let n_bad =
-                each_seen(
-                    &seen,
-                    Some(DECISION_CLOSED),
-                    nodes,
-                    workspace,
-                    |event| match event.properties.get("placement").and_then(Value::as_text)
-                        == Some(&placement)
-                    {
-                        true => sums.add(&event).map_err(|reason| {
-                            anyhow!("the decision in event `{}`: {reason}", event.id)
-                        }),
-                        false => Ok(()),
-                    },
-                )
-                .await?;
+            let take = |event: CustomerEvent| {
+                let placed_at = event.properties.get("placement").and_then(Value::as_text);
+                if placed_at != Some(&placement) {
+                    return Ok(());
+                }
+                sums.add(&event)
+                    .map_err(|reason| anyhow!("the decision in event `{}`: {reason}", event.id))
+            };
+            let n_bad = each_seen(&seen, Some(DECISION_CLOSED), nodes, workspace, take).await?;
             print_evaluation(&sums.evaluation().with_context(|| format!("no event `{DECISION_CLOSED}` of `{placement}` has an arm that this policy would choose"))?, output)?;
             return Ok(ExitCode::from(u8::from(n_bad > 0)));
         }
