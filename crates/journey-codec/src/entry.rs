@@ -178,10 +178,10 @@ impl Message for Turn {
         let facts_at = out.len();
         let shared_at = out.within(customer, |out| {
             out.shared_events = Some(Vec::new());
-            let mut expected = (first.sequence, first.stamp);
+            let mut sequence = first.sequence;
             for event in events {
-                out.message(5, |out| write_fact(event, expected, out));
-                expected.0 = after(event.sequence);
+                out.message(5, |out| write_fact(event, sequence, first.stamp, out));
+                sequence = after(event.sequence);
             }
             let shared_at = out.len();
             for event in out.shared_events.take().unwrap_or_default() {
@@ -240,17 +240,22 @@ fn after(sequence: Sequence) -> Sequence {
     Sequence::new(sequence.get().wrapping_add(1))
 }
 
-fn write_fact(event: &Fact, expected: (Sequence, Timestamp), out: &mut Writer<'_>) {
+fn write_fact(
+    event: &Fact,
+    expected_sequence: Sequence,
+    expected_stamp: Timestamp,
+    out: &mut Writer<'_>,
+) {
     let Fact {
         sequence,
         stamp,
         body,
     } = event;
     body.write_kind(out);
-    if *stamp != expected.1 {
+    if *stamp != expected_stamp {
         stamp.put(FACT_STAMP, out);
     }
-    if *sequence != expected.0 {
+    if *sequence != expected_sequence {
         sequence.put(FACT_SEQUENCE, out);
     }
 }

@@ -93,7 +93,8 @@ fn work(kind: WorkKind) -> EffectBody {
 
 fn effect(
     number: u64,
-    (destination, body): (&str, EffectBody),
+    destination: &str,
+    body: EffectBody,
     status: EffectStatus,
 ) -> (EffectKey, Arc<OutboxRow>) {
     let effect = EffectKey::own(number);
@@ -196,13 +197,14 @@ pub(super) fn customer() -> CustomerState {
         reason: "busy".to_owned(),
     };
     *state.outbox = BTreeMap::from([
-        effect(6, ("email", message()), EffectStatus::Open),
+        effect(6, "email", message(), EffectStatus::Open),
         effect(
             7,
-            ("webhook:crm", work(WorkKind::Call)),
+            "webhook:crm",
+            work(WorkKind::Call),
             EffectStatus::Claimed { until: at(95) },
         ),
-        effect(8, ("queue:care", work(WorkKind::Task)), retrying),
+        effect(8, "queue:care", work(WorkKind::Task), retrying),
     ]);
     state.paused_turn = Some(Arc::new(PausedTurn {
         stamp: at(1_700_000_000_500),
@@ -217,7 +219,7 @@ pub(super) fn customer() -> CustomerState {
         depth: 0,
     }));
     let letter = DeadLetter {
-        row: Arc::unwrap_or_clone(effect(5, ("email", message()), EffectStatus::Open).1),
+        row: Arc::unwrap_or_clone(effect(5, "email", message(), EffectStatus::Open).1),
         since: at(65),
         reason: "busy".to_owned(),
         size_bytes: 480,
