@@ -308,9 +308,13 @@ impl Head {
         };
         for (part, PartRow { mark, hash, .. }) in &self.list.parts {
             let (part, mark) = (*part, *mark);
-            let bytes = row(part, mark).ok_or(CodecError::MissingPart { part, mark })?;
+            let bytes = row(part, mark).ok_or_else(|| CodecError::MissingPart {
+                part: part.to_string(),
+                mark,
+            })?;
             let bytes = bytes.as_ref();
             if xxh3_64(bytes) != *hash {
+                let part = part.to_string();
                 return Err(CodecError::PartMismatch { part, mark });
             }
             part::decode_part(&mut state, part, bytes)?;

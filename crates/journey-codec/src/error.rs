@@ -2,8 +2,6 @@
 
 use journey_types::Lsn;
 
-use crate::customer::PartId;
-
 /// Stored bytes that cannot be read. None of these is worth a retry: either a newer release wrote
 /// them, or they are damaged; the partition stops with this as its reason.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -71,8 +69,8 @@ pub enum CodecError {
         "the customer's part {part} written at {mark} is named by its head but its row is missing: restore this replica"
     )]
     MissingPart {
-        /// Which part.
-        part: PartId,
+        /// The name of the part.
+        part: String,
         /// The mark under which it was written.
         mark: Lsn,
     },
@@ -81,8 +79,8 @@ pub enum CodecError {
         "the customer's part {part} written at {mark} does not match the hash in its head: restore this replica"
     )]
     PartMismatch {
-        /// Which part.
-        part: PartId,
+        /// The name of the part.
+        part: String,
         /// The mark under which it was written.
         mark: Lsn,
     },
