@@ -22,13 +22,14 @@ fn main() {
 /// Written, not synced: what an entry costs beside the fsync that it shares.
 #[divan::bench(args = BATCHES, max_time = 3)]
 fn append(bencher: Bencher<'_, '_>, batch: (u64, usize)) {
+    let (n_rows, row_size_bytes) = batch;
     let log = Log::open();
     let mut n_batches = 0;
     bencher
-        .counter(size_of_batch(batch))
+        .counter(size_of_batch(n_rows, row_size_bytes))
         .with_inputs(|| {
             n_batches += 1;
-            rows(batch, n_batches)
+            rows(n_rows, row_size_bytes, n_batches)
         })
         .bench_local_refs(|puts| log.tree.put_ordered(puts).unwrap());
     log.engine.verify().unwrap();
@@ -37,13 +38,14 @@ fn append(bencher: Bencher<'_, '_>, batch: (u64, usize)) {
 /// Written, flushed and synced: what one acknowledgement waits for at least.
 #[divan::bench(args = BATCHES, max_time = 3)]
 fn commit(bencher: Bencher<'_, '_>, batch: (u64, usize)) {
+    let (n_rows, row_size_bytes) = batch;
     let log = Log::open();
     let mut n_batches = 0;
     bencher
-        .counter(size_of_batch(batch))
+        .counter(size_of_batch(n_rows, row_size_bytes))
         .with_inputs(|| {
             n_batches += 1;
-            rows(batch, n_batches)
+            rows(n_rows, row_size_bytes, n_batches)
         })
         .bench_local_refs(|puts| {
             log.tree.put_ordered(puts).unwrap();
@@ -70,12 +72,12 @@ impl Log {
     }
 }
 
-fn size_of_batch((n_rows, row_size_bytes): (u64, usize)) -> BytesCount {
+fn size_of_batch(n_rows: u64, row_size_bytes: usize) -> BytesCount {
     BytesCount::new(n_rows * row_size_bytes as u64)
 }
 
 /// The rows of the next batch, behind those of the batches before.
-fn rows((n_rows, row_size_bytes): (u64, usize), n_batches: u64) -> Vec<Put> {
+fn rows(n_rows: u64, row_size_bytes: usize, n_batches: u64) -> Vec<Put> {
     let mut row = vec![0xa5; row_size_bytes];
     let indexes = (n_batches - 1) * n_rows..n_batches * n_rows;
     indexes

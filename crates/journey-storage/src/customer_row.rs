@@ -12,7 +12,7 @@
 use std::ops::Bound;
 
 use crate::encryption_keys::{ADDRESS_HASH_SIZE_BYTES, AddressHash};
-use crate::keys::{TEXT_END, prefix_bounds};
+use crate::keys::{Bounds, TEXT_END, prefix_bounds};
 use crate::tables::Table;
 
 /// Set in the first byte of stored keys that hold a hash; no table has it.
@@ -67,9 +67,10 @@ pub(crate) type StoredRange = (Bound<Vec<u8>>, Bound<Vec<u8>>);
 /// others.
 pub(crate) fn range_of_one(
     table: Table,
-    (from, to): (Bound<&[u8]>, Bound<&[u8]>),
+    range: Bounds<'_>,
     hash: impl FnOnce(&[u8]) -> AddressHash,
 ) -> Option<StoredRange> {
+    let (from, to) = range;
     let (first, last) = (key_of(from)?, key_of(to)?);
     let row = CustomerRow::read(table, first)?;
     let prefix = &first[..first.len() - row.rest.len()];
@@ -86,7 +87,8 @@ pub(crate) fn range_of_one(
 }
 
 /// Where the rows of a range lie, with all others that have the same before their addresses.
-pub(crate) fn range_of_all(table: Table, (from, to): (Bound<&[u8]>, Bound<&[u8]>)) -> StoredRange {
+pub(crate) fn range_of_all(table: Table, range: Bounds<'_>) -> StoredRange {
+    let (from, to) = range;
     let lead = |key: &[u8]| {
         let size_bytes = table.address_at().unwrap_or(key.len()).min(key.len());
         let mut lead = key[..size_bytes].to_vec();

@@ -7,7 +7,7 @@ use std::ops::Bound;
 use journey_types::ClusterKey;
 
 use crate::customer_row::{CustomerRow, StoredRange};
-use crate::keys::{KeyReader, MalformedKey, prefix_bounds};
+use crate::keys::{Bounds, KeyReader, MalformedKey, prefix_bounds};
 use crate::tables::{INDEX_SLOT_SIZE_BYTES, IndexPlace, Table};
 
 const NO_SLOT: [u8; INDEX_SLOT_SIZE_BYTES] = [0; INDEX_SLOT_SIZE_BYTES];
@@ -59,7 +59,8 @@ fn with_slot(table: Table, earlier: &[u8], slot: [u8; INDEX_SLOT_SIZE_BYTES]) ->
 }
 
 /// A range as one of what earlier releases stored.
-pub(crate) fn earlier_range(table: Table, (from, to): (Bound<&[u8]>, Bound<&[u8]>)) -> StoredRange {
+pub(crate) fn earlier_range(table: Table, range: Bounds<'_>) -> StoredRange {
+    let (from, to) = range;
     let from = match without_slot(table, from) {
         Ok(from) => from,
         Err(lead) => match prefix_bounds(lead).1 {

@@ -398,7 +398,7 @@ impl Tree for EncryptedTree {
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
         let _shared = self.within.writing.read();
-        self.rows_between((from, to), rows_max)
+        self.rows_between(from, to, rows_max)
     }
 
     fn first_slot_from(&self, from: u16) -> Result<Option<u16>, StorageError> {

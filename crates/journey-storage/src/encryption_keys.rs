@@ -125,7 +125,7 @@ impl EncryptionKeys {
     /// Keys that are the same each time and are kept nowhere: for databases in memory.
     #[must_use]
     pub fn for_memory() -> Arc<Self> {
-        let keys = Keys::from_secrets([[1; 32], [2; 32], [3; 32]]);
+        let keys = Keys::from_secrets([1; 32], [2; 32], [3; 32]);
         Arc::new(Self::of(keys, None))
     }
 
@@ -134,7 +134,7 @@ impl EncryptionKeys {
         if let Some(keys) = Self::open(path)? {
             return Ok(keys);
         }
-        let keys = Keys::from_secrets([rand::random(), rand::random(), rand::random()]);
+        let keys = Keys::from_secrets(rand::random(), rand::random(), rand::random());
         replace_secret(path, &keys.encode())?;
         Ok(Self::of(keys, Some(path.to_owned())))
     }
@@ -300,7 +300,7 @@ fn first_of_log(group: u32) -> u64 {
 }
 
 impl Keys {
-    fn from_secrets([address, customers, log]: [Secret; 3]) -> Self {
+    fn from_secrets(address: Secret, customers: Secret, log: Secret) -> Self {
         let (address_key, _) = address.split_first_chunk().expect("32 bytes hold 16");
         Self {
             address_key: *address_key,

@@ -16,6 +16,9 @@ const ESCAPE: u8 = 0x01;
 /// Most keys fit, so that they are written without growing.
 const USUAL_SIZE_BYTES: usize = 64;
 
+/// A range of keys, in the form that implements `RangeBounds`.
+pub(crate) type Bounds<'k> = (Bound<&'k [u8]>, Bound<&'k [u8]>);
+
 /// Puts a key together, part by part.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyWriter {

@@ -26,14 +26,15 @@ impl<'a> Scan<'a> {
     /// Every row between the bounds.
     #[must_use]
     pub fn new(tree: &'a dyn Tree, from: Bound<Vec<u8>>, to: Bound<Vec<u8>>) -> Self {
-        Self::by_pages_of(SCAN_PAGE_ROWS, tree, (from, to))
+        Self::by_pages_of(SCAN_PAGE_ROWS, tree, from, to)
     }
 
     /// The same, so many rows at a time: for whoever wants few.
     pub(crate) fn by_pages_of(
         page_rows: usize,
         tree: &'a dyn Tree,
-        (from, to): (Bound<Vec<u8>>, Bound<Vec<u8>>),
+        from: Bound<Vec<u8>>,
+        to: Bound<Vec<u8>>,
     ) -> Self {
         Self {
             tree,

@@ -56,7 +56,7 @@ fn writes_rounds_until_killed() {
 
 /// Starts a child, kills it after it has printed so many lines, and gives the last round that it
 /// acknowledged.
-fn kill_after((kind, directory): (Kind, &Path), n_lines: usize, acknowledged: u64) -> u64 {
+fn kill_after(kind: Kind, directory: &Path, n_lines: usize, acknowledged: u64) -> u64 {
     let mut child = Command::new(env::current_exe().unwrap())
         .args([CHILD, "--exact", "--nocapture", "--test-threads=1"])
         .env(DIRECTORY, directory)
@@ -118,7 +118,7 @@ fn kill_often(kind: Kind) {
     for kill in 0..n_kills {
         // 1 is while it opens, above that after some round; multiples of 7 spread the rest.
         let n_lines = [1, 2, 1 + kill * 7 % 40][kill % 3];
-        acknowledged = kill_after((kind, directory.path()), n_lines, acknowledged);
+        acknowledged = kill_after(kind, directory.path(), n_lines, acknowledged);
         if kill % 2 == 0 {
             let engine = open(kind, directory.path());
             crash::check_survivor(&*engine, acknowledged).unwrap();

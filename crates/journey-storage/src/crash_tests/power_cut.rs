@@ -235,12 +235,8 @@ fn copy_files(from: &Path, to: &Path) {
 }
 
 /// Opens what a cut leaves: everything that was acknowledged is there.
-fn expect_survivor(
-    disk: &Disk<'_>,
-    (kind, database, left): (Kind, &Path, &Path),
-    kept: Kept,
-    seed: u64,
-) {
+fn expect_survivor(disk: &Disk<'_>, kind: Kind, database: &Path, kept: Kept, seed: u64) {
+    let left = &database.with_file_name("left");
     copy_files(database, left);
     fs::write(left.join(data_file(kind)), disk.cut(kept, seed)).unwrap();
     fs::remove_file(left.join("synced")).unwrap();
@@ -297,12 +293,7 @@ fn cut_often(kind: Kind) {
             let kept = [Kept::Half, Kept::Overwrites, Kept::Nothing][(number / step + turn) % 3];
             // Shown when it panics.
             println!("cut {seed} after record {number}, {kept:?} kept");
-            expect_survivor(
-                &disk,
-                (kind, &database, &directory.join("left")),
-                kept,
-                seed,
-            );
+            expect_survivor(&disk, kind, &database, kept, seed);
         }
     }
     println!("{seed} cuts");

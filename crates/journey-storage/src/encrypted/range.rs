@@ -8,13 +8,10 @@ use crate::customer_row::{StoredRange, hash_in, range_of_all, range_of_one, with
 use crate::earlier_row::{earlier_range, key_without_slot};
 use crate::engine::{Row, Tree as _, is_empty_range};
 use crate::error::StorageError;
-use crate::keys::prefix_bounds;
+use crate::keys::{Bounds, prefix_bounds};
 use crate::limits::SLOT_PAGE_ROWS;
 use crate::scan::Scan;
 use crate::tables::Table;
-
-/// A range of keys.
-type Range<'k> = (Bound<&'k [u8]>, Bound<&'k [u8]>);
 
 /// A part of all keys: those of a table of customers, or what lies between two of them.
 struct Section {
@@ -47,7 +44,8 @@ const SECTIONS: [Section; 12] = [
 impl EncryptedTree {
     pub(super) fn rows_between(
         &self,
-        (from, to): Range<'_>,
+        from: Bound<&[u8]>,
+        to: Bound<&[u8]>,
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
         let mut rows = Vec::new();
@@ -73,7 +71,7 @@ impl EncryptedTree {
     fn rows_of_customers(
         &self,
         table: Table,
-        range: Range<'_>,
+        range: Bounds<'_>,
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
         let one = range_of_one(table, range, |address| self.within.keys.hash(address));
@@ -102,23 +100,21 @@ impl EncryptedTree {
     }
 
     /// Rows of one customer: they lie in their order.
-    fn rows_of_one(
-        &self,
-        (from, to): StoredRange,
-        rows_max: usize,
-    ) -> Result<Vec<Row>, StorageError> {
-        let (from, to) = (from.as_ref(), to.as_ref());
+    fn rows_of_one(&self, range: StoredRange, rows_max: usize) -> Result<Vec<Row>, StorageError> {
+        let (from, to) = (range.0.as_ref(), range.1.as_ref());
         let rows = self
             .tree
             .range(from.map(Vec::as_slice), to.map(Vec::as_slice), rows_max)?;
-        rows.into_iter().map(|row| self.open_row(row)).collect()
+        rows.into_iter()
+            .map(|(key, value)| self.open_row(&key, value))
+            .collect()
     }
 
     /// The first so many rows of the range, in order, and what else was read of the last slot.
     fn rows_of_slots(
         &self,
         table: Table,
-        range: Range<'_>,
+        range: Bounds<'_>,
         ahead: Option<ReadAhead>,
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
@@ -134,7 +130,7 @@ impl EncryptedTree {
         let lead_size_bytes = table.address_at().unwrap_or_default();
         let mut lead = Vec::new();
         let page_rows = rows_max.saturating_add(1).min(SLOT_PAGE_ROWS);
-        for row in Scan::by_pages_of(page_rows, self.tree.as_ref(), (from, to)) {
+        for row in Scan::by_pages_of(page_rows, self.tree.as_ref(), from, to) {
             let (key, value) = row?;
             // Rows with the same before their addresses come in an order that is chance.
             if key.get(..lead_size_bytes) != Some(&lead[..]) {
@@ -143,7 +139,7 @@ impl EncryptedTree {
                 }
                 lead = key.iter().take(lead_size_bytes).copied().collect();
             }
-            let row = self.open_row((key, value))?;
+            let row = self.open_row(&key, value)?;
             if range.contains(row.0.as_slice()) {
                 rows.push(row);
             }
@@ -156,7 +152,7 @@ impl EncryptedTree {
     fn rows_while_moving(
         &self,
         table: Table,
-        range: Range<'_>,
+        range: Bounds<'_>,
         one: Option<StoredRange>,
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
@@ -183,7 +179,7 @@ impl EncryptedTree {
     fn earlier_rows(
         &self,
         table: Table,
-        range: Range<'_>,
+        range: Bounds<'_>,
         rows_max: usize,
     ) -> Result<Vec<Row>, StorageError> {
         let (from, to) = earlier_range(table, range);
@@ -198,12 +194,12 @@ impl EncryptedTree {
         rows.collect()
     }
 
-    fn open_row(&self, (key, value): Row) -> Result<Row, StorageError> {
-        let found = hash_in(&key);
+    fn open_row(&self, key: &[u8], value: Vec<u8>) -> Result<Row, StorageError> {
+        let found = hash_in(key);
         let found = found.ok_or_else(|| self.damaged("a customer's row has no known key"));
         let (table, hash) = found?;
-        let (value, address) = self.open_customer_row(&hash, &key, value)?;
-        Ok((with_address(table, &key, &address), value))
+        let (value, address) = self.open_customer_row(&hash, key, value)?;
+        Ok((with_address(table, key, &address), value))
     }
 }
 

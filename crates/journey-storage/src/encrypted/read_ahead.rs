@@ -7,6 +7,7 @@ use std::ops::Bound;
 use parking_lot::Mutex;
 
 use crate::engine::{Put, Row};
+use crate::keys::Bounds;
 use crate::limits::TREES_READ_AHEAD_MAX;
 
 /// Rows of one slot that were read and not asked for yet.
@@ -35,11 +36,8 @@ struct OfTree {
 
 impl ReadAheads {
     /// What was read for whoever goes on there, and the number of writes to keep something after.
-    pub(super) fn take(
-        &self,
-        tree: &str,
-        (from, to): (Bound<&[u8]>, Bound<&[u8]>),
-    ) -> (u64, Option<ReadAhead>) {
+    pub(super) fn take(&self, tree: &str, range: Bounds<'_>) -> (u64, Option<ReadAhead>) {
+        let (from, to) = range;
         let mut trees = self.0.lock();
         let Some(of_tree) = trees.get_mut(tree) else {
             return (0, None);

@@ -56,7 +56,7 @@ fn customer(number: u8) -> CustomerKey {
 }
 
 /// A row of some table; few enough that calls meet, and several customers in a slot.
-fn key_of_row((kind, number, part): (u8, u8, u8)) -> Vec<u8> {
+fn key_of_row(kind: u8, number: u8, part: u8) -> Vec<u8> {
     let customer = customer(number);
     let slot = Slot::new(u16::from(number % 3)).unwrap();
     let at = Timestamp::from_unix_ms(i64::from(part));
@@ -79,7 +79,7 @@ fn key_of_row((kind, number, part): (u8, u8, u8)) -> Vec<u8> {
 }
 
 fn key() -> impl Strategy<Value = Vec<u8>> {
-    (0..9_u8, 0..8_u8, 0..3_u8).prop_map(key_of_row)
+    (0..9_u8, 0..8_u8, 0..3_u8).prop_map(|(kind, number, part)| key_of_row(kind, number, part))
 }
 
 /// Some key, the beginning of one, or what lies behind all with that beginning.
@@ -202,7 +202,8 @@ proptest! {
                 }
                 Call::Prefix(key, end) => {
                     let prefix = &key[..=end.index(key.len())];
-                    let scan = Scan::by_pages_of(2, tree.as_ref(), prefix_bounds(prefix));
+                    let (from, to) = prefix_bounds(prefix);
+                    let scan = Scan::by_pages_of(2, tree.as_ref(), from, to);
                     let found: Result<Vec<Row>, _> = scan.collect();
                     let expected = map.iter().filter(|(key, _)| key.starts_with(prefix));
                     let expected = expected.map(|(key, value)| (key.clone(), value.clone()));
@@ -254,7 +255,7 @@ proptest! {
                 Call::Range(..) | Call::Next(_) | Call::Prefix(..) => {}
             }
             let tree = engine.tree("p1").unwrap();
-            let found = Scan::by_pages_of(3, tree.as_ref(), (Unbounded, Unbounded));
+            let found = Scan::by_pages_of(3, tree.as_ref(), Unbounded, Unbounded);
             let found: Result<Vec<Row>, _> = found.collect();
             prop_assert_eq!(&all_moved(found.unwrap()), &map);
             for from in 0..4 {
@@ -295,7 +296,7 @@ fn what_belongs_to_a_customer_is_read_only_through_the_keys() {
     let below = below();
     let engine = encrypted(&below, false);
     let tree = engine.tree("p1").unwrap();
-    let rows = (0..9).map(|kind| Put::set(key_of_row((kind, 2, 1)), SAID));
+    let rows = (0..9).map(|kind| Put::set(key_of_row(kind, 2, 1), SAID));
     let rows: Vec<Put> = rows.take(8).collect();
     tree.put_ordered(&rows).unwrap();
     tree.apply_atomic(&rows[..1]).unwrap();
@@ -305,13 +306,13 @@ fn what_belongs_to_a_customer_is_read_only_through_the_keys() {
     // A row of one customer under the key of another.
     let plain = below.tree("p1").unwrap();
     let place = |number| {
-        let key = key_of_row((0, number, 0));
+        let key = key_of_row(0, number, 0);
         let row = CustomerRow::read(Table::Customer, &key).unwrap();
         row.stored(&engine.keys.hash(row.address))
     };
     let moved = plain.get(&place(2)).unwrap().unwrap();
     plain.put_ordered(&[Put::set(place(3), moved)]).unwrap();
-    let error = tree.get(&key_of_row((0, 3, 0))).unwrap_err();
+    let error = tree.get(&key_of_row(0, 3, 0)).unwrap_err();
     assert!(
         error
             .to_string()
@@ -337,7 +338,8 @@ fn rows_that_nobody_has_moved_stand_before_those_with_a_slot() {
     let tree = engine.tree("p1").unwrap();
     tree.put_ordered(&[Put::set(timer(6, 5), b"")]).unwrap();
     // Page by page, each behind the last row of the one before.
-    let scan = Scan::by_pages_of(1, tree.as_ref(), prefix_bounds(b"t"));
+    let (from, to) = prefix_bounds(b"t");
+    let scan = Scan::by_pages_of(1, tree.as_ref(), from, to);
     let customers = scan.map(|row| {
         let (key, _) = row.unwrap();
         let mut reader = Table::Timer.read(&key).unwrap();

@@ -7,7 +7,8 @@ use super::*;
 
 type Parts = (u16, String, u64, String, u32);
 
-fn key_of((slot, workspace, due, customer, chunk): &Parts) -> Vec<u8> {
+fn key_of(parts: &Parts) -> Vec<u8> {
+    let (slot, workspace, due, customer, chunk) = parts;
     KeyWriter::new(b't')
         .u16(*slot)
         .text(workspace)

@@ -58,20 +58,20 @@ impl Contents {
                 for (key, value) in changes {
                     let before = match value {
                         Some((_, location)) => {
-                            self.usage.add((tree, key), location);
+                            self.usage.add(tree, key, location);
                             index.insert(key, location)
                         }
                         None => index.remove(key),
                     };
                     if let Some(before) = before {
-                        self.usage.subtract((tree, key), before);
+                        self.usage.subtract(tree, key, before);
                     }
                 }
             }
             Frame::TreeRemoved(tree) => {
                 let (_, index) = self.trees.remove(tree).unwrap_or_default();
                 for (key, location) in index.range((Bound::Unbounded, Bound::Unbounded)) {
-                    self.usage.subtract((tree, key), location);
+                    self.usage.subtract(tree, key, location);
                 }
             }
             Frame::BeginsAt(position) => self.begins_at = position,
@@ -144,13 +144,13 @@ impl Contents {
 }
 
 impl Usage {
-    fn add(&mut self, (tree, key): (&str, &[u8]), location: Location) {
+    fn add(&mut self, tree: &str, key: &[u8], location: Location) {
         let size_bytes = size_alone_bytes(tree, key, location);
         *self.of_segment(location) += size_bytes;
         self.in_all += size_bytes;
     }
 
-    fn subtract(&mut self, (tree, key): (&str, &[u8]), location: Location) {
+    fn subtract(&mut self, tree: &str, key: &[u8], location: Location) {
         let size_bytes = size_alone_bytes(tree, key, location);
         *self.of_segment(location) -= size_bytes;
         self.in_all -= size_bytes;

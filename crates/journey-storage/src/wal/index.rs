@@ -6,6 +6,8 @@
 use std::collections::BTreeMap;
 use std::ops::{Bound, RangeBounds as _};
 
+use crate::keys::Bounds;
+
 /// Rows of a leaf: a change moves at most so many.
 const LEAF_ROWS_MAX: usize = 64;
 
@@ -15,9 +17,6 @@ pub(super) struct Location {
     pub(super) position: u64,
     pub(super) size_bytes: u32,
 }
-
-/// From where to where.
-pub(super) type Bounds<'a> = (Bound<&'a [u8]>, Bound<&'a [u8]>);
 
 /// An ordered map of keys to locations.
 ///
@@ -83,8 +82,9 @@ impl Index {
     /// The rows between the bounds, in order.
     pub(super) fn range<'a>(
         &'a self,
-        (from, to): Bounds<'a>,
+        bounds: Bounds<'a>,
     ) -> impl Iterator<Item = (&'a [u8], Location)> {
+        let (from, to) = bounds;
         let first = match from {
             Bound::Included(key) | Bound::Excluded(key) => {
                 self.leaves.range::<[u8], _>(up_to(key)).next_back()

@@ -59,5 +59,5 @@ pub(super) fn open(options: WalOptions) -> Result<Store, StorageError> {
         contents.enter_segment(0);
     }
     let writer = Writer::open(directory, last, contents.end())?;
-    Ok(Store::new(options, (witness, lock), writer, contents))
+    Ok(Store::new(options, witness, lock, writer, contents))
 }

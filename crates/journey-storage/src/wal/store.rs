@@ -11,12 +11,12 @@ use parking_lot::Mutex;
 
 use super::contents::{Contents, TreeId};
 use super::frame::{self, Unplaced};
-use super::index::Bounds;
 use super::writer::Writer;
 use super::{WalOptions, segment};
 use crate::engine::{Put, Row};
 use crate::error::StorageError;
 use crate::files::io_error;
+use crate::keys::Bounds;
 use crate::limits::KEY_SIZE_BYTES_MAX;
 use crate::witness::Witness;
 
@@ -37,7 +37,8 @@ pub(super) struct Store {
 impl Store {
     pub(super) fn new(
         options: WalOptions,
-        (witness, lock): (Witness, File),
+        witness: Witness,
+        lock: File,
         writer: Writer,
         contents: Contents,
     ) -> Self {
