@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use journey_codec::{Batch, Record, decode_event, encode_event};
 use journey_customer::{FactBody, HistoryFact, IdentityFact, IngestMode};
-use journey_partition::{Erasures, JournalPosition};
+use journey_partition::{ErasableEvent, Erasures, JournalPosition};
 use journey_types::{CustomerEvent, CustomerId, Lsn, Sequence, Timestamp};
 use prost::Message;
 
@@ -149,9 +149,14 @@ impl Page {
             let customer = decode_event(&stored.event).map_err(undecodable)?.customer;
             let sent_for: Option<CustomerId> =
                 stored.sent_for.as_ref().and_then(|id| id.parse().ok());
-            let stamp = Timestamp::from_unix_ms(stored.received_at_ms);
-            let fact = (Sequence::new(stored.sequence), stamp);
-            if !erased.cover((&customer, sent_for.as_ref()), fact, stored.is_raised) {
+            let event = ErasableEvent {
+                customer: &customer,
+                sent_for: sent_for.as_ref(),
+                sequence: Sequence::new(stored.sequence),
+                stamp: Timestamp::from_unix_ms(stored.received_at_ms),
+                is_raised: stored.is_raised,
+            };
+            if !erased.cover(event) {
                 self.write(&stored);
             }
         }

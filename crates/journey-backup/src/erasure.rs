@@ -89,8 +89,7 @@ async fn rewrite(
         let customer = SnapshotRecord::customer_of(&record).map_err(|it| file.damaged(it))?;
         let pseudonym = customer.pseudonym(&cluster_key);
         if let Some(erased) = disowning.remove(&pseudonym) {
-            let record =
-                SnapshotRecord::disowning(record.into(), (partition, cluster_key), &erased);
+            let record = SnapshotRecord::disowning(record.into(), partition, cluster_key, &erased);
             let address = address_of(keys, &pseudonym);
             replace(keys, &address, record.map_err(|it| file.damaged(it))?);
         }

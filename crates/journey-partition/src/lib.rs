@@ -55,8 +55,8 @@ pub use journal::{ConfirmationDone, Journal, ProposalDone, ProposeResult};
 pub use journey_customer::{DeliverySettings, RetryBudget};
 pub use reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
 pub use replica::{
-    ApplyVerdict, CheckpointProgress, Checkpointer, CustomerScan, ErasedCustomer, Erasures,
-    MemoryPressure, Remembered, Replica, ReplicaOptions, ReplicaStats, ScannedCustomer,
+    ApplyVerdict, CheckpointProgress, Checkpointer, CustomerScan, ErasableEvent, ErasedCustomer,
+    Erasures, MemoryPressure, Remembered, Replica, ReplicaOptions, ReplicaStats, ScannedCustomer,
     SharedReplica, Shredding, SnapshotAssembler, SnapshotCheck, SnapshotChunk, SnapshotEnd,
     SnapshotPlace, SnapshotReceiver, SnapshotRecord, SnapshotRecords, SnapshotSender,
     SnapshotStart, TimerPage, Usage, Usages, partition_tree, remove_partition,

@@ -58,7 +58,7 @@ use self::cache::ReplicaCache;
 use self::checkpoint::Pass;
 pub use self::checkpoint::{CheckpointProgress, Checkpointer};
 use self::counts::Counts;
-pub use self::erasures::{ErasedCustomer, Erasures};
+pub use self::erasures::{ErasableEvent, ErasedCustomer, Erasures};
 use self::place::Place;
 pub use self::remembered::Remembered;
 use self::rows::{CheckpointPosition, Passed, Reach, Rows};

@@ -47,13 +47,13 @@ impl SubmissionOrder {
     pub fn is_resent_by(&self, commands: &[(CustomerKey, Command)]) -> bool {
         let broken_at = self.broken_at.lock();
         let failed = broken_at.as_ref().and_then(|broken| broken.event.as_ref());
-        failed.is_some() && failed == commands.first().and_then(event_of).as_ref()
+        failed.is_some() && failed == first_event(commands).as_ref()
     }
 
     /// Breaks the order at the first of commands that were refused before they reached their
     /// partition, as if the partition had refused them.
     pub fn refused_at_the_door(&self, commands: &[(CustomerKey, Command)]) {
-        let event = commands.first().and_then(event_of);
+        let event = first_event(commands);
         let mut broken_at = self.broken_at.lock();
         if broken_at.is_none() {
             // No ticket comes before the first: whatever is under way was submitted earlier and
@@ -87,8 +87,9 @@ impl SubmissionOrder {
     }
 }
 
-/// The event that a command takes in.
-pub(crate) fn event_of((_, command): &(CustomerKey, Command)) -> Option<EventKey> {
+/// The event that the first command ingests.
+fn first_event(commands: &[(CustomerKey, Command)]) -> Option<EventKey> {
+    let (_, command) = commands.first()?;
     let (event, _) = command.event()?;
     Some(key_of(event))
 }

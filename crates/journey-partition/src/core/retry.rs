@@ -17,15 +17,14 @@ impl PartitionCore {
     pub(crate) fn paused(
         &self,
         outcome: Outcome,
-        (state, generation, effect, attempt): (&CustomerState, Generation, EffectKey, u32),
+        state: &CustomerState,
+        failed: FailedAttempt<'_>,
         stamp: Timestamp,
     ) -> Outcome {
+        let (effect, attempt) = (failed.effect, failed.attempt);
         let of_attempts = |n_attempts| FailedAttempt {
-            customer: &state.key,
-            generation,
-            effect,
-            attempt,
             n_attempts,
+            ..failed
         };
         let latest = stamp.plus(RETRY_AFTER_MAX);
         match outcome {

@@ -153,15 +153,15 @@ impl PartitionCore {
                 }
             };
             last = decided.as_ref().map(|_| idx);
-            let Some(decided) = decided else {
+            let Some((record, turn)) = decided else {
                 continue;
             };
-            let is_alone = !batch.fits(turn_size_bytes(&decided.0));
+            let is_alone = !batch.fits(turn_size_bytes(&record));
             if is_alone {
                 self.propose(batch);
                 batch = self.open_batch();
             }
-            self.add(decided, &mut batch);
+            self.add(record, turn, &mut batch);
             if is_alone {
                 break;
             }
@@ -170,7 +170,7 @@ impl PartitionCore {
     }
 
     /// Sends a decided turn on its way with a batch; the customer may have its next turn at once.
-    fn add(&mut self, (record, mut turn): (Turn, DecidedTurn), batch: &mut OpenBatch) {
+    fn add(&mut self, record: Turn, mut turn: DecidedTurn, batch: &mut OpenBatch) {
         self.pack_transient(&mut turn, batch);
         let (idx, origin) = (turn.customer, turn.mail.origin);
         self.customers.get_mut(idx).sent(batch.number);

@@ -290,7 +290,7 @@ impl PartitionCore {
             has_backfilled: reached.has_backfilled,
             stored_format: self.stored_format.max(catalog.stored_format),
             retired: self.reader.retired_versions(&catalog),
-            waves: self.waves_adopted(&catalog, (reached.waves, stamp)),
+            waves: self.waves_adopted(&catalog, reached.waves, stamp),
         };
         let entry = JournalEntry::Batch(Batch {
             session: id,

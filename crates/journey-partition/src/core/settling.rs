@@ -114,7 +114,7 @@ impl PartitionCore {
                     .answer(ticket, position, answer, &mut self.outputs);
             }
             Origin::Worker { worker, .. } => {
-                self.claim_applied((worker, reply), after.key(), turn_at);
+                self.claim_applied(worker, reply, after.key(), turn_at);
             }
         }
     }
@@ -123,7 +123,8 @@ impl PartitionCore {
     /// it is given back.
     fn claim_applied(
         &mut self,
-        (worker, reply): (WorkerId, Reply),
+        worker: WorkerId,
+        reply: Reply,
         customer: CustomerKey,
         turn_at: Instant,
     ) {

@@ -32,6 +32,14 @@ pub struct StoppedQueue {
 /// The queues that stand still.
 pub(crate) type StoppedQueues = BTreeMap<(WorkspaceId, Option<CustomerId>, Destination), Timestamp>;
 
+/// A command whose turn panicked or was too large.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct FailedCommand<'a> {
+    pub(crate) command: &'a Command,
+    /// Whether this failure parks the customer.
+    pub(crate) parks: bool,
+}
+
 impl PartitionCore {
     /// Whether the partition has room for what the command may set aside; asks the replica only
     /// where it matters.
@@ -145,10 +153,11 @@ impl PartitionCore {
     pub(crate) fn decide_quarantine(
         &self,
         state: &CustomerState,
-        (command, parks): (&Command, bool),
+        failed: FailedCommand<'_>,
         reason: &str,
         context: DecideContext<'_>,
     ) -> Option<(Command, Decision)> {
+        let FailedCommand { command, parks } = failed;
         let reason = reason.to_owned();
         let is_of_operator = match command {
             Command::ReplayDeadLetter { .. }

@@ -78,7 +78,8 @@ impl Sweep {
     /// the journal says.
     pub(crate) fn look(
         &mut self,
-        (done, waves): (u64, &BTreeMap<JourneyId, Timestamp>),
+        done: u64,
+        waves: &BTreeMap<JourneyId, Timestamp>,
         catalog: &Catalog,
     ) {
         (self.done, self.wanted) = (done, catalog.n_sweeps());
@@ -197,14 +198,15 @@ impl PartitionCore {
         let control = self.reader.control();
         let waves = self.reader.waves();
         self.sweep.needs_backfill = control.needs_backfill;
-        self.sweep.look((control.n_sweeps, &waves), &self.catalog);
+        self.sweep.look(control.n_sweeps, &waves, &self.catalog);
     }
 
     /// How far the schedules have come with the adoption of a catalog: new ones begin now.
     pub(crate) fn waves_adopted(
         &self,
         catalog: &Catalog,
-        (reached, now): (BTreeMap<JourneyId, Timestamp>, Timestamp),
+        reached: BTreeMap<JourneyId, Timestamp>,
+        now: Timestamp,
     ) -> BTreeMap<JourneyId, Timestamp> {
         let known = self.reader.waves();
         let is_new = |journey: &&JourneyId| !known.contains_key(*journey);

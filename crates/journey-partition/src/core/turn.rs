@@ -23,6 +23,8 @@ use crate::core::limits::{
     IDLE_FIRE_PAUSE, REFUSED_CLAIM_PAUSE,
 };
 use crate::core::quarantine::panic_text;
+use crate::core::retry::FailedAttempt;
+use crate::core::stopped_queues::FailedCommand;
 use crate::core::supervision::Panicked;
 use crate::error::PartitionError;
 
@@ -106,7 +108,11 @@ impl PartitionCore {
         };
         if let Some(reason) = failed {
             let parks = self.customers.get_mut(idx).strike(stamp);
-            let kept = self.decide_quarantine(&state, (&command, parks), &reason, context);
+            let failed = FailedCommand {
+                command: &command,
+                parks,
+            };
+            let kept = self.decide_quarantine(&state, failed, &reason, context);
             let panicked = Panicked {
                 mail: Mail { command, origin },
                 reason,
@@ -208,7 +214,14 @@ impl PartitionCore {
                 },
                 _,
             ) => {
-                let outcome = self.paused(outcome, (state, generation, effect, attempt), stamp);
+                let failed = FailedAttempt {
+                    customer: &state.key,
+                    generation,
+                    effect,
+                    attempt,
+                    n_attempts: attempt,
+                };
+                let outcome = self.paused(outcome, state, failed, stamp);
                 Command::Settle {
                     generation,
                     effect,

@@ -164,7 +164,7 @@ impl Replica {
                     for event in &turn.events {
                         self.note(lsn, &turn.customer, event);
                         if let FactBody::Identity(fact) = &event.body {
-                            self.note_erasure(lsn, (&turn.customer, event), fact)?;
+                            self.note_erasure(lsn, &turn.customer, event, fact)?;
                         }
                     }
                 }
@@ -217,7 +217,7 @@ impl Replica {
         let is_checked =
             cfg!(debug_assertions) || self.n_adopted.is_multiple_of(ADOPTIONS_PER_CHECK);
         let (partition, is_crowded) = (self.partition, self.cache.is_crowded());
-        self.change(lsn, (idx, &place), |body, before| {
+        self.change(lsn, idx, &place, |body, before| {
             let last = last_before(turn, before.last_sequence);
             check_order(turn, last).map_err(|found| PartitionError::FactOutOfOrder {
                 partition,
@@ -253,12 +253,13 @@ impl Replica {
     pub(super) fn change(
         &mut self,
         lsn: Lsn,
-        (idx, place): (CacheIdx, &Place),
+        idx: CacheIdx,
+        place: &Place,
         change: impl FnOnce(&mut Body, &Outline) -> Result<(), PartitionError>,
     ) -> Result<(), PartitionError> {
         let (is_behind_rows, far) = (lsn > self.cache.mark(idx), self.timers_far_from());
         let changed_at = self.cache.changed_at(idx);
-        self.cache.change(idx, (lsn, far), |body, before| {
+        self.cache.change(idx, lsn, far, |body, before| {
             if !is_behind_rows {
                 return Ok(());
             }
@@ -300,7 +301,7 @@ impl Replica {
         }
         self.note_incident(&event.body);
         let format = self.control.stored_format;
-        self.counts.count(lsn, (customer, event), format);
+        self.counts.count(lsn, customer, event, format);
     }
 
     /// What lies set aside, from the facts alone.

@@ -39,6 +39,13 @@ use super::rows::{HeadIndex, Written};
 use crate::body::Body;
 use crate::limits::{CLEAN_PART_OF_MEMORY, CROWDED_BELOW_BYTES_EACH, LIVE_PART_OF_MEMORY};
 
+/// The limits of one call of [`ReplicaCache::take_dirty`]. The last customer may exceed the size.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct TakeLimit {
+    pub(super) n_customers: usize,
+    pub(super) size_bytes: usize,
+}
+
 /// # Invariants
 /// The live list holds every state; clean packed customers stand in theirs, dirty packed ones in
 /// none. The sums are those of the customers.
@@ -145,7 +152,8 @@ impl ReplicaCache {
     pub(super) fn change<T>(
         &mut self,
         idx: CacheIdx,
-        (lsn, far): (Lsn, Timestamp),
+        lsn: Lsn,
+        far: Timestamp,
         change: impl FnOnce(&mut Body, &Outline) -> T,
     ) -> T {
         let was_dirty = self.mark_dirty(idx, lsn);
@@ -158,7 +166,7 @@ impl ReplicaCache {
         } else {
             Outline::default()
         };
-        self.indexes.follow(cached, (&indexed, &after));
+        self.indexes.follow(cached, &indexed, &after);
         let stays = cached.unwritten.and_then(|unwritten| unwritten.filed_at);
         let stays = stays.filter(|at| *at > far && Some(*at) <= after.wake_at);
         self.indexes.file(idx, cached, stays.or(after.wake_at));
@@ -291,11 +299,11 @@ impl ReplicaCache {
         sweep: &mut Sweep,
         through: Lsn,
         far: Timestamp,
-        (n_max, size_bytes_max): (usize, usize),
+        limit: TakeLimit,
     ) -> Vec<Taken> {
         let mut taken = Vec::new();
         let mut size_bytes = 0;
-        while taken.len() < n_max && size_bytes < size_bytes_max {
+        while taken.len() < limit.n_customers && size_bytes < limit.size_bytes {
             let Some(idx) = sweep.next(&self.dirty, &self.table) else {
                 break;
             };
@@ -332,7 +340,7 @@ impl ReplicaCache {
         };
         self.indexes.file(idx, cached, None);
         let indexed = cached.body.outline();
-        self.indexes.follow(cached, (&indexed, &Outline::default()));
+        self.indexes.follow(cached, &indexed, &Outline::default());
         self.dirty_size_bytes -= cached.memory_size_bytes();
         cached.unwritten = None;
         // Being written is no use: a state keeps its place in the order.

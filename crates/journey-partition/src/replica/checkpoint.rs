@@ -19,7 +19,7 @@ use journey_storage::Put;
 use journey_types::{Lsn, Slot};
 
 use super::archiving::sync_archive;
-use super::cache::{Sweep, Taken};
+use super::cache::{Sweep, TakeLimit, Taken};
 use super::counts::CountsKey;
 use super::place::Place;
 use super::rows::{CheckpointPosition, Passed, Rows, Tidying, Written};
@@ -99,7 +99,7 @@ impl Checkpointer {
                 rows_through,
                 torn_through,
                 passed,
-            } => write_customers(&rows, &taken, (ahead, passed), torn_through)
+            } => write_customers(&rows, &taken, ahead, passed, torn_through)
                 .and_then(|written| replica.lock().settle(&taken, &written, rows_through)),
             Work::WriteCheckpoint(pass) => sync_archive(replica)
                 .and_then(|()| write_checkpoint(&rows, &pass))
@@ -152,7 +152,10 @@ impl Replica {
             &mut pass.sweep,
             pass.checkpoint.lsn,
             far,
-            (CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX),
+            TakeLimit {
+                n_customers: CHECKPOINT_CUSTOMERS_MAX,
+                size_bytes: CHECKPOINT_SIZE_BYTES_MAX,
+            },
         );
         if let Some(last_slot) = taken.last().map(|last| last.place.slot) {
             let through = pass.checkpoint.lsn;
@@ -235,7 +238,8 @@ impl Replica {
 fn write_customers(
     rows: &Rows,
     taken: &[Taken],
-    (mut puts, passed): (Vec<Put>, Option<Passed>),
+    mut puts: Vec<Put>,
+    passed: Option<Passed>,
     torn_through: Lsn,
 ) -> Result<Vec<(Written, usize)>, PartitionError> {
     let mut written = Vec::with_capacity(taken.len());

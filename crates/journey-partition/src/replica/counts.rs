@@ -41,7 +41,8 @@ impl Counts {
     pub(super) fn count(
         &mut self,
         lsn: Lsn,
-        (customer, fact): (&CustomerKey, &Fact),
+        customer: &CustomerKey,
+        fact: &Fact,
         format: StoredFormat,
     ) {
         for (journey, version, count) in fact.body.traces().counts() {

@@ -65,6 +65,21 @@ pub struct Erasures {
     disowning: BTreeMap<CustomerKey, BTreeMap<CustomerId, (Timestamp, Option<Stretch>)>>,
 }
 
+/// The properties of an accepted event that determine whether an erasure covers it.
+#[derive(Debug, Clone, Copy)]
+pub struct ErasableEvent<'a> {
+    /// The customer that accepted the event.
+    pub customer: &'a CustomerKey,
+    /// The ID that the event was sent for, if that ID was merged into the customer.
+    pub sent_for: Option<&'a CustomerId>,
+    /// The sequence number of the fact that accepted the event.
+    pub sequence: Sequence,
+    /// The timestamp of that fact.
+    pub stamp: Timestamp,
+    /// Whether a journey raised the event.
+    pub is_raised: bool,
+}
+
 impl Erasures {
     /// Reads every customer.
     pub(crate) fn find(replica: &SharedReplica) -> Result<Self, PartitionError> {
@@ -155,12 +170,14 @@ impl Erasures {
     /// Whether an event goes that a customer took in by that fact: her own, one that was sent for somebody
     /// whom she has disowned, or one that a journey raised while the two were one.
     #[must_use]
-    pub fn cover(
-        &self,
-        (customer, sent_for): (&CustomerKey, Option<&CustomerId>),
-        (sequence, stamp): (Sequence, Timestamp),
-        is_raised: bool,
-    ) -> bool {
+    pub fn cover(&self, event: ErasableEvent<'_>) -> bool {
+        let ErasableEvent {
+            customer,
+            sent_for,
+            sequence,
+            stamp,
+            is_raised,
+        } = event;
         let pseudonym = customer.pseudonym(&self.cluster_key);
         let forgotten = self.forgotten.get(&pseudonym);
         if forgotten.is_some_and(|(through, _)| sequence <= *through) {

@@ -317,7 +317,8 @@ impl Rows {
     }
 }
 
-fn counts_key((journey, version): &CountsKey) -> Vec<u8> {
+fn counts_key(counted: &CountsKey) -> Vec<u8> {
+    let (journey, version) = counted;
     let key = Table::Aggregate.key().u8(COUNTS);
     key.text(journey.as_str()).u32(version.get()).finish()
 }

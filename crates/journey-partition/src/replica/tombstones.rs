@@ -39,7 +39,8 @@ impl Replica {
     pub(super) fn note_erasure(
         &mut self,
         lsn: Lsn,
-        (customer, event): (&CustomerKey, &Fact),
+        customer: &CustomerKey,
+        event: &Fact,
         fact: &IdentityFact,
     ) -> Result<(), PartitionError> {
         if let IdentityFact::Pseudonymized(remains) = fact {
@@ -69,7 +70,7 @@ impl Replica {
     fn put_tombstone(&mut self, lsn: Lsn, tombstone: CustomerState) -> Result<(), PartitionError> {
         let place = Place::of(&self.cluster_key, &tombstone.key);
         let idx = self.at_hand(&place)?;
-        self.change(lsn, (idx, &place), |body, _| {
+        self.change(lsn, idx, &place, |body, _| {
             *body = Body::of(Arc::new(tombstone));
             Ok(())
         })

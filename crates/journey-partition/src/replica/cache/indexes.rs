@@ -43,7 +43,7 @@ impl DirtyIndexes {
     }
 
     /// Moves it in the other indexes from what one outline says to what another does.
-    pub(super) fn follow(&mut self, cached: &CachedCustomer, (from, to): (&Outline, &Outline)) {
+    pub(super) fn follow(&mut self, cached: &CachedCustomer, from: &Outline, to: &Outline) {
         if from.incident_since != to.incident_since {
             let key_at = |since| (since, cached.body.key());
             if let Some(since) = from.incident_since {

@@ -48,15 +48,15 @@ fn keep(cache: &mut ReplicaCache, place: &Place, mark: u64) -> CacheIdx {
 
 /// Changes a customer by the entry, as the applier does.
 fn change(cache: &mut ReplicaCache, place: &Place, number: u64) {
-    change_by(cache, (place, number), |_| {});
+    change_by(cache, place, number, |_| {});
 }
 
-fn change_by(cache: &mut ReplicaCache, (place, number): (&Place, u64), by: impl Fn(&mut Body)) {
+fn change_by(cache: &mut ReplicaCache, place: &Place, number: u64, by: impl Fn(&mut Body)) {
     let idx = cache.find(place).unwrap_or_else(|| {
         let state = Arc::new(CustomerState::new(place.customer.clone()));
         cache.keep(place, state, None)
     });
-    cache.change(idx, (lsn(number), Timestamp::MAX), |body, _| {
+    cache.change(idx, lsn(number), Timestamp::MAX, |body, _| {
         edit(body, |state| {
             state.last_sequence = state.last_sequence.next()
         });
@@ -84,8 +84,15 @@ fn is_packed(cache: &ReplicaCache, place: &Place) -> Option<bool> {
     Some(matches!(cache.body(idx), Body::Packed(_)))
 }
 
+const fn limit(n_customers: usize, size_bytes: usize) -> TakeLimit {
+    TakeLimit {
+        n_customers,
+        size_bytes,
+    }
+}
+
 fn take(cache: &mut ReplicaCache, sweep: &mut Sweep, through: u64) -> Vec<Taken> {
-    let max = (usize::MAX, usize::MAX);
+    let max = limit(usize::MAX, usize::MAX);
     cache.take_dirty(sweep, lsn(through), Timestamp::MAX, max)
 }
 
@@ -167,7 +174,7 @@ fn memory_is_crowded_long_before_it_is_full_and_stays_so_when_all_are_packed() {
         assert_eq!(cache.is_crowded(), number > 8, "{number} states");
     }
     for place in &places {
-        change_by(&mut cache, (place, 17), Body::pack);
+        change_by(&mut cache, place, 17, Body::pack);
     }
     assert!(cache.is_crowded());
     assert_eq!(cache.table.live_size_bytes(), 0);
@@ -180,7 +187,7 @@ fn packed_customer_keeps_event_ids_until_they_are_written_and_no_longer() {
     let mut cache = cache(1_000_000);
     let ids = vec![(Fingerprint::from_bytes([7; 16]), Timestamp::EPOCH); 16];
     let segment = Arc::new(IdSegment::new(0, ids));
-    change_by(&mut cache, (&place, 1), |body| {
+    change_by(&mut cache, &place, 1, |body| {
         edit(body, |it| it.dedupe.unwritten.push(Arc::clone(&segment)));
         body.pack();
     });
@@ -205,7 +212,7 @@ fn timers_of_one_instant_come_in_the_order_of_rows_from_wherever_one_begins() {
     let mut expected = Vec::new();
     for (number, place) in (1..).zip(&places) {
         let due_at = Timestamp::from_unix_ms(1 + i64::from(number % 5 == 0));
-        change_by(&mut cache, (place, number), |body| {
+        change_by(&mut cache, place, number, |body| {
             edit(body, |state| state.identity.resend_at = Some(due_at));
             if number % 2 == 0 {
                 body.pack();
@@ -262,7 +269,7 @@ fn sweep_takes_each_customer_once_in_the_order_of_rows_within_both_bounds() {
     let mut sweep = Sweep::default();
     let mut swept = Vec::new();
     loop {
-        let taken = cache.take_dirty(&mut sweep, lsn(50), Timestamp::MAX, (7, usize::MAX));
+        let taken = cache.take_dirty(&mut sweep, lsn(50), Timestamp::MAX, limit(7, usize::MAX));
         assert!(taken.len() <= 7);
         if taken.is_empty() {
             break;
@@ -276,7 +283,7 @@ fn sweep_takes_each_customer_once_in_the_order_of_rows_within_both_bounds() {
         swept.extend(taken.into_iter().map(|taken| taken.place));
     }
     assert_eq!(swept, places);
-    let of_one = cache.take_dirty(&mut Sweep::default(), lsn(99), Timestamp::MAX, (7, 1));
+    let of_one = cache.take_dirty(&mut Sweep::default(), lsn(99), Timestamp::MAX, limit(7, 1));
     assert_eq!(of_one.len(), 1, "at least one, however large");
 }
 

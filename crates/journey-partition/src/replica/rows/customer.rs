@@ -179,7 +179,7 @@ impl Rows {
             // head may lack.
             put_index_rows(&old.index, place, puts);
             let first = old.index.first_segment;
-            self.remove_segments(place, (first, first), tidying, puts)?;
+            self.remove_segments(place, first..first, tidying, puts)?;
             let written = Written {
                 index: old.index,
                 form: old.form,
@@ -189,7 +189,7 @@ impl Rows {
         let state = taken.body.state(&place.customer)?;
         self.put_segments(place, &state, puts);
         self.put_timeline(place, &state, puts)?;
-        let (mut head, stale) = self.head_of((taken, &state), old.as_ref(), puts)?;
+        let (mut head, stale) = self.head_of(taken, &state, old.as_ref(), puts)?;
         if let Some(old) = &old {
             head.index.file_as(&old.index, taken.timers_far_from);
         }
@@ -205,8 +205,8 @@ impl Rows {
         }
         if let Some(old) = old {
             self.remove_old_parts(place, &old, &stale, puts)?;
-            let firsts = (old.index.first_segment, new.first_segment);
-            self.remove_segments(place, firsts, tidying, puts)?;
+            let expired = old.index.first_segment..new.first_segment;
+            self.remove_segments(place, expired, tidying, puts)?;
         }
         let written = Written {
             index: new,
@@ -219,7 +219,8 @@ impl Rows {
     /// old one names.
     fn head_of(
         &self,
-        (taken, state): (&Taken, &CustomerState),
+        taken: &Taken,
+        state: &CustomerState,
         old: Option<&OldRows>,
         puts: &mut Vec<Put>,
     ) -> Result<(HeadRow, Vec<(PartId, Lsn)>), PartitionError> {

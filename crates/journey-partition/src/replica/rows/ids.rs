@@ -3,6 +3,7 @@
 //! replay writes the same row again.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use bytes::Bytes;
 use journey_codec::{decode_id_segment, encode_id_segment};
@@ -79,22 +80,21 @@ impl Rows {
     }
 
     /// The changes that remove segments which count no more; behind the head. After a crash
-    /// whatever lies before `first` may be left over.
+    /// whatever lies before `expired.end` may be left over.
     pub(super) fn remove_segments(
         &self,
         place: &Place,
-        (first_before, first): (u64, u64),
+        expired: Range<u64>,
         tidying: Tidying,
         puts: &mut Vec<Put>,
     ) -> Result<(), PartitionError> {
         if tidying == Tidying::NotNeeded {
-            let gone = first_before..first;
-            puts.extend(gone.map(|number| Put::remove(segment_key(place, number))));
+            puts.extend(expired.map(|number| Put::remove(segment_key(place, number))));
             return Ok(());
         }
         for row in Scan::prefix(self.tree(), &segments_prefix(place)) {
             let (key, _) = row.map_err(self.failed("scanning event ids"))?;
-            if self.segment_number(place, &key)? >= first {
+            if self.segment_number(place, &key)? >= expired.end {
                 break;
             }
             puts.push(Put::remove(key));

@@ -33,7 +33,7 @@ impl Rows {
             puts.push(Put::set(segment_key(place, segment.number), row));
         }
         if looks {
-            self.remove_old_timeline(place, (state.stamp, size_bytes), puts)?;
+            self.remove_old_timeline(place, state.stamp, size_bytes, puts)?;
         }
         Ok(())
     }
@@ -111,7 +111,8 @@ impl Rows {
     fn remove_old_timeline(
         &self,
         place: &Place,
-        (now, new_size_bytes): (Timestamp, usize),
+        now: Timestamp,
+        new_size_bytes: usize,
         puts: &mut Vec<Put>,
     ) -> Result<(), PartitionError> {
         let oldest = now.minus(TIMELINE_SPAN);

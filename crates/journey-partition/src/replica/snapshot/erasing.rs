@@ -19,7 +19,8 @@ impl SnapshotRecord {
     /// Why they do not read.
     pub fn disowning(
         bytes: Vec<u8>,
-        (partition, cluster_key): (PartitionId, ClusterKey),
+        partition: PartitionId,
+        cluster_key: ClusterKey,
         erased: &BTreeMap<CustomerId, Sequence>,
     ) -> Result<Vec<u8>, String> {
         let rows = Rows::empty(partition, cluster_key).map_err(|error| error.to_string())?;

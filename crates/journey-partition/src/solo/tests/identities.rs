@@ -260,7 +260,8 @@ impl Simulation {
     fn event(
         &self,
         id: &str,
-        (name, number): (&str, usize),
+        name: &str,
+        number: usize,
         properties: BTreeMap<String, Value>,
     ) -> CustomerEvent {
         CustomerEvent {
@@ -275,8 +276,8 @@ impl Simulation {
         }
     }
 
-    fn send(&mut self, id: &str, named: (&str, usize), properties: BTreeMap<String, Value>) {
-        let event = self.event(id, named, properties);
+    fn send(&mut self, id: &str, name: &str, number: usize, properties: BTreeMap<String, Value>) {
+        let event = self.event(id, name, number, properties);
         while self.submit(id, vec![Command::ingest(event.clone(), IngestMode::Live)]) == 0
             || self.fails(4)
         {
@@ -354,11 +355,12 @@ fn no_event_is_lost_or_doubled_and_no_step_taken_twice() {
                 1 | 2 => world.ask(id, RelayBody::Split),
                 3 => world.send(
                     id,
-                    ("alias", number),
+                    "alias",
+                    number,
                     [("previous_id".to_owned(), Value::text(IDS[number % 3]))].into(),
                 ),
                 _ => {
-                    world.send(id, ("seen", number), BTreeMap::new());
+                    world.send(id, "seen", number, BTreeMap::new());
                     n_seen += 1;
                 }
             }
@@ -388,7 +390,7 @@ fn no_row_names_who_is_erased_and_every_replica_knows_that_she_is() {
                 4 | 5 => world.ask(id, RelayBody::Readmit),
                 6 => world.shred(number % 3),
                 _ => {
-                    let event = world.event(id, ("seen", number), BTreeMap::new());
+                    let event = world.event(id, "seen", number, BTreeMap::new());
                     world.submit(id, vec![Command::ingest(event, IngestMode::Live)]);
                 }
             }
