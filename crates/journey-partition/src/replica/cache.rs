@@ -27,7 +27,6 @@ use journey_customer::CustomerState;
 use journey_storage::IndexPlace;
 use journey_types::{CustomerKey, Lsn, Slot, Timestamp};
 
-pub(super) use self::cached_customer::Taken;
 use self::cached_customer::{CachedCustomer, Unwritten};
 use self::dirty::DirtySlots;
 pub(super) use self::dirty::Sweep;
@@ -35,7 +34,7 @@ use self::indexes::DirtyIndexes;
 pub(super) use self::table::CacheIdx;
 use self::table::{Table, UseList};
 use super::place::Place;
-use super::rows::{HeadIndex, Written};
+use super::rows::{HeadIndex, Taken, Written};
 use crate::body::Body;
 use crate::limits::{CLEAN_PART_OF_MEMORY, CROWDED_BELOW_BYTES_EACH, LIVE_PART_OF_MEMORY};
 

@@ -19,10 +19,10 @@ use journey_storage::Put;
 use journey_types::{Lsn, Slot};
 
 use super::archiving::sync_archive;
-use super::cache::{Sweep, TakeLimit, Taken};
+use super::cache::{Sweep, TakeLimit};
 use super::counts::CountsKey;
 use super::place::Place;
-use super::rows::{CheckpointPosition, Passed, Rows, Tidying, Written};
+use super::rows::{CheckpointPosition, Passed, Rows, Taken, Tidying, Written};
 use super::{Replica, SharedReplica};
 use crate::error::PartitionError;
 use crate::limits::{CHECKPOINT_CUSTOMERS_MAX, CHECKPOINT_SIZE_BYTES_MAX};

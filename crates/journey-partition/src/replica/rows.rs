@@ -31,7 +31,7 @@ use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{Engine, MemoryEngine, Put, Row, Scan, StorageError, Table, Tree};
 use journey_types::{ClusterKey, DefinitionVersion, JourneyId, Lsn, N_SLOTS, PartitionId};
 
-pub(super) use self::customer::Tidying;
+pub(super) use self::customer::{Taken, Tidying};
 #[cfg(test)]
 pub(super) use self::head::Form;
 pub(super) use self::head::{HeadIndex, Written, is_whole};

@@ -107,18 +107,3 @@ impl CachedCustomer {
 fn size_bytes_of(body: &Body) -> u32 {
     u32::try_from(RESIDENT_OVERHEAD_BYTES + body.memory_size_bytes()).unwrap_or(u32::MAX)
 }
-
-/// A customer on its way into the rows.
-#[derive(Debug, Clone)]
-pub(in crate::replica) struct Taken {
-    pub(in crate::replica) place: Place,
-    pub(in crate::replica) body: Body,
-    /// The last entry that the state reflects.
-    pub(in crate::replica) through: Lsn,
-    /// The first entry that the rows lack.
-    pub(in crate::replica) first: Lsn,
-    /// What the rows hold so far, as far as memory knows.
-    pub(in crate::replica) written: Option<Written>,
-    /// A timer row behind this instant may stay where it is when its timer moves further ahead.
-    pub(in crate::replica) timers_far_from: Timestamp,
-}

@@ -22,10 +22,25 @@ use journey_types::{CustomerKey, Lsn, Timestamp};
 
 use super::Rows;
 use super::head::{Form, HeadIndex, HeadRow, Written};
+use crate::body::Body;
 use crate::error::PartitionError;
 use crate::limits::INLINE_AGAIN_PERCENT;
-use crate::replica::cache::Taken;
 use crate::replica::place::Place;
+
+/// A snapshot of a customer that is to be written to rows.
+#[derive(Debug, Clone)]
+pub(in crate::replica) struct Taken {
+    pub(in crate::replica) place: Place,
+    pub(in crate::replica) body: Body,
+    /// The last entry that the state reflects.
+    pub(in crate::replica) through: Lsn,
+    /// The first entry that the rows lack.
+    pub(in crate::replica) first: Lsn,
+    /// What the rows hold so far, as far as memory knows.
+    pub(in crate::replica) written: Option<Written>,
+    /// A timer row behind this instant may stay where it is when its timer moves further ahead.
+    pub(in crate::replica) timers_far_from: Timestamp,
+}
 
 /// Whether rows of a customer may be torn by a crash before this process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

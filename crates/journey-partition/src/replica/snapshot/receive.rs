@@ -12,9 +12,8 @@ use super::wire::{Header, Record, RecordReader, SnapshotChunk, Trailer};
 use crate::body::Body;
 use crate::error::PartitionError;
 use crate::limits::SNAPSHOT_ROWS_MAX;
-use crate::replica::cache::Taken;
 use crate::replica::place::Place;
-use crate::replica::rows::{CheckpointPosition, Rows, Tidying};
+use crate::replica::rows::{CheckpointPosition, Rows, Taken, Tidying};
 use crate::replica::{Replica, ReplicaOptions, SharedReplica};
 
 /// Takes a snapshot in. Dropped before [`Self::install`] it leaves rows that nobody reads and the

@@ -14,7 +14,6 @@ use journey_types::{
 };
 
 use super::*;
-use crate::body::Body;
 use crate::replica::ReplicaOptions;
 use crate::replica::rows::ids::segment_key;
 
