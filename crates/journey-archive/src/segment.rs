@@ -48,13 +48,14 @@ impl Segment {
         key: &EncryptionKey,
     ) -> Result<Self, ArchiveError> {
         let path = directory.join(format!("{}.open", name_of(first.from)));
-        Self::create_at(path, (first.from, first.to.stamp), key)
+        Self::create_at(path, first.from, first.to.stamp, key)
     }
 
     /// A new file for what begins at a position, and grows from a stamp on.
     pub(crate) fn create_at(
         path: PathBuf,
-        (from, since): (JournalPosition, Timestamp),
+        from: JournalPosition,
+        since: Timestamp,
         key: &EncryptionKey,
     ) -> Result<Self, ArchiveError> {
         Ok(Self {

@@ -103,11 +103,8 @@ impl Archive {
         };
         let (path, blocks) = (self.directory.join(DRAFT), file.blocks()?);
         shred(&path)?;
-        let mut draft = Segment::create_at(
-            path.clone(),
-            (blocks[0].from, blocks[0].to.stamp),
-            &self.key,
-        )?;
+        let mut draft =
+            Segment::create_at(path.clone(), blocks[0].from, blocks[0].to.stamp, &self.key)?;
         for block in blocks {
             draft.append(&file.read(&[block])?.without(erased)?, &self.key)?;
         }
