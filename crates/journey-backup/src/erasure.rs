@@ -25,7 +25,8 @@ type Disowning = BTreeMap<CustomerKey, BTreeMap<CustomerId, Sequence>>;
 pub async fn erase_from(
     store: &Store,
     manifest: &Manifest,
-    (key, cluster_key): (&BackupKey, ClusterKey),
+    key: &BackupKey,
+    cluster_key: ClusterKey,
     erased: &[ErasedCustomer],
 ) -> Result<(), BackupError> {
     let is_later = |it: &&ErasedCustomer| {
@@ -58,7 +59,7 @@ pub async fn erase_from(
     }
     for (partition, disowning) in disowning {
         let file = backup.open_file(store, &partition_file(partition)).await?;
-        rewrite(file, (partition, cluster_key), disowning, &mut keys).await?;
+        rewrite(file, partition, cluster_key, disowning, &mut keys).await?;
     }
     for erased in later.iter().filter(|it| it.disowned_by.is_none()) {
         let address = address_of(&keys, &erased.customer);
@@ -75,7 +76,8 @@ pub async fn erase_from(
 /// Replaces the records of those customers that the file has.
 async fn rewrite(
     mut file: FileReader,
-    (partition, cluster_key): (PartitionId, ClusterKey),
+    partition: PartitionId,
+    cluster_key: ClusterKey,
     mut disowning: Disowning,
     keys: &mut Arc<BackupKeys>,
 ) -> Result<(), BackupError> {

@@ -28,7 +28,8 @@ impl FileReader {
     pub(crate) fn new(
         backup: &BackupName,
         expected: &BackupFile,
-        (download, keys): (Download, &Arc<BackupKeys>),
+        download: Download,
+        keys: &Arc<BackupKeys>,
     ) -> Self {
         Self {
             backup: backup.clone(),

@@ -75,23 +75,25 @@ impl FrameWriter {
     /// Adds a customer's frame.
     pub(crate) fn write_customer(
         &mut self,
-        (workspace, customer): (&str, &str),
+        workspace: &str,
+        customer: &str,
         value: &[u8],
         out: &mut Vec<u8>,
     ) {
         let address = self.keys.address(workspace, customer);
-        self.write_erasable((FrameKind::Customer, address), value, out);
+        self.write_erasable(FrameKind::Customer, address, value, out);
     }
 
     /// Adds counts that name customers.
     pub(crate) fn write_examples(&mut self, value: &[u8], out: &mut Vec<u8>) {
         let address = examples_address(&self.keys, &self.file);
-        self.write_erasable((FrameKind::Examples, address), value, out);
+        self.write_erasable(FrameKind::Examples, address, value, out);
     }
 
     fn write_erasable(
         &mut self,
-        (kind, address): (FrameKind, BackupAddress),
+        kind: FrameKind,
+        address: BackupAddress,
         value: &[u8],
         out: &mut Vec<u8>,
     ) {
@@ -219,8 +221,8 @@ mod tests {
     fn file(keys: &Arc<BackupKeys>) -> Vec<u8> {
         let (mut writer, mut out) = (FrameWriter::new(Arc::clone(keys), "f"), Vec::new());
         writer.write(FrameKind::Start, b"start", &mut out);
-        writer.write_customer(("shop", "ann"), b"ann's", &mut out);
-        writer.write_customer(("shop", "bob"), b"bob's", &mut out);
+        writer.write_customer("shop", "ann", b"ann's", &mut out);
+        writer.write_customer("shop", "bob", b"bob's", &mut out);
         writer.write(FrameKind::End, b"", &mut out);
         out
     }

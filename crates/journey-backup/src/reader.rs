@@ -175,7 +175,11 @@ impl OpenBackup {
         let expected = expected.ok_or_else(|| damaged(MANIFEST, &format!("lacks {name}")))?;
         let download = store.read(&self.manifest.name, name).await?;
         let download = download.ok_or_else(|| damaged(name, "is missing"))?;
-        let opened = (download, &self.keys);
-        Ok(FileReader::new(&self.manifest.name, expected, opened))
+        Ok(FileReader::new(
+            &self.manifest.name,
+            expected,
+            download,
+            &self.keys,
+        ))
     }
 }

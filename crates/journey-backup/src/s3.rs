@@ -49,7 +49,8 @@ pub(crate) struct S3Download(Answer);
 
 impl S3Store {
     pub(crate) fn open(
-        (bucket, prefix): (&str, &str),
+        bucket: &str,
+        prefix: &str,
         options: &S3Options,
     ) -> Result<Self, BackupError> {
         let refused = |reason: String| BackupError::Location {
@@ -178,7 +179,7 @@ impl S3Store {
         let url = action.sign(SIGNATURE_SPAN);
         self.0
             .http
-            .send((method_of(action), url.as_str()), body)
+            .send(method_of(action), url.as_str(), body)
             .await
     }
 

@@ -46,7 +46,7 @@ impl Store {
     pub fn open(location: Location, options: &S3Options) -> Result<Self, BackupError> {
         let files = match &location {
             Location::Directory(path) => Files::Directory(path.clone()),
-            Location::S3 { bucket, prefix } => Files::S3(S3Store::open((bucket, prefix), options)?),
+            Location::S3 { bucket, prefix } => Files::S3(S3Store::open(bucket, prefix, options)?),
         };
         Ok(Self { location, files })
     }

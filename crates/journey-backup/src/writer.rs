@@ -196,9 +196,10 @@ impl PartitionWriter {
             SnapshotRecord::Customer(bytes) => {
                 // Whoever erases her knows no more of her.
                 let key = SnapshotRecord::customer_of(bytes)?.pseudonym(&self.cluster_key);
-                let address = (key.workspace.as_str(), key.customer.as_str());
+                let (workspace, customer) = (key.workspace.as_str(), key.customer.as_str());
                 let file = &mut self.file;
-                file.frames.write_customer(address, bytes, &mut file.buffer);
+                file.frames
+                    .write_customer(workspace, customer, bytes, &mut file.buffer);
             }
             SnapshotRecord::Counts(bytes) => {
                 let file = &mut self.file;

@@ -41,8 +41,7 @@ impl Backups {
         // One that has another key does not keep the others from it.
         let mut outcome = Ok(());
         for manifest in self.of_cluster(place).await? {
-            outcome =
-                outcome.and(erase_from(&store, &manifest, (&key, cluster_key), &erased).await);
+            outcome = outcome.and(erase_from(&store, &manifest, &key, cluster_key, &erased).await);
         }
         outcome.map_err(|error| refused(with_sources(&error)))
     }

@@ -76,7 +76,8 @@ impl Http {
     /// Sends a request until the server takes it.
     pub(super) async fn send(
         &self,
-        (method, url): (Method, &str),
+        method: Method,
+        url: &str,
         body: Bytes,
     ) -> Result<Answer, BackupError> {
         let uri: Uri = url.parse().map_err(|error| failed(url, &error))?;
