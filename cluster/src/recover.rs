@@ -151,7 +151,7 @@ impl StoppedNode {
         let member =
             member.context("this data directory belongs to a node that is not in a cluster")?;
         let log = LogStorage::open(directory.log(), directory.keys())?;
-        let read = read_metadata((&log, Arc::clone(&state)), member.metadata_replica);
+        let read = read_metadata(&log, Arc::clone(&state), member.metadata_replica);
         let (metadata, metadata_kept) = read.await?;
         Ok(Self {
             log,

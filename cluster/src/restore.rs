@@ -131,8 +131,8 @@ impl Restoring {
                 weight: WEIGHT,
             },
         };
-        let databases = (&self.log, self.directory.state());
-        restored.found(databases, founder).await?;
+        let state = self.directory.state();
+        restored.found(&self.log, state, founder).await?;
         self.log.close().await;
         self.directory.finish_restore()?;
         Ok(incarnation)

@@ -203,8 +203,7 @@ async fn enter(
     }
     let (replica, start) = join.enter().await?;
     let consensus = local_member.consensus.as_ref();
-    let metadata =
-        MetadataHandle::start(consensus, (replica, start), data_directory.state()).await?;
+    let metadata = MetadataHandle::start(consensus, replica, start, data_directory.state()).await?;
     local_member.directory.follow(metadata.watch());
     local_member.metadata.get_or_init(|| metadata.clone());
     join.find_others(&metadata).await?;

@@ -302,7 +302,7 @@ impl Opening {
         let group = self
             .options
             .consensus
-            .start_group_with((group, replica_id), options, machine)
+            .start_group_with(group, replica_id, options, machine)
             .await?;
         let opener_seed = rand::rng().random();
         let journal = GroupJournal::new(group.clone(), Arc::clone(&self.options.proposal_us));

@@ -55,10 +55,10 @@ impl TestNode {
         let consensus =
             Consensus::start_among(&options, storage, Arc::clone(&directory) as Arc<_>).unwrap();
         let state = Arc::new(MemoryEngine::new(STATE_VALUE_SIZE_BYTES_MAX));
-        let start = (ReplicaId::FIRST, GroupStart::Found);
-        let metadata = MetadataHandle::start(&consensus, start, state)
-            .await
-            .unwrap();
+        let metadata =
+            MetadataHandle::start(&consensus, ReplicaId::FIRST, GroupStart::Found, state)
+                .await
+                .unwrap();
         let identity = ClusterIdentity {
             origin: EffectOrigin {
                 cluster_id: CLUSTER,

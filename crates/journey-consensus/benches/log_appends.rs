@@ -34,9 +34,11 @@ fn main() {
 /// Into memory: rows, checksums, the commit thread and back.
 #[divan::bench(args = APPENDS, max_time = 3)]
 fn append_without_disk(bencher: Bencher<'_, '_>, appends: (u64, usize)) {
+    let (n_appends, size_bytes) = appends;
     measure(
         bencher,
-        appends,
+        n_appends,
+        size_bytes,
         Arc::new(MemoryEngine::new(LOG_VALUE_SIZE_BYTES_MAX)),
     );
 }
@@ -44,16 +46,13 @@ fn append_without_disk(bencher: Bencher<'_, '_>, appends: (u64, usize)) {
 /// Onto the disk, flushed and synced.
 #[divan::bench(args = APPENDS, max_time = 3)]
 fn append_durably(bencher: Bencher<'_, '_>, appends: (u64, usize)) {
+    let (n_appends, size_bytes) = appends;
     let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let engine = WalEngine::open(WalOptions::of_log(directory.path().to_owned())).unwrap();
-    measure(bencher, appends, Arc::new(engine));
+    measure(bencher, n_appends, size_bytes, Arc::new(engine));
 }
 
-fn measure(
-    bencher: Bencher<'_, '_>,
-    (n_appends, size_bytes): (u64, usize),
-    engine: Arc<dyn Engine>,
-) {
+fn measure(bencher: Bencher<'_, '_>, n_appends: u64, size_bytes: usize, engine: Arc<dyn Engine>) {
     let mut log = LogAppends::open(engine).unwrap();
     // Without repeats, so that all of it is written.
     let digests = (0..size_bytes).map(|n| Sha256::digest(n.to_be_bytes()));

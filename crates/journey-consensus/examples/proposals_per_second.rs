@@ -220,7 +220,7 @@ async fn start_group(group: GroupId, nodes: &[Node]) -> anyhow::Result<GroupHand
         };
         let handle = node
             .consensus
-            .start_group_with((group, replica), options, Box::<Nothing>::default())
+            .start_group_with(group, replica, options, Box::<Nothing>::default())
             .await?;
         match &founder {
             Some(founder) => founder.add_learner(replica).await?,

@@ -266,7 +266,8 @@ impl RaftSnapshotBuilder<Types> for CheckpointBuilder {
 }
 
 /// Reads consensus' own blob back and checks that it belongs to the state it lies beside.
-pub(crate) fn position_of((index, blob): CheckpointPosition) -> Result<Position, String> {
+pub(crate) fn position_of(checkpoint: CheckpointPosition) -> Result<Position, String> {
+    let (index, blob) = checkpoint;
     let Some(blob) = blob else {
         return if index == 0 {
             Ok(Position::default())

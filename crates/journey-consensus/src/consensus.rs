@@ -128,7 +128,7 @@ impl Consensus {
         state_machine: Box<dyn StateMachine>,
     ) -> Result<GroupHandle, ConsensusError> {
         let options = GroupOptions::default();
-        self.start_group_with((group, replica), options, state_machine)
+        self.start_group_with(group, replica, options, state_machine)
             .await
     }
 
@@ -141,7 +141,8 @@ impl Consensus {
     /// As [`Consensus::start_group`].
     pub async fn start_group_with(
         &self,
-        (group, replica): (GroupId, ReplicaId),
+        group: GroupId,
+        replica: ReplicaId,
         options: GroupOptions,
         state_machine: Box<dyn StateMachine>,
     ) -> Result<GroupHandle, ConsensusError> {

@@ -247,7 +247,7 @@ impl LogStorage {
         let place = self.place(group);
         let (own_place, keys) = (place.clone(), Arc::clone(&self.inner.keys));
         let recovered = tokio::task::spawn_blocking(move || {
-            open::recover(tree.as_ref(), (&own_place, &keys), replica)
+            open::recover(tree.as_ref(), &own_place, &keys, replica)
         });
         let recovered = recovered.await;
         let recovered = recovered.map_err(|error| place.damaged(0, error.to_string()))??;
@@ -259,13 +259,7 @@ impl LogStorage {
                 replica,
             });
         }
-        let log = Arc::new(GroupLog::new(
-            (place, Arc::clone(&self.inner.keys)),
-            Arc::clone(&self.inner.tree),
-            self.inner.queue.clone(),
-            self.inner.failure.clone(),
-            recovered,
-        ));
+        let log = Arc::new(GroupLog::new(place, &self.inner, recovered));
         {
             let mut groups = self.inner.groups.lock();
             if groups.get(&group).is_some_and(|log| log.strong_count() > 0) {

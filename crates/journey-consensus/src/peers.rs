@@ -51,6 +51,19 @@ pub(crate) enum Lane {
     Data,
 }
 
+/// The replica that a request is addressed to.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Recipient {
+    group: GroupId,
+    replica: ReplicaId,
+}
+
+impl Recipient {
+    pub(crate) const fn new(group: GroupId, replica: ReplicaId) -> Self {
+        Self { group, replica }
+    }
+}
+
 /// Why a request to a peer has no answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum PeerFault {
@@ -102,12 +115,12 @@ impl Peers {
     /// Asks a replica and waits for its answer.
     pub(crate) async fn ask(
         &self,
-        (group, replica): (GroupId, ReplicaId),
+        to: Recipient,
         lane: Lane,
         body: peer_request::Body,
         wait_max: Duration,
     ) -> Result<peer_answer::Body, PeerFault> {
-        let asked = self.begin((group, replica), lane, body)?;
+        let asked = self.begin(to, lane, body)?;
         asked.answer(wait_max).await
     }
 
@@ -115,12 +128,12 @@ impl Peers {
     /// were put there.
     fn begin(
         &self,
-        (group, replica): (GroupId, ReplicaId),
+        to: Recipient,
         lane: Lane,
         body: peer_request::Body,
     ) -> Result<PendingAnswer, PeerFault> {
-        let link = self.link(group, replica, lane)?;
-        Ok(link.begin((group, replica), body))
+        let link = self.link(to.group, to.replica, lane)?;
+        Ok(link.begin(to.group, to.replica, body))
     }
 
     /// The replicas of that group that the directory knows.

@@ -20,7 +20,7 @@ use crate::{
 
 mod test_cluster;
 
-pub(crate) use test_cluster::{TestCluster, applied, timings, until};
+pub(crate) use test_cluster::{Disk, TestCluster, applied, timings, until};
 
 /// Timings that elect quickly.
 pub(crate) fn options() -> ConsensusOptions {

@@ -14,7 +14,7 @@ use super::running::Running;
 use super::{GroupCore as _, Leadership, running};
 use crate::adapter::RaftGroup;
 use crate::limits::{LEADER_LOOK_PAUSE, LEADER_WAIT_MAX, PEER_PROPOSAL_WAIT_MAX};
-use crate::peers::{Lane, PeerFault, Peers};
+use crate::peers::{Lane, PeerFault, Peers, Recipient};
 use crate::{ConsensusError, GroupId, LeadershipProof, Payload, ProposeOutcome, ReplicaId};
 
 /// Whether an entry took no effect because the leadership has moved.
@@ -135,7 +135,7 @@ impl Forward {
         let body = peer_request::Body::Propose(wire::Proposal {
             payload: payload.bytes,
         });
-        let to = (self.group, leader);
+        let to = Recipient::new(self.group, leader);
         let asked = self
             .peers
             .ask(to, Lane::Data, body, PEER_PROPOSAL_WAIT_MAX)
@@ -173,7 +173,7 @@ impl Forward {
             Leader::At(leader) => leader,
         };
         let body = peer_request::Body::ReadIndex(wire::ReadIndex {});
-        let to = (self.group, leader);
+        let to = Recipient::new(self.group, leader);
         let asked = self
             .peers
             .ask(to, Lane::Control, body, LEADER_WAIT_MAX)

@@ -33,7 +33,7 @@ use crate::adapter::RaftGroup;
 use crate::holdings::Holding;
 use crate::limits::{LEADER_WAIT_MAX, RECALL_PAUSE};
 use crate::log_storage::GroupLog;
-use crate::peers::{Lane, PeerFault, PeerRecollection, Peers, recalled_of, vote_of};
+use crate::peers::{Lane, PeerFault, PeerRecollection, Peers, Recipient, recalled_of, vote_of};
 use crate::raft_types::LeaderId;
 use crate::{GroupId, ReplicaId};
 
@@ -198,7 +198,7 @@ impl Readmission {
     async fn recall(&self, other: ReplicaId) -> Result<PeerRecollection, PeerFault> {
         let replica = self.own.get();
         let body = peer_request::Body::Recall(wire::Recall { replica });
-        let to = (self.group, other);
+        let to = Recipient::new(self.group, other);
         let answer = self
             .peers
             .ask(to, Lane::Control, body, self.ask_max)
@@ -235,7 +235,7 @@ impl Readmission {
 
     async fn read_index(&self, other: ReplicaId) -> Option<u64> {
         let body = peer_request::Body::ReadIndex(wire::ReadIndex {});
-        let to = (self.group, other);
+        let to = Recipient::new(self.group, other);
         let asked = self.peers.ask(to, Lane::Control, body, LEADER_WAIT_MAX);
         match asked.await {
             Ok(peer_answer::Body::ReadIndex(answer)) => match answer.outcome {

@@ -96,7 +96,8 @@ async fn start_on(
     let has_peers = joins || !named.is_empty();
     let held = Holding::by(log.vote(), log.last());
     let heard = Arc::new(Holdings::default());
-    let (raft, progress) = start_raft(start, (applier, position), log, &heard, has_peers).await?;
+    let adapter = Adapter::new(applier, Arc::clone(log), position);
+    let (raft, progress) = start_raft(start, adapter, log, &heard, has_peers).await?;
 
     let (tell, leadership) = watch::channel(leadership::unknown());
     let failure = start.storage.watch_failure();
@@ -147,7 +148,7 @@ async fn start_on(
 /// to have what it had acknowledged.
 async fn start_raft(
     start: &Start,
-    (applier, position): (Applier, Position),
+    adapter: Adapter,
     log: &Arc<GroupLog>,
     heard: &Arc<Holdings>,
     has_peers: bool,
@@ -164,7 +165,6 @@ async fn start_raft(
         timeouts: start.timeouts,
         heard: Arc::clone(heard),
     };
-    let adapter = Adapter::new(applier, Arc::clone(log), position);
     let progress = adapter.progress();
     let (id, log) = (start.replica.get(), RaftLog(Arc::clone(log)));
     let raft: RaftGroup = Raft::new(id, Arc::new(config), connections, log, adapter)

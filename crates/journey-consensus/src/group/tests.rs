@@ -308,7 +308,7 @@ async fn every_proposal_is_answered_exactly_once_whatever_happens_to_it() {
         ..GroupOptions::default()
     };
     let group = consensus
-        .start_group_with((GROUP, REPLICA), options, Box::new(machine.clone()))
+        .start_group_with(GROUP, REPLICA, options, Box::new(machine.clone()))
         .await
         .unwrap();
     led(&group).await;

@@ -9,7 +9,7 @@ fn leader(term: u64) -> LeaderId {
     LeaderId { term, node_id }
 }
 
-fn held(following: u64, (term, index): (u64, u64)) -> Holding {
+fn held(following: u64, term: u64, index: u64) -> Holding {
     Holding {
         leader: leader(following),
         last: Some(LogId::new(leader(term), index)),
@@ -18,11 +18,11 @@ fn held(following: u64, (term, index): (u64, u64)) -> Holding {
 
 #[test]
 fn a_log_cut_off_by_a_newer_leader_is_not_older() {
-    let acknowledged = held(3, (3, 100));
+    let acknowledged = held(3, 3, 100);
     // The newer leader does not have the last ten entries, and was voted for before they went.
-    assert!(held(4, (3, 90)) > acknowledged);
-    assert!(held(3, (3, 99)) < acknowledged);
-    assert!(held(2, (2, 400)) < acknowledged);
+    assert!(held(4, 3, 90) > acknowledged);
+    assert!(held(3, 3, 99) < acknowledged);
+    assert!(held(2, 2, 400) < acknowledged);
     let without_vote = Holding::by(None, None);
     assert!(without_vote < Some(acknowledged));
     let vote = Vote::new(3, leader(3).node_id);
@@ -38,9 +38,9 @@ fn the_most_that_was_heard_stays() {
     let replica = ReplicaId::new(7);
     assert_eq!(heard.of(replica), None);
     for (seen, most) in [
-        (held(3, (3, 9)), held(3, (3, 9))),
-        (held(3, (3, 4)), held(3, (3, 9))),
-        (held(4, (3, 4)), held(4, (3, 4))),
+        (held(3, 3, 9), held(3, 3, 9)),
+        (held(3, 3, 4), held(3, 3, 9)),
+        (held(4, 3, 4), held(4, 3, 4)),
     ] {
         heard.note(replica, seen);
         assert_eq!(heard.of(replica), Some(most));

@@ -144,7 +144,8 @@ impl<'a> Assembler<'a> {
     ///
     /// # Errors
     /// The index of the entry that does not read, and why.
-    pub(super) fn push(&mut self, (key, value): Row) -> Result<RowMeaning, Fault> {
+    pub(super) fn push(&mut self, row: Row) -> Result<RowMeaning, Fault> {
+        let (key, value) = row;
         let Some(key) = keys::parse_entry(&key) else {
             return Err(damaged(
                 0,

@@ -17,7 +17,7 @@ use super::entry_rows::{self, Assembler, RowMeaning};
 use super::group_state::{DurableMark, EntryBelow, State};
 use super::keys;
 use super::open::Recovered;
-use super::{LogPlace, SharedTree};
+use super::{Inner, LogPlace, SharedTree};
 use crate::ReplicaId;
 use crate::limits::{LOG_SCAN_ROWS_MAX, LOG_TAIL_KEPT_BYTES_MAX};
 use crate::raft_types::{Entry, LogId, Types, Vote};
@@ -54,20 +54,14 @@ impl std::fmt::Debug for GroupLog {
 }
 
 impl GroupLog {
-    pub(super) fn new(
-        (place, keys): (LogPlace, Arc<EncryptionKeys>),
-        tree: SharedTree,
-        queue: mpsc::Sender<LogWrite>,
-        failure: watch::Receiver<Option<Arc<str>>>,
-        mut recovered: Recovered,
-    ) -> Self {
+    pub(super) fn new(place: LogPlace, storage: &Inner, mut recovered: Recovered) -> Self {
         let durable_end = recovered.last.map_or(0, |last| last.index() + 1);
         Self {
             place,
-            keys,
-            tree,
-            queue,
-            failure,
+            keys: Arc::clone(&storage.keys),
+            tree: Arc::clone(&storage.tree),
+            queue: storage.queue.clone(),
+            failure: storage.failure.clone(),
             recovered_installing: recovered.installing,
             recovered_lacking: recovered.lacking,
             recovered_voters: recovered.voters.take(),

@@ -44,7 +44,8 @@ pub(super) struct Recovered {
 /// Reads the whole log of the group once: its rows are checked and counted, none is kept.
 pub(super) fn recover(
     tree: &dyn Tree,
-    (place, encryption_keys): (&LogPlace, &EncryptionKeys),
+    place: &LogPlace,
+    encryption_keys: &EncryptionKeys,
     replica: ReplicaId,
 ) -> Result<Recovered, ConsensusError> {
     let found = owner(tree, place)?;
@@ -57,13 +58,18 @@ pub(super) fn recover(
         });
     }
     let group = place.group;
-    let log_id = |key: Vec<u8>, row| read(tree, place, (&key, row), record::decode_log_id);
+    let log_id = |key: Vec<u8>, row| read(tree, place, &key, row, record::decode_log_id);
     let purged = log_id(keys::purged(group), "its purge marker")?;
     let installing = log_id(keys::installing(group), "its installed-snapshot marker")?;
     let lacking = log_id(keys::lacking(group), "its missing-entries marker")?;
     let committed = log_id(keys::committed(group), "its commit marker")?;
-    let vote = (keys::vote(group), "its vote");
-    let vote = read(tree, place, (&vote.0, vote.1), record::decode_vote)?;
+    let vote = read(
+        tree,
+        place,
+        &keys::vote(group),
+        "its vote",
+        record::decode_vote,
+    )?;
     let mut scan = Scan {
         place,
         purged,
@@ -244,7 +250,8 @@ pub(super) fn owner(
 fn read<T>(
     tree: &dyn Tree,
     place: &LogPlace,
-    (key, row): (&[u8], &str),
+    key: &[u8],
+    row: &str,
     decode: impl FnOnce(Bytes) -> Result<T, RecordFault>,
 ) -> Result<Option<T>, ConsensusError> {
     let Some(value) = tree.get(key).map_err(reading)? else {

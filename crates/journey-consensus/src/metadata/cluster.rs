@@ -82,7 +82,7 @@ impl ClusterMap {
                 node,
                 expected_version,
                 state,
-            } => self.change_node(*node, (*expected_version, index), |record, table| {
+            } => self.change_node(*node, *expected_version, index, |record, table| {
                 let may_become = record.state.may_become(*state);
                 let is_empty = table.replicas_of(record.id).next().is_none();
                 // Whoever goes for ever takes nothing along.
@@ -101,7 +101,7 @@ impl ClusterMap {
                 node,
                 expected_version,
                 place,
-            } => self.change_node(*node, (*expected_version, index), |record, _| {
+            } => self.change_node(*node, *expected_version, index, |record, _| {
                 let fits = record.is_member() && record.place != *place;
                 if fits {
                     record.place = place.clone();
@@ -112,7 +112,7 @@ impl ClusterMap {
                 partition,
                 expected_version,
                 change,
-            } => self.change_placement(*partition, (*expected_version, index), *change),
+            } => self.change_placement(*partition, *expected_version, index, *change),
             ClusterChange::Setting {
                 kind,
                 name,
@@ -120,9 +120,8 @@ impl ClusterMap {
                 value,
             } => {
                 let key = (*kind, name.clone());
-                let versions = (*expected_version, index);
                 let settings = Arc::make_mut(&mut self.settings);
-                settings::change(settings, &key, versions, value.as_deref())
+                settings::change(settings, &key, *expected_version, index, value.as_deref())
             }
         };
         if took_effect {
@@ -162,7 +161,8 @@ impl ClusterMap {
     fn change_node(
         &mut self,
         node: NodeId,
-        (expected_version, index): (u64, u64),
+        expected_version: u64,
+        index: u64,
         change: impl FnOnce(&mut NodeRecord, &PartitionTable) -> bool,
     ) -> bool {
         let found = self.nodes.get(&node);
@@ -181,7 +181,8 @@ impl ClusterMap {
     fn change_placement(
         &mut self,
         partition: PartitionId,
-        (expected_version, index): (u64, u64),
+        expected_version: u64,
+        index: u64,
         change: PlacementChange,
     ) -> bool {
         let found = self.table.partition(partition);

@@ -40,7 +40,8 @@ impl MetadataHandle {
     /// As [`Consensus::start_group`].
     pub async fn start(
         consensus: &Consensus,
-        (replica, start): (ReplicaId, GroupStart),
+        replica: ReplicaId,
+        start: GroupStart,
         state_engine: Arc<dyn Engine>,
     ) -> Result<Self, ConsensusError> {
         let opened = tokio::task::spawn_blocking(move || MetadataMachine::open(state_engine)).await;
@@ -58,9 +59,8 @@ impl MetadataHandle {
             keeps_committed: true,
             ..GroupOptions::default()
         };
-        let id = (GroupId::METADATA, replica);
         let group = consensus
-            .start_group_with(id, options, Box::new(machine))
+            .start_group_with(GroupId::METADATA, replica, options, Box::new(machine))
             .await?;
         Ok(Self {
             group,

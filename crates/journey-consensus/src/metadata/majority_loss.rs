@@ -95,7 +95,8 @@ impl MajorityLoss {
 /// # Cancel safety
 /// Safe.
 pub async fn read_metadata(
-    (log, state): (&LogStorage, Arc<dyn Engine>),
+    log: &LogStorage,
+    state: Arc<dyn Engine>,
     replica: ReplicaId,
 ) -> Result<(MetadataState, Option<Bytes>), ConsensusError> {
     let read = Rows::open(state).map_err(|source| ConsensusError::Storage {

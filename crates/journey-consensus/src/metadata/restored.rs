@@ -55,7 +55,8 @@ impl RestoredCluster {
     /// When dropped before it returns the directory is to be thrown away.
     pub async fn found(
         self,
-        (log, state): (&LogStorage, Arc<dyn Engine>),
+        log: &LogStorage,
+        state: Arc<dyn Engine>,
         founder: NewNode,
     ) -> Result<NodeMembership, ConsensusError> {
         let (index, replica) = (self.first_id, self.replica());

@@ -94,7 +94,8 @@ pub(super) fn check(
 pub(super) fn change(
     settings: &mut Settings,
     key: &(SettingKind, String),
-    (expected_version, index): (u64, u64),
+    expected_version: u64,
+    index: u64,
     value: Option<&str>,
 ) -> bool {
     let version = settings.get(key).map_or(0, |setting| setting.version);

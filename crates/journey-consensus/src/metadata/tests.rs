@@ -74,7 +74,7 @@ impl Node {
     async fn start(&self) -> (Consensus, MetadataHandle) {
         let (consensus, _) = consensus_on(Arc::new(self.log.clone()));
         let state = Arc::new(self.state.clone());
-        let metadata = MetadataHandle::start(&consensus, (REPLICA, GroupStart::Found), state)
+        let metadata = MetadataHandle::start(&consensus, REPLICA, GroupStart::Found, state)
             .await
             .unwrap();
         (consensus, metadata)

@@ -8,7 +8,7 @@ use openraft::errors::{RPCError, Unreachable};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 
 use super::link::PendingAnswer;
-use super::{Lane, PeerFault, Peers, convert};
+use super::{Lane, PeerFault, Peers, Recipient, convert};
 use crate::holdings::{Holding, Holdings};
 use crate::limits::PEER_APPEND_WAIT_MAX;
 use crate::raft_types::Types;
@@ -61,7 +61,7 @@ impl Connection {
         wait_max: Duration,
         read: impl FnOnce(peer_answer::Body) -> Result<T, String>,
     ) -> Result<T, RPCError<Types>> {
-        let to = (self.group, self.replica);
+        let to = Recipient::new(self.group, self.replica);
         let answer = self.peers.ask(to, lane, body, wait_max).await;
         let answer = answer.and_then(|answer| read(answer).map_err(PeerFault::Unanswered));
         answer.map_err(|fault| RPCError::Unreachable(self.unreachable(&fault)))
@@ -76,10 +76,14 @@ impl Connection {
         let mut append = convert::append_to_wire(request);
         if request.entries.is_empty() {
             let others = self.heard.all_but(self.replica);
-            append.others = others.iter().map(convert::holding_to_wire).collect();
+            append.others = others
+                .iter()
+                .map(|(replica, held)| convert::holding_to_wire(*replica, held))
+                .collect();
         }
         let body = peer_request::Body::Append(append);
-        self.peers.begin((self.group, self.replica), lane, body)
+        let to = Recipient::new(self.group, self.replica);
+        self.peers.begin(to, lane, body)
     }
 
     /// Waits for what became of it. openraft itself gives up on a heartbeat after its interval;

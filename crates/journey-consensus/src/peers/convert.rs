@@ -217,7 +217,7 @@ pub(crate) struct PeerRecollection {
     pub(crate) voters: Vec<ReplicaId>,
 }
 
-pub(super) fn holding_to_wire((replica, held): &(ReplicaId, Holding)) -> wire::Holding {
+pub(super) fn holding_to_wire(replica: ReplicaId, held: &Holding) -> wire::Holding {
     wire::Holding {
         replica: replica.get(),
         followed: Some(leader_to_wire(&held.leader)),
@@ -243,7 +243,9 @@ pub(crate) fn answer_to_recall(
 ) -> peer_answer::Body {
     let held = recalled.held.map(|held| (asking, held));
     peer_answer::Body::Recall(wire::RecallAnswer {
-        held: held.as_ref().map(holding_to_wire),
+        held: held
+            .as_ref()
+            .map(|(replica, held)| holding_to_wire(*replica, held)),
         vote: Some(leader_to_wire(&recalled.vote)),
         voters: recalled.voters.iter().map(|voter| voter.get()).collect(),
     })

@@ -68,7 +68,8 @@ impl Link {
     /// Puts the request in line: requests go in the order in which they were put there.
     pub(super) fn begin(
         &self,
-        (group, replica): (GroupId, ReplicaId),
+        group: GroupId,
+        replica: ReplicaId,
         body: peer_request::Body,
     ) -> PendingAnswer {
         let (answer, heard) = oneshot::channel();

@@ -15,7 +15,7 @@ use openraft::{OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 
 use super::append::{self, AppendAnswers, lane_of};
 use super::connection::{Connection, Connections};
-use super::{Lane, convert};
+use super::{Lane, Recipient, convert};
 use crate::ReplicaId;
 use crate::adapter::{RaftSnapshot, SnapshotContent};
 use crate::raft_types::{Types, Vote};
@@ -92,8 +92,8 @@ impl RaftNetworkV2<Types> for Connection {
                 return Err(StreamingError::Unreachable(self.unreachable(&reason)));
             }
         };
-        let to = (self.group, self.replica);
-        let sent = self.peers.send_snapshot(to, &vote, (position, source));
+        let to = Recipient::new(self.group, self.replica);
+        let sent = self.peers.send_snapshot(to, &vote, position, source);
         tokio::select! {
             sent = sent => match sent {
                 Ok(vote) => Ok(SnapshotResponse::new(vote)),

@@ -12,24 +12,25 @@ use tokio::time::{Instant, sleep_until, timeout};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Endpoint;
 
-use super::{Peers, convert};
+use super::{Peers, Recipient, convert};
 use crate::limits::{
     PEER_CONNECT_WAIT_MAX, PEER_WINDOW_SIZE_BYTES, SNAPSHOT_BYTES_PER_SECOND_MAX,
     SNAPSHOT_INSTALL_WAIT_MAX, SNAPSHOT_PIECES_BUFFERED_MAX, SNAPSHOT_STALL_MAX,
 };
 use crate::raft_types::Vote;
 use crate::state_machine::{SnapshotPiece, SnapshotSource};
-use crate::{GroupId, ReplicaId};
 
 impl Peers {
     /// Sends it, waits until it is installed, and answers the other side's vote. The source is kept
     /// until then, and with it the log behind it.
     pub(super) async fn send_snapshot(
         &self,
-        (group, replica): (GroupId, ReplicaId),
+        to: Recipient,
         vote: &Vote,
-        (position, source): (Bytes, Box<dyn SnapshotSource>),
+        position: Bytes,
+        source: Box<dyn SnapshotSource>,
     ) -> Result<Vote, String> {
+        let Recipient { group, replica } = to;
         let address = self.address(group, replica);
         let address = address.map_err(|fault| fault.to_string())?;
         let Ok(_turn) = self.inner.snapshots.try_acquire() else {

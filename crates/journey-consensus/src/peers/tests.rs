@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 
 use crate::testing::{
-    TestCluster, TestMachine, applied, memory, payload, propose, proposed, timings, until,
+    Disk, TestCluster, TestMachine, applied, memory, payload, propose, proposed, timings, until,
 };
 use crate::{ConsensusError, GroupStart, ProposeOutcome, ReplicaId};
 
@@ -240,9 +240,9 @@ async fn lost_disk_does_not_come_back_under_its_id() {
             start: GroupStart::Resume,
             ..crate::GroupOptions::default()
         };
-        let group = (crate::GroupId::new(1), ReplicaId::new(lost));
+        let (group, replica) = (crate::GroupId::new(1), ReplicaId::new(lost));
         let refused = consensus
-            .start_group_with(group, options, Box::new(TestMachine::default()))
+            .start_group_with(group, replica, options, Box::new(TestMachine::default()))
             .await;
         assert!(
             matches!(refused, Err(ConsensusError::NothingToResume { .. })),
@@ -262,9 +262,12 @@ async fn node_of_another_cluster_at_a_known_address_is_not_taken_for_a_replica()
     let stranger = cluster
         .node_on(
             gone,
-            (GroupStart::Join, 8),
-            memory(),
-            TestMachine::default(),
+            GroupStart::Join,
+            8,
+            Disk {
+                engine: memory(),
+                machine: TestMachine::default(),
+            },
         )
         .await;
     let index = applied(cluster.group(leader), "one").await;
@@ -275,12 +278,7 @@ async fn node_of_another_cluster_at_a_known_address_is_not_taken_for_a_replica()
 }
 
 /// Three voters, one of them gone, and the log purged beyond what it has.
-async fn one_beyond_the_purged_log() -> (
-    TestCluster,
-    u64,
-    u64,
-    (journey_storage::MemoryEngine, TestMachine),
-) {
+async fn one_beyond_the_purged_log() -> (TestCluster, u64, u64, Disk) {
     let mut cluster = TestCluster::with_voters(3).await;
     let leader = cluster.leader_among(&[1, 2, 3]).await;
     applied(cluster.group(leader), "shared").await;
@@ -326,7 +324,8 @@ async fn crash_at_any_step_of_a_snapshot_leaves_a_replica_that_comes_back() {
         "before the switch",
         "after the switch",
     ] {
-        let (mut cluster, leader, behind, (engine, machine)) = one_beyond_the_purged_log().await;
+        let (mut cluster, leader, behind, Disk { engine, machine }) =
+            one_beyond_the_purged_log().await;
         let (tell, crashed) = tokio::sync::oneshot::channel();
         let tell = parking_lot::Mutex::new(Some(tell));
         let (release, released) = std::sync::mpsc::channel::<()>();
@@ -338,12 +337,15 @@ async fn crash_at_any_step_of_a_snapshot_leaves_a_replica_that_comes_back() {
             };
             // What the disk holds if the power fails right now; nothing goes on after it.
             let own = TestMachine(weak.upgrade().unwrap());
-            let disk = disk.crash(journey_storage::CrashPoint::Seeded(3));
-            assert!(tell.send((disk, own.restarted())).is_ok());
+            let disk = Disk {
+                engine: disk.crash(journey_storage::CrashPoint::Seeded(3)),
+                machine: own.restarted(),
+            };
+            assert!(tell.send(disk).is_ok());
             released.lock().recv().unwrap();
         };
         machine.0.lock().on_step = Some(crate::testing::StepHook(std::sync::Arc::new(hook)));
-        cluster.come_back(behind, (engine, machine)).await;
+        cluster.come_back(behind, Disk { engine, machine }).await;
         let disk = crashed.await.unwrap();
         cluster.nodes.remove(&behind);
         // The thread that stands in the hook stays there: what it would do next never happened.

@@ -23,32 +23,38 @@ struct World {
 }
 
 impl World {
-    fn founded(n_partitions: u32, place: (&str, u32)) -> Self {
+    fn founded(n_partitions: u32, zone: &str, weight: u32) -> Self {
         let node = NodeId::new(1);
         let mut world = Self {
             nodes: Vec::new(),
             table: PartitionTable::founded(n_partitions, node, ReplicaId::FIRST, 2),
             index: 2,
         };
-        world.add_node(1, place);
+        world.add_node(1, zone, weight);
         world
     }
 
     fn of(n_partitions: u32, places: &[(&str, u32)]) -> Self {
-        let mut world = Self::founded(n_partitions, places[0]);
-        for place in &places[1..] {
-            world.join(*place);
+        let (zone, weight) = places[0];
+        let mut world = Self::founded(n_partitions, zone, weight);
+        for (zone, weight) in &places[1..] {
+            world.join_at(zone, *weight);
         }
         world.settle();
         world
     }
 
-    fn join(&mut self, place: (&str, u32)) -> NodeId {
-        self.index += 1;
-        self.add_node(self.index, place)
+    fn join(&mut self) -> NodeId {
+        let (zone, weight) = NOWHERE;
+        self.join_at(zone, weight)
     }
 
-    fn add_node(&mut self, id: u64, (zone, weight): (&str, u32)) -> NodeId {
+    fn join_at(&mut self, zone: &str, weight: u32) -> NodeId {
+        self.index += 1;
+        self.add_node(self.index, zone, weight)
+    }
+
+    fn add_node(&mut self, id: u64, zone: &str, weight: u32) -> NodeId {
         self.nodes.push(NodeRecord {
             id: NodeId::new(id),
             version: id,
@@ -211,13 +217,13 @@ proptest! {
         let n_replicas = world.n_replicas();
         prop_assert_eq!(n_replicas, 3 * usize::try_from(n_partitions).unwrap());
         let mut twin = world.clone();
-        world.join(NOWHERE);
+        world.join();
         let n_moved = world.settle_slowly(seed);
         prop_assert!(n_moved <= n_replicas.div_ceil(n_nodes + 1) + 2, "{} moved", n_moved);
         world.assert_balanced();
         world.assert_leaders_are_spread();
         // The order in which nodes are told changes nothing.
-        twin.join(NOWHERE);
+        twin.join();
         twin.nodes.reverse();
         prop_assert_eq!(twin.settle_slowly(seed), n_moved);
         prop_assert_eq!(twin.table, world.table);
@@ -323,7 +329,7 @@ proptest! {
         for (change, position) in changes {
             let node = world.nodes[position % world.nodes.len()].id;
             match change {
-                0 => { world.join(("", 100 + u32::try_from(position).unwrap())); }
+                0 => { world.join_at("", 100 + u32::try_from(position).unwrap()); }
                 1 => world.set_state(node, NodeState::Down),
                 2 => world.set_state(node, NodeState::Draining),
                 _ => world.set_state(node, NodeState::Active),
@@ -351,7 +357,7 @@ proptest! {
 #[test]
 fn moves_are_throttled_and_lost_replicas_come_first() {
     let mut world = World::of(32, &[NOWHERE; 4]);
-    let taker = world.join(NOWHERE);
+    let taker = world.join();
     world.set_state(world.nodes[0].id, NodeState::Down);
     let steps = world.step();
     let to_taker = steps
@@ -375,7 +381,7 @@ fn moves_are_throttled_and_lost_replicas_come_first() {
 fn move_to_a_node_that_is_gone_is_taken_back() {
     let mut world = World::of(4, &[NOWHERE; 3]);
     let before = world.table.clone();
-    let taker = world.join(NOWHERE);
+    let taker = world.join();
     assert!(!world.step().is_empty());
     world.set_state(taker, NodeState::Down);
     let kept = world.step();

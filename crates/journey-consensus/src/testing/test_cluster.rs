@@ -74,6 +74,12 @@ pub(crate) struct TestCluster {
     pub(crate) nodes: BTreeMap<u64, Node>,
 }
 
+/// The durable state of a node that is not running.
+pub(crate) struct Disk {
+    pub(crate) engine: MemoryEngine,
+    pub(crate) machine: TestMachine,
+}
+
 impl TestCluster {
     /// One that founds the group, and others that join it and vote.
     pub(crate) async fn with_voters(n_voters: u64) -> Self {
@@ -108,7 +114,8 @@ impl TestCluster {
         engine: MemoryEngine,
         machine: TestMachine,
     ) {
-        let node = self.node_on(number, (start, 7), engine, machine).await;
+        let disk = Disk { engine, machine };
+        let node = self.node_on(number, start, 7, disk).await;
         self.nodes.insert(number, node);
     }
 
@@ -116,10 +123,11 @@ impl TestCluster {
     pub(crate) async fn node_on(
         &self,
         number: u64,
-        (start, cluster): (GroupStart, u64),
-        engine: MemoryEngine,
-        machine: TestMachine,
+        start: GroupStart,
+        cluster: u64,
+        disk: Disk,
     ) -> Node {
+        let Disk { engine, machine } = disk;
         let own = ReplicaId::new(number);
         let view = View {
             net: Arc::clone(&self.net),
@@ -147,7 +155,7 @@ impl TestCluster {
             ..GroupOptions::default()
         };
         let group = consensus
-            .start_group_with((GROUP, own), options, Box::new(machine.clone()))
+            .start_group_with(GROUP, own, options, Box::new(machine.clone()))
             .await
             .unwrap();
         Node {
@@ -159,23 +167,19 @@ impl TestCluster {
     }
 
     /// Ends a node as `kill -9` and a power cut together do; what it holds then.
-    pub(crate) fn kill(&mut self, number: u64) -> (MemoryEngine, TestMachine) {
+    pub(crate) fn kill(&mut self, number: u64) -> Disk {
         let node = self.nodes.remove(&number).unwrap();
         let (engine, machine) = (node.engine.clone(), node.machine.clone());
         // Nothing may be acknowledged after the disk is looked at.
         drop(node);
-        (
-            engine.crash(CrashPoint::Seeded(number)),
-            machine.restarted(),
-        )
+        Disk {
+            engine: engine.crash(CrashPoint::Seeded(number)),
+            machine: machine.restarted(),
+        }
     }
 
-    pub(crate) async fn come_back(
-        &mut self,
-        number: u64,
-        (engine, machine): (MemoryEngine, TestMachine),
-    ) {
-        self.start_on(number, GroupStart::Resume, engine, machine)
+    pub(crate) async fn come_back(&mut self, number: u64, disk: Disk) {
+        self.start_on(number, GroupStart::Resume, disk.engine, disk.machine)
             .await;
     }
 

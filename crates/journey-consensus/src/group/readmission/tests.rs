@@ -6,13 +6,16 @@ use journey_storage::CrashPoint;
 use wire::peer_request;
 
 use crate::ReplicaId;
-use crate::testing::{TestCluster, TestMachine, applied, until};
+use crate::testing::{Disk, TestCluster, applied, until};
 
 /// What a copy of that node's disk holds, taken while the node goes on.
-fn copy_of(cluster: &TestCluster, number: u64) -> (journey_storage::MemoryEngine, TestMachine) {
+fn copy_of(cluster: &TestCluster, number: u64) -> Disk {
     let node = &cluster.nodes[&number];
     let engine = node.engine.survivor(CrashPoint::Written);
-    (engine, node.machine.restarted())
+    Disk {
+        engine,
+        machine: node.machine.restarted(),
+    }
 }
 
 /// Whether that replica refuses to vote, and why.

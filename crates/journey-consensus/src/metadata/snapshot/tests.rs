@@ -16,7 +16,7 @@ use crate::{SnapshotPiece, SnapshotSink as _, SnapshotSource as _, StateMachine 
 
 const CHECKPOINT_INDEX: u64 = 90;
 
-fn document((revision, ordinal): (u64, u32), id: &str, source: String) -> Arc<StoredDocument> {
+fn document(revision: u64, ordinal: u32, id: &str, source: String) -> Arc<StoredDocument> {
     Arc::new(StoredDocument {
         kind: "journey".to_owned(),
         id: id.to_owned(),
@@ -54,10 +54,10 @@ fn checkpoint() -> Checkpoint {
     };
     state.map_mut().found(&founder, 4, 2);
     let long = "steps: # ".repeat(PIECE_SIZE_BYTES / 4);
-    state.add_revision(vec![document((1, 0), "short", "entry:".to_owned())], &[]);
+    state.add_revision(vec![document(1, 0, "short", "entry:".to_owned())], &[]);
     let published = vec![
-        document((2, 0), "long", long),
-        document((2, 1), "other", String::new()),
+        document(2, 0, "long", long),
+        document(2, 1, "other", String::new()),
     ];
     state.add_revision(published, &[]);
     Checkpoint {
