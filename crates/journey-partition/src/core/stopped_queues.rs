@@ -35,9 +35,15 @@ pub(crate) type StoppedQueues = BTreeMap<(WorkspaceId, Option<CustomerId>, Desti
 /// A command whose turn panicked or was too large.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FailedCommand<'a> {
-    pub(crate) command: &'a Command,
+    command: &'a Command,
     /// Whether this failure parks the customer.
-    pub(crate) parks: bool,
+    parks: bool,
+}
+
+impl<'a> FailedCommand<'a> {
+    pub(crate) const fn new(command: &'a Command, parks: bool) -> Self {
+        Self { command, parks }
+    }
 }
 
 impl PartitionCore {

@@ -108,10 +108,7 @@ impl PartitionCore {
         };
         if let Some(reason) = failed {
             let parks = self.customers.get_mut(idx).strike(stamp);
-            let failed = FailedCommand {
-                command: &command,
-                parks,
-            };
+            let failed = FailedCommand::new(&command, parks);
             let kept = self.decide_quarantine(&state, failed, &reason, context);
             let panicked = Panicked {
                 mail: Mail { command, origin },
