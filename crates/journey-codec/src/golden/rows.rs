@@ -192,18 +192,14 @@ pub(super) fn customer() -> CustomerState {
         goal: "bought".to_owned(),
         until: at(75),
     });
+    let claimed = EffectStatus::Claimed { until: at(95) };
     let retrying = EffectStatus::Retrying {
         retry_at: at(95),
         reason: "busy".to_owned(),
     };
     *state.outbox = BTreeMap::from([
         effect(6, "email", message(), EffectStatus::Open),
-        effect(
-            7,
-            "webhook:crm",
-            work(WorkKind::Call),
-            EffectStatus::Claimed { until: at(95) },
-        ),
+        effect(7, "webhook:crm", work(WorkKind::Call), claimed),
         effect(8, "queue:care", work(WorkKind::Task), retrying),
     ]);
     state.paused_turn = Some(Arc::new(PausedTurn {
