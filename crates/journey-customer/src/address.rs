@@ -11,26 +11,23 @@
 //!      ◄─── AddressStatus (push) ──────   another customer or an operator changed a restriction
 //! ```
 
-mod fact;
+pub(crate) mod fact;
 mod normalize;
+mod queries;
 mod request;
 mod restrictions;
 
 use std::collections::BTreeMap;
 
 use journey_types::{
-    AddressId, Channel, ClusterKey, CustomerId, CustomerKey, Sequence, Timestamp, WorkspaceId,
+    AddressId, ClusterKey, CustomerId, CustomerKey, Sequence, Timestamp, WorkspaceId,
 };
 
-pub use self::fact::AddressFact;
 pub use self::normalize::Address;
 pub use self::request::{AddressChange, AddressRequest, AddressStatus};
 pub use self::restrictions::{AddressSuppression, Restrictions, SuppressionReason};
-use crate::contact::Suppression;
-use crate::identity::RelayBody;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
-use crate::state::CustomerState;
 
 /// The state part for addresses. A customer uses `book`; an address record uses the other fields.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -114,34 +111,6 @@ impl Addresses {
             record.address = None;
         }
         erased
-    }
-}
-
-impl CustomerState {
-    /// Whether a request to the address record is unanswered. No message goes to the address then.
-    #[must_use]
-    pub fn awaits_lookup(&self, address: AddressId) -> bool {
-        let mut outgoing = self.identity.outgoing.iter();
-        outgoing
-            .any(|it| matches!(&it.body, RelayBody::ToAddress(request) if request.id == address))
-    }
-
-    /// Every suppression that applies to the customer, with its channel; `None` means all channels.
-    #[must_use]
-    pub fn suppressions(&self) -> Vec<(Option<Channel>, Suppression)> {
-        let of_channels = self.contact.suppressed.iter();
-        let of_channels = of_channels.map(|(channel, it)| (Some(channel.clone()), it.clone()));
-        let of_addresses = self.addresses.book.current.values().flat_map(|lookup| {
-            lookup.restrictions.suppressions.iter().map(|it| {
-                let suppression = Suppression {
-                    since: it.since,
-                    address: lookup.address.clone(),
-                    cause: it.reason.as_str().to_owned(),
-                };
-                (it.channel.clone(), suppression)
-            })
-        });
-        of_channels.chain(of_addresses).collect()
     }
 }
 

@@ -7,7 +7,7 @@
 mod timeline;
 
 use crate::fact::{Fact, FactBody};
-use crate::identity::attribute;
+use crate::identity::attribution::attribute;
 use crate::state::CustomerState;
 
 /// Changes the state by one fact.

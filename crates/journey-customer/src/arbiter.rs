@@ -15,101 +15,25 @@ mod caps;
 mod channel;
 mod consent;
 mod exclusive;
-mod expected_value;
 mod gate;
 mod moment;
 mod quiet_hours;
 mod recipient;
 mod recovery;
 
-use std::sync::Arc;
-
-use journey_model::{HoldAction, InboundPoint, MessageStep, Plan, SERVICE_PURPOSE, Step};
-use journey_types::{CapId, Channel, EffectKey, Timestamp};
+use journey_model::{HoldAction, InboundPoint, SERVICE_PURPOSE};
+use journey_types::{CapId, Channel, Timestamp};
 
 pub(crate) use self::caps::counted_until;
 pub use self::caps::{CapUse, cap_uses};
-pub use self::expected_value::ExpectedValues;
 pub(crate) use self::gate::{Clearance, Dispatch, gate, permission};
 pub(crate) use self::recipient::{address_on, address_traits, addresses_of, normalized_address_on};
-use crate::contact::GatheredMessage;
-use crate::effect::{FallbackScope, Request, UNREACHABLE};
-use crate::fact::InstanceRef;
+use crate::effect::UNREACHABLE;
+use crate::grant_text::grant_text;
+use crate::intent::{Intent, IntentOrigin};
 use crate::limits::{DIGEST_MESSAGES_MAX, DIGESTS_SIZE_BYTES_MAX};
 use crate::measure::Measure;
 use crate::turn::Turn;
-
-/// A message that a step asks for.
-#[derive(Debug, Clone)]
-pub(crate) struct Intent<'a> {
-    /// Who asks; it may have ended when a channel failed later.
-    pub(crate) instance: InstanceRef,
-    /// Its journey's version.
-    pub(crate) plan: &'a Plan,
-    /// At which step.
-    pub(crate) step: &'a Step,
-    /// What it asks for.
-    pub(crate) message: &'a MessageStep,
-    /// What the message sees of its instance.
-    pub(crate) scope: Arc<FallbackScope>,
-    /// Channels that failed for good for this intent.
-    pub(crate) failed_channels: Vec<Channel>,
-    /// How it came about.
-    pub(crate) origin: IntentOrigin,
-    /// What it was gathered from, where it was.
-    pub(crate) gathered: Option<Gathered>,
-    /// How many raised events led to it.
-    pub(crate) depth: u8,
-}
-
-/// Messages that a cap had gathered.
-#[derive(Debug, Clone)]
-pub(crate) struct Gathered {
-    /// Which cap.
-    pub(crate) cap: CapId,
-    /// One, or all that a digest says.
-    pub(crate) messages: Vec<Arc<GatheredMessage>>,
-}
-
-/// How an intent came about.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum IntentOrigin {
-    /// An instance came to a message step and waits there for the ruling.
-    Step {
-        /// From when on its wait counts.
-        since: Timestamp,
-    },
-    /// A channel failed for good, and the next one is asked for.
-    Fallback {
-        /// The effect that failed.
-        of: EffectKey,
-    },
-    /// A cap that gathers messages has come to free.
-    Digest,
-}
-
-impl Intent<'_> {
-    /// The step's request behind the intent.
-    pub(crate) fn request(&self) -> Request<'_> {
-        Request {
-            instance: self.instance.number,
-            journey: &self.instance.journey,
-            version: self.instance.version,
-            step: &self.step.id,
-            scope: Some(&self.scope),
-        }
-    }
-
-    /// The items, if the intent is for a digest of several.
-    pub(crate) fn digest(&self) -> Option<&Gathered> {
-        self.gathered.as_ref().filter(|it| it.messages.len() > 1)
-    }
-
-    /// Whether the instance stands at the step until this is ruled on.
-    pub(crate) const fn holds_its_instance(&self) -> bool {
-        matches!(self.origin, IntentOrigin::Step { .. })
-    }
-}
 
 /// What becomes of one intent.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -278,16 +202,6 @@ pub(crate) fn rule(turn: &Turn<'_>, intent: &Intent<'_>) -> Ruling {
         n_fallbacks: n_channels - 1,
         held,
     }
-}
-
-/// The stored explanation of a grant. It is the timeline's only record of the purpose.
-fn grant_text(purpose: &str, channel_choice: &str) -> String {
-    format!("purpose {purpose}; {channel_choice}")
-}
-
-/// The purpose in a [`grant_text`].
-pub(crate) fn purpose_of_grant(text: &str) -> Option<&str> {
-    text.strip_prefix("purpose ")?.split(';').next()
 }
 
 /// A fallback has no instance that could wait for a cap, so it is granted and waits at the gate.

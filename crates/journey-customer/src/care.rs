@@ -4,9 +4,9 @@
 //! result, and time alone writes nothing.
 
 mod counts;
-mod dwell;
+pub(crate) mod dwell;
 mod emotion;
-mod fact;
+pub(crate) mod fact;
 mod struggle;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -16,9 +16,7 @@ use journey_model::{CareField, CareRules, Detector};
 use journey_types::{EventName, TimeSpan, Timestamp, Value};
 
 pub use self::counts::{CareCounts, NextMove, StepCare, SurveyCounts};
-pub use self::dwell::DwellNorms;
 pub use self::emotion::{CurvePoint, Emotion};
-pub use self::fact::CareFact;
 pub use self::struggle::{Episode, Evidence, Struggles};
 use crate::limits::{INTENT_SCORE_MIN, VISIT_GAP_MAX};
 use crate::measure::{Measure, RECORD_SIZE_BYTES};

@@ -4,16 +4,14 @@ use std::sync::Arc;
 
 use journey_types::{
     CustomerEvent, EffectKey, Generation, InstanceNumber, JourneyId, Sequence, StepId, Timestamp,
-    Value,
 };
 
-use crate::effect::OutboxRow;
+use crate::effect::{OutboxRow, Outcome};
 use crate::entry::Enrollment;
-use crate::history::EarlierEvents;
+use crate::history::{EarlierEvents, IngestMode};
 use crate::identity::RelayMessage;
 use crate::incident::IncidentRef;
 use crate::instance::Instance;
-use crate::measure::Measure;
 
 /// A request to one customer. The partition calls `decide` with it; followers never see it.
 #[derive(Debug, Clone, PartialEq)]
@@ -207,52 +205,6 @@ impl Command {
     }
 }
 
-/// How an event takes part.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum IngestMode {
-    /// Enters, wakes, sends.
-    Live,
-    /// Updates profile and aggregates; enters nothing, wakes nothing, sends nothing.
-    History,
-}
-
-/// What a worker says of an effect.
-#[derive(Debug, Clone, PartialEq)]
-pub enum Outcome {
-    /// A message was handed to the channel. Terminal.
-    Sent,
-    /// A message arrived at the customer. Terminal.
-    Delivered,
-    /// A call or task is done. Terminal.
-    Completed {
-        /// Its answer: what `vars.<step>` becomes.
-        result: Value,
-    },
-    /// Failed for good: of a message, the next channel is tried; of a call or task, its step fails.
-    /// Terminal.
-    FailedForGood {
-        /// The worker's words, at most 512 bytes (longer ones are cut).
-        reason: String,
-    },
-    /// Failed for now: offered again not before `retry_at`.
-    FailedForNow {
-        /// The worker's words, at most 512 bytes (longer ones are cut).
-        reason: String,
-        /// From when it is offered again. In a command: the earliest instant that the worker asks
-        /// for (`Retry-After`), or one that has passed; the partition takes the later of it and its
-        /// own backoff.
-        retry_at: Timestamp,
-    },
-    /// Whoever held the claim did not act on it and never will: offered again, and nothing of the
-    /// retry budget is taken.
-    Returned {
-        /// From when it is offered again; `None`: at once. In a command: the earliest instant that
-        /// the worker asks for; the partition takes the later of it and a pause that grows with
-        /// every return in a row.
-        retry_at: Option<Timestamp>,
-    },
-}
-
 /// The answer to a command that was not rejected. Released only when everything it depends on is
 /// applied.
 #[derive(Debug, Clone, PartialEq)]
@@ -330,108 +282,8 @@ pub enum Reply {
     },
 }
 
-/// A command refused by the domain: deterministic, and nothing changed.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Rejection {
-    /// Too many remembered event ids in the window.
-    #[error(
-        "HOT_CUSTOMER: this customer has {n_ids} event ids in the last 7 days, which is the limit for deduplication; slow its producer down"
-    )]
-    TooManyEventIds {
-        /// How many.
-        n_ids: usize,
-    },
-    /// The customer's state would outgrow its bound.
-    #[error(
-        "CUSTOMER_TOO_LARGE: the state of this customer would take {size_bytes} bytes, at most 1 MiB is allowed"
-    )]
-    StateTooLarge {
-        /// How much.
-        size_bytes: usize,
-    },
-    /// The event itself is not acceptable.
-    #[error("{reason}")]
-    EventRefused {
-        /// Starts with the reason's code, such as `occurred_in_future`.
-        reason: String,
-    },
-    /// The enroll call is not acceptable.
-    #[error("{code}: {reason}")]
-    EnrollRefused {
-        /// The reason code, such as `no_api_entry`.
-        code: &'static str,
-        /// The description.
-        reason: String,
-    },
-    /// The outcome does not fit the effect.
-    #[error("{reason}")]
-    OutcomeUnfit {
-        /// What was said of what, and what to say instead.
-        reason: String,
-    },
-    /// It is not there (any more).
-    #[error(
-        "no such dead letter or quarantined command: it was replayed, was discarded, has expired or never existed"
-    )]
-    NoSuchIncident,
-    /// It is there, but to try it again makes no sense.
-    #[error("it cannot be replayed: {reason}")]
-    NotReplayable {
-        /// Why, and what to do instead.
-        reason: String,
-    },
-    /// A command panicked, and there is no room to keep it.
-    #[error("the quarantine is full: replay or discard its commands")]
-    QuarantineFull,
-    /// The customer was erased.
-    #[error(
-        "ERASED: this customer was erased at {at} and accepts no events; if the customer has returned, run `journeyctl customer readmit` to accept later events"
-    )]
-    Erased {
-        /// When.
-        at: Timestamp,
-    },
-    /// The customer was readmitted, but the event occurred before the erasure.
-    #[error(
-        "ERASED: the event occurred before this customer was erased at {at}; only later events are accepted, so do not send it again"
-    )]
-    BeforeErasure {
-        /// The time of the erasure.
-        at: Timestamp,
-    },
-    /// It has to wait for something that happens between identifiers.
-    #[error("IDENTITY_BUSY: {reason}; send it again")]
-    NotNow {
-        /// For what.
-        reason: &'static str,
-    },
-    /// What is asked of an identifier cannot be done.
-    #[error("{reason}")]
-    IdentityRefused {
-        /// Why.
-        reason: String,
-    },
-    /// The effect cannot be claimed at the moment.
-    #[error("the effect cannot be claimed: {reason}")]
-    NotClaimable {
-        /// Why: claimed by another, waiting for its retry, behind an earlier one of its channel, or
-        /// gone.
-        reason: &'static str,
-    },
-}
-
-impl Measure for Outcome {
-    fn size_bytes(&self) -> usize {
-        match self {
-            Self::Sent | Self::Delivered | Self::Returned { .. } => 0,
-            Self::Completed { result } => result.size_bytes(),
-            Self::FailedForGood { reason } | Self::FailedForNow { reason, .. } => reason.len(),
-        }
-    }
-}
-
-impl Rejection {
-    pub(crate) const fn not_now(reason: &'static str) -> Self {
-        Self::NotNow { reason }
+impl From<RelayMessage> for Command {
+    fn from(message: RelayMessage) -> Self {
+        Self::Receive(Arc::new(message))
     }
 }

@@ -2,6 +2,7 @@
 
 mod consent;
 mod digest;
+pub(crate) mod fact;
 pub(crate) mod spelling;
 mod statement;
 mod tracking;
@@ -9,19 +10,14 @@ mod tracking;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_types::{
-    CapId, Channel, EffectKey, InstanceNumber, JourneyId, MessageStatus, StepId, Timestamp,
-};
+use journey_types::{CapId, Channel, EffectKey, JourneyId, Timestamp};
 
 use crate::address::Address;
-use crate::counts::Count;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
-use crate::state::CustomerState;
-use crate::traces::{Change, Traces};
 
 pub use self::consent::{ALL_JOURNEYS, ConsentAnswer, ConsentScope};
-pub use self::digest::{Digest, DigestItems, GatheredMessage};
+pub use self::digest::Digest;
 pub use self::statement::{ConsentStatement, ConsentWarning};
 pub use self::tracking::TrackedMessage;
 
@@ -125,199 +121,6 @@ impl MeasureInMemory for Contact {
         self.size_bytes()
             + n_records * 2 * size_of::<CountedMessage>()
             + self.messages.len() * size_of::<TrackedMessage>()
-    }
-}
-
-/// What may be said to the customer changed, or something was said that counts.
-#[derive(Debug, Clone, PartialEq)]
-pub enum ContactFact {
-    /// The customer agreed or refused.
-    ConsentAnswered {
-        /// To what.
-        scope: ConsentScope,
-        /// The answer.
-        answer: ConsentAnswer,
-    },
-    /// An identifier of a merged customer gave an answer that another identifier has superseded.
-    /// The answer counts again after a split.
-    AnswerKeptForSplit {
-        /// The scope of the answer.
-        scope: ConsentScope,
-        /// The answer.
-        answer: ConsentAnswer,
-    },
-    /// An address is no use any more.
-    AddressSuppressed {
-        /// On which channel.
-        channel: Channel,
-        /// Which; `None` where nobody has named one.
-        address: Option<String>,
-        /// What happened.
-        cause: String,
-    },
-    /// A channel is used again.
-    SuppressionLifted {
-        /// Which.
-        channel: Channel,
-    },
-    /// A message was dispatched, and caps count it from now on.
-    MessageCounted {
-        /// Which.
-        effect: EffectKey,
-        /// Until when the last of them does.
-        until: Timestamp,
-        /// Of which journey.
-        journey: JourneyId,
-        /// For which purpose.
-        purpose: String,
-        /// On which channel.
-        channel: Channel,
-    },
-    /// A message waits for others until its cap frees; its instance goes on.
-    MessageGathered {
-        /// Which cap.
-        cap: CapId,
-        /// When all of them are sent.
-        due_at: Timestamp,
-        /// What stood in its way.
-        reason: String,
-        /// The message.
-        message: Arc<GatheredMessage>,
-    },
-    /// What a cap has gathered is ruled on now.
-    DigestDue {
-        /// Which cap.
-        cap: CapId,
-    },
-    /// An instance ended before its time: what was gathered of it will not go out.
-    GatheredWithdrawn {
-        /// Which.
-        instance: InstanceNumber,
-    },
-    /// Items were taken out of every digest, including digests that are already rendered.
-    ItemsWithdrawn {
-        /// The instance that asked for the items.
-        instance: InstanceNumber,
-        /// The steps that asked.
-        steps: Vec<StepId>,
-        /// The cause, for the timeline.
-        reason: String,
-    },
-    /// A message got a new status.
-    StatusChanged {
-        /// The message.
-        effect: EffectKey,
-        /// The status until now; `None` for a new message.
-        from: Option<MessageStatus>,
-        /// The message with its new status.
-        message: Arc<TrackedMessage>,
-    },
-    /// The timeline entry for an opt-out that was applied in its widest sense.
-    OptOutWidened {
-        /// The part of the event that was not understood.
-        warning: String,
-    },
-}
-
-impl ContactFact {
-    /// An instance has gone on, and its message waits with others.
-    fn traces_of_gathered<'f>(message: &'f GatheredMessage, reason: &'f str) -> Traces<'f> {
-        let step = &message.step;
-        Traces::of(&message.instance, Count::MessageDeferred { step, reason })
-    }
-
-    pub(crate) fn traces(&self) -> Traces<'_> {
-        match self {
-            Self::ConsentAnswered { scope, .. } => Traces::new()
-                .told()
-                .changing(Change::Consent)
-                .carrying(&scope.purpose),
-            Self::AddressSuppressed { address, cause, .. } => {
-                Traces::new().told().carrying(address).and_carrying(cause)
-            }
-            Self::SuppressionLifted { .. } => Traces::new().told(),
-            Self::MessageCounted { purpose, .. } => Traces::new().carrying(purpose),
-            Self::MessageGathered {
-                reason, message, ..
-            } => Self::traces_of_gathered(message, reason).carrying(message),
-            Self::DigestDue { .. } | Self::AnswerKeptForSplit { .. } => Traces::new(),
-            Self::GatheredWithdrawn { instance } | Self::ItemsWithdrawn { instance, .. } => {
-                Traces::new().told_of(*instance)
-            }
-            Self::StatusChanged { from, message, .. } => {
-                let count = Count::StatusChanged(*from, message);
-                let traces = Traces::new().counting(&message.journey, message.version, count);
-                traces.carrying(message)
-            }
-            Self::OptOutWidened { warning } => Traces::new().told().carrying(warning),
-        }
-    }
-
-    pub(crate) fn apply(&self, state: &mut CustomerState) {
-        let stamp = state.stamp;
-        let contact = &mut *state.contact;
-        match self {
-            Self::ConsentAnswered { scope, answer } => contact.remember(scope, *answer),
-            Self::AddressSuppressed {
-                channel,
-                address,
-                cause,
-            } => {
-                let suppression = Suppression {
-                    since: stamp,
-                    address: address.clone(),
-                    cause: cause.clone(),
-                };
-                contact.suppressed.insert(channel.clone(), suppression);
-            }
-            Self::SuppressionLifted { channel } => {
-                contact.suppressed.remove(channel);
-            }
-            Self::MessageCounted {
-                effect,
-                until,
-                journey,
-                purpose,
-                channel,
-            } => {
-                contact.counted.retain(|_, counted| counted.until > stamp);
-                let counted = CountedMessage {
-                    at: stamp,
-                    until: *until,
-                    journey: journey.clone(),
-                    purpose: purpose.clone(),
-                    channel: channel.clone(),
-                };
-                contact.counted.insert(*effect, counted);
-            }
-            Self::MessageGathered {
-                cap,
-                due_at,
-                message,
-                ..
-            } => digest::gather(&mut contact.digests, cap, *due_at, message),
-            Self::DigestDue { cap } => {
-                contact.digests.remove(cap);
-            }
-            Self::GatheredWithdrawn { instance } => {
-                digest::withdraw(&mut contact.digests, |it| it.instance.number == *instance);
-            }
-            Self::ItemsWithdrawn {
-                instance, steps, ..
-            } => digest::withdraw_everywhere(state, *instance, steps),
-            Self::StatusChanged {
-                effect, message, ..
-            } => tracking::track(state, *effect, message),
-            Self::OptOutWidened { .. } | Self::AnswerKeptForSplit { .. } => {}
-        }
-    }
-}
-
-/// Gives a message back to the caps: it did not go out.
-pub(crate) fn uncount(state: &mut CustomerState, effect: EffectKey) {
-    // Looking makes no copy of what others share.
-    if state.contact.counted.contains_key(&effect) {
-        state.contact.counted.remove(&effect);
     }
 }
 

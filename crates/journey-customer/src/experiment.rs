@@ -4,22 +4,16 @@
 //! have the same time to reach a goal, however long their steps take and however often somebody
 //! comes back.
 
-mod canary_places;
-mod tally;
+pub(crate) mod canary_places;
+pub(crate) mod fact;
+pub(crate) mod tally;
 
 use std::collections::BTreeMap;
 
 use journey_model::Canary;
-use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, Timestamp};
+use journey_types::InstanceNumber;
 
-pub use self::canary_places::CanaryPlaces;
-pub(crate) use self::tally::Tally;
-use crate::counts::Count;
-use crate::fact::InstanceRef;
-use crate::frozen::PARTICIPATIONS_MAX;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
-use crate::state::CustomerState;
-use crate::traces::Traces;
 
 /// Names an arm of a journey's experiment, or of its holdout.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -141,125 +135,5 @@ impl ArmResults {
         self.value_squares = self.value_squares.saturating_add(*value_squares);
         self.messages += messages;
         self.withdrawn += withdrawn;
-    }
-}
-
-/// Something fell to a customer by chance, or came of it.
-#[derive(Debug, Clone, PartialEq)]
-pub enum ExperimentFact {
-    /// An instance was drawn into an arm.
-    ArmDrawn {
-        /// Which instance.
-        instance: InstanceRef,
-        /// Which arm.
-        arm: ArmRef,
-        /// Whether the customer counts for it from now on, with this instance.
-        is_first: bool,
-        /// Until when goals count that else would until the instance ends: as long in every arm.
-        goals_until: Timestamp,
-    },
-    /// What a turn adds to the results of arms.
-    ResultsCounted {
-        /// Of which journey.
-        journey: JourneyId,
-        /// Of which version.
-        version: DefinitionVersion,
-        /// By arm.
-        results: BTreeMap<ArmRef, ArmResults>,
-    },
-}
-
-impl ExperimentFact {
-    pub(crate) fn traces(&self) -> Traces<'_> {
-        match self {
-            Self::ArmDrawn {
-                instance,
-                arm,
-                is_first,
-                ..
-            } => {
-                let count = Count::ArmDrawn {
-                    arm,
-                    is_first: *is_first,
-                };
-                let traces = Traces::new().counting(&instance.journey, instance.version, count);
-                // Whom a journey holds out is told by the entry.
-                if arm.is_of_holdout() {
-                    traces
-                } else {
-                    traces.told_of(instance.number)
-                }
-            }
-            Self::ResultsCounted {
-                journey,
-                version,
-                results,
-            } => Traces::new().counting(journey, *version, Count::Results(results)),
-        }
-    }
-
-    pub(crate) fn apply(&self, state: &mut CustomerState) {
-        match self {
-            Self::ArmDrawn {
-                instance,
-                arm,
-                is_first,
-                goals_until,
-            } => {
-                if *is_first {
-                    take_part(state, instance, arm);
-                }
-                let running = state.instances.get_mut(&instance.number);
-                let running = running.map(std::sync::Arc::make_mut);
-                for until in running
-                    .into_iter()
-                    .flat_map(|it| it.open_goals.values_mut())
-                {
-                    until.get_or_insert(*goals_until);
-                }
-            }
-            Self::ResultsCounted {
-                journey, results, ..
-            } => {
-                let Some(memory) = state.journeys.memories.get_mut(journey) else {
-                    return;
-                };
-                for (arm, results) in results {
-                    let part = memory.participations.get_mut(&arm.experiment);
-                    if let Some(part) = part.filter(|part| part.phase == arm.phase) {
-                        let value = i64::try_from(results.value_micros).unwrap_or_default();
-                        part.value_micros = part.value_micros.saturating_add(value);
-                        part.was_upset |= results.upset > 0;
-                        part.has_failed |= results.failed > 0;
-                    }
-                }
-            }
-        }
-    }
-}
-
-/// Remembers a customer's part in an experiment; those longest ago make room.
-fn take_part(state: &mut CustomerState, instance: &InstanceRef, arm: &ArmRef) {
-    let memory = state
-        .journeys
-        .memories
-        .get_or_default(instance.journey.clone());
-    let participations = &mut memory.participations;
-    participations.insert(
-        arm.experiment.clone(),
-        Participation {
-            phase: arm.phase,
-            arm: arm.arm.clone(),
-            instance: instance.number,
-            value_micros: 0,
-            has_failed: false,
-            was_upset: false,
-        },
-    );
-    if participations.len() > PARTICIPATIONS_MAX {
-        let oldest = participations.iter().min_by_key(|(_, part)| part.instance);
-        if let Some(oldest) = oldest.map(|(experiment, _)| experiment.clone()) {
-            participations.remove(&oldest);
-        }
     }
 }

@@ -5,25 +5,25 @@
 //! Facts come in families, one directory each: with what they hold, what they do to the state, and
 //! what they mean to others ([`Traces`]).
 
-use journey_types::{
-    DefinitionVersion, Generation, InstanceNumber, JourneyId, Sequence, Timestamp,
-};
+use journey_types::{Generation, Sequence, Timestamp};
 
-use crate::care::CareFact;
-use crate::contact::ContactFact;
-use crate::effect::EffectFact;
-use crate::entry::EntryFact;
-use crate::experiment::ExperimentFact;
-use crate::history::HistoryFact;
-use crate::identity::IdentityFact;
-use crate::incident::IncidentFact;
-use crate::instance::InstanceFact;
-use crate::paused_turn::TurnFact;
-use crate::profile::ProfileFact;
-use crate::standing::StandingFact;
-use crate::steering::SteeringFact;
+use crate::address::fact::AddressFact;
+use crate::care::fact::CareFact;
+use crate::contact::fact::ContactFact;
+use crate::effect::fact::EffectFact;
+use crate::entry::fact::EntryFact;
+use crate::experiment::fact::ExperimentFact;
+use crate::history::fact::HistoryFact;
+use crate::identity::fact::IdentityFact;
+use crate::incident::fact::IncidentFact;
+use crate::instance::branch::BranchFact;
+use crate::instance::fact::InstanceFact;
+use crate::learning::fact::LearningFact;
+use crate::paused_turn::fact::TurnFact;
+use crate::profile::fact::ProfileFact;
+use crate::standing::fact::StandingFact;
+use crate::steering::fact::SteeringFact;
 use crate::traces::Traces;
-use crate::{AddressFact, BranchFact, LearningFact};
 
 /// One fact.
 #[derive(Debug, Clone, PartialEq)]
@@ -119,17 +119,4 @@ families! {
     Steering(SteeringFact), Address(AddressFact),
     Identity(IdentityFact), Care(CareFact),
     Branch(BranchFact), Learning(LearningFact), Turn(TurnFact)
-}
-
-/// Names an instance together with its journey, so that counts per journey and version can be kept
-/// from the facts alone, without the customer's state (a replica replays facts of customers whose
-/// rows are already ahead).
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct InstanceRef {
-    /// Its number.
-    pub number: InstanceNumber,
-    /// Of which journey.
-    pub journey: JourneyId,
-    /// Of which version.
-    pub version: DefinitionVersion,
 }

@@ -15,44 +15,39 @@
 //! ```
 
 mod assignments;
+pub(crate) mod attribution;
 mod disown;
-mod fact;
+pub(crate) mod fact;
 mod holdings;
 mod lane;
+mod queries;
 mod recent;
 mod relay_message;
-mod remains;
+pub(crate) mod remains;
 mod rename;
 mod renumber;
 mod share;
+mod stretch;
 mod unite;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use journey_types::{
-    AggregateId, CatalogRevision, CustomerEvent, CustomerId, DefinitionVersion, EffectKey,
-    JourneyId, Sequence, Timestamp,
+    AggregateId, CatalogRevision, CustomerEvent, CustomerId, DefinitionVersion, JourneyId,
+    Sequence, Timestamp,
 };
 
 pub use self::assignments::Assignment;
-pub use self::disown::Stretch;
-pub use self::fact::{IdentityChange, IdentityFact};
 pub use self::holdings::Holdings;
 pub use self::lane::RelayLane;
 pub use self::recent::RecentEvent;
 pub(crate) use self::recent::evicted;
 pub use self::relay_message::{Join, RelayBody, RelayMessage, Transfer};
-pub use self::remains::Remains;
 pub use self::share::Share;
-pub(crate) use self::share::attribute;
+pub use self::stretch::Stretch;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
-use crate::state::CustomerState;
-use crate::timeline::{Timeline, TimelineItem};
-
-/// The trait that lists identifiers which may be this person's, and are not merged.
-pub const ALSO_KNOWN_AS: &str = "also_known_as";
 
 /// The source of what a customer says in her privacy page.
 pub const OWN_SOURCE: &str = "customer";
@@ -79,7 +74,7 @@ pub struct Identity {
     pub moved_versions: Option<(Timestamp, BTreeSet<(JourneyId, DefinitionVersion)>)>,
     /// What an erasure has left.
     pub erasure: Erasure,
-    /// Whether only its [`Remains`] are kept, under its pseudonym.
+    /// Whether only its [`Remains`](remains::Remains) are kept, under its pseudonym.
     pub is_pseudonymized: bool,
     /// Identifiers that were its members and have left, by a split or with all its holdings.
     pub hosted: BTreeMap<CustomerId, Stretch>,
@@ -179,85 +174,6 @@ pub struct Erasure {
     pub forgets_after: Option<Sequence>,
     /// Up to which fact and stamp no file may keep anything of it.
     pub forgotten: Option<(Sequence, Timestamp)>,
-}
-
-impl CustomerState {
-    /// The stronger identifier that has all of this one, if it is merged.
-    #[must_use]
-    pub fn merged_into(&self) -> Option<&CustomerId> {
-        self.identity
-            .link
-            .as_ref()
-            .filter(|link| !link.is_leaving)
-            .map(|link| &link.to)
-    }
-
-    /// Whether this is a customer, not a merged or erased identifier or an address record.
-    #[must_use]
-    pub fn is_person(&self) -> bool {
-        self.merged_into().is_none()
-            && !self.identity.erasure.is_tombstone
-            && !self.key.is_address_record()
-    }
-
-    /// The other identifiers that lead to this person.
-    pub fn identifiers(&self) -> impl Iterator<Item = &CustomerId> {
-        let members = self.identity.merges.members.iter();
-        members
-            .filter(|(_, member)| !member.is_former)
-            .map(|(id, _)| id)
-    }
-
-    /// Whether what came here under an identifier is this person's: not so once it is split off.
-    #[must_use]
-    pub fn owns_past_of(&self, identifier: &str) -> bool {
-        self.key.customer.as_str() == identifier
-            || self.identity.merges.members.contains_key(identifier)
-    }
-
-    /// Whether an event is hers still that she took in by this fact, and that was sent for that identifier.
-    #[must_use]
-    pub fn keeps(&self, sent_for: &CustomerId, sequence: Sequence) -> bool {
-        let identity = &self.identity;
-        // A device that was split off and follows her later brings no past.
-        let has_left = identity.hosted.get(sent_for);
-        let has_left = has_left.is_some_and(|it| sequence <= it.through);
-        let member = identity.merges.members.get(sent_for);
-        *sent_for == self.key.customer || member.is_some_and(|it| it.has_past || !has_left)
-    }
-
-    /// Its timeline items as a person may see them: without what may tell of somebody who was split
-    /// off.
-    #[must_use]
-    pub fn timeline_items_for(&self, person: &Self, segments: &[Timeline]) -> Vec<TimelineItem> {
-        let (mut state, mut segments) = (self.clone(), segments.to_vec());
-        for (id, stretch) in &self.identity.hosted {
-            if !person.owns_past_of(id.as_str()) {
-                let lines = segments.iter_mut().chain([&mut state.timeline]);
-                lines.for_each(|it| it.leave_out(stretch));
-            }
-        }
-        state.timeline_items(&segments)
-    }
-
-    /// The key that an effect of this emitter has here.
-    #[must_use]
-    pub fn effect_key(&self, emitter: &CustomerId, sequence: Sequence) -> Option<EffectKey> {
-        let mut emitters = [(&0, &self.key.customer)]
-            .into_iter()
-            .chain(&self.identity.merges.emitters);
-        let (&origin, _) = emitters.find(|(_, known)| *known == emitter)?;
-        Some(EffectKey { origin, sequence })
-    }
-
-    /// Where an effect of this emitter went, unless it has come back.
-    #[must_use]
-    pub fn effect_went_to(&self, emitter: &CustomerId, sequence: Sequence) -> Option<&CustomerId> {
-        let mut moved = self.identity.moved_effects.iter();
-        moved
-            .rfind(|it| it.emitter == *emitter && it.sequence == sequence)
-            .map(|it| &it.to)
-    }
 }
 
 impl Empty for Identity {

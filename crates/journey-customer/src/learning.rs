@@ -7,24 +7,22 @@
 //! ```
 
 mod choice;
-mod fact;
+pub(crate) mod fact;
 mod habits;
 mod model;
+mod queries;
 mod sums;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use journey_model::Ask;
 use journey_types::{EventName, InstanceNumber, JourneyId, Timestamp, Value};
 
 pub use self::choice::{Choice, Question, RankedArm};
 pub(crate) use self::choice::{ChoiceInputs, rank};
-pub use self::fact::LearningFact;
 pub use self::habits::Habit;
 pub use self::model::{ArmStanding, Learned, Model, half_width};
 pub use self::sums::{ModelKey, Sums};
-use crate::CustomerState;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};
 
@@ -90,22 +88,6 @@ impl Learning {
             .habits
             .into_iter()
             .for_each(|(name, habit)| self.add_habit(name, habit));
-    }
-}
-
-impl CustomerState {
-    /// The trait that an `ask` would ask for now.
-    pub(crate) fn next_question<'a>(&self, ask: &'a Ask) -> Option<&'a str> {
-        let is_missing = |name: &String| {
-            self.profile
-                .traits
-                .get(name)
-                .is_none_or(|it| *it == Value::Null || it.as_text() == Some(""))
-        };
-        ask.traits
-            .iter()
-            .find(|it| is_missing(it) && !self.learning.asked.contains_key(*it))
-            .map(String::as_str)
     }
 }
 

@@ -12,12 +12,21 @@
 //! Entry points: [`decide()`] and [`apply()`]. `turn/` runs a turn, `step/` implements each kind of
 //! step, and `arbiter/` applies the rules that span journeys.
 //!
-//! Each topic has one module with its facts, its part of the state and the code that applies those
-//! facts: `profile`, `history`, `entry`, `instance`, `effect`, `contact`, `address`, `experiment`,
-//! `incident`, `standing`, `steering`, `identity`, `care`, `learning` and `paused_turn`.
+//! Each topic has one module: `profile`, `history`, `entry`, `instance`, `effect`, `contact`,
+//! `address`, `experiment`, `incident`, `standing`, `steering`, `identity`, `care`, `learning` and
+//! `paused_turn`. The module defines the topic's part of the state and does not import
+//! [`CustomerState`]. Its submodules hold the topic's facts (`fact.rs`) and the code that reads or
+//! changes the whole state.
 
 mod command;
+mod decision;
+mod expected_value;
 mod fact;
+mod grant_text;
+mod instance_ref;
+mod intent;
+mod preview;
+mod rejection;
 mod state;
 
 mod profile;
@@ -78,73 +87,94 @@ mod packed_map;
 mod part;
 mod phrases;
 
+pub use address::fact::AddressFact;
 pub use address::{
-    Address, AddressBook, AddressChange, AddressFact, AddressLookup, AddressRecord, AddressRequest,
+    Address, AddressBook, AddressChange, AddressLookup, AddressRecord, AddressRequest,
     AddressStatus, AddressSuppression, Addresses, Holder, Restrictions, SuppressionReason,
 };
 pub use apply::apply;
-pub use arbiter::{CapUse, ExpectedValues, cap_uses};
+pub use arbiter::{CapUse, cap_uses};
+pub use care::dwell::DwellNorms;
+pub use care::fact::CareFact;
 pub use care::{
-    Care, CareCounts, CareFact, CurvePoint, DwellNorms, Emotion, Episode, Evidence, IntentScore,
-    Level, NextMove, Sighting, StepCare, Struggles, SurveyCounts,
+    Care, CareCounts, CurvePoint, Emotion, Episode, Evidence, IntentScore, Level, NextMove,
+    Sighting, StepCare, Struggles, SurveyCounts,
 };
-pub use command::{Command, IngestMode, Outcome, ParkedInstances, Rejection, Reply};
+pub use command::{Command, ParkedInstances, Reply};
+pub use contact::fact::ContactFact;
 pub use contact::{
     ALL_JOURNEYS, ConsentAnswer, ConsentScope, ConsentStatement, ConsentWarning, Contact,
-    ContactFact, CountedMessage, Digest, DigestItems, GatheredMessage, Suppression, TrackedMessage,
+    CountedMessage, Digest, Suppression, TrackedMessage,
 };
 pub use counts::{
     Count, Durations, JourneyCounts, OTHER_SKIP_REASONS, SkipCount, SkipReasonLine, SkipReasons,
     StatusCounts, StatusKey, StepCounts, TransferCount, skip_reason_order,
 };
-pub use decide::{DecideContext, Decision, Wave, decide, look_up_id};
+pub use decide::{decide, look_up_id};
+pub use decision::{DecideContext, Decision, Wave};
 pub use dedupe::{Dedupe, DedupeChunk, IdPlace, IdSegment, Lookup, RowsOfIds};
 pub use delivery::{DeliverySettings, RetryBudget};
+pub use effect::DigestItems;
+pub use effect::GatheredMessage;
+pub use effect::Outcome;
+pub use effect::fact::{EffectFact, MessageGranted, WorkEmitted};
 pub use effect::{
-    Attempt, EffectBody, EffectFact, EffectStatus, FallbackScope, MessageBody, MessageGranted,
-    MessageRef, Outbox, OutboxRow, Recipient, WorkBody, WorkEmitted, WorkKind,
+    Attempt, EffectBody, EffectStatus, FallbackScope, MessageBody, MessageRef, Outbox, OutboxRow,
+    Recipient, WorkBody, WorkKind,
 };
-pub use entry::{
-    EndedJourney, Enrollment, EntryFact, EntrySource, JourneyMemory, Journeys, WatchedGoal,
-};
-pub use experiment::{ArmRef, ArmResults, CanaryPlaces, ExperimentFact, Participation};
-pub use fact::{Fact, FactBody, InstanceRef};
-pub use history::{Aggregate, EarlierEvents, Feed, History, HistoryFact};
+pub use entry::fact::EntryFact;
+pub use entry::{EndedJourney, Enrollment, EntrySource, JourneyMemory, Journeys, WatchedGoal};
+pub use expected_value::ExpectedValues;
+pub use experiment::canary_places::CanaryPlaces;
+pub use experiment::fact::ExperimentFact;
+pub use experiment::{ArmRef, ArmResults, Participation};
+pub use fact::{Fact, FactBody};
+pub use history::IngestMode;
+pub use history::fact::HistoryFact;
+pub use history::{Aggregate, EarlierEvents, Feed, History};
+pub use identity::fact::{IdentityChange, IdentityFact};
+pub use identity::remains::Remains;
 pub use identity::{
-    ALSO_KNOWN_AS, Assignment, AwaitedMerge, Erasure, Holdings, Identity, IdentityChange,
-    IdentityFact, Join, Link, Member, Merges, MovedEffect, OWN_SOURCE, RecentEvent, RelayBody,
-    RelayLane, RelayMessage, Remains, Share, Stretch, Transfer,
+    Assignment, AwaitedMerge, Erasure, Holdings, Identity, Join, Link, Member, Merges, MovedEffect,
+    OWN_SOURCE, RecentEvent, RelayBody, RelayLane, RelayMessage, Share, Stretch, Transfer,
 };
-pub use incident::{
-    Closing, DeadLetter, IncidentFact, IncidentRef, Incidents, Parking, QuarantinedCommand,
-};
+pub use incident::fact::IncidentFact;
+pub use incident::{Closing, DeadLetter, IncidentRef, Incidents, Parking, QuarantinedCommand};
+pub use instance::Usage;
+pub use instance::branch::BranchFact;
+pub use instance::fact::{InstanceEntered, InstanceFact};
 pub use instance::{
-    ArmedTimer, BranchFact, Departure, EarlyMatch, Ending, HeldBack, Instance, InstanceEntered,
-    InstanceFact, Instances, PositionRef, TimerKind, WaitState,
+    ArmedTimer, Departure, EarlyMatch, Ending, HeldBack, Instance, Instances, PositionRef,
+    TimerKind, WaitState,
 };
+pub use instance_ref::InstanceRef;
+pub use learning::fact::LearningFact;
 pub use learning::{
-    ArmStanding, Choice, FATES, Habit, Learned, Learning, LearningFact, Model, ModelKey, Question,
-    RankedArm, Sums, Trial, half_width,
+    ArmStanding, Choice, FATES, Habit, Learned, Learning, Model, ModelKey, Question, RankedArm,
+    Sums, Trial, half_width,
 };
 pub use packed_map::PackedMap;
 pub use part::{Empty, Part};
-pub use paused_turn::{PausedTurn, RaisedEvent, TurnFact, Usage};
-pub use profile::{Deletion, Interest, Profile, ProfileFact};
+pub use paused_turn::fact::TurnFact;
+pub use paused_turn::{PausedTurn, RaisedEvent};
+pub use preview::preview_operation;
+pub use profile::ALSO_KNOWN_AS;
+pub use profile::fact::ProfileFact;
+pub use profile::{Deletion, Interest, Profile};
+pub use rejection::Rejection;
 pub use skip_reason::{
     JourneyPlace, SkipReason, UnmetCondition, absent_path, words_of_cause, words_of_refusal,
 };
-pub use standing::{Standing, StandingFact};
+pub use standing::Standing;
+pub use standing::fact::StandingFact;
 pub use state::CustomerState;
-pub use steering::{
-    InstanceChange, InstancePause, OperationCounts, Placement, Restoration, Savepoint, Steering,
-    SteeringFact,
-};
-pub use timeline::{
-    Timeline, TimelineEntry, TimelineForm, TimelineItem, TimelineMarks, TimelineSegment,
-    is_effect_withdrawal, timeline_kinds,
-};
+pub use steering::fact::{Placement, Restoration, SteeringFact};
+pub use steering::{InstanceChange, InstancePause, OperationCounts, Savepoint, Steering};
+pub use timeline::items::{TimelineItem, is_effect_withdrawal, timeline_kinds};
+pub use timeline::{Timeline, TimelineEntry, TimelineForm, TimelineMarks, TimelineSegment};
 pub use traces::Traces;
-pub use turn::{EMITTED_SOURCE, is_behind, needs_backfill, preview_operation};
+pub use turn::EMITTED_SOURCE;
+pub use turn::control::{is_behind, needs_backfill};
 
 #[cfg(test)]
 mod tests;

@@ -16,17 +16,19 @@ use self::effect::effect;
 use self::experiment::experiment;
 use self::standing::standing;
 use self::steering::steering;
-use crate::command::IngestMode;
-use crate::entry::{EntryFact, EntrySource};
-use crate::fact::{Fact, FactBody, InstanceRef};
-use crate::history::HistoryFact;
-use crate::incident::{IncidentFact, IncidentRef};
-use crate::instance::{
-    ArmedTimer, Departure, Ending, InstanceEntered, InstanceFact, TimerKind, WaitState,
-};
-use crate::paused_turn::TurnFact;
+use crate::entry::EntrySource;
+use crate::entry::fact::EntryFact;
+use crate::fact::{Fact, FactBody};
+use crate::history::IngestMode;
+use crate::history::fact::HistoryFact;
+use crate::incident::IncidentRef;
+use crate::incident::fact::IncidentFact;
+use crate::instance::fact::{InstanceEntered, InstanceFact};
+use crate::instance::{ArmedTimer, Departure, Ending, TimerKind, WaitState};
+use crate::instance_ref::InstanceRef;
+use crate::paused_turn::fact::TurnFact;
 use crate::phrases::{self, Phrase, PhraseValue, Phrases};
-use crate::profile::ProfileFact;
+use crate::profile::fact::ProfileFact;
 use crate::skip_reason::{JourneyPlace, SkipReason, UnmetCondition};
 
 /// One line: sequence, stamp, fact.

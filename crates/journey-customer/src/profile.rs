@@ -1,5 +1,6 @@
 //! The profile: what is known of the person apart from journeys.
 
+pub(crate) mod fact;
 mod interest;
 
 use std::collections::BTreeMap;
@@ -7,11 +8,8 @@ use std::collections::BTreeMap;
 use journey_types::{SourceName, Timestamp, Value};
 
 use crate::frozen::{TRAIT_DELETIONS_KEPT_FOR, TRAIT_DELETIONS_MAX};
-use crate::identity::ALSO_KNOWN_AS;
 use crate::measure::Measure;
 use crate::part::{Empty, MeasureInMemory};
-use crate::state::CustomerState;
-use crate::traces::{Change, Traces};
 
 pub use interest::Interest;
 
@@ -132,118 +130,6 @@ impl MeasureInMemory for Profile {
     }
 }
 
-/// What is known of the person changed.
-#[derive(Debug, Clone, PartialEq)]
-pub enum ProfileFact {
-    /// A trait was written (`None`: removed).
-    TraitChanged {
-        /// Which.
-        name: String,
-        /// To what.
-        value: Option<Value>,
-        /// When, by the word of whoever wrote it; facts of stored format 1 do not say.
-        set_at: Option<Timestamp>,
-    },
-    /// Traits were set to what they are, or removed where they are not: only their time changes.
-    TraitsSetAgain {
-        /// Which.
-        names: Vec<String>,
-        /// When.
-        set_at: Timestamp,
-    },
-    /// Traits are as a source told them.
-    TraitsToldBy {
-        /// Which.
-        names: Vec<String>,
-        /// The source.
-        source: SourceName,
-    },
-    /// How much the customer cares for something was told.
-    InterestTold {
-        /// For what.
-        name: String,
-        /// How much; `None`: not at all.
-        weight: Option<f64>,
-    },
-    /// The lifecycle stage was written (`None`: removed).
-    LifecycleChanged {
-        /// To what.
-        stage: Option<String>,
-    },
-}
-
-impl ProfileFact {
-    pub(crate) fn traces(&self) -> Traces<'_> {
-        match self {
-            Self::TraitChanged { name, value, .. } => Traces::new()
-                .told()
-                .changing(Change::Trait(name))
-                .carrying(name)
-                .and_carrying(value),
-            Self::TraitsSetAgain { names, .. } | Self::TraitsToldBy { names, .. } => {
-                Traces::new().carrying(names)
-            }
-            Self::InterestTold { name, .. } => Traces::new()
-                .told()
-                .changing(Change::Interests)
-                .carrying(name),
-            Self::LifecycleChanged { stage } => Traces::new()
-                .told()
-                .changing(Change::Lifecycle)
-                .carrying(stage),
-        }
-    }
-
-    pub(crate) fn apply(&self, state: &mut CustomerState) {
-        let now = state.stamp;
-        match self {
-            Self::TraitChanged {
-                name,
-                value,
-                set_at,
-            } => {
-                let profile = &mut *state.profile;
-                write(&mut profile.traits, name, value.as_ref());
-                profile.sources.remove(name);
-                match set_at {
-                    Some(set_at) => profile.date(name, *set_at, now),
-                    None => {
-                        profile.set_at.remove(name);
-                    }
-                }
-            }
-            Self::TraitsSetAgain { names, set_at } => {
-                let profile = &mut *state.profile;
-                names
-                    .iter()
-                    .for_each(|name| profile.date(name, *set_at, now));
-            }
-            Self::TraitsToldBy { names, source } => {
-                state
-                    .profile
-                    .sources
-                    .extend(names.iter().map(|name| (name.clone(), source.clone())));
-            }
-            Self::InterestTold { name, weight } => {
-                let interests = &mut state.profile.interests;
-                match weight {
-                    Some(weight) => {
-                        let interest = Interest {
-                            weight: *weight,
-                            told_at: now,
-                        };
-                        interests.insert(name.clone(), interest);
-                    }
-                    None => {
-                        interests.remove(name);
-                    }
-                }
-            }
-            Self::LifecycleChanged { stage } => state.profile.lifecycle.clone_from(stage),
-        }
-    }
-}
-
 /// Writes a named value; `None` removes it.
 pub(crate) fn write(values: &mut BTreeMap<String, Value>, name: &str, value: Option<&Value>) {
     match value {
@@ -251,3 +137,6 @@ pub(crate) fn write(values: &mut BTreeMap<String, Value>, name: &str, value: Opt
         None => values.remove(name),
     };
 }
+
+/// The trait that lists identifiers which may be this person's, and are not merged.
+pub const ALSO_KNOWN_AS: &str = "also_known_as";

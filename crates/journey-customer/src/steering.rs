@@ -1,8 +1,8 @@
 //! What operations have done to single instances, beside moving their waits: paused them, raised them,
 //! put them elsewhere; and how the instances were before, for a revert.
 
-mod apply;
-mod fact;
+pub(crate) mod apply;
+pub(crate) mod fact;
 mod outcome;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,8 +10,6 @@ use std::sync::Arc;
 
 use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, Timestamp};
 
-pub(crate) use self::apply::forget_ended;
-pub use self::fact::{Placement, Restoration, SteeringFact};
 pub use self::outcome::{InstanceChange, OperationCounts};
 use crate::instance::Instance;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};

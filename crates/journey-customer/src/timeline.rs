@@ -12,7 +12,7 @@
 //! It is stored as it is packed: a customer read from its rows would else spend more on its lines
 //! than on all the rest.
 
-mod items;
+pub(crate) mod items;
 mod segment;
 
 use std::fmt;
@@ -22,7 +22,6 @@ use journey_types::{
     InstanceNumber, Sequence, Timestamp, push_varint, take_canonical_varint, unzigzag, zigzag,
 };
 
-pub use self::items::{TimelineItem, is_effect_withdrawal, timeline_kinds};
 pub use self::segment::{TimelineMarks, TimelineSegment};
 use crate::identity::Stretch;
 use crate::limits::TIMELINE_ENTRIES_MAX;

@@ -3,8 +3,8 @@
 use journey_types::{DefinitionVersion, InstanceNumber, JourneyId};
 
 use crate::counts::Count;
-use crate::fact::InstanceRef;
 use crate::history::Feed;
+use crate::instance_ref::InstanceRef;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 use crate::skip_reason::UnmetCondition;
 

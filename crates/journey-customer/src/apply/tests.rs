@@ -8,9 +8,10 @@ use journey_types::{
 
 use super::apply;
 use crate::fact::{Fact, FactBody};
-use crate::instance::{InstanceFact, WaitState};
+use crate::instance::WaitState;
+use crate::instance::fact::InstanceFact;
 use crate::limits::{TIMELINE_ENTRIES_MAX, TIMELINE_LINE_SIZE_BYTES_MAX};
-use crate::profile::ProfileFact;
+use crate::profile::fact::ProfileFact;
 use crate::state::CustomerState;
 
 fn created() -> CustomerState {

@@ -1,7 +1,7 @@
 //! The customer's timeline: the last things that happened, each with its reason.
 
-use crate::command::Outcome;
-use crate::effect::EffectFact;
+use crate::effect::Outcome;
+use crate::effect::fact::EffectFact;
 use crate::fact::{Fact, FactBody};
 use crate::limits::TIMELINE_LINE_SIZE_BYTES_MAX;
 use crate::phrases::Phrases;

@@ -13,10 +13,11 @@ use journey_model::{
 };
 use journey_types::{CapId, Channel, JourneyId, Timestamp};
 
-use super::{Hold, Intent, Reason, Verdict};
+use super::{Hold, Reason, Verdict};
 use crate::care::first_instant;
 use crate::contact::CountedMessage;
 use crate::effect::OutboxRow;
+use crate::intent::Intent;
 use crate::limits::COUNTED_MESSAGES_MAX;
 use crate::state::CustomerState;
 use crate::turn::Turn;

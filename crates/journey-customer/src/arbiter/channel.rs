@@ -3,7 +3,8 @@
 use journey_types::{Channel, Value};
 
 use super::recipient::{address_on, needs_address, normalized_address_on};
-use super::{Intent, Reason, Verdict};
+use super::{Reason, Verdict};
+use crate::intent::Intent;
 use crate::turn::Turn;
 
 /// The preferred channel first if it is listed, then listed order; without those the content has no

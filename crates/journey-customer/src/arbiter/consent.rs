@@ -3,7 +3,8 @@
 
 use journey_types::Channel;
 
-use super::{Intent, Reason, Verdict};
+use super::{Reason, Verdict};
+use crate::intent::Intent;
 use crate::turn::Turn;
 
 /// Every purpose but `service` is denied until a customer grants it, unless a policy says otherwise.

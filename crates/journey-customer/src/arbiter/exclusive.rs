@@ -6,8 +6,9 @@ use std::cmp::Reverse;
 use journey_model::Plan;
 use journey_types::{Channel, InstanceNumber, TimeSpan};
 
-use super::{Hold, Intent, IntentOrigin, Reason, Verdict};
+use super::{Hold, Reason, Verdict};
 use crate::instance::Instance;
+use crate::intent::{Intent, IntentOrigin};
 use crate::turn::Turn;
 
 /// Holds a message back while another journey of its group comes first. Whoever ends lets the

@@ -7,7 +7,7 @@ use journey_model::HoldAction;
 use journey_types::{Channel, EffectKey, Timestamp};
 
 use super::{Reason, caps, channel, consent, quiet_hours, recovery};
-use crate::effect::Request;
+use crate::effect::request::Request;
 use crate::turn::Turn;
 
 /// A request that is about to leave on a channel.

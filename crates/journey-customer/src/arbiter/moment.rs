@@ -5,7 +5,8 @@ use journey_model::limits::DEFER_SPAN_DEFAULT;
 use journey_model::{DailyTime, HoldAction, WeekdaySet, local_hour_and_weekday, until_local};
 use journey_types::{Channel, TimeSpan, Timestamp, Value};
 
-use super::{Hold, Intent, IntentOrigin, Reason, Verdict};
+use super::{Hold, Reason, Verdict};
+use crate::intent::{Intent, IntentOrigin};
 use crate::turn::Turn;
 
 impl Intent<'_> {

@@ -3,7 +3,8 @@
 use journey_model::{HoldAction, Plan, QuietHours, ZoneChoice};
 use journey_types::{Channel, TimeSpan, Timestamp};
 
-use super::{Hold, Intent, IntentOrigin, Reason, Verdict};
+use super::{Hold, Reason, Verdict};
+use crate::intent::{Intent, IntentOrigin};
 use crate::turn::Turn;
 
 /// Hours that follow on one another are looked through so often; whoever is left alone all day long

@@ -5,7 +5,8 @@ use journey_model::limits::DEFER_SPAN_DEFAULT;
 use journey_model::{HoldAction, Plan, SERVICE_PURPOSE};
 use journey_types::{Channel, TimeSpan};
 
-use super::{Hold, Intent, IntentOrigin, Reason, Verdict};
+use super::{Hold, Reason, Verdict};
+use crate::intent::{Intent, IntentOrigin};
 use crate::turn::Turn;
 
 /// A fallback has no instance that could wait: it is held where it is dispatched.

@@ -9,12 +9,14 @@ use journey_types::{
     EventName, Generation, InstanceNumber, SourceName, StoredFormat, Timestamp, Value, WorkspaceId,
 };
 
-use super::{ExpectedValues, Intent, IntentOrigin, Reason, Ruling, rule};
-use crate::decide::DecideContext;
+use super::{Reason, Ruling, rule};
+use crate::decision::DecideContext;
 use crate::delivery::DeliverySettings;
 use crate::effect::FallbackScope;
 use crate::entry::EntrySource;
-use crate::fact::InstanceRef;
+use crate::expected_value::ExpectedValues;
+use crate::instance_ref::InstanceRef;
+use crate::intent::{Intent, IntentOrigin};
 use crate::state::CustomerState;
 use crate::turn::Turn;
 

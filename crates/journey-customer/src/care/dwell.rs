@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use journey_types::{TimeSpan, WorkspaceId};
 
-use super::CareFact;
+use super::fact::CareFact;
+use crate::fact::{Fact, FactBody};
 use crate::limits::{DWELL_CASES_MIN, DWELL_PAGES_MAX};
-use crate::{Fact, FactBody};
 
 /// By workspace and page: how many stays took about so long.
 #[derive(Debug, Default)]

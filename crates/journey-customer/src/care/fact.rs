@@ -6,9 +6,10 @@ use journey_model::Detector;
 use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, TimeSpan};
 
 use super::{CareCounts, CurvePoint, IntentScore, Sighting, Struggles};
+use crate::counts::Count;
 use crate::frozen::{CURVE_POINTS_MAX, SIGHTINGS_MAX};
-use crate::traces::Change;
-use crate::{Count, CustomerState, Traces};
+use crate::state::CustomerState;
+use crate::traces::{Change, Traces};
 
 /// Something was learned of how the customer is doing.
 #[derive(Debug, Clone, PartialEq)]

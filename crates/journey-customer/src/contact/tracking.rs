@@ -6,14 +6,13 @@
 use std::sync::Arc;
 
 use journey_types::{
-    AddressId, Channel, ContentId, DefinitionVersion, EffectKey, InstanceNumber, JourneyId,
-    MessageStatus, Timestamp,
+    AddressId, Channel, ContentId, DefinitionVersion, InstanceNumber, JourneyId, MessageStatus,
+    Timestamp,
 };
 
 use crate::effect::OutboxRow;
-use crate::frozen::{FINISHED_MESSAGES_MAX, LATE_FALLBACK_WITHIN};
+use crate::frozen::LATE_FALLBACK_WITHIN;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
-use crate::state::CustomerState;
 
 /// A message and its status.
 #[derive(Debug, Clone, PartialEq)]
@@ -48,34 +47,8 @@ impl TrackedMessage {
     }
 }
 
-/// Stores a status, and evicts the oldest finished message beyond the limit. Part of `apply`.
-pub(super) fn track(state: &mut CustomerState, effect: EffectKey, message: &Arc<TrackedMessage>) {
-    let (now, outbox, letters) = (state.stamp, &state.outbox, &state.incidents.dead_letters);
-    let is_finished = |key: &EffectKey| !outbox.contains_key(key) && !letters.contains_key(key);
-    let contact = &mut *state.contact;
-    if message.status == MessageStatus::Bounced && is_finished(&effect) {
-        contact.counted.remove(&effect);
-    }
-    let messages = &mut contact.messages;
-    messages.insert(effect, Arc::clone(message));
-    for message in messages.values_mut() {
-        if message.fallback.is_some() && message.fallback_at(now).is_none() {
-            Arc::make_mut(message).fallback = None;
-        }
-    }
-    while messages.len() > FINISHED_MESSAGES_MAX + outbox.len() + letters.len() {
-        // A report can still change a sent message, so the others are evicted first.
-        let finished = messages
-            .iter()
-            .filter(|(key, _)| is_finished(key) && **key != effect);
-        let oldest = finished.min_by_key(|(_, it)| (it.awaits_report(now), it.since));
-        let Some((&oldest, _)) = oldest else { break };
-        messages.remove(&oldest);
-    }
-}
-
 impl TrackedMessage {
-    fn awaits_report(&self, now: Timestamp) -> bool {
+    pub(super) fn awaits_report(&self, now: Timestamp) -> bool {
         matches!(self.status, MessageStatus::Sent | MessageStatus::Delivered)
             && now <= self.since.plus(LATE_FALLBACK_WITHIN)
     }

@@ -4,13 +4,17 @@ use std::sync::Arc;
 
 use journey_types::{CustomerId, CustomerKey};
 
+use crate::address::fact::AddressFact;
 use crate::address::{
-    AddressChange, AddressFact, AddressLookup, AddressRecord, AddressRequest, AddressStatus,
-    Holder, Restrictions,
+    AddressChange, AddressLookup, AddressRecord, AddressRequest, AddressStatus, Holder,
+    Restrictions,
 };
+use crate::command::Reply;
+use crate::identity::fact::IdentityFact;
+use crate::identity::{RelayBody, RelayMessage};
 use crate::limits::ADDRESS_HOLDERS_MAX;
+use crate::rejection::Rejection;
 use crate::turn::Turn;
-use crate::{IdentityFact, Rejection, RelayBody, RelayMessage, Reply};
 
 /// Applies a request that the record has not seen before.
 pub(super) fn decide(

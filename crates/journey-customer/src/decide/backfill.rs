@@ -2,8 +2,9 @@
 
 use journey_types::{Sequence, StoredFormat};
 
-use crate::command::{Rejection, Reply};
+use crate::command::Reply;
 use crate::history::{EarlierEvents, Feed};
+use crate::rejection::Rejection;
 use crate::turn::Turn;
 
 /// An aggregate holds every event from some fact on, and takes only those before it: whatever is

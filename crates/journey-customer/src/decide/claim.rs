@@ -5,9 +5,11 @@ use std::sync::Arc;
 use journey_types::{EffectKey, MessageStatus, Timestamp};
 
 use super::dead_letters;
-use crate::command::{Rejection, Reply};
-use crate::effect::{EffectBody, EffectFact, EffectStatus, NO_ANSWER, OutboxRow, Recipient};
+use crate::command::Reply;
+use crate::effect::fact::EffectFact;
+use crate::effect::{EffectBody, EffectStatus, NO_ANSWER, OutboxRow, Recipient};
 use crate::limits::WORKER_NAME_SIZE_BYTES_MAX;
+use crate::rejection::Rejection;
 use crate::step::message::{self, Passage};
 use crate::step::work;
 use crate::turn::Turn;

@@ -4,9 +4,11 @@ use std::sync::Arc;
 
 use journey_types::{EffectKey, Generation, MessageStatus};
 
-use crate::command::{Outcome, Rejection, Reply};
-use crate::effect::{EffectBody, OutboxRow};
-use crate::incident::{Closing, DeadLetter, IncidentFact, IncidentRef};
+use crate::command::Reply;
+use crate::effect::{EffectBody, OutboxRow, Outcome};
+use crate::incident::fact::IncidentFact;
+use crate::incident::{Closing, DeadLetter, IncidentRef};
+use crate::rejection::Rejection;
 use crate::step::{message, work};
 use crate::turn::Turn;
 

@@ -3,8 +3,10 @@
 use journey_types::Generation;
 
 use super::quarantine;
-use crate::command::{Rejection, Reply};
-use crate::incident::{Closing, IncidentFact, IncidentRef};
+use crate::command::Reply;
+use crate::incident::fact::IncidentFact;
+use crate::incident::{Closing, IncidentRef};
+use crate::rejection::Rejection;
 use crate::turn::Turn;
 
 /// Gives something up that was set aside.

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use journey_types::Fingerprint;
 
 use super::ingest;
-use crate::command::{Rejection, Reply};
+use crate::command::Reply;
 use crate::entry::Enrollment;
 use crate::identity::RelayBody;
+use crate::rejection::Rejection;
 use crate::turn::Turn;
 
 /// A known id changes nothing. An id is remembered when its call took effect (the customer entered,

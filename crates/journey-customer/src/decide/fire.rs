@@ -4,8 +4,10 @@ use journey_model::{Expression, StepKind, Target};
 use journey_types::{InstanceNumber, Timestamp};
 
 use crate::command::Reply;
-use crate::incident::{Closing, IncidentFact};
-use crate::instance::{Departure, Ending, InstanceFact, TimerKind};
+use crate::incident::Closing;
+use crate::incident::fact::IncidentFact;
+use crate::instance::fact::InstanceFact;
+use crate::instance::{Departure, Ending, TimerKind};
 use crate::step::work;
 use crate::turn::{Position, Turn};
 

@@ -5,9 +5,12 @@ use std::sync::Arc;
 use journey_types::limits::DEDUPE_IDS_MAX;
 use journey_types::{CustomerEvent, CustomerId, Fingerprint};
 
-use crate::command::{IngestMode, Rejection, Reply};
-use crate::identity::{IdentityFact, RelayBody};
+use crate::command::Reply;
+use crate::history::IngestMode;
+use crate::identity::RelayBody;
+use crate::identity::fact::IdentityFact;
 use crate::limits::IDENTIFIERS_MAX;
+use crate::rejection::Rejection;
 use crate::turn::{Incoming, Turn};
 
 /// A known id changes nothing; a new event takes effect at once.

@@ -5,9 +5,12 @@ use std::sync::Arc;
 use journey_types::{Generation, Sequence};
 
 use super::{enroll, ingest};
-use crate::command::{Command, IngestMode, Rejection, Reply};
-use crate::incident::{Closing, IncidentFact, IncidentRef, QuarantinedCommand};
+use crate::command::{Command, Reply};
+use crate::history::IngestMode;
+use crate::incident::fact::IncidentFact;
+use crate::incident::{Closing, IncidentRef, QuarantinedCommand};
 use crate::measure::Measure as _;
+use crate::rejection::Rejection;
 use crate::turn::Turn;
 
 /// Takes a quarantined event or enroll call in again.

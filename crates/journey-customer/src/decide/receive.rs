@@ -5,8 +5,11 @@ use std::sync::Arc;
 use journey_types::{CustomerEvent, Sequence};
 
 use super::{address_record, enroll, ingest, settle};
+use crate::command::Reply;
+use crate::identity::fact::IdentityFact;
+use crate::identity::{RelayBody, RelayMessage};
+use crate::rejection::Rejection;
 use crate::turn::Turn;
-use crate::{IdentityFact, Rejection, RelayBody, RelayMessage, Reply};
 
 /// A known relay message changes nothing. One that is rejected stays with its sender, and comes
 /// again.

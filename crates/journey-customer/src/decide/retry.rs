@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use crate::command::{ParkedInstances, Reply};
-use crate::instance::{Instance, InstanceFact};
+use crate::instance::Instance;
+use crate::instance::fact::InstanceFact;
 use crate::turn::Turn;
 
 /// Those that match run their step from its start; what parks again does so with its reason.

@@ -7,10 +7,12 @@
 use journey_types::{CustomerId, EffectKey, Generation, MessageStatus, Sequence};
 
 use super::dead_letters;
-use crate::command::{Outcome, Rejection, Reply};
-use crate::effect::{EffectBody, EffectFact, EffectStatus, OutboxRow};
+use crate::command::Reply;
+use crate::effect::fact::EffectFact;
+use crate::effect::{EffectBody, EffectStatus, OutboxRow, Outcome};
 use crate::identity::RelayBody;
 use crate::limits::REASON_SIZE_BYTES_MAX;
+use crate::rejection::Rejection;
 use crate::step::{message, work};
 use crate::turn::Turn;
 

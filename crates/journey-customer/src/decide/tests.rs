@@ -10,11 +10,14 @@ use journey_types::{
     WorkspaceId,
 };
 
-use super::{DecideContext, decide};
-use crate::arbiter::ExpectedValues;
-use crate::command::{Command, Outcome, Rejection, Reply};
+use super::decide;
+use crate::command::{Command, Reply};
+use crate::decision::DecideContext;
 use crate::delivery::DeliverySettings;
+use crate::effect::Outcome;
+use crate::expected_value::ExpectedValues;
 use crate::paused_turn::PausedTurn;
+use crate::rejection::Rejection;
 use crate::state::CustomerState;
 
 fn nobody() -> CustomerState {

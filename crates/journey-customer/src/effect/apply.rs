@@ -5,12 +5,9 @@ use std::sync::Arc;
 
 use journey_types::{Destination, EffectKey, Timestamp};
 
-use super::{
-    EffectBody, EffectFact, EffectStatus, MessageBody, MessageGranted, NO_ANSWER, OutboxRow,
-    WorkBody, WorkEmitted,
-};
-use crate::command::Outcome;
-use crate::contact::uncount;
+use super::fact::{EffectFact, MessageGranted, WorkEmitted};
+use super::{EffectBody, EffectStatus, MessageBody, NO_ANSWER, OutboxRow, Outcome, WorkBody};
+use crate::contact::fact::uncount;
 use crate::state::CustomerState;
 
 impl EffectFact {

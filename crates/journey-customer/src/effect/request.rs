@@ -6,9 +6,8 @@ use std::sync::Arc;
 use journey_model::{Catalog, Plan, StepKind};
 use journey_types::{DefinitionVersion, InstanceNumber, JourneyId, StepId};
 
-use super::{FallbackScope, OutboxRow};
-use crate::contact::GatheredMessage;
-use crate::fact::InstanceRef;
+use super::{FallbackScope, GatheredMessage, OutboxRow};
+use crate::instance_ref::InstanceRef;
 use crate::state::CustomerState;
 
 /// A step's request for a message, a call or a task. Its instance may have ended.

@@ -9,8 +9,7 @@ use journey_types::{
     MessageToken, StepId, Timestamp, Value,
 };
 
-use super::{Attempt, MessageRef};
-use crate::contact::DigestItems;
+use super::{Attempt, DigestItems, MessageRef};
 use crate::entry::EntrySource;
 use crate::instance::PositionRef;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};

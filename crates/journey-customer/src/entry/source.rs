@@ -7,8 +7,8 @@ use std::sync::Arc;
 use journey_types::limits::{PROPERTIES_SIZE_BYTES_MAX, VALUE_DEPTH_MAX};
 use journey_types::{CustomerEvent, EnrollmentId, JourneyId, Timestamp, Value};
 
-use crate::command::Rejection;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
+use crate::rejection::Rejection;
 
 /// By what an instance entered; `entry` and `input` of its expressions.
 #[derive(Debug, Clone, PartialEq)]

@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use journey_model::{Canary, CanarySize, Catalog};
 use journey_types::{DefinitionVersion, JourneyId};
 
-use super::{ArmRef, ExperimentFact};
+use super::ArmRef;
+use super::fact::ExperimentFact;
 use crate::counts::JourneyCounts;
 use crate::fact::{Fact, FactBody};
 

@@ -6,10 +6,13 @@ use std::collections::BTreeMap;
 use journey_model::{Canary, Catalog};
 use journey_types::{DefinitionVersion, InstanceNumber, JourneyId};
 
-use super::{ArmRef, ArmResults, ExperimentFact};
-use crate::effect::{EffectFact, MessageRef};
+use super::fact::ExperimentFact;
+use super::{ArmRef, ArmResults};
+use crate::effect::MessageRef;
+use crate::effect::fact::EffectFact;
 use crate::fact::FactBody;
-use crate::instance::{Departure, InstanceFact};
+use crate::instance::Departure;
+use crate::instance::fact::InstanceFact;
 use crate::limits::PERSON_VALUE_MICROS_MAX;
 use crate::state::CustomerState;
 

@@ -4,12 +4,13 @@
 
 use std::collections::BTreeSet;
 
-use journey_types::{CustomerId, InstanceNumber, JourneyId, Timestamp};
+use journey_types::{CustomerId, JourneyId, Timestamp};
 
 use super::Holdings;
+use crate::entry::Journeys;
+use crate::experiment::Participation;
 use crate::limits::SUPERSEDED_ASSIGNMENTS_MAX;
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
-use crate::{CustomerState, Journeys, Participation};
 
 /// The origin of a [`Participation`].
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,7 +32,7 @@ impl Assignment {
         self.journey == *journey && self.experiment == experiment
     }
 
-    fn is_active_for(&self, journey: &JourneyId, experiment: &str) -> bool {
+    pub(super) fn is_active_for(&self, journey: &JourneyId, experiment: &str) -> bool {
         self.superseded.is_none() && self.is_for(journey, experiment)
     }
 }
@@ -58,36 +59,6 @@ impl Journeys {
         let memory = self.memories.get_mut(&of.journey)?;
         memory.participations.remove(&of.experiment)
     }
-}
-
-/// Records the assignment that an instance has just drawn. Part of `apply`.
-pub(super) fn record(
-    state: &mut CustomerState,
-    journey: &JourneyId,
-    experiment: &str,
-    instance: InstanceNumber,
-) {
-    let (journeys, merges) = (&state.journeys, &mut state.identity.merges);
-    let mut members = merges.members.iter();
-    let member = members.find(|(_, it)| {
-        it.share
-            .as_ref()
-            .is_some_and(|it| it.instances.contains(&instance))
-    });
-    let member = member.map(|(id, _)| id.clone());
-    merges.assignments.retain(|it| {
-        !it.is_active_for(journey, experiment)
-            && journeys
-                .participation(&it.journey, &it.experiment)
-                .is_some()
-    });
-    merges.assignments.push(Assignment {
-        journey: journey.clone(),
-        experiment: experiment.to_owned(),
-        drawn_at: state.stamp,
-        member,
-        superseded: None,
-    });
 }
 
 impl Holdings {

@@ -8,13 +8,19 @@ use journey_types::{
     JourneyId, Sequence, StepId, Timestamp,
 };
 
+use super::assignments::Assignment;
 use super::disown::{Named, forget_names};
+use super::remains::Remains;
 use super::{
-    Erasure, Holdings, Identity, Link, Merges, MovedEffect, RecentEvent, RelayMessage, Remains,
-    Stretch, assignments,
+    Erasure, Holdings, Identity, Link, Merges, MovedEffect, RecentEvent, RelayMessage, Stretch,
 };
+use crate::counts::Count;
 use crate::frozen::{MOVED_EFFECTS_MAX, SENDERS_MAX};
-use crate::{Count, CustomerState, InstanceRef, Instances, Timeline, Traces};
+use crate::instance::Instances;
+use crate::instance_ref::InstanceRef;
+use crate::state::CustomerState;
+use crate::timeline::Timeline;
+use crate::traces::Traces;
 
 /// Something happened between identifiers.
 #[derive(Debug, Clone, PartialEq)]
@@ -243,7 +249,7 @@ impl IdentityFact {
                 journey,
                 experiment,
                 instance,
-            } => assignments::record(state, journey, experiment, *instance),
+            } => record_assignment(state, journey, experiment, *instance),
             Self::ErasureSet(erasure) => identity.erasure = *erasure,
             Self::Forgotten => forget(state),
             Self::Pseudonymized(remains) => reduce_to(state, remains, true),
@@ -409,4 +415,34 @@ pub(super) fn set_holdings(state: &mut CustomerState, holdings: Holdings) {
             .is_none_or(|key| !open.contains(&key))
     });
     state.identity.moved_effects = moved;
+}
+
+/// Records the assignment that an instance has just drawn.
+fn record_assignment(
+    state: &mut CustomerState,
+    journey: &JourneyId,
+    experiment: &str,
+    instance: InstanceNumber,
+) {
+    let (journeys, merges) = (&state.journeys, &mut state.identity.merges);
+    let mut members = merges.members.iter();
+    let member = members.find(|(_, it)| {
+        it.share
+            .as_ref()
+            .is_some_and(|it| it.instances.contains(&instance))
+    });
+    let member = member.map(|(id, _)| id.clone());
+    merges.assignments.retain(|it| {
+        !it.is_active_for(journey, experiment)
+            && journeys
+                .participation(&it.journey, &it.experiment)
+                .is_some()
+    });
+    merges.assignments.push(Assignment {
+        journey: journey.clone(),
+        experiment: experiment.to_owned(),
+        drawn_at: state.stamp,
+        member,
+        superseded: None,
+    });
 }

@@ -10,12 +10,17 @@ use journey_types::{
 };
 
 use super::{Member, Merges, Share};
+use crate::care::Care;
+use crate::contact::Contact;
+use crate::effect::Outbox;
+use crate::entry::Journeys;
+use crate::history::History;
+use crate::instance::{Ending, Instance};
+use crate::learning::Learning;
 use crate::limits::SHARE_KEPT_FOR;
 use crate::measure::Measure;
-use crate::{
-    Care, Contact, CustomerState, Ending, History, Instance, Journeys, Learning, Outbox, Profile,
-    Steering,
-};
+use crate::profile::Profile;
+use crate::steering::Steering;
 
 /// The parts of a state that go with the person.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -45,46 +50,6 @@ pub struct Holdings {
 }
 
 impl Holdings {
-    pub(crate) fn of(state: &CustomerState) -> Self {
-        // Every field by name, so that a new part cannot be forgotten here.
-        let CustomerState {
-            profile,
-            history,
-            contact,
-            journeys,
-            instances,
-            outbox,
-            steering,
-            identity,
-            care,
-            learning,
-            key: _,
-            generation: _,
-            last_sequence: _,
-            stamp: _,
-            dedupe: _,
-            next_instance: _,
-            incidents: _,
-            standing: _,
-            addresses: _,
-            paused_turn: _,
-            timeline: _,
-        } = state;
-        Self {
-            profile: Profile::clone(profile),
-            history: History::clone(history),
-            contact: Contact::clone(contact),
-            journeys: Journeys::clone(journeys),
-            instances: instances.values().cloned().collect(),
-            outbox: Outbox::clone(outbox),
-            dead_letters: BTreeMap::new(),
-            steering: Steering::clone(steering),
-            merges: identity.merges.clone(),
-            care: Care::clone(care),
-            learning: Learning::clone(learning),
-        }
-    }
-
     /// Holdings without journeys.
     pub(crate) fn of_share(share: Share) -> Self {
         Self {

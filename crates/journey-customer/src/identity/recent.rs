@@ -14,6 +14,7 @@ use crate::limits::{
     RECENT_EVENTS_SIZE_BYTES_MAX, SPLITS_REMEMBERED_MAX,
 };
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
+use crate::paused_turn::RAISED_SOURCE;
 
 /// A live event that an exit, a goal or a wait of some journey listens to.
 #[derive(Debug, Clone, PartialEq)]
@@ -54,8 +55,7 @@ impl RecentEvent {
         let own = &self.event;
         own.id == other.id
             && own.source == other.source
-            && (own.source.as_str() != crate::turn::RAISED_SOURCE
-                || own.occurred_at == other.occurred_at)
+            && (own.source.as_str() != RAISED_SOURCE || own.occurred_at == other.occurred_at)
     }
 }
 

@@ -10,9 +10,9 @@ use journey_types::{
 
 use super::{Holdings, Share};
 use crate::address::{AddressRequest, AddressStatus};
-use crate::command::{Command, IngestMode, Outcome};
+use crate::effect::Outcome;
 use crate::entry::Enrollment;
-use crate::history::Feed;
+use crate::history::{Feed, IngestMode};
 use crate::measure::{Measure, RECORD_SIZE_BYTES};
 
 /// Goes from one customer to another of the same workspace, at least once and in order.
@@ -192,12 +192,6 @@ impl RelayMessage {
             revision,
             body,
         }
-    }
-}
-
-impl From<RelayMessage> for Command {
-    fn from(message: RelayMessage) -> Self {
-        Self::Receive(Arc::new(message))
     }
 }
 

@@ -10,7 +10,7 @@ use journey_types::{
 };
 
 use super::Erasure;
-use crate::CustomerState;
+use crate::state::CustomerState;
 
 /// All that a tombstone needs to refuse what comes late, and to go on when it is let in again.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,7 +6,9 @@ use journey_types::CustomerEvent;
 
 use super::Holdings;
 use super::disown::Named;
-use crate::{EffectBody, EntrySource, Instance};
+use crate::effect::EffectBody;
+use crate::entry::EntrySource;
+use crate::instance::Instance;
 
 impl Holdings {
     /// Puts pseudonyms for the ids of erased customers in all events that are kept.

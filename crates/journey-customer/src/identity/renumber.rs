@@ -7,7 +7,8 @@ use std::sync::Arc;
 use journey_types::{CustomerId, EffectKey, InstanceNumber, JourneyId};
 
 use super::Holdings;
-use crate::{CustomerState, EffectBody};
+use crate::effect::EffectBody;
+use crate::state::CustomerState;
 
 impl Holdings {
     /// Makes them fit a customer, whose emitters may become more; gives its next free instance number.

@@ -7,10 +7,13 @@ use std::collections::btree_map::Entry;
 use journey_types::Value;
 
 use super::share::copy_trait;
-use super::{ALSO_KNOWN_AS, Holdings, Share};
+use super::{Holdings, Share};
+use crate::contact::Contact;
+use crate::entry::Journeys;
 use crate::frozen::WINDOW_EVENTS_MAX;
+use crate::history::History;
 use crate::limits::{IDENTIFIERS_MAX, QUEUED_ENTRIES_MAX};
-use crate::{Contact, History, Journeys, Profile};
+use crate::profile::{ALSO_KNOWN_AS, Profile};
 
 impl Holdings {
     pub(super) fn unite(&mut self, other: Self) {

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use journey_types::EffectKey;
 
-use super::{Closing, DeadLetter, IncidentFact, IncidentRef, Parking};
+use super::fact::IncidentFact;
+use super::{Closing, DeadLetter, IncidentRef, Parking};
 use crate::effect::EffectStatus;
 use crate::state::CustomerState;
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use journey_types::{CustomerEvent, EffectKey, Sequence, Timestamp};
 
-use crate::command::IngestMode;
 use crate::effect::OutboxRow;
 use crate::entry::Enrollment;
+use crate::history::IngestMode;
 use crate::limits::{DEAD_LETTERS_MAX, INCIDENT_RETENTION, QUARANTINED_COMMANDS_MAX};
 use crate::measure::{EVENT_MEMORY_SIZE_BYTES, Measure, RECORD_SIZE_BYTES};
 use crate::part::{Empty, MeasureInMemory};

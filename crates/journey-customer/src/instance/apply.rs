@@ -7,15 +7,13 @@ use std::sync::Arc;
 
 use journey_types::{InstanceNumber, JourneyId, StepId, TimeSpan, Timestamp};
 
-use super::{
-    ArmedTimer, Departure, EarlyMatch, Ending, Instance, InstanceEntered, InstanceFact, TimerKind,
-    WaitState,
-};
+use super::fact::{InstanceEntered, InstanceFact};
+use super::{ArmedTimer, Departure, EarlyMatch, Ending, Instance, TimerKind, WaitState};
 use crate::entry::EntrySource;
 use crate::entry::{JourneyMemory, WatchedGoal};
 use crate::profile::write;
 use crate::state::CustomerState;
-use crate::steering::forget_ended;
+use crate::steering::apply::forget_ended;
 
 impl InstanceFact {
     pub(crate) fn apply(&self, state: &mut CustomerState) {

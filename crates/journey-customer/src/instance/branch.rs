@@ -7,8 +7,11 @@ use std::sync::Arc;
 use journey_types::{InstanceNumber, StepId, TimeSpan};
 
 use super::{Instance, WaitState};
-use crate::steering::forget_ended;
-use crate::{Count, CustomerState, InstanceRef, Traces};
+use crate::counts::Count;
+use crate::instance_ref::InstanceRef;
+use crate::state::CustomerState;
+use crate::steering::apply::forget_ended;
+use crate::traces::Traces;
 
 /// A branch begins or ends.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -9,7 +9,7 @@ use journey_types::{
 
 use super::{TimerKind, WaitState};
 use crate::entry::EntrySource;
-use crate::fact::InstanceRef;
+use crate::instance_ref::InstanceRef;
 use crate::measure::{EVENT_MEMORY_SIZE_BYTES, Measure, RECORD_SIZE_BYTES};
 use crate::packed_map::PackedMap;
 use crate::part::MeasureInMemory;

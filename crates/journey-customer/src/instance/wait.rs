@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use journey_types::{EffectKey, Timestamp};
 
+use super::Usage;
 use crate::measure::Measure;
-use crate::paused_turn::Usage;
 
 /// On what an instance waits: its named wake reason (G9).
 #[derive(Debug, Clone, PartialEq, Default)]

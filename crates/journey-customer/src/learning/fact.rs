@@ -5,8 +5,10 @@ use std::sync::Arc;
 use journey_types::DefinitionVersion;
 
 use super::{Habit, Trial};
+use crate::counts::Count;
 use crate::frozen::TAUGHT_TRIALS_MAX;
-use crate::{Count, CustomerState, Traces};
+use crate::state::CustomerState;
+use crate::traces::Traces;
 
 /// Something is tried, or learned.
 #[derive(Debug, Clone, PartialEq)]

@@ -1,6 +1,6 @@
 //! What is said of emotions and struggles.
 
-use crate::care::CareFact;
+use crate::care::fact::CareFact;
 use crate::phrases::{Phrase, Phrases};
 
 pub(super) fn care(fact: &CareFact, out: &mut Phrases) {

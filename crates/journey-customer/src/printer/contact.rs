@@ -3,8 +3,9 @@
 use journey_types::Channel;
 
 use super::effect_number;
-use crate::address::AddressFact;
-use crate::contact::{ConsentScope, ContactFact, Digest};
+use crate::address::fact::AddressFact;
+use crate::contact::fact::ContactFact;
+use crate::contact::{ConsentScope, Digest};
 use crate::phrases::{Phrase, PhraseValue, Phrases};
 
 /// What an answer without a purpose is about.

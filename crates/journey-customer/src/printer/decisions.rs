@@ -1,7 +1,8 @@
 //! What is said of branches and of learning.
 
+use crate::instance::branch::BranchFact;
+use crate::learning::fact::LearningFact;
 use crate::phrases::{Phrase, Phrases};
-use crate::{BranchFact, LearningFact};
 
 pub(super) fn branch(fact: &BranchFact, out: &mut Phrases) {
     match fact {

@@ -1,8 +1,8 @@
 //! What is said of effects.
 
 use super::{effect_number, number};
-use crate::command::Outcome;
-use crate::effect::{EffectFact, MessageGranted, WorkEmitted};
+use crate::effect::Outcome;
+use crate::effect::fact::{EffectFact, MessageGranted, WorkEmitted};
 use crate::phrases::{Phrase, PhraseValue, Phrases};
 
 pub(super) fn effect(fact: &EffectFact, out: &mut Phrases) {

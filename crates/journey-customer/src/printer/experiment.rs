@@ -1,7 +1,8 @@
 //! What is said of experiments and holdouts.
 
 use super::number;
-use crate::experiment::{ArmRef, ArmResults, ExperimentFact};
+use crate::experiment::fact::ExperimentFact;
+use crate::experiment::{ArmRef, ArmResults};
 use crate::phrases::{Phrase, PhraseValue, Phrases};
 
 pub(super) fn experiment(fact: &ExperimentFact, out: &mut Phrases) {

@@ -1,6 +1,6 @@
 //! What is said of merges, splits and erasures.
 
-use crate::identity::{IdentityChange, IdentityFact};
+use crate::identity::fact::{IdentityChange, IdentityFact};
 use crate::phrases::{Phrase, PhraseValue, Phrases};
 
 pub(super) fn identity(fact: &IdentityFact, out: &mut Phrases) {

@@ -1,7 +1,7 @@
 //! What is said of standing conditions.
 
 use crate::phrases::{Phrase, PhraseValue, Phrases};
-use crate::standing::StandingFact;
+use crate::standing::fact::StandingFact;
 
 pub(super) fn standing(fact: &StandingFact, out: &mut Phrases) {
     match fact {

@@ -3,9 +3,9 @@
 use journey_types::StepId;
 
 use super::number;
-use crate::fact::InstanceRef;
+use crate::instance_ref::InstanceRef;
 use crate::phrases::{Phrase, PhraseValue, Phrases};
-use crate::steering::SteeringFact;
+use crate::steering::fact::SteeringFact;
 
 pub(super) fn steering(fact: &SteeringFact, out: &mut Phrases) {
     let whole = |number: &u32| PhraseValue::Number((*number).into());

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use journey_types::{InstanceNumber, TimeSpan};
 
-use super::{Placement, Restoration, Savepoint, Steering, SteeringFact};
+use super::fact::{Placement, Restoration, SteeringFact};
+use super::{Savepoint, Steering};
 use crate::instance::{HeldBack, Instance};
 use crate::part::Empty as _;
 use crate::state::CustomerState;

@@ -6,8 +6,8 @@ use journey_types::{InstanceNumber, StepId, TimeSpan, Timestamp};
 
 use super::{InstanceChange, InstancePause};
 use crate::counts::Count;
-use crate::fact::InstanceRef;
 use crate::instance::{EarlyMatch, WaitState};
+use crate::instance_ref::InstanceRef;
 use crate::traces::{Change, Traces};
 
 /// An operation did something to an instance.

@@ -4,7 +4,7 @@ use journey_model::DecideStep;
 use journey_types::Value;
 
 use super::StepFailure;
-use crate::Departure;
+use crate::instance::Departure;
 use crate::learning::ChoiceInputs;
 use crate::turn::{EvaluationSubject, Position, Turn};
 

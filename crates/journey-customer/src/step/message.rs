@@ -13,9 +13,9 @@ use std::sync::Arc;
 use journey_model::{MessageAwait, MessageStep, StepKind};
 use journey_types::{CustomerEvent, EffectId, EffectKey, Value};
 
-use crate::arbiter::{Intent, IntentOrigin};
 use crate::effect::FallbackScope;
 use crate::instance::Departure;
+use crate::intent::{Intent, IntentOrigin};
 use crate::turn::{Position, Turn};
 
 pub(crate) use dispatch::{Passage, pass_gate, recipient, withdraw_unwanted};

@@ -5,8 +5,10 @@ use journey_types::EnrollmentId;
 use journey_types::limits::EMIT_DEPTH_MAX;
 
 use super::{StepFailure, work};
+use crate::entry::Enrollment;
+use crate::instance::Departure;
+use crate::key;
 use crate::turn::{EvaluationSubject, Position, Turn};
-use crate::{Departure, Enrollment, key};
 
 pub(super) fn run<'a>(
     turn: &mut Turn<'a>,

@@ -10,7 +10,8 @@ use super::{StepFailure, own_variables, value};
 use crate::instance::Departure;
 use crate::limits::{INTEREST_WEIGHT_MAX, INTERESTS_MAX};
 use crate::measure::Measure as _;
-use crate::profile::{Interest, ProfileFact};
+use crate::profile::Interest;
+use crate::profile::fact::ProfileFact;
 use crate::turn::{EvaluationSubject, Position, Turn};
 
 /// Writes all lines or, when one of them fails, none: every value is computed from what held before

@@ -10,7 +10,8 @@ use journey_types::{Destination, EffectKey, InstanceNumber, Timestamp, Value};
 
 use super::message::awaiting;
 use super::{StepFailure, own_variables, value};
-use crate::effect::{EffectFact, WorkEmitted, WorkKind};
+use crate::effect::WorkKind;
+use crate::effect::fact::{EffectFact, WorkEmitted};
 use crate::instance::{ArmedTimer, Departure, TimerKind};
 use crate::limits::INPUT_SIZE_BYTES_MAX;
 use crate::measure::Measure as _;

@@ -8,8 +8,8 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 
 use super::script::World;
-use crate::command::Outcome;
-use crate::effect::EffectFact;
+use crate::effect::Outcome;
+use crate::effect::fact::EffectFact;
 use crate::fact::FactBody;
 
 const YAML: &str = r#"

@@ -30,7 +30,7 @@ use journey_types::{
 use super::records::{Records, is_bookkeeping};
 use crate::delivery::DeliverySettings;
 use crate::fact::{Fact, FactBody};
-use crate::instance::InstanceFact;
+use crate::instance::fact::InstanceFact;
 use crate::{
     Command, CustomerState, DecideContext, Decision, Enrollment, ExpectedValues, IncidentRef,
     IngestMode, Outcome, ParkedInstances, Rejection, Reply, apply, cap_uses, decide, printer,

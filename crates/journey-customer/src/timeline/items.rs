@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use journey_types::{InstanceNumber, Sequence, Timestamp};
 
 use super::{Line, Timeline};
-use crate::arbiter::purpose_of_grant;
+use crate::grant_text::purpose_of_grant;
 use crate::phrases::{self, Phrase};
 use crate::skip_reason::SkipReason;
 use crate::state::CustomerState;

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use journey_types::{AddressId, Channel, CustomerEvent, IdentifierKind, Timestamp, Value};
 
 use super::Turn;
+use crate::address::fact::AddressFact;
 use crate::address::{
-    Address, AddressBook, AddressChange, AddressFact, AddressLookup, AddressRequest, AddressStatus,
+    Address, AddressBook, AddressChange, AddressLookup, AddressRequest, AddressStatus,
     AddressSuppression, SuppressionReason,
 };
 use crate::arbiter::{addresses_of, normalized_address_on};

@@ -6,8 +6,8 @@ use journey_types::InstanceNumber;
 
 use super::budget::Allowance;
 use super::{Changes, Incoming, Turn};
-use crate::command::IngestMode;
-use crate::history::HistoryFact;
+use crate::history::IngestMode;
+use crate::history::fact::HistoryFact;
 use crate::instance::PositionRef;
 use crate::step;
 

@@ -7,8 +7,11 @@ use journey_types::limits::INSTANCES_PER_CUSTOMER_MAX;
 use journey_types::{InstanceNumber, StepId, Value};
 
 use super::{Position, Turn};
+use crate::instance::branch::BranchFact;
+use crate::instance::fact::InstanceFact;
+use crate::instance::{Departure, Instance};
+use crate::instance_ref::InstanceRef;
 use crate::step::{StepFailure, work};
-use crate::{BranchFact, Departure, Instance, InstanceFact, InstanceRef};
 
 impl<'a> Turn<'a> {
     pub(crate) fn fork(

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use journey_types::limits::{INSTANCE_STEPS_PER_TURN_MAX, TURN_SIZE_BYTES_MAX, TURN_STEPS_MAX};
 use journey_types::{InstanceNumber, StepId};
 
+use crate::instance::Usage;
 use crate::limits::{LOOP_MESSAGES_MAX, LOOP_SIZE_BYTES_MAX, LOOP_STEPS_MAX};
 use crate::packed_map::PackedMap;
-use crate::paused_turn::Usage;
 
 /// What a turn has spent.
 #[derive(Debug, Default)]

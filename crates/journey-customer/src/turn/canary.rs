@@ -6,7 +6,7 @@ use journey_types::JourneyId;
 
 use super::Turn;
 use crate::experiment::ArmRef;
-use crate::fact::InstanceRef;
+use crate::instance_ref::InstanceRef;
 
 impl<'a> Turn<'a> {
     /// The version of a journey that this customer enters now.

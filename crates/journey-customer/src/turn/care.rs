@@ -12,12 +12,13 @@ use journey_types::{
 };
 
 use super::{EvaluationSubject, Incoming, Turn};
-use crate::care::first_instant;
-use crate::limits::{FADING_LOOKS, INTENT_EVIDENCE_MAX, UPSET_BELOW, VISIT_GAP_MAX};
-use crate::{
-    CareCounts, CareFact, CurvePoint, Emotion, IngestMode, Instance, IntentScore, Level, StepCare,
-    SurveyCounts,
+use crate::care::fact::CareFact;
+use crate::care::{
+    CareCounts, CurvePoint, Emotion, IntentScore, Level, StepCare, SurveyCounts, first_instant,
 };
+use crate::history::IngestMode;
+use crate::instance::Instance;
+use crate::limits::{FADING_LOOKS, INTENT_EVIDENCE_MAX, UPSET_BELOW, VISIT_GAP_MAX};
 
 /// Surveys that need no signal: the event, the least, the neutral and the greatest `score`, and the weights.
 const SURVEYS: [(&str, [f64; 3], [f64; 4]); 3] = [

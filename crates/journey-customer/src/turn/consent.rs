@@ -7,9 +7,8 @@ use journey_model::limits::PURPOSE_SIZE_BYTES_MAX;
 use journey_types::{CustomerEvent, Value};
 
 use super::Turn;
-use crate::contact::{
-    ConsentAnswer, ConsentScope, ConsentStatement, Contact, ContactFact, spelling,
-};
+use crate::contact::fact::ContactFact;
+use crate::contact::{ConsentAnswer, ConsentScope, ConsentStatement, Contact, spelling};
 use crate::limits::CONSENT_NAMES_MAX;
 
 impl Turn<'_> {

@@ -5,8 +5,9 @@ use journey_types::CustomerEvent;
 
 use super::Turn;
 use crate::arbiter::counted_until;
-use crate::contact::ContactFact;
-use crate::effect::{OutboxRow, Request};
+use crate::contact::fact::ContactFact;
+use crate::effect::OutboxRow;
+use crate::effect::request::Request;
 use crate::step::message;
 
 impl<'a> Turn<'a> {

@@ -14,8 +14,10 @@ use journey_types::{CustomerEvent, InstanceNumber, JourneyId, TimeSpan, Timestam
 use super::operations::may_follow;
 use super::{Position, Turn};
 use crate::contact::Digest;
-use crate::effect::{OutboxRow, Request};
-use crate::instance::{Ending, Instance, InstanceFact};
+use crate::effect::OutboxRow;
+use crate::effect::request::Request;
+use crate::instance::fact::InstanceFact;
+use crate::instance::{Ending, Instance};
 use crate::limits::{HELD_BACK_LOOK_MIN, KEPT_EVENTS_MAX, KEPT_EVENTS_SIZE_BYTES_MAX};
 use crate::measure::Measure as _;
 use crate::state::CustomerState;

@@ -6,7 +6,7 @@ use journey_types::{CustomerEvent, InstanceNumber, JourneyId};
 
 use super::listen::PlacedMatch;
 use super::{ConditionPlace, Position, Turn};
-use crate::instance::InstanceFact;
+use crate::instance::fact::InstanceFact;
 use crate::step::wait_until;
 
 impl<'a> Turn<'a> {

@@ -8,10 +8,12 @@ use journey_model::{Content, DIGEST_BODY_HTML, MessageStep, StepKind};
 use journey_types::{CapId, Channel, MessageStatus, Timestamp, Value};
 
 use super::{EvaluationSubject, Turn};
-use crate::arbiter::{self, Clearance, Dispatch, Gathered, Intent, IntentOrigin, Reason};
-use crate::contact::{ContactFact, Digest, GatheredMessage};
-use crate::effect::FallbackScope;
+use crate::arbiter::{self, Clearance, Dispatch, Reason};
+use crate::contact::Digest;
+use crate::contact::fact::ContactFact;
+use crate::effect::{FallbackScope, GatheredMessage};
 use crate::instance::Departure;
+use crate::intent::{Gathered, Intent, IntentOrigin};
 use crate::limits::HELD_BACK_LOOK_MIN;
 use crate::step::message;
 

@@ -9,11 +9,13 @@ use journey_types::{CustomerEvent, Fingerprint, InstanceNumber, JourneyId, TimeS
 use super::entry_rules::KEY_INVALID;
 use super::{ConditionPlace, EvaluationSubject, Turn};
 use crate::command::Reply;
-use crate::entry::{EndedJourney, Enrollment, EntryFact, EntrySource};
+use crate::entry::fact::EntryFact;
+use crate::entry::{EndedJourney, Enrollment, EntrySource};
 use crate::experiment::ArmRef;
-use crate::fact::InstanceRef;
-use crate::history::HistoryFact;
-use crate::instance::{Ending, Instance, InstanceEntered, InstanceFact};
+use crate::history::fact::HistoryFact;
+use crate::instance::fact::{InstanceEntered, InstanceFact};
+use crate::instance::{Ending, Instance};
+use crate::instance_ref::InstanceRef;
 use crate::limits::QUEUED_ENTRIES_MAX;
 
 /// What becomes of an entry whose rule matches.

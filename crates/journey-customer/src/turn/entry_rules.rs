@@ -3,7 +3,8 @@
 use journey_model::{EntryRule, EntryTrigger, Plan};
 
 use super::{ConditionPlace, EvaluationSubject, Turn};
-use crate::entry::{EntryFact, EntrySource};
+use crate::entry::EntrySource;
+use crate::entry::fact::EntryFact;
 use crate::instance::Ending;
 use crate::key;
 use crate::limits::KEY_SIZE_BYTES_MAX;

@@ -18,7 +18,7 @@ use crate::frozen::WINDOW_EVENTS_MAX;
 use crate::history::{self, WindowEvents};
 use crate::instance::Instance;
 use crate::limits::UNMET_CONDITIONS_MAX;
-use crate::paused_turn::TurnFact;
+use crate::paused_turn::fact::TurnFact;
 use crate::skip_reason::{JourneyPlace, SkipReason, UnmetCondition};
 use crate::state::CustomerState;
 

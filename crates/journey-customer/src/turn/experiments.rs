@@ -4,9 +4,10 @@ use journey_model::{Experiment, ExperimentArm, Plan, Step};
 use journey_types::Timestamp;
 
 use super::Turn;
-use crate::experiment::{ArmRef, ExperimentFact};
-use crate::fact::InstanceRef;
-use crate::identity::IdentityFact;
+use crate::experiment::ArmRef;
+use crate::experiment::fact::ExperimentFact;
+use crate::identity::fact::IdentityFact;
+use crate::instance_ref::InstanceRef;
 use crate::limits::GOALS_COUNT_FOR;
 
 impl Turn<'_> {

@@ -12,12 +12,14 @@ use std::sync::Arc;
 use journey_types::{CustomerId, Fingerprint, Sequence, StoredFormat, TimeSpan};
 
 use super::Turn;
+use crate::identity::fact::{IdentityChange, IdentityFact};
+use crate::identity::{RelayBody, RelayLane, RelayMessage};
 use crate::limits::{
     LOOKUP_RESEND_GROWTH, LOOKUP_RESEND_PAUSE_FIRST, LOOKUP_RESEND_PAUSE_MAX, RELAY_MESSAGES_MAX,
     RELAY_SIZE_BYTES_MAX, RESEND_PAUSE_FIRST, RESEND_PAUSE_LATER,
 };
 use crate::measure::Measure;
-use crate::{IdentityChange, IdentityFact, Rejection, RelayBody, RelayLane, RelayMessage};
+use crate::rejection::Rejection;
 
 impl Turn<'_> {
     /// Whether every node reads the facts of identities.

@@ -9,10 +9,11 @@ use journey_types::{Channel, ContentVersion, MessageStatus, Timestamp, Value};
 
 use super::tracking::Refusal;
 use super::{EvaluationSubject, Position, Turn};
-use crate::arbiter::{self, Intent, IntentOrigin, Reason, Ruling, address_traits};
-use crate::contact::DigestItems;
-use crate::effect::{EffectFact, FallbackScope, MessageGranted, Recipient};
+use crate::arbiter::{self, Reason, Ruling, address_traits};
+use crate::effect::fact::{EffectFact, MessageGranted};
+use crate::effect::{DigestItems, FallbackScope, Recipient};
 use crate::instance::{ArmedTimer, Departure, TimerKind};
+use crate::intent::{Intent, IntentOrigin};
 use crate::limits::RENDERED_SIZE_BYTES_MAX;
 use crate::measure::Measure as _;
 use crate::step::message;

@@ -10,7 +10,8 @@ use journey_types::{CustomerEvent, InstanceNumber};
 
 use super::listen::PlacedMatch;
 use super::{ConditionPlace, EvaluationSubject, Turn};
-use crate::effect::{OutboxRow, Request};
+use crate::effect::OutboxRow;
+use crate::effect::request::Request;
 use crate::step::message;
 
 impl Turn<'_> {

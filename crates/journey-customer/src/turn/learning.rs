@@ -14,8 +14,11 @@ use journey_types::{
 
 use super::care::number;
 use super::{EvaluationSubject, Incoming, Raising, Turn};
+use crate::history::IngestMode;
+use crate::instance::Ending;
+use crate::learning::Trial;
+use crate::learning::fact::LearningFact;
 use crate::limits::{LEARNED_NUMBER_MAX, OPEN_TRIALS_MAX};
-use crate::{Ending, IngestMode, LearningFact, Trial};
 
 impl Turn<'_> {
     pub(crate) fn must_be_finalized(&self) -> Result<(), String> {

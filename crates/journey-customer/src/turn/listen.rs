@@ -14,9 +14,10 @@ use journey_types::{CustomerEvent, InstanceNumber, Timestamp};
 
 use super::{ConditionPlace, EvaluationSubject, Position, Turn};
 use crate::entry::WatchedGoal;
-use crate::fact::InstanceRef;
 use crate::identity::RecentEvent;
-use crate::instance::{Departure, Ending, Instance, InstanceFact};
+use crate::instance::fact::InstanceFact;
+use crate::instance::{Departure, Ending, Instance};
+use crate::instance_ref::InstanceRef;
 use crate::key;
 use crate::limits::GOALS_COUNT_FOR;
 use crate::skip_reason::SkipReason;

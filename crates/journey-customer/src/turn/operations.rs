@@ -8,7 +8,6 @@
 mod launch;
 mod migration;
 mod pauses;
-mod preview;
 mod revert;
 mod waits;
 
@@ -17,14 +16,14 @@ use std::ops::Range;
 use journey_model::{Catalog, Directive, Operation, Verb};
 use journey_types::{InstanceNumber, Sequence, StepId, Timestamp};
 
-pub use self::preview::preview_operation;
 use super::control::STOPPED;
 use super::{EvaluationSubject, Position, Turn};
-use crate::fact::InstanceRef;
 use crate::instance::Instance;
-use crate::standing::StandingFact;
+use crate::instance_ref::InstanceRef;
+use crate::standing::fact::StandingFact;
 use crate::state::CustomerState;
-use crate::steering::{InstanceChange, SteeringFact};
+use crate::steering::InstanceChange;
+use crate::steering::fact::SteeringFact;
 
 /// The operations that a customer may not have followed, the newest first, where everybody has been
 /// visited up to this sweep.
@@ -43,7 +42,7 @@ fn outstanding<'c>(
 
 /// Whether a customer may have to follow an operation, where everybody has been visited up to this
 /// sweep.
-pub(super) fn may_follow(state: &CustomerState, catalog: &Catalog, n_sweeps: u64) -> bool {
+pub(crate) fn may_follow(state: &CustomerState, catalog: &Catalog, n_sweeps: u64) -> bool {
     let asked = outstanding(state, catalog, n_sweeps).filter(|it| it.cancelled.is_none());
     asked.flat_map(|it| &it.directives).any(|directive| {
         matches!(directive.verb, Verb::Launch { .. })

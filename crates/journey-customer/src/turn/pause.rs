@@ -4,7 +4,8 @@
 use journey_types::InstanceNumber;
 
 use super::{Budget, Changes, Turn};
-use crate::paused_turn::{PausedTurn, TurnFact};
+use crate::paused_turn::PausedTurn;
+use crate::paused_turn::fact::TurnFact;
 use crate::step;
 
 impl Turn<'_> {

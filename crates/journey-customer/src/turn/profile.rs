@@ -6,11 +6,12 @@ use journey_types::{
 };
 
 use super::{EvaluationSubject, Turn};
-use crate::history;
-use crate::history::{Feed, HistoryFact};
-use crate::identity::{ALSO_KNOWN_AS, OWN_SOURCE};
+use crate::history::fact::HistoryFact;
+use crate::history::{self, Feed};
+use crate::identity::OWN_SOURCE;
 use crate::limits::IDENTIFIERS_MAX;
-use crate::profile::ProfileFact;
+use crate::profile::ALSO_KNOWN_AS;
+use crate::profile::fact::ProfileFact;
 
 impl Turn<'_> {
     /// Lets go of aggregates that no published journey reads any more: what comes from now on would

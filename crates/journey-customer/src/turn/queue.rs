@@ -8,12 +8,12 @@ use journey_types::{
 };
 
 use super::Turn;
-use crate::RelayBody;
-use crate::command::IngestMode;
-use crate::fact::InstanceRef;
+use crate::history::IngestMode;
+use crate::identity::RelayBody;
+use crate::instance_ref::InstanceRef;
 use crate::limits::{RAISED_EVENTS_MAX, RAISED_EVENTS_SIZE_BYTES_MAX};
 use crate::measure::Measure as _;
-use crate::paused_turn::RaisedEvent;
+use crate::paused_turn::{RAISED_SOURCE, RaisedEvent};
 
 /// An event to take in.
 #[derive(Debug, Clone)]
@@ -58,9 +58,6 @@ pub(crate) struct Raising<'r> {
 
 /// More than an event takes that carries nothing but an id.
 const SMALL_EVENT_SIZE_BYTES_MAX: usize = 1024;
-
-/// The source of events that are raised in a turn.
-pub(crate) const SOURCE: &str = "journey";
 
 /// The source of an event that a journey of another customer has emitted.
 pub const EMITTED_SOURCE: &str = "journeyd.emit";
@@ -148,7 +145,7 @@ impl Turn<'_> {
         );
         let event = CustomerEvent {
             customer: state.key.clone(),
-            source: SourceName::new(SOURCE).expect("a short text"),
+            source: SourceName::new(RAISED_SOURCE).expect("a short text"),
             id: EventId::new(id).expect("two numbers, a name and an id of at most 192 bytes"),
             name,
             occurred_at: self.stamp,

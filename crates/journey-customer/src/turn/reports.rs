@@ -7,7 +7,8 @@ use journey_types::{AddressId, Channel, CustomerEvent, MessageStatus, MessageTok
 use super::Turn;
 use crate::address::{Address, AddressSuppression, SuppressionReason};
 use crate::arbiter::normalized_address_on;
-use crate::contact::{ContactFact, TrackedMessage, spelling};
+use crate::contact::fact::ContactFact;
+use crate::contact::{TrackedMessage, spelling};
 use crate::step::message;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -15,7 +15,7 @@ use super::{Changes, ConditionPlace, EvaluationSubject, Turn};
 use crate::entry::EntrySource;
 use crate::limits::QUALIFIED_AGAIN_AFTER;
 use crate::skip_reason::SkipReason;
-use crate::standing::StandingFact;
+use crate::standing::fact::StandingFact;
 
 /// Raised when a customer comes into a segment, and when they leave it: `{ segment }`.
 const SEGMENT_EVENTS: [(bool, &str); 2] = [(true, "segment_entered"), (false, "segment_left")];

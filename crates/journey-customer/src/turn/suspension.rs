@@ -9,7 +9,9 @@ use journey_model::{Plan, Restraint, StepKind};
 use journey_types::{InstanceNumber, JourneyId, TimeSpan, Timestamp};
 
 use super::Turn;
-use crate::{CareFact, InstancePause, SteeringFact};
+use crate::care::fact::CareFact;
+use crate::steering::InstancePause;
+use crate::steering::fact::SteeringFact;
 
 impl Turn<'_> {
     /// Whether anything of this customer may have to be suspended.

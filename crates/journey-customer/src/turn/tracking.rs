@@ -5,9 +5,10 @@ use std::sync::Arc;
 use journey_types::{ContentId, DefinitionVersion, EffectKey, MessageStatus};
 
 use super::Turn;
-use crate::contact::{ContactFact, TrackedMessage};
+use crate::contact::TrackedMessage;
+use crate::contact::fact::ContactFact;
 use crate::effect::{EffectBody, OutboxRow};
-use crate::fact::InstanceRef;
+use crate::instance_ref::InstanceRef;
 use crate::limits::STATUS_REASON_SIZE_BYTES_MAX;
 
 /// A message that was stopped before it reached the outbox.

@@ -7,7 +7,8 @@ use journey_model::{ExitTrigger, Expression, WaitTrigger};
 use journey_types::{EffectKey, InstanceNumber, Timestamp};
 
 use super::{ConditionPlace, EvaluationSubject, Position, Turn};
-use crate::instance::{ArmedTimer, InstanceFact, TimerKind, WaitState};
+use crate::instance::fact::InstanceFact;
+use crate::instance::{ArmedTimer, TimerKind, WaitState};
 
 impl<'a> Turn<'a> {
     /// Lets an instance wait at its step on these timers, beside the step's own timeout.

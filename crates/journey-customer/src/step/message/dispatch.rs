@@ -6,7 +6,8 @@ use journey_types::{Channel, MessageStatus, Timestamp};
 
 use super::{redirect, refuse_granted, withdraw};
 use crate::arbiter::{Clearance, Dispatch, Reason, address_on, address_traits, gate, permission};
-use crate::effect::{ADDRESS_TRAITS, EffectFact, MessageBody, OutboxRow, Recipient};
+use crate::effect::fact::EffectFact;
+use crate::effect::{ADDRESS_TRAITS, MessageBody, OutboxRow, Recipient};
 use crate::turn::Turn;
 
 /// The result of an attempt to dispatch a message.

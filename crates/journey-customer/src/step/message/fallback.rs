@@ -8,9 +8,9 @@ use journey_model::StepKind;
 use journey_types::{Channel, ContentId, EffectKey, EventName, MessageStatus, StepId, Value};
 
 use super::awaiting;
-use crate::arbiter::{Intent, IntentOrigin};
 use crate::effect::{MessageBody, OutboxRow};
-use crate::fact::InstanceRef;
+use crate::instance_ref::InstanceRef;
+use crate::intent::{Intent, IntentOrigin};
 use crate::limits::REASON_SIZE_BYTES_MAX;
 use crate::turn::{Raising, Turn};
 

@@ -8,8 +8,10 @@ use journey_types::{EffectKey, InstanceNumber, MessageStatus, StepId};
 
 use super::{awaiting, fall_back};
 use crate::arbiter::Reason;
-use crate::contact::ContactFact;
-use crate::effect::{EffectBody, EffectFact, OutboxRow, Request};
+use crate::contact::fact::ContactFact;
+use crate::effect::fact::EffectFact;
+use crate::effect::request::Request;
+use crate::effect::{EffectBody, OutboxRow};
 use crate::instance::{Departure, Ending, Instance};
 use crate::printer::ending_text;
 use crate::turn::Turn;

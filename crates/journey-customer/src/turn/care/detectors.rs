@@ -6,9 +6,10 @@ use journey_model::{Detector, DetectorRule, Normaliser};
 use journey_types::{CustomerEvent, Value};
 
 use super::{property, sentiment};
+use crate::care::Sighting;
+use crate::care::fact::CareFact;
 use crate::limits::SIGHTING_SIZE_BYTES_MAX;
 use crate::turn::Turn;
-use crate::{CareFact, Sighting};
 
 /// What each failure weighs beyond those that make the first evidence.
 const FURTHER_FAILURE_WEIGHT: f64 = 0.3;

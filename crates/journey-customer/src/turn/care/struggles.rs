@@ -8,12 +8,12 @@ use journey_types::{CustomerEvent, EventName, JourneyId, SourceName, Timestamp, 
 use super::Signal;
 use super::detectors::Finding;
 use crate::arbiter::Reason;
-use crate::turn::queue::SOURCE;
+use crate::care::fact::CareFact;
+use crate::care::{CareCounts, Emotion, Episode, Evidence, Level, NextMove, StepCare, Struggles};
+use crate::effect::fact::EffectFact;
+use crate::history::IngestMode;
+use crate::paused_turn::RAISED_SOURCE;
 use crate::turn::{Raising, Turn};
-use crate::{
-    CareCounts, CareFact, EffectFact, Emotion, Episode, Evidence, IngestMode, Level, NextMove,
-    StepCare, Struggles,
-};
 
 /// What evidence of weight 1 does to an emotion.
 const OF_EVIDENCE: [f64; 4] = [-0.5, -0.1, 0.8, 0.0];
@@ -164,7 +164,7 @@ impl Turn<'_> {
             && let Some((from, to)) = &rule.from_to
         {
             let journeys = &self.journeys_of(from, None) | &self.journeys_of(to, None);
-            let source = SourceName::new(SOURCE).expect("a short text");
+            let source = SourceName::new(RAISED_SOURCE).expect("a short text");
             let finding = Finding {
                 detector: Detector::NoProgress,
                 about: to.to_string(),

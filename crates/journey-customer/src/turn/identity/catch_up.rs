@@ -7,9 +7,9 @@ use std::sync::Arc;
 use journey_types::{CustomerEvent, InstanceNumber, Timestamp};
 
 use crate::effect::FallbackScope;
-use crate::identity::evicted;
+use crate::identity::fact::IdentityFact;
+use crate::identity::{RecentEvent, evicted};
 use crate::turn::Turn;
-use crate::{IdentityFact, RecentEvent};
 
 impl Turn<'_> {
     /// Keeps a live event for the journeys of identifiers that are merged later, and evicts old ones.

@@ -7,8 +7,9 @@ use journey_types::limits::INSTANCES_PER_CUSTOMER_MAX;
 use journey_types::{InstanceNumber, Timestamp};
 
 use crate::experiment::ArmRef;
+use crate::identity::Holdings;
+use crate::instance::{Ending, Instance};
 use crate::turn::Turn;
-use crate::{Ending, Holdings, Instance};
 
 impl Turn<'_> {
     /// The instances of either side that break `again: never` or `min_gap` for the person.

@@ -4,8 +4,12 @@ use std::collections::BTreeMap;
 
 use journey_types::{CustomerEvent, CustomerId, Sequence, Timestamp};
 
+use crate::history::fact::HistoryFact;
+use crate::history::{EarlierEvents, Feed};
+use crate::identity::RelayBody;
+use crate::identity::fact::IdentityFact;
+use crate::rejection::Rejection;
 use crate::turn::Turn;
-use crate::{EarlierEvents, Feed, HistoryFact, IdentityFact, Rejection, RelayBody};
 
 impl Turn<'_> {
     /// Counts an earlier event for the person, and for the share of the identifier that it was sent for.

@@ -6,11 +6,15 @@ use std::sync::Arc;
 
 use journey_types::{CustomerId, MessageStatus, Sequence, Timestamp};
 
+use crate::effect::fact::EffectFact;
+use crate::identity::fact::IdentityFact;
+use crate::identity::remains::Remains;
+use crate::identity::{Erasure, Holdings, RelayBody, RelayMessage};
+use crate::incident::fact::IncidentFact;
+use crate::incident::{Closing, IncidentRef, Incidents};
+use crate::instance::Ending;
+use crate::rejection::Rejection;
 use crate::turn::Turn;
-use crate::{
-    Closing, EffectFact, Ending, Erasure, Holdings, IdentityFact, IncidentFact, IncidentRef,
-    Incidents, Rejection, RelayBody, RelayMessage, Remains,
-};
 
 impl Turn<'_> {
     /// Refuses what would bring an erased person back.

@@ -9,10 +9,12 @@ use journey_types::{
     Timestamp, Value,
 };
 
+use crate::identity::fact::{IdentityChange, IdentityFact};
+use crate::identity::{Holdings, Join, Link, RelayBody, Transfer};
 use crate::limits::{MEMBERS_MAX, MERGE_AWAITED_FOR, MISSED_EVENTS_SIZE_BYTES_MAX};
 use crate::measure::Measure;
+use crate::rejection::Rejection;
 use crate::turn::Turn;
-use crate::{Holdings, IdentityChange, IdentityFact, Join, Link, Rejection, RelayBody, Transfer};
 
 const ERASED: &str = "the other identifier was erased";
 const PLACEHOLDER: &str = "one of the identifiers is a placeholder for a missing id";

@@ -6,13 +6,15 @@ use std::sync::Arc;
 
 use journey_types::{CustomerEvent, CustomerId, EffectKey, InstanceNumber, Sequence, Timestamp};
 
+use crate::identity::fact::{IdentityChange, IdentityFact};
+use crate::identity::{Holdings, Link, Member, RelayBody, Share, Transfer};
+use crate::incident::fact::IncidentFact;
+use crate::incident::{Closing, IncidentRef};
+use crate::instance::Instance;
 use crate::limits::SPLIT_WITHIN;
+use crate::rejection::Rejection;
 use crate::turn::Turn;
 use crate::turn::changes::Changes;
-use crate::{
-    Closing, Holdings, IdentityChange, IdentityFact, IncidentFact, IncidentRef, Instance, Link,
-    Member, Rejection, RelayBody, Share, Transfer,
-};
 
 impl Turn<'_> {
     pub(super) fn set_holdings(&mut self, holdings: Holdings, next_instance: InstanceNumber) {

@@ -7,9 +7,12 @@ use journey_types::{InstanceNumber, Value};
 
 use super::amount;
 use crate::arbiter::rule_on_inbound;
-use crate::learning::{ChoiceInputs, rank};
+use crate::contact::fact::ContactFact;
+use crate::learning::{Choice, ChoiceInputs, Question, Trial, rank};
+use crate::rejection::Rejection;
+use crate::skip_reason::SkipReason;
 use crate::turn::{ConditionPlace, EvaluationSubject, Turn};
-use crate::{Choice, ContactFact, Question, Rejection, SkipReason, Trial, words_of_refusal};
+use crate::words_of_refusal;
 
 impl Turn<'_> {
     /// Ranks the arms that may be offered, and gives the features that it went by. Changes nothing.

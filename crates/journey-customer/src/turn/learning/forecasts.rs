@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use journey_model::{Plan, PredictionRule, shape_of};
 use journey_types::{StepId, Value};
 
+use crate::learning::{FATES, Model, Trial};
 use crate::limits::OPEN_TRIALS_MAX;
+use crate::skip_reason::SkipReason;
 use crate::turn::{ConditionPlace, EvaluationSubject, Position, Turn};
-use crate::{FATES, Model, SkipReason, Trial};
 
 impl<'a> Turn<'a> {
     fn models_at(&self, plan: &Plan, rule: &PredictionRule, step: &StepId) -> [&'a Model; 3] {

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use journey_model::local_hour_and_weekday;
 use journey_types::{Channel, CustomerEvent, Value};
 
-use crate::arbiter::Intent;
+use crate::intent::Intent;
+use crate::learning::Habit;
+use crate::learning::fact::LearningFact;
 use crate::limits::{HABITS_MAX, SIGHTING_SIZE_BYTES_MAX};
 use crate::turn::Turn;
-use crate::{Habit, LearningFact};
 
 impl Turn<'_> {
     fn keeps_habits(&self) -> bool {

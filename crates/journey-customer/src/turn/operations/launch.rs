@@ -13,7 +13,8 @@ use journey_types::{
 
 use crate::entry::{Enrollment, EntrySource};
 use crate::instance::Instance;
-use crate::steering::{InstanceChange, SteeringFact};
+use crate::steering::InstanceChange;
+use crate::steering::fact::SteeringFact;
 use crate::turn::{EvaluationSubject, Turn};
 
 impl EntrySource {

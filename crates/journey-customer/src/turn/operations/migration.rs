@@ -6,9 +6,10 @@ use std::mem::discriminant;
 use journey_model::{EventMatch, MigrationChoice, Operation, Plan, Step, StepKind, TimerRule};
 use journey_types::{DefinitionVersion, StepId, Timestamp};
 
-use crate::fact::InstanceRef;
 use crate::instance::{EarlyMatch, Instance, TimerKind, WaitState};
-use crate::steering::{InstanceChange, Placement, SteeringFact};
+use crate::instance_ref::InstanceRef;
+use crate::steering::InstanceChange;
+use crate::steering::fact::{Placement, SteeringFact};
 use crate::step::{timers_since_arrival, work};
 use crate::turn::{Position, Turn};
 

@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_model::{Directive, Operation, Verb};
 use journey_types::{InstanceNumber, JourneyId, StepId, TimeSpan};
 
-use crate::fact::InstanceRef;
-use crate::steering::{InstanceChange, InstancePause, SteeringFact};
+use crate::instance_ref::InstanceRef;
+use crate::steering::fact::SteeringFact;
+use crate::steering::{InstanceChange, InstancePause};
 use crate::turn::{EvaluationSubject, Turn};
 
 impl Turn<'_> {

@@ -9,11 +9,12 @@ use journey_model::{Operation, StepKind, WaitTrigger};
 use journey_types::{CustomerEvent, InstanceNumber, JourneyId, TimeSpan};
 
 use crate::effect::OutboxRow;
-use crate::fact::InstanceRef;
 use crate::instance::{Departure, Ending, Instance};
+use crate::instance_ref::InstanceRef;
 use crate::limits::{REVERT_FOLLOWED_WITHIN, SAVING_CUSTOMER_SIZE_BYTES_MAX};
 use crate::measure::Measure as _;
-use crate::steering::{InstanceChange, Restoration, Savepoint, SteeringFact};
+use crate::steering::fact::{Restoration, SteeringFact};
+use crate::steering::{InstanceChange, Savepoint};
 use crate::step::{can_wake, message, work};
 use crate::turn::{Position, Turn};
 

@@ -5,7 +5,8 @@ use journey_model::{Operation, Verb};
 use journey_types::limits::DELAY_MAX;
 use journey_types::{TimeSpan, Timestamp};
 
-use crate::instance::{Instance, InstanceFact};
+use crate::instance::Instance;
+use crate::instance::fact::InstanceFact;
 use crate::steering::InstanceChange;
 use crate::turn::Turn;
 

@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 
 use journey_types::JourneyId;
 
-use super::may_follow;
 use crate::command::Command;
-use crate::decide::{DecideContext, decide};
+use crate::decide::decide;
+use crate::decision::DecideContext;
 use crate::fact::FactBody;
 use crate::state::CustomerState;
-use crate::steering::{OperationCounts, SteeringFact};
+use crate::steering::OperationCounts;
+use crate::steering::fact::SteeringFact;
+use crate::turn::operations::may_follow;
 
 /// Adds what the newest operation of the catalog would do to a customer in the turn of this command,
 /// which is decided on a copy.

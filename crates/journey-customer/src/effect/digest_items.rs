@@ -1,0 +1,45 @@
+//! The messages that are collected into a digest.
+
+use std::sync::Arc;
+
+use journey_types::{CapId, StepId};
+
+use super::FallbackScope;
+use crate::instance_ref::InstanceRef;
+use crate::measure::{Measure, RECORD_SIZE_BYTES};
+
+/// The items from which a digest in the outbox was rendered.
+#[derive(Debug, Clone, PartialEq)]
+pub struct DigestItems {
+    /// The cap that gathered the items.
+    pub cap: CapId,
+    /// The items that have not been withdrawn.
+    pub messages: Vec<Arc<GatheredMessage>>,
+    /// Whether an item was withdrawn, so that the rendered text must not leave.
+    pub is_stale: bool,
+}
+
+/// A message that waits for others. Its instance has gone on.
+#[derive(Debug, Clone, PartialEq)]
+pub struct GatheredMessage {
+    /// Who asked.
+    pub instance: InstanceRef,
+    /// At which step.
+    pub step: StepId,
+    /// What the message sees of its instance.
+    pub scope: Arc<FallbackScope>,
+    /// How many raised events led to it.
+    pub depth: u8,
+}
+
+impl Measure for DigestItems {
+    fn size_bytes(&self) -> usize {
+        RECORD_SIZE_BYTES + self.messages.size_bytes()
+    }
+}
+
+impl Measure for GatheredMessage {
+    fn size_bytes(&self) -> usize {
+        RECORD_SIZE_BYTES + self.step.as_str().len() + self.scope.size_bytes()
+    }
+}

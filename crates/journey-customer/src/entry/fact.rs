@@ -1,0 +1,120 @@
+//! The facts about journey entries, and how they change the state.
+
+use journey_types::{DefinitionVersion, JourneyId, Timestamp};
+
+use super::{EntrySource, WatchedGoal};
+use crate::counts::Count;
+use crate::skip_reason::JourneyPlace;
+use crate::state::CustomerState;
+use crate::traces::Traces;
+
+/// Someone would enter a journey.
+#[derive(Debug, Clone, PartialEq)]
+pub enum EntryFact {
+    /// An entry was refused.
+    Refused {
+        /// Into which journey.
+        journey: JourneyId,
+        /// Into which version.
+        version: DefinitionVersion,
+        /// Such as `reentry_never`, `min_gap`, `conflict`, `key_invalid`, `exit_rule`,
+        /// `too_many_instances`.
+        reason: String,
+        /// Where it would have entered; `None` in facts of earlier releases.
+        place: Option<JourneyPlace>,
+        /// What is known beyond the reason, empty if nothing.
+        detail: String,
+    },
+    /// An entry waits for a place (`on_conflict: queue`).
+    Queued {
+        /// For which journey.
+        journey: JourneyId,
+        /// With which key.
+        key: Option<String>,
+        /// By what it would enter.
+        entry: EntrySource,
+        /// How many older ones fell out at the front to keep the newest 10.
+        n_dropped: u32,
+    },
+    /// The oldest waiting entry was taken from the queue: it enters next, or its condition no
+    /// longer holds.
+    Dequeued {
+        /// Of which journey.
+        journey: JourneyId,
+        /// With which key.
+        key: Option<String>,
+    },
+}
+
+impl EntryFact {
+    pub(crate) fn traces(&self) -> Traces<'_> {
+        match self {
+            Self::Refused {
+                journey,
+                version,
+                reason,
+                place,
+                detail,
+            } => {
+                let place = place.as_ref();
+                let count = Count::EntryRefused {
+                    reason,
+                    place,
+                    detail,
+                };
+                Traces::new()
+                    .told()
+                    .counting(journey, *version, count)
+                    .carrying(detail)
+            }
+            Self::Queued { entry, .. } => Traces::new().told().carrying(entry),
+            Self::Dequeued { .. } => Traces::new(),
+        }
+    }
+
+    pub(crate) fn apply(&self, state: &mut CustomerState) {
+        match self {
+            Self::Refused { .. } => {}
+            Self::Queued {
+                journey,
+                key,
+                entry,
+                n_dropped,
+            } => {
+                let memory = state.journeys.memories.get_or_default(journey.clone());
+                let key = key.clone().unwrap_or_default();
+                let queue = memory.queue.entry(key).or_default();
+                for _ in 0..*n_dropped {
+                    queue.pop_front();
+                }
+                queue.push_back(entry.clone());
+            }
+            Self::Dequeued { journey, key } => {
+                dequeue(state, journey, key.as_deref().unwrap_or_default());
+            }
+        }
+    }
+}
+
+/// Takes the oldest entry of that key.
+fn dequeue(state: &mut CustomerState, journey: &JourneyId, key: &str) {
+    let Some(memory) = state.journeys.memories.get_mut(journey) else {
+        return;
+    };
+    let Some(queue) = memory.queue.get_mut(key) else {
+        return;
+    };
+    queue.pop_front();
+    if queue.is_empty() {
+        memory.queue.remove(key);
+    }
+}
+
+/// Lets go of goals whose time was over before the stamp.
+pub(crate) fn forget_goals(state: &mut CustomerState, stamp: Timestamp) {
+    let counts = |goal: &WatchedGoal| goal.until >= stamp;
+    // Looked at first: a change would copy the part.
+    if !state.journeys.watched_goals.iter().all(counts) {
+        state.journeys.watched_goals.retain(counts);
+    }
+}

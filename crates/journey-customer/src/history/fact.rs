@@ -1,0 +1,125 @@
+//! The facts about the event history, and how they change the state.
+
+use std::sync::Arc;
+
+use journey_types::{AggregateId, CustomerEvent, Fingerprint, JourneyId, Timestamp};
+
+use super::{Feed, IngestMode};
+use crate::counts::Count;
+use crate::entry::fact::forget_goals;
+use crate::instance_ref::InstanceRef;
+use crate::state::CustomerState;
+use crate::traces::{Change, Traces};
+
+/// Something was taken in.
+#[derive(Debug, Clone, PartialEq)]
+pub enum HistoryFact {
+    /// An event of the customer was taken in: by ingest (then with a fingerprint) or raised in a
+    /// turn.
+    EventAccepted {
+        /// What is remembered of its id; `None` when raised in a turn.
+        fingerprint: Option<Fingerprint>,
+        /// The event.
+        event: Arc<CustomerEvent>,
+        /// The instance whose `emit` raised it, or whose message failed; `None` when ingested, and
+        /// for what a segment tells.
+        raised_by: Option<InstanceRef>,
+        /// Live or history.
+        mode: IngestMode,
+        /// The aggregates it feeds, found by `decide` in the adopted catalog.
+        feeds: Vec<Feed>,
+    },
+    /// An enroll call took effect: the entry it led to comes next.
+    EnrollmentAccepted {
+        /// What is remembered of its id.
+        fingerprint: Fingerprint,
+        /// Into which journey.
+        journey: JourneyId,
+    },
+    /// No published journey reads these aggregates any more, so they are counted no longer. If one
+    /// asks for them again, they begin anew.
+    AggregatesForgotten {
+        /// Which.
+        aggregates: Vec<AggregateId>,
+    },
+    /// New aggregates count an event that was accepted before they were published.
+    EarlierEventCounted {
+        /// When it occurred.
+        occurred_at: Timestamp,
+        /// Which.
+        feeds: Vec<Feed>,
+    },
+}
+
+impl HistoryFact {
+    /// When the event occurred that it counts, and what it feeds.
+    pub(crate) fn feeds(&self) -> Option<(Timestamp, &[Feed])> {
+        match self {
+            Self::EventAccepted { event, feeds, .. } => Some((event.occurred_at, feeds)),
+            Self::EarlierEventCounted { occurred_at, feeds } => Some((*occurred_at, feeds)),
+            Self::EnrollmentAccepted { .. } | Self::AggregatesForgotten { .. } => None,
+        }
+    }
+
+    pub(crate) fn traces(&self) -> Traces<'_> {
+        match self {
+            Self::EventAccepted {
+                event,
+                raised_by,
+                mode,
+                feeds,
+                ..
+            } => {
+                let mut traces = Traces::new().told().carrying(event).and_carrying(feeds);
+                if *mode == IngestMode::Live {
+                    traces = traces.changing(Change::Aggregates(feeds));
+                }
+                match raised_by {
+                    Some(by) => traces.counting(&by.journey, by.version, Count::Raised(event)),
+                    None => traces,
+                }
+            }
+            Self::EarlierEventCounted { feeds, .. } => Traces::new()
+                .carrying(feeds)
+                .changing(Change::Aggregates(feeds)),
+            Self::EnrollmentAccepted { .. } | Self::AggregatesForgotten { .. } => Traces::new(),
+        }
+    }
+
+    /// Remembers the id, and feeds the aggregates that the fact names.
+    pub(crate) fn apply(&self, state: &mut CustomerState) {
+        let stamp = state.stamp;
+        match self {
+            Self::EventAccepted {
+                fingerprint,
+                event,
+                feeds,
+                ..
+            } => {
+                if let Some(fingerprint) = fingerprint {
+                    state.dedupe.remember(*fingerprint, stamp);
+                }
+                feed_all(state, event.occurred_at, feeds);
+                forget_goals(state, stamp);
+            }
+            Self::EarlierEventCounted { occurred_at, feeds } => {
+                feed_all(state, *occurred_at, feeds)
+            }
+            Self::EnrollmentAccepted { fingerprint, .. } => {
+                state.dedupe.remember(*fingerprint, stamp);
+            }
+            Self::AggregatesForgotten { aggregates } => {
+                for aggregate in aggregates {
+                    state.history.remove(aggregate);
+                }
+            }
+        }
+    }
+}
+
+fn feed_all(state: &mut CustomerState, occurred_at: Timestamp, feeds: &[Feed]) {
+    for feed in feeds {
+        let aggregate = state.history.entry(feed.aggregate).or_default();
+        aggregate.feed(occurred_at, feed, state.stamp);
+    }
+}

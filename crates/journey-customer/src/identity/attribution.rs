@@ -1,0 +1,98 @@
+//! Records which merged identifier a fact belongs to, as part of `apply`.
+
+use journey_types::InstanceNumber;
+
+use super::share::{copy, copy_trait};
+use crate::address::fact::AddressFact;
+use crate::contact::Contact;
+use crate::contact::fact::ContactFact;
+use crate::effect::Outbox;
+use crate::fact::FactBody;
+use crate::history::fact::HistoryFact;
+use crate::instance::fact::InstanceFact;
+use crate::profile::Profile;
+use crate::profile::fact::ProfileFact;
+use crate::state::CustomerState;
+
+/// Adds what a fact has just done to the person to the share of whoever speaks. Part of `apply`.
+pub(crate) fn attribute(state: &mut CustomerState, fact: &FactBody) {
+    // Looked at first: a change would make the part.
+    if state.identity.merges.own.is_none() {
+        return;
+    }
+    let identity = &mut *state.identity;
+    if let FactBody::History(HistoryFact::AggregatesForgotten { aggregates }) = fact {
+        identity
+            .merges
+            .shares()
+            .for_each(|it| it.history.retain(|id, _| !aggregates.contains(id)));
+    } else if let FactBody::Contact(ContactFact::SuppressionLifted { channel })
+    | FactBody::Address(AddressFact::SuppressionMigrated { channel }) = fact
+    {
+        identity
+            .merges
+            .shares()
+            .for_each(|it| drop(it.contact.suppressed.remove(channel)));
+    }
+    let Some(share) = identity.merges.share_of(identity.speaker.as_ref()) else {
+        return;
+    };
+    if let FactBody::Profile(fact) = fact {
+        copy_change(fact, &state.profile, &mut share.profile);
+    } else if let FactBody::History(fact) = fact
+        && let Some((occurred_at, feeds)) = fact.feeds()
+    {
+        for feed in feeds {
+            share
+                .history
+                .entry(feed.aggregate)
+                .or_default()
+                .feed(occurred_at, feed, state.stamp);
+        }
+    } else if let FactBody::Contact(
+        ContactFact::ConsentAnswered { scope, answer }
+        | ContactFact::AnswerKeptForSplit { scope, answer },
+    ) = fact
+    {
+        share.contact.remember(scope, *answer);
+    } else if let FactBody::Contact(ContactFact::AddressSuppressed { channel, .. }) = fact {
+        copy(
+            channel,
+            &state.contact.suppressed,
+            &mut share.contact.suppressed,
+        );
+    } else if let FactBody::Instance(InstanceFact::Entered(entered)) = fact {
+        let keeps_senders = share.keeps_senders;
+        let is_sending = |number| {
+            state
+                .outbox
+                .values()
+                .any(|row| row.position.instance == number)
+                || (keeps_senders && has_messages(&state.contact, &state.outbox, number))
+        };
+        share
+            .instances
+            .retain(|it| state.instances.contains_key(it) || is_sending(*it));
+        share.instances.insert(entered.instance);
+        share.journeys.insert(entered.journey.clone());
+    }
+}
+
+/// Whether the instance has a digest item or a message status.
+fn has_messages(contact: &Contact, outbox: &Outbox, number: InstanceNumber) -> bool {
+    let waiting = contact.digests.values().flat_map(|it| &it.messages);
+    let mut items = waiting.chain(outbox.values().flat_map(|it| it.digest_items()));
+    contact.messages.values().any(|it| it.instance == number)
+        || items.any(|it| it.instance.number == number)
+}
+
+fn copy_change(fact: &ProfileFact, from: &Profile, to: &mut Profile) {
+    match fact {
+        ProfileFact::TraitChanged { name, .. } => copy_trait(name, from, to),
+        ProfileFact::TraitsSetAgain { names, .. } | ProfileFact::TraitsToldBy { names, .. } => {
+            names.iter().for_each(|name| copy_trait(name, from, to));
+        }
+        ProfileFact::InterestTold { name, .. } => copy(name, &from.interests, &mut to.interests),
+        ProfileFact::LifecycleChanged { stage } => to.lifecycle.clone_from(stage),
+    }
+}

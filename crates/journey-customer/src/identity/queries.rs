@@ -1,0 +1,139 @@
+//! Queries of a customer's state about identifiers and holdings.
+
+use std::collections::BTreeMap;
+
+use journey_types::{CustomerId, EffectKey, Sequence};
+
+use super::Holdings;
+use crate::care::Care;
+use crate::contact::Contact;
+use crate::effect::Outbox;
+use crate::entry::Journeys;
+use crate::history::History;
+use crate::learning::Learning;
+use crate::profile::Profile;
+use crate::state::CustomerState;
+use crate::steering::Steering;
+use crate::timeline::Timeline;
+use crate::timeline::items::TimelineItem;
+
+impl CustomerState {
+    /// The stronger identifier that has all of this one, if it is merged.
+    #[must_use]
+    pub fn merged_into(&self) -> Option<&CustomerId> {
+        self.identity
+            .link
+            .as_ref()
+            .filter(|link| !link.is_leaving)
+            .map(|link| &link.to)
+    }
+
+    /// Whether this is a customer, not a merged or erased identifier or an address record.
+    #[must_use]
+    pub fn is_person(&self) -> bool {
+        self.merged_into().is_none()
+            && !self.identity.erasure.is_tombstone
+            && !self.key.is_address_record()
+    }
+
+    /// The other identifiers that lead to this person.
+    pub fn identifiers(&self) -> impl Iterator<Item = &CustomerId> {
+        let members = self.identity.merges.members.iter();
+        members
+            .filter(|(_, member)| !member.is_former)
+            .map(|(id, _)| id)
+    }
+
+    /// Whether what came here under an identifier is this person's: not so once it is split off.
+    #[must_use]
+    pub fn owns_past_of(&self, identifier: &str) -> bool {
+        self.key.customer.as_str() == identifier
+            || self.identity.merges.members.contains_key(identifier)
+    }
+
+    /// Whether an event is hers still that she took in by this fact, and that was sent for that identifier.
+    #[must_use]
+    pub fn keeps(&self, sent_for: &CustomerId, sequence: Sequence) -> bool {
+        let identity = &self.identity;
+        // A device that was split off and follows her later brings no past.
+        let has_left = identity.hosted.get(sent_for);
+        let has_left = has_left.is_some_and(|it| sequence <= it.through);
+        let member = identity.merges.members.get(sent_for);
+        *sent_for == self.key.customer || member.is_some_and(|it| it.has_past || !has_left)
+    }
+
+    /// Its timeline items as a person may see them: without what may tell of somebody who was split
+    /// off.
+    #[must_use]
+    pub fn timeline_items_for(&self, person: &Self, segments: &[Timeline]) -> Vec<TimelineItem> {
+        let (mut state, mut segments) = (self.clone(), segments.to_vec());
+        for (id, stretch) in &self.identity.hosted {
+            if !person.owns_past_of(id.as_str()) {
+                let lines = segments.iter_mut().chain([&mut state.timeline]);
+                lines.for_each(|it| it.leave_out(stretch));
+            }
+        }
+        state.timeline_items(&segments)
+    }
+
+    /// The key that an effect of this emitter has here.
+    #[must_use]
+    pub fn effect_key(&self, emitter: &CustomerId, sequence: Sequence) -> Option<EffectKey> {
+        let mut emitters = [(&0, &self.key.customer)]
+            .into_iter()
+            .chain(&self.identity.merges.emitters);
+        let (&origin, _) = emitters.find(|(_, known)| *known == emitter)?;
+        Some(EffectKey { origin, sequence })
+    }
+
+    /// Where an effect of this emitter went, unless it has come back.
+    #[must_use]
+    pub fn effect_went_to(&self, emitter: &CustomerId, sequence: Sequence) -> Option<&CustomerId> {
+        let mut moved = self.identity.moved_effects.iter();
+        moved
+            .rfind(|it| it.emitter == *emitter && it.sequence == sequence)
+            .map(|it| &it.to)
+    }
+}
+
+impl Holdings {
+    pub(crate) fn of(state: &CustomerState) -> Self {
+        // Every field by name, so that a new part cannot be forgotten here.
+        let CustomerState {
+            profile,
+            history,
+            contact,
+            journeys,
+            instances,
+            outbox,
+            steering,
+            identity,
+            care,
+            learning,
+            key: _,
+            generation: _,
+            last_sequence: _,
+            stamp: _,
+            dedupe: _,
+            next_instance: _,
+            incidents: _,
+            standing: _,
+            addresses: _,
+            paused_turn: _,
+            timeline: _,
+        } = state;
+        Self {
+            profile: Profile::clone(profile),
+            history: History::clone(history),
+            contact: Contact::clone(contact),
+            journeys: Journeys::clone(journeys),
+            instances: instances.values().cloned().collect(),
+            outbox: Outbox::clone(outbox),
+            dead_letters: BTreeMap::new(),
+            steering: Steering::clone(steering),
+            merges: identity.merges.clone(),
+            care: Care::clone(care),
+            learning: Learning::clone(learning),
+        }
+    }
+}

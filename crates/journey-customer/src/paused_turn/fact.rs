@@ -1,0 +1,74 @@
+//! The facts about a turn itself, and how they change the state.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_types::InstanceNumber;
+
+use super::{PausedTurn, RaisedEvent};
+use crate::instance::{PositionRef, Usage};
+use crate::skip_reason::UnmetCondition;
+use crate::state::CustomerState;
+use crate::traces::Traces;
+
+/// A turn did not end at once, or was to do what it did not do.
+#[derive(Debug, Clone, PartialEq)]
+pub enum TurnFact {
+    /// It reached its budget; what is left is done at the same stamp before any other command.
+    Paused {
+        /// How many times it paused at this stamp, 1 for the first.
+        round: u32,
+        /// Events raised but not yet processed, in order.
+        events: Vec<RaisedEvent>,
+        /// Where instances could still move, with the depth of the event that moved them, in order.
+        positions: Vec<(u8, PositionRef)>,
+        /// What running instances have done in the turn so far.
+        usage: BTreeMap<InstanceNumber, Usage>,
+        /// How many raised events led to the deepest of it.
+        depth: u8,
+    },
+    /// A paused turn goes on.
+    Resumed,
+    /// Conditions were looked at and let nothing happen: entries that let nobody in, and whatever
+    /// could not be evaluated. Changes nothing.
+    ConditionsUnmet {
+        /// In order, each once.
+        conditions: Vec<UnmetCondition>,
+    },
+}
+
+impl TurnFact {
+    pub(crate) fn traces(&self) -> Traces<'_> {
+        match self {
+            Self::Paused { events, usage, .. } => {
+                Traces::new().carrying(events).and_carrying(usage)
+            }
+            Self::Resumed => Traces::new(),
+            Self::ConditionsUnmet { conditions } => Traces::new()
+                .told()
+                .counting_unmet(conditions)
+                .carrying(conditions),
+        }
+    }
+
+    pub(crate) fn apply(&self, state: &mut CustomerState) {
+        state.paused_turn = match self {
+            Self::Paused {
+                round,
+                events,
+                positions,
+                usage,
+                depth,
+            } => Some(Arc::new(PausedTurn {
+                stamp: state.stamp,
+                round: *round,
+                events: events.clone(),
+                positions: positions.clone(),
+                usage: usage.clone(),
+                depth: *depth,
+            })),
+            Self::Resumed => None,
+            Self::ConditionsUnmet { .. } => return,
+        };
+    }
+}

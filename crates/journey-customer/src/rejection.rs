@@ -1,0 +1,99 @@
+//! The reasons for which `decide` rejects a command.
+
+use journey_types::Timestamp;
+
+/// A command refused by the domain: deterministic, and nothing changed.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Rejection {
+    /// Too many remembered event ids in the window.
+    #[error(
+        "HOT_CUSTOMER: this customer has {n_ids} event ids in the last 7 days, which is the limit for deduplication; slow its producer down"
+    )]
+    TooManyEventIds {
+        /// How many.
+        n_ids: usize,
+    },
+    /// The customer's state would outgrow its bound.
+    #[error(
+        "CUSTOMER_TOO_LARGE: the state of this customer would take {size_bytes} bytes, at most 1 MiB is allowed"
+    )]
+    StateTooLarge {
+        /// How much.
+        size_bytes: usize,
+    },
+    /// The event itself is not acceptable.
+    #[error("{reason}")]
+    EventRefused {
+        /// Starts with the reason's code, such as `occurred_in_future`.
+        reason: String,
+    },
+    /// The enroll call is not acceptable.
+    #[error("{code}: {reason}")]
+    EnrollRefused {
+        /// The reason code, such as `no_api_entry`.
+        code: &'static str,
+        /// The description.
+        reason: String,
+    },
+    /// The outcome does not fit the effect.
+    #[error("{reason}")]
+    OutcomeUnfit {
+        /// What was said of what, and what to say instead.
+        reason: String,
+    },
+    /// It is not there (any more).
+    #[error(
+        "no such dead letter or quarantined command: it was replayed, was discarded, has expired or never existed"
+    )]
+    NoSuchIncident,
+    /// It is there, but to try it again makes no sense.
+    #[error("it cannot be replayed: {reason}")]
+    NotReplayable {
+        /// Why, and what to do instead.
+        reason: String,
+    },
+    /// A command panicked, and there is no room to keep it.
+    #[error("the quarantine is full: replay or discard its commands")]
+    QuarantineFull,
+    /// The customer was erased.
+    #[error(
+        "ERASED: this customer was erased at {at} and accepts no events; if the customer has returned, run `journeyctl customer readmit` to accept later events"
+    )]
+    Erased {
+        /// When.
+        at: Timestamp,
+    },
+    /// The customer was readmitted, but the event occurred before the erasure.
+    #[error(
+        "ERASED: the event occurred before this customer was erased at {at}; only later events are accepted, so do not send it again"
+    )]
+    BeforeErasure {
+        /// The time of the erasure.
+        at: Timestamp,
+    },
+    /// It has to wait for something that happens between identifiers.
+    #[error("IDENTITY_BUSY: {reason}; send it again")]
+    NotNow {
+        /// For what.
+        reason: &'static str,
+    },
+    /// What is asked of an identifier cannot be done.
+    #[error("{reason}")]
+    IdentityRefused {
+        /// Why.
+        reason: String,
+    },
+    /// The effect cannot be claimed at the moment.
+    #[error("the effect cannot be claimed: {reason}")]
+    NotClaimable {
+        /// Why: claimed by another, waiting for its retry, behind an earlier one of its channel, or
+        /// gone.
+        reason: &'static str,
+    },
+}
+
+impl Rejection {
+    pub(crate) const fn not_now(reason: &'static str) -> Self {
+        Self::NotNow { reason }
+    }
+}
