@@ -7,31 +7,31 @@ use journey_types::JourneyId;
 use crate::command::Command;
 use crate::decide::decide;
 use crate::decision::DecideContext;
-use crate::fact::FactBody;
+use crate::fact::{Fact, FactBody};
 use crate::state::CustomerState;
 use crate::steering::OperationCounts;
 use crate::steering::fact::SteeringFact;
 use crate::turn::operations::may_follow;
 
 /// Adds what the newest operation of the catalog would do to a customer in the turn of this command,
-/// which is decided on a copy.
+/// which is decided on a copy. Returns the facts of that turn.
 pub fn preview_operation(
     state: &CustomerState,
     command: &Command,
     context: &DecideContext<'_>,
     counts: &mut BTreeMap<JourneyId, OperationCounts>,
-) {
+) -> Vec<Fact> {
     let is_asked = matches!(command, Command::Enroll(_))
         || may_follow(state, context.catalog, context.n_sweeps);
     if !is_asked || state.incidents.parked.is_some() || state.paused_turn.is_some() {
-        return;
+        return Vec::new();
     }
     let context = DecideContext {
         stamp: context.stamp.max(state.stamp),
         ..*context
     };
     let Ok(decision) = decide(state, command, &context) else {
-        return;
+        return Vec::new();
     };
     let newest = context.catalog.operations.keys().next_back();
     for fact in &decision.events {
@@ -50,4 +50,5 @@ pub fn preview_operation(
                 .count(step, *change, *is_first);
         }
     }
+    decision.events
 }

@@ -18,6 +18,7 @@ mod api;
 mod batch;
 mod channel_paces;
 mod clock;
+mod context;
 mod counters;
 mod customers;
 mod dispatch;
@@ -48,12 +49,11 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use journey_customer::{
-    CanaryPlaces, Command, CustomerState, DecideContext, Decision, DeliverySettings, DwellNorms,
-    ExpectedValues, Learned, Rejection,
+    Command, CustomerState, DecideContext, Decision, DeliverySettings, Rejection,
 };
 use journey_model::Catalog;
 use journey_types::{
-    ClusterKey, CustomerKey, HistogramCounts, Lsn, Producers, StoredFormat, TimeSpan, Timestamp,
+    ClusterKey, CustomerKey, HistogramCounts, Lsn, Producers, TimeSpan, Timestamp,
 };
 
 pub use activation::MemoryBounds;
@@ -63,6 +63,7 @@ pub use api::{
     QuarantineEntry, Refusal, Subscription, TicketId, WorkerCredit, WorkerId,
 };
 pub use clock::ClockHeld;
+pub use context::OperationPreview;
 pub use counters::{
     FactMetrics, LATENESS_BOUNDS_MS, MAILBOX_DEPTH_BOUNDS, PartitionCounters, PartitionStatus, Role,
 };
@@ -73,6 +74,7 @@ pub use stopped_queues::StoppedQueue;
 use activation::ActivationPace;
 use batch::InFlight;
 use clock::{StampClock, virtual_instant};
+use context::DecideInputs;
 use customers::Customers;
 use offers::Offers;
 use quarantine::Quarantine;
@@ -127,14 +129,9 @@ pub struct PartitionCore {
     activations: ActivationPace,
     timers: TimerHeap,
     offers: Offers,
-    /// What messages of journeys are worth, by what was counted a while ago.
-    expected_values: ExpectedValues,
-    /// When that is looked at again.
+    inputs: DecideInputs,
+    /// When the expected values are next recomputed.
     expected_values_until: Timestamp,
-    /// What is left in canaries, as of the turns that are decided.
-    canary_places: CanaryPlaces,
-    dwell_norms: DwellNorms,
-    learned: Arc<Learned>,
     workers: Workers,
     sweep: Sweep,
     replies: Replies,
@@ -146,8 +143,6 @@ pub struct PartitionCore {
     /// The adopted catalog.
     catalog: Arc<Catalog>,
     full_workspaces: FullWorkspaces,
-    /// The adopted stored format.
-    stored_format: StoredFormat,
     /// As of the turns that are decided.
     producers: Producers,
     counters: PartitionCounters,
@@ -197,11 +192,8 @@ impl PartitionCore {
             is_stepping_down: false,
             is_journal_local: false,
             offers: Offers::new(),
-            expected_values: ExpectedValues::default(),
+            inputs: DecideInputs::default(),
             expected_values_until: Timestamp::EPOCH,
-            canary_places: CanaryPlaces::default(),
-            dwell_norms: DwellNorms::default(),
-            learned: Arc::default(),
             workers: Workers::default(),
             sweep: Sweep::default(),
             replies: Replies::default(),
@@ -211,7 +203,6 @@ impl PartitionCore {
             offered: None,
             catalog: Arc::new(Catalog::default()),
             full_workspaces: FullWorkspaces::default(),
-            stored_format: StoredFormat::default(),
             producers: Producers::default(),
             counters: PartitionCounters::default(),
             mailbox_depth: HistogramCounts::new(MAILBOX_DEPTH_BOUNDS),
@@ -265,7 +256,7 @@ impl PartitionCore {
             Input::LeadOn => self.is_stepping_down = false,
             Input::JournalIsLocal(is_local) => self.is_journal_local = is_local,
             Input::CatalogOffered(catalog) => self.offer_catalog(catalog),
-            Input::Learned(learned) => self.learned = learned,
+            Input::Learned(learned) => self.inputs.learned = learned,
             Input::WorkspacesFull(full) => self.full_workspaces = full,
             Input::Submit {
                 ticket,

@@ -45,9 +45,9 @@ pub use crate::clock::Clock;
 pub use crate::core::{
     Answer, ClockHeld, ConfirmationId, CoreOptions, Decide, Destinations, Dispatch, FactMetrics,
     FullWorkspaces, Input, LATENESS_BOUNDS_MS, Lifecycle, MAILBOX_DEPTH_BOUNDS, MemoryBounds,
-    Output, PartitionCore, PartitionCounters, PartitionStatus, ProposalId, QuarantineEntry,
-    QuarantinedCommand, Refusal, Role, StoppedQueue, SubmissionOrder, Subscription, TicketId,
-    WorkerCredit, WorkerId,
+    OperationPreview, Output, PartitionCore, PartitionCounters, PartitionStatus, ProposalId,
+    QuarantineEntry, QuarantinedCommand, Refusal, Role, StoppedQueue, SubmissionOrder,
+    Subscription, TicketId, WorkerCredit, WorkerId,
 };
 pub use decided::DecidedEntry;
 pub use error::PartitionError;

@@ -10,7 +10,7 @@ use crate::fact::{Fact, FactBody};
 use crate::limits::{DWELL_CASES_MIN, DWELL_PAGES_MAX};
 
 /// By workspace and page: how many stays took about so long.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct DwellNorms(BTreeMap<(WorkspaceId, String), BTreeMap<u32, u64>>);
 
 impl DwellNorms {

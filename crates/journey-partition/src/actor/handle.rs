@@ -36,8 +36,8 @@ use super::limits::OLDEST_LOOKS_MAX;
 use super::message::PartitionMessage;
 use super::supervisor::PartitionOptions;
 use crate::core::{
-    Answer, CoreOptions, Dispatch, Input, PartitionStatus, QuarantinedCommand, Refusal,
-    SubmissionOrder, Subscription, WorkerId,
+    Answer, CoreOptions, Dispatch, Input, OperationPreview, PartitionStatus, QuarantinedCommand,
+    Refusal, SubmissionOrder, Subscription, WorkerId,
 };
 use crate::error::PartitionError;
 use crate::replica::{MarkedSnapshot, Remembered, ReplicaStats, SnapshotSender};
@@ -399,6 +399,20 @@ impl PartitionHandle {
     pub async fn status(&self) -> Result<PartitionStatus, Closed> {
         let (status, receiver) = oneshot::channel();
         self.shared.send(PartitionMessage::Status(status))?;
+        receiver.await.map_err(|_| Closed)
+    }
+
+    /// Starts a preview of the newest operation in `catalog`, which need not be published.
+    ///
+    /// # Errors
+    /// [`Closed`] when the actor is gone.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn preview(&self, catalog: Arc<Catalog>) -> Result<OperationPreview, Closed> {
+        let (preview, receiver) = oneshot::channel();
+        self.shared
+            .send(PartitionMessage::Preview(catalog, preview))?;
         receiver.await.map_err(|_| Closed)
     }
 

@@ -1,6 +1,9 @@
 //! What is sent to a partition's actor.
 
+use std::sync::Arc;
+
 use journey_customer::Command;
+use journey_model::Catalog;
 use journey_types::{Advance, BackupMark, CustomerKey};
 use tokio::sync::{mpsc, oneshot};
 use tracing::Span;
@@ -8,8 +11,8 @@ use tracing::span::Id;
 
 use super::admission::Permit;
 use crate::core::{
-    Answer, ConfirmationId, Dispatch, Input, PartitionStatus, ProposalId, QuarantinedCommand,
-    Refusal, SubmissionOrder, Subscription, WorkerId,
+    Answer, ConfirmationId, Dispatch, Input, OperationPreview, PartitionStatus, ProposalId,
+    QuarantinedCommand, Refusal, SubmissionOrder, Subscription, WorkerId,
 };
 use crate::journal::ProposeResult;
 
@@ -56,6 +59,8 @@ pub(super) enum PartitionMessage {
     StepDown(oneshot::Sender<()>),
     /// The state at a glance.
     Status(oneshot::Sender<PartitionStatus>),
+    /// Starts a preview of the newest operation in a catalog.
+    Preview(Arc<Catalog>, oneshot::Sender<OperationPreview>),
     /// Commands whose deciding panicked.
     Quarantine(oneshot::Sender<Vec<QuarantinedCommand>>),
 }

@@ -170,13 +170,11 @@ impl Driver {
                 span: _,
             } => {
                 let ticket = self.next_ticket();
-                self.waiting.insert(
-                    ticket,
-                    Waiting {
-                        answers,
-                        _permit: permit,
-                    },
-                );
+                let waiting = Waiting {
+                    answers,
+                    _permit: permit,
+                };
+                self.waiting.insert(ticket, waiting);
                 self.give(Input::Submit {
                     ticket,
                     commands,
@@ -227,6 +225,9 @@ impl Driver {
             }
             // Whoever asked may be gone: then nobody needs the answer.
             PartitionMessage::Status(status) => drop(status.send(self.core.status(self.now()))),
+            PartitionMessage::Preview(catalog, preview) => {
+                drop(preview.send(self.core.preview(catalog, self.now())));
+            }
             PartitionMessage::Quarantine(commands) => {
                 drop(commands.send(self.core.quarantined().cloned().collect()));
             }

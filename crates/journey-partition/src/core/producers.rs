@@ -18,7 +18,7 @@ impl PartitionCore {
     pub(super) fn advance_producer(&mut self, ticket: TicketId, advance: Advance) {
         let refusal = if !self.takes_lone_records() {
             self.refusal_of_lone_records()
-        } else if self.stored_format < StoredFormat::PRODUCERS {
+        } else if self.inputs.stored_format < StoredFormat::PRODUCERS {
             let reason = "it has not adopted the stored format that supports producers".to_owned();
             Refusal::NoSession { reason }
         } else if self.producers.has_room_for(&advance) {

@@ -79,7 +79,7 @@ impl PartitionCore {
     fn weigh_goals(&mut self, now: Timestamp) {
         let stamp = self.clock.peek(now);
         if stamp >= self.expected_values_until {
-            self.expected_values = self.reader.expected_values(&self.catalog);
+            self.inputs.expected_values = self.reader.expected_values(&self.catalog);
             self.expected_values_until = stamp.plus(GOALS_WEIGHED_FOR);
         }
     }

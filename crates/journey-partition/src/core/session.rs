@@ -147,7 +147,7 @@ impl PartitionCore {
                 }
             }
             Leadership::Leading(session) => {
-                let adopted = (self.catalog.revision, self.stored_format);
+                let adopted = (self.catalog.revision, self.inputs.stored_format);
                 let is_newer = |offered: &&Arc<Catalog>| offered.age() > adopted;
                 let newer = self.offered.as_ref().filter(is_newer).cloned();
                 if session.is_adopting || session.ends_for.is_some() {
@@ -248,7 +248,7 @@ impl PartitionCore {
         }
         self.counters.n_sessions += 1;
         self.applied = self.applied.max(lsn);
-        self.stored_format = control.stored_format;
+        self.inputs.stored_format = control.stored_format;
         self.producers = self.reader.producers();
         self.clock.begin(control.stamp, now);
         self.look_for_sweeps();
@@ -288,7 +288,7 @@ impl PartitionCore {
             digest,
             n_sweeps: reached.n_sweeps,
             has_backfilled: reached.has_backfilled,
-            stored_format: self.stored_format.max(catalog.stored_format),
+            stored_format: self.inputs.stored_format.max(catalog.stored_format),
             retired: self.reader.retired_versions(&catalog),
             waves: self.waves_adopted(&catalog, reached.waves, stamp),
         };

@@ -35,7 +35,7 @@ impl PartitionCore {
             self.offers
                 .keep_to(&self.catalog.policies, self.options.n_partitions);
             let control = self.reader.control();
-            self.stored_format = control.stored_format;
+            self.inputs.stored_format = control.stored_format;
             self.look_for_sweeps();
             self.count_canary_places();
             if let Leadership::Leading(session) = &mut self.leadership {

@@ -28,9 +28,6 @@ use crate::core::stopped_queues::FailedCommand;
 use crate::core::supervision::Panicked;
 use crate::error::PartitionError;
 
-/// The zone of workspaces: none can be set yet.
-const WORKSPACE_ZONE: &str = "UTC";
-
 impl PartitionCore {
     /// What a command came in: it may have waited since.
     fn span_of(&self, mail: &Mail) -> Option<Id> {
@@ -77,22 +74,15 @@ impl PartitionCore {
         };
         let has_incident_room = self.has_room_for(&command, &state, stamp);
         let context = DecideContext {
-            stamp: turn_stamp,
-            catalog: self.catalog.within(&state.key.workspace),
-            cluster_key: &self.options.cluster_key,
             generation: batch.generation(),
-            workspace_zone: WORKSPACE_ZONE,
-            delivery: &self.options.delivery,
             has_incident_room,
             rows_of_ids,
             may_be_behind: self.sweep.is_wanted(),
             n_sweeps: self.sweep.done(),
             waves: self.sweep.waves(),
-            expected_values: &self.expected_values,
-            canary_places: &self.canary_places,
-            dwell_norms: &self.dwell_norms,
-            learned: &self.learned,
-            stored_format: self.stored_format,
+            ..self
+                .inputs
+                .context(&self.options, &self.catalog, &state, turn_stamp)
         };
         self.counters.n_turns += 1;
         tracing::debug!(stamp_ms = turn_stamp.unix_ms(), "turn begun");
@@ -157,7 +147,7 @@ impl PartitionCore {
     /// Counts them anew, while no turn is in flight.
     pub(crate) fn count_canary_places(&mut self) {
         let n_partitions = self.options.n_partitions;
-        self.canary_places = self.reader.canary_places(&self.catalog, n_partitions);
+        self.inputs.canary_places = self.reader.canary_places(&self.catalog, n_partitions);
     }
 
     /// Whether the customer is in memory or may be read from rows now.
@@ -241,8 +231,8 @@ impl PartitionCore {
             state,
             reply,
         } = decision;
-        self.canary_places.take(&events);
-        self.dwell_norms.take(&state.key.workspace, &events);
+        self.inputs.canary_places.take(&events);
+        self.inputs.dwell_norms.take(&state.key.workspace, &events);
         let customer = state.key.clone();
         let turn = Turn { customer, events };
         let state = Arc::new(state);

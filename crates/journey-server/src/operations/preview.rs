@@ -3,16 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_customer::{
-    CanaryPlaces, Command, CustomerState, DecideContext, DeliverySettings, ExpectedValues,
-    OperationCounts, RowsOfIds, preview_operation,
-};
+use journey_customer::{Command, CustomerState, OperationCounts};
 use journey_model::{Catalog, Operation, OperationDraft, Verb};
-use journey_partition::PartitionHandle;
+use journey_partition::{OperationPreview, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
 use journey_transport::CallChannel;
-use journey_types::{JourneyId, PartitionId, StoredFormat};
+use journey_types::{JourneyId, PartitionId};
 use journey_wire::add_effect;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -85,7 +82,7 @@ where
     if !draft.operation.visits() {
         return Ok(page);
     }
-    let catalog = draft.active_catalog();
+    let catalog = Arc::new(draft.active_catalog());
     let token = token_parts(token)?.unwrap_or_default();
     let (first, mut after) = (PartitionId::new(token.0), token.1);
     let deadline = Instant::now() + RETRY_PAGE_MAX;
@@ -100,7 +97,8 @@ where
         }
         let more = match node.reader_of(scope, partition).await? {
             Target::Here(handle) => {
-                look(Trial::new(node, &handle, &catalog), scope, &after, deadline).await?
+                let trial = Trial::new(node, &handle, &catalog).await?;
+                look(trial, scope, &after, deadline).await?
             }
             Target::There(leader) => {
                 let call = |channel| {
@@ -190,10 +188,10 @@ async fn of_list(
                 .push((customer, enrollment));
         }
     }
-    let (scatter, catalog) = (node.scatter(scope).await?, draft.active_catalog());
+    let (scatter, catalog) = (node.scatter(scope).await?, Arc::new(draft.active_catalog()));
     let mut sum = wire::OperationEffect::default();
     for handle in &scatter.here {
-        let mut trial = Trial::new(node, handle, &catalog);
+        let mut trial = Trial::new(node, handle, &catalog).await?;
         for (customer, enrollment) in listed.remove(&handle.partition()).unwrap_or_default() {
             let state = handle.customer(&customer).map_err(internal)?;
             let state = state.unwrap_or_else(|| Arc::new(CustomerState::new(customer)));
@@ -210,49 +208,30 @@ async fn of_list(
 
 /// Turns on copies of one partition's customers.
 struct Trial<'t> {
-    node: &'t Node,
     handle: &'t PartitionHandle,
-    catalog: &'t Catalog,
-    n_sweeps: u64,
-    delivery: DeliverySettings,
+    preview: OperationPreview,
     n_customers: u64,
     counts: BTreeMap<JourneyId, OperationCounts>,
 }
 
 impl<'t> Trial<'t> {
-    fn new(node: &'t Node, handle: &'t PartitionHandle, catalog: &'t Catalog) -> Self {
-        Self {
-            node,
+    async fn new(
+        node: &Node,
+        handle: &'t PartitionHandle,
+        catalog: &Arc<Catalog>,
+    ) -> Result<Self, ServerError> {
+        let preview = handle.preview(Arc::clone(catalog)).await;
+        Ok(Self {
             handle,
-            catalog,
-            n_sweeps: handle.n_sweeps(),
-            delivery: DeliverySettings::default(),
+            preview: preview.map_err(|_| node.not_leader(handle.partition()))?,
             n_customers: 0,
             counts: BTreeMap::new(),
-        }
+        })
     }
 
     fn decide(&mut self, state: &CustomerState, command: &Command) {
-        let context = DecideContext {
-            stamp: self.node.now(),
-            catalog: self.catalog.within(&state.key.workspace),
-            cluster_key: self.node.cluster_key(),
-            generation: state.generation,
-            workspace_zone: "UTC",
-            delivery: &self.delivery,
-            has_incident_room: true,
-            rows_of_ids: RowsOfIds::NotNeeded { is_known: false },
-            may_be_behind: true,
-            n_sweeps: self.n_sweeps,
-            waves: &[],
-            expected_values: &ExpectedValues::default(),
-            canary_places: &CanaryPlaces::default(),
-            dwell_norms: &journey_customer::DwellNorms::default(),
-            learned: &journey_customer::Learned::default(),
-            stored_format: StoredFormat::NEWEST,
-        };
         self.n_customers += 1;
-        preview_operation(state, command, &context, &mut self.counts);
+        self.preview.decide(state, command, &mut self.counts);
     }
 
     fn into_effect(self) -> wire::OperationEffect {

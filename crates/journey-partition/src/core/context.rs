@@ -1,0 +1,111 @@
+//! Builds the [`DecideContext`] for the leader's turns and for previews of operations.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_customer::{
+    CanaryPlaces, Command, CustomerState, DecideContext, DwellNorms, ExpectedValues, Learned,
+    OperationCounts, RowsOfIds, preview_operation,
+};
+use journey_model::Catalog;
+use journey_types::{JourneyId, StoredFormat, Timestamp};
+
+use crate::core::{CoreOptions, PartitionCore};
+
+/// The time zone of all workspaces. It is not configurable.
+const WORKSPACE_ZONE: &str = "UTC";
+
+/// The partition's state that decisions depend on, besides the catalog and the customer.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct DecideInputs {
+    /// The expected value of each journey's messages, from recent counts.
+    pub(crate) expected_values: ExpectedValues,
+    /// The places left in canaries, as of the turns that are decided.
+    pub(crate) canary_places: CanaryPlaces,
+    pub(crate) dwell_norms: DwellNorms,
+    pub(crate) learned: Arc<Learned>,
+    /// The adopted stored format.
+    pub(crate) stored_format: StoredFormat,
+}
+
+impl DecideInputs {
+    /// Returns the context for one customer. The caller overrides the fields that depend on the
+    /// command, the batch or the sweep.
+    pub(crate) fn context<'a>(
+        &'a self,
+        options: &'a CoreOptions,
+        catalog: &'a Catalog,
+        state: &CustomerState,
+        stamp: Timestamp,
+    ) -> DecideContext<'a> {
+        DecideContext {
+            stamp,
+            catalog: catalog.within(&state.key.workspace),
+            cluster_key: &options.cluster_key,
+            generation: state.generation,
+            workspace_zone: WORKSPACE_ZONE,
+            delivery: &options.delivery,
+            has_incident_room: true,
+            rows_of_ids: RowsOfIds::NotNeeded { is_known: false },
+            may_be_behind: true,
+            n_sweeps: 0,
+            waves: &[],
+            expected_values: &self.expected_values,
+            canary_places: &self.canary_places,
+            dwell_norms: &self.dwell_norms,
+            learned: &self.learned,
+            stored_format: self.stored_format,
+        }
+    }
+}
+
+/// Decides turns on copies of a partition's customers, with a copy of the leader's context.
+#[derive(Debug)]
+pub struct OperationPreview {
+    options: CoreOptions,
+    inputs: DecideInputs,
+    catalog: Arc<Catalog>,
+    stamp: Timestamp,
+    n_sweeps: u64,
+}
+
+impl OperationPreview {
+    /// Adds to `counts` the changes that the operation would make in the turn of this command.
+    pub fn decide(
+        &mut self,
+        state: &CustomerState,
+        command: &Command,
+        counts: &mut BTreeMap<JourneyId, OperationCounts>,
+    ) {
+        let context = DecideContext {
+            n_sweeps: self.n_sweeps,
+            ..self
+                .inputs
+                .context(&self.options, &self.catalog, state, self.stamp)
+        };
+        let facts = preview_operation(state, command, &context, counts);
+        self.inputs.canary_places.take(&facts);
+    }
+}
+
+impl PartitionCore {
+    /// Starts a preview of the newest operation in `catalog`, which need not be published.
+    pub(crate) fn preview(&self, catalog: Arc<Catalog>, now: Timestamp) -> OperationPreview {
+        // A new leader has not copied these values from its replica until its session is open.
+        let control = self.reader.control();
+        let inputs = DecideInputs {
+            canary_places: self
+                .reader
+                .canary_places(&catalog, self.options.n_partitions),
+            stored_format: control.stored_format,
+            ..self.inputs.clone()
+        };
+        OperationPreview {
+            options: self.options.clone(),
+            inputs,
+            catalog,
+            stamp: self.clock.peek(now),
+            n_sweeps: control.n_sweeps,
+        }
+    }
+}
