@@ -104,7 +104,7 @@ async fn resolve(
         reference: by_effect.map_or_else(|| token.clone(), |it| it.reference),
         customer: effect.as_ref().map_or(holder, |it| it.customer.clone()),
         effect,
-        address_id: Some(resolved.address_id),
+        address_id: Some(resolved.address_id).filter(|it| !it.is_empty()),
         message_token: Some(token),
     }))
 }

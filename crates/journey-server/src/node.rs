@@ -298,7 +298,11 @@ impl Node {
     /// The partition that a customer lies in: slots are spread evenly, in id order.
     #[must_use]
     pub fn partition_of(&self, customer: &CustomerKey) -> PartitionId {
-        let slot = u32::from(slot_of(&self.parts.cluster_key, customer).get());
+        self.partition_of_slot(slot_of(&self.parts.cluster_key, customer))
+    }
+
+    pub(crate) fn partition_of_slot(&self, slot: journey_types::Slot) -> PartitionId {
+        let slot = u32::from(slot.get());
         PartitionId::new(slot * self.parts.n_partitions / u32::from(N_SLOTS))
     }
 

@@ -86,8 +86,8 @@ impl SuppressionService for SuppressionApi {
         &self,
         request: Request<wire::ResolveMessageTokenRequest>,
     ) -> Answer<wire::ResolveMessageTokenResponse> {
-        let workspaces = RequestScope::of(request.metadata())?.workspaces;
-        let resolved = token::resolve(&self.0, &workspaces, &request.get_ref().message_token);
+        let scope = RequestScope::of(request.metadata())?;
+        let resolved = token::resolve(&self.0, &scope, request.get_ref());
         resolved.await.map(Response::new)
     }
 }

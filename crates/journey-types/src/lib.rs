@@ -63,7 +63,7 @@ pub use ids::{
 };
 pub use json::{JsonFault, read_json};
 pub use message_status::MessageStatus;
-pub use message_token::MessageToken;
+pub use message_token::{MessageToken, TokenLookup};
 pub use nfc::{names_in_nfc, nfc};
 pub use numbers::{
     AggregateId, BackupMark, BatchNumber, CatalogRevision, ConditionId, ContentVersion,

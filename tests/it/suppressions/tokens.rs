@@ -3,12 +3,12 @@
 use journey_client::wire;
 use journey_customer::frozen::FINISHED_MESSAGES_MAX;
 use serde_json::{Value, json};
-use tests::{MailServer, ReceivedMail, wait_until};
+use tests::{ClusterProcess, Ctl, MailServer, ReceivedMail, wait_until};
 
 use super::{NEWS, identify, list, send_news};
-use crate::cluster_world::accept_in_time;
+use crate::cluster_world::{accept_in_time, client_of, customers_of};
 use crate::identities::said;
-use crate::world::{World, event, publish};
+use crate::world::{World, event, programs, publish};
 
 const WORKSPACE: &str = "corner_shop_europe";
 /// Too long for a return path.
@@ -186,5 +186,70 @@ async fn a_token_resolves_until_its_customer_is_erased() -> anyhow::Result<()> {
     said(ctl, &["customer", "erase", "ann", "--yes"]).await?;
     assert!(resolve(token).await.unwrap_err().is_not_found());
     resolve(own["messageToken"].as_str().unwrap()).await?;
+    Ok(())
+}
+
+/// No policy defines an address for the channel.
+const PUSH: &str = "
+journey: news
+entry: [ { event: news_due } ]
+policy: { purpose: service }
+steps: { send: { message: { content: news, channels: [push] } } }
+---
+content: news
+variants: [ { channel: push, body: This week } ]
+";
+
+fn token_of(effect: &Value) -> wire::ResolveMessageTokenRequest {
+    let message_token = effect["messageToken"].as_str().unwrap().to_owned();
+    wire::ResolveMessageTokenRequest { message_token }
+}
+
+#[tokio::test]
+async fn a_token_without_an_address_survives_a_merge_but_not_an_erasure() -> anyhow::Result<()> {
+    let mut world = World::with_journeys(PUSH).await?;
+    let effect = send_news(&world.client, &world.ctl, "anonymous:7").await?;
+    let resolved = world
+        .client
+        .resolve_message_token(token_of(&effect))
+        .await?;
+    assert_eq!(resolved.customer_id, "anonymous:7");
+    assert_eq!(effect["effectId"], resolved.effect_id);
+    assert_eq!(resolved.address_id, "");
+
+    let own = send_news(&world.client, &world.ctl, "ann").await?;
+    said(&world.ctl, &["customer", "merge", "anonymous:7", "ann"]).await?;
+    world.crash().await?;
+    let (client, ctl) = (&world.client, &world.ctl);
+    let merged = wait_until("the token to resolve", || async {
+        client.resolve_message_token(token_of(&effect)).await.ok()
+    });
+    assert_eq!(merged.await?, resolved);
+
+    said(ctl, &["customer", "erase", "ann", "--yes"]).await?;
+    said(ctl, &["customer", "readmit", "ann"]).await?;
+    for erased in [&effect, &own] {
+        let answer = client.resolve_message_token(token_of(erased)).await;
+        assert!(answer.unwrap_err().is_not_found());
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_node_resolves_a_token_without_an_address() -> anyhow::Result<()> {
+    const PARTITIONS: u32 = 4;
+    let cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
+    let client = client_of(&cluster, 0).await?;
+    let ctl = Ctl::new(&programs(), cluster.nodes()[0].address());
+    publish(&client, PUSH).await?;
+    for customer in customers_of(&client, PARTITIONS).await?.values() {
+        let effect = send_news(&client, &ctl, customer).await?;
+        for node in 0..3 {
+            let client = client_of(&cluster, node).await?;
+            let resolved = client.resolve_message_token(token_of(&effect)).await?;
+            assert_eq!(resolved.customer_id, *customer);
+            assert_eq!(effect["effectId"], resolved.effect_id);
+        }
+    }
     Ok(())
 }

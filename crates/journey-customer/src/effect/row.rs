@@ -6,7 +6,7 @@ use std::sync::Arc;
 use journey_types::{
     AddressId, Channel, ClusterKey, ContentId, ContentVersion, CustomerId, CustomerKey,
     DefinitionVersion, Destination, EffectId, EffectKey, EffectOrigin, Generation, JourneyId,
-    MessageToken, StepId, Timestamp, Value,
+    MessageToken, StepId, Timestamp, TokenLookup, Value,
 };
 
 use super::{Attempt, DigestItems, MessageRef};
@@ -131,8 +131,7 @@ impl OutboxRow {
         }
     }
 
-    /// The token by which bounces and receipts find the message. A message without an address has
-    /// none.
+    /// The token by which bounces and receipts find the message. A call or task has none.
     #[must_use]
     pub fn token(
         &self,
@@ -140,8 +139,11 @@ impl OutboxRow {
         origin: EffectOrigin,
         holder: &CustomerKey,
     ) -> Option<String> {
-        let address = self.message()?.address_id?;
-        MessageToken::new(key, holder, address, origin.incarnation, self.effect).encode(key)
+        let lookup = match self.message()?.address_id {
+            Some(address) => TokenLookup::Address(address),
+            None => TokenLookup::in_slot(key, holder, self.created_at),
+        };
+        MessageToken::new(key, holder, lookup, origin.incarnation, self.effect).encode(key)
     }
 
     /// The call or task, if it is one.

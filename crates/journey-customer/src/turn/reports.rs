@@ -164,7 +164,7 @@ impl Turn<'_> {
         let token = MessageToken::decode(key, text(event, "message_token")?)?;
         let mut ids = self.state.identifiers().chain([&self.state.key.customer]);
         ids.any(|id| token.is_of(key, &self.state.key.beside(id)))
-            .then_some(token.address)
+            .then_some(token.lookup.address()?)
     }
 
     fn lift_suppression(&mut self, event: &CustomerEvent, channel: Channel) {

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::vec;
 
 use journey_customer::CustomerState;
-use journey_types::{CustomerKey, N_SLOTS};
+use journey_types::{CustomerKey, N_SLOTS, Slot};
 
 use super::place::Place;
 use super::reads::was_created;
@@ -94,6 +94,19 @@ impl CustomerScan {
             uses_clean_cache: true,
             unread: vec::IntoIter::default(),
         }
+    }
+
+    /// Returns the keys of one slot's customers, without decoding their state.
+    pub(crate) fn keys_in(
+        replica: &SharedReplica,
+        slot: Slot,
+    ) -> Result<Vec<CustomerKey>, PartitionError> {
+        let (customers, _) = Self::from_slot(replica, slot.get()).read_slots(1)?;
+        let places = customers.into_iter().map(|customer| customer.place);
+        Ok(places
+            .filter(|it| it.slot == slot)
+            .map(|it| it.customer)
+            .collect())
     }
 
     /// Decodes clean customers from their rows even if they are cached, so that a state hash covers

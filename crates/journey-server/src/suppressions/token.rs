@@ -1,31 +1,100 @@
-//! Resolves a message token: token ─► address record ─► customer ─► effect id.
+//! Resolves a message token: token ─► address record or slot ─► customer ─► effect id.
 
 use journey_customer::CustomerState;
+use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
-use journey_types::{EffectId, EffectOrigin, MessageToken};
+use journey_proto::v1::suppression_service_client::SuppressionServiceClient;
+use journey_transport::CallChannel;
+use journey_types::{
+    AddressId, CustomerKey, EffectId, EffectOrigin, MessageToken, Slot, TokenLookup,
+};
 use tonic::{Code, Status};
 
 use super::records::read;
-use crate::access::Workspaces;
+use crate::customers::internal;
 use crate::error::ServerError;
 use crate::node::Node;
+use crate::router::{RequestScope, Target, peer_request};
 
 pub(super) async fn resolve(
     node: &Node,
-    workspaces: &Workspaces,
-    text: &str,
+    scope: &RequestScope,
+    request: &wire::ResolveMessageTokenRequest,
 ) -> Result<wire::ResolveMessageTokenResponse, Status> {
-    let key = node.cluster_key();
-    let token = MessageToken::decode(key, text.trim()).ok_or_else(not_found)?;
-    let record = read(node, &token.address.record_key()).await?;
+    let token = MessageToken::decode(node.cluster_key(), request.message_token.trim());
+    let token = token.ok_or_else(not_found)?;
+    match token.lookup {
+        TokenLookup::Address(address) => {
+            select(node, scope, &token, holders_of(node, address).await?).await
+        }
+        TokenLookup::Slot { slot, .. } => {
+            let attempt = || resolve_in_slot(node, scope, request, &token, slot);
+            node.read(scope, attempt).await
+        }
+    }
+}
+
+async fn holders_of(node: &Node, address: AddressId) -> Result<Vec<CustomerKey>, Status> {
+    let record = read(node, &address.record_key()).await?;
     let record = record.ok_or_else(not_found)?;
     let holders = record.addresses.holders.keys();
-    let holder = holders
+    Ok(holders
         .filter_map(|id| record.addresses.key_of(id))
-        .find(|it| token.is_of(key, it))
+        .collect())
+}
+
+/// Resolves the token on the node that leads the slot's partition.
+async fn resolve_in_slot(
+    node: &Node,
+    scope: &RequestScope,
+    request: &wire::ResolveMessageTokenRequest,
+    token: &MessageToken,
+    slot: Slot,
+) -> Result<wire::ResolveMessageTokenResponse, Status> {
+    let partition = node.partition_of_slot(slot);
+    match node.reader_of(scope, partition).await? {
+        Target::Here(handle) => {
+            select(node, scope, token, keys_in(node, handle, slot).await?).await
+        }
+        Target::There(leader) => {
+            let call = |channel: CallChannel| {
+                let mut request = peer_request(request.clone(), &[]);
+                scope.workspaces.mark(&mut request);
+                let mut service = SuppressionServiceClient::new(channel);
+                async move { service.resolve_message_token(request).await }
+            };
+            node.forward(partition, leader, call).await
+        }
+        Target::Nowhere => Err(node.not_leader(partition).into()),
+    }
+}
+
+/// Rows are stored under a hash that differs between nodes, so a token cannot name a single row.
+async fn keys_in(
+    node: &Node,
+    handle: PartitionHandle,
+    slot: Slot,
+) -> Result<Vec<CustomerKey>, ServerError> {
+    // A new leader may not have applied the creation of the customer yet.
+    let proven = handle.prove_leadership().await;
+    proven.map_err(|_| node.not_leader(handle.partition()))?;
+    let keys = tokio::task::spawn_blocking(move || handle.keys_in(slot)).await;
+    keys.map_err(internal)?.map_err(internal)
+}
+
+/// Selects the token's customer among the candidates, and describes the message.
+async fn select(
+    node: &Node,
+    scope: &RequestScope,
+    token: &MessageToken,
+    candidates: Vec<CustomerKey>,
+) -> Result<wire::ResolveMessageTokenResponse, Status> {
+    let holder = candidates
+        .into_iter()
+        .find(|it| token.is_of(node.cluster_key(), it))
         .ok_or_else(not_found)?;
-    workspaces.admit(&holder.workspace)?;
-    // The record still lists an erased customer until the erasure reaches it.
+    scope.workspaces.admit(&holder.workspace)?;
+    // An erased customer remains a candidate until the erasure is complete.
     let person = match node.person(&holder).await {
         Ok(person) => person.state,
         Err(status) if status.code() == Code::NotFound => return Err(not_found().into()),
@@ -35,12 +104,18 @@ pub(super) async fn resolve(
         true => person,
         false => node.identifier(&holder).await?.state,
     };
-    let effect = effect_id(node, &token, &state).await?;
+    if let TokenLookup::Slot { created_at, .. } = token.lookup
+        && Some(created_at) <= state.identity.erasure.erased_at
+    {
+        return Err(not_found().into());
+    }
+    let effect = effect_id(node, token, &state).await?;
+    let address = token.lookup.address();
     Ok(wire::ResolveMessageTokenResponse {
         workspace: holder.workspace.to_string(),
         customer_id: holder.customer.to_string(),
         effect_id: effect.map(|it| it.to_string()).unwrap_or_default(),
-        address_id: token.address.to_string(),
+        address_id: address.map(|it| it.to_string()).unwrap_or_default(),
     })
 }
 

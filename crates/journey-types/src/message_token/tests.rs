@@ -1,7 +1,7 @@
 //! A token is short, authenticated, and never changes its form.
 
-use super::MessageToken;
-use crate::{AddressId, ClusterKey, CustomerKey, EffectKey, Incarnation, WorkspaceId};
+use super::{MessageToken, TokenLookup};
+use crate::{AddressId, ClusterKey, CustomerKey, EffectKey, Incarnation, Timestamp, WorkspaceId};
 
 const KEY: ClusterKey = ClusterKey::new([1; 16]);
 
@@ -18,7 +18,7 @@ fn token(id: &str) -> MessageToken {
     MessageToken::new(
         &KEY,
         &customer,
-        address,
+        TokenLookup::Address(address),
         Incarnation::new(1),
         EffectKey::own(7),
     )
@@ -53,5 +53,25 @@ fn a_changed_or_foreign_token_is_rejected() {
         changed.replace_range(idx..=idx, other);
         assert_eq!(MessageToken::decode(&KEY, &changed), None, "{changed}");
         assert_eq!(MessageToken::decode(&KEY, &text[..idx]), None);
+    }
+}
+
+#[test]
+fn a_token_without_an_address_names_one_customer_of_one_workspace() {
+    let ann = customer("ann");
+    let lookup = TokenLookup::in_slot(&KEY, &ann, Timestamp::from_unix_ms(1_800_000_000_123));
+    let token = MessageToken::new(&KEY, &ann, lookup, Incarnation::new(1), EffectKey::own(7));
+    let text = token.encode(&KEY).unwrap();
+    assert_eq!(text.len(), 48);
+    assert_eq!(MessageToken::decode(&KEY, &text), Some(token));
+    assert_eq!(MessageToken::decode(&ClusterKey::new([2; 16]), &text), None);
+
+    assert!(token.is_of(&KEY, &ann));
+    let namesake = CustomerKey {
+        workspace: "other".parse().unwrap(),
+        ..ann.clone()
+    };
+    for other in [customer("bob"), namesake, ann.pseudonym(&KEY)] {
+        assert!(!token.is_of(&KEY, &other), "{other}");
     }
 }

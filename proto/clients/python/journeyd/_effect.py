@@ -86,7 +86,7 @@ class Effect:
 
     @property
     def message_token(self) -> str:
-        """An opaque token that identifies this message after a bounce. Empty without an address."""
+        """An opaque token that identifies this message after a bounce. Empty for a call or task."""
         return self.wire.message_token
 
     @cached_property

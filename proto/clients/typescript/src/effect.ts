@@ -83,7 +83,7 @@ export class Effect {
   get address(): string {
     return this.wire.address;
   }
-  /** An opaque token that identifies this message after a bounce. Empty without an address. */
+  /** An opaque token that identifies this message after a bounce. Empty for a call or task. */
   get messageToken(): string {
     return this.wire.messageToken;
   }

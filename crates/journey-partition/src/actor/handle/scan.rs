@@ -2,9 +2,10 @@
 
 use std::sync::atomic::Ordering;
 
-use journey_types::CustomerKey;
+use journey_types::{CustomerKey, Slot};
 
 use super::PartitionHandle;
+use crate::error::PartitionError;
 use crate::replica::CustomerScan;
 
 /// How far the visits of all customers have come.
@@ -21,6 +22,14 @@ impl PartitionHandle {
     #[must_use]
     pub fn scan(&self, after: Option<&CustomerKey>) -> CustomerScan {
         CustomerScan::after(&self.shared.options.replica, after)
+    }
+
+    /// Returns the keys of one slot's committed customers. Blocks while it decrypts their rows.
+    ///
+    /// # Errors
+    /// When the replica is stopped or rows cannot be read.
+    pub fn keys_in(&self, slot: Slot) -> Result<Vec<CustomerKey>, PartitionError> {
+        CustomerScan::keys_in(&self.shared.options.replica, slot)
     }
 
     /// How far the sweep has come.
