@@ -12,6 +12,7 @@ mod identity;
 mod layers;
 mod security;
 mod sources;
+mod traces;
 mod units;
 mod validate;
 
@@ -31,6 +32,7 @@ pub(crate) use identity::JwtConfig;
 pub(crate) use layers::{Layers, load};
 pub(crate) use security::{AuthConfig, TlsConfig};
 pub(crate) use sources::{SourceConfig, options as source_options};
+pub(crate) use traces::TracesConfig;
 pub(crate) use units::{ByteCount, Listen, Millis, Rates, Share, Watermark};
 pub use validate::ConfigError;
 pub(crate) use validate::log_level_problem;
@@ -200,23 +202,6 @@ pub struct LogConfig {
     pub level: String,
     /// `text` or `json`. Default `text`.
     pub format: LogFormat,
-}
-
-/// `[traces]`
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
-#[serde(
-    rename_all = "kebab-case",
-    deny_unknown_fields,
-    default,
-    expecting = "a table of its keys"
-)]
-pub struct TracesConfig {
-    /// Collector that takes traces by OTLP over gRPC, such as `http://127.0.0.1:4317`. Default
-    /// empty: off.
-    pub endpoint: String,
-    /// Share of the traces that are recorded, of those that begin here, 0% to 100%, default 1%. A
-    /// caller that sends `traceparent` decides itself.
-    pub share: Share,
 }
 
 /// Form of the log lines.

@@ -4,7 +4,7 @@
 use std::io::Write;
 use std::sync::{Arc, LazyLock, OnceLock};
 
-use journey_traces::{Exporter, Origin, Sampling, TraceLayer};
+use journey_traces::{Exporter, Origin, Sampling};
 use journey_types::panic_words;
 use parking_lot::Mutex;
 use tracing::Subscriber;
@@ -48,26 +48,28 @@ pub(crate) fn start(config: &Config) {
 /// What sends traces, where that is switched on.
 fn exporter_of<S>(config: &Config) -> Option<impl Layer<S> + Send + Sync + use<S>>
 where
-    S: Subscriber + for<'s> LookupSpan<'s>,
+    S: Subscriber + for<'s> LookupSpan<'s> + Send + Sync,
 {
-    let address = &config.traces.endpoint;
-    if address.is_empty() {
-        return None;
-    }
+    let report = |problem: String| say(&format!("journeyd: {problem}"));
+    let collector = match config.traces.collector() {
+        Ok(collector) => collector?,
+        Err(problems) => {
+            problems.into_iter().for_each(report);
+            return None;
+        }
+    };
     let origin = Origin {
         release: env!("CARGO_PKG_VERSION").to_owned(),
         instance: config.listen.to_string(),
     };
-    let exporter = match Exporter::start(address, &origin) {
-        Ok(exporter) => EXPORTER.get_or_init(|| exporter),
-        Err(error) => {
-            say(&format!("journeyd: {error}"));
-            return None;
-        }
-    };
     let per_million = config.traces.share.per_million();
-    let layer = exporter.layer(Sampling { per_million });
-    Some(layer.with_filter(TraceLayer::filter()))
+    match Exporter::start(collector, origin, Sampling { per_million }) {
+        Ok(exporter) => Some(EXPORTER.get_or_init(|| exporter).layer::<S>()),
+        Err(error) => {
+            report(error.to_string());
+            None
+        }
+    }
 }
 
 /// Spans that no collector took; `None` where none is to.
@@ -93,7 +95,7 @@ pub(crate) fn n_lines_lost() -> u64 {
 /// Waits until what was said is written, unless nobody reads it: for the end of the process.
 pub(crate) fn flush() {
     if let Some(exporter) = EXPORTER.get() {
-        exporter.flush();
+        exporter.shutdown();
     }
     if let Some(out) = STANDARD_ERROR.get() {
         out.flush();

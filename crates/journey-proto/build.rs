@@ -4,26 +4,18 @@ use std::path::{Path, PathBuf};
 
 use prost::Message as _;
 
-/// The directories of `proto/` that are compiled. Not `clients`: what its tools install brings
-/// `.proto` files of others, and a change there is no reason to build anew.
-const DIRECTORIES: [&str; 2] = ["journey", "opentelemetry"];
-
 /// Packages that are no part of the API.
-const INTERNAL: [&str; 3] = [
-    "journey.durable.v1",
-    "journey.internal.v1",
-    "opentelemetry.proto.collector.trace.v1",
-];
+const INTERNAL: [&str; 2] = ["journey.durable.v1", "journey.internal.v1"];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let manifest =
         PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").ok_or("no manifest folder")?);
     let root = manifest.join("../../proto");
     let mut files = Vec::new();
-    for directory in DIRECTORIES.map(|directory| root.join(directory)) {
-        println!("cargo:rerun-if-changed={}", directory.display());
-        collect(&directory, &mut files)?;
-    }
+    // `proto/clients` is excluded: its tools install third-party `.proto` files.
+    let directory = root.join("journey");
+    println!("cargo:rerun-if-changed={}", directory.display());
+    collect(&directory, &mut files)?;
     files.sort();
     let descriptors = protox::compile(&files, [&root])?;
     // Who asks a node for its services hears of the public ones only.

@@ -1,24 +1,37 @@
 //! Traces as a collector gets them: the path of an event through a node, in the caller's trace.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::SystemTime;
 
 use journey_client::wire;
-use journey_proto::otlp::trace_service_server::{TraceService, TraceServiceServer};
-use journey_proto::otlp::{ExportTraceServiceRequest, ExportTraceServiceResponse, Span};
 use journey_proto::v1::ingest_service_client::IngestServiceClient;
+use journey_transport::{Authority, NodeTls, Port, TlsFiles, TlsMode};
+use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{
+    TraceService, TraceServiceServer,
+};
+use opentelemetry_proto::tonic::collector::trace::v1::{
+    ExportTraceServiceRequest, ExportTraceServiceResponse,
+};
+use opentelemetry_proto::tonic::common::v1::any_value::Value;
+use opentelemetry_proto::tonic::trace::v1::Span;
 use parking_lot::Mutex;
 use tests::wait_until;
+use tokio::net::{TcpListener, TcpStream};
 use tokio_stream::wrappers::TcpListenerStream;
+use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Status};
 
-use crate::world::{World, event, publish};
+use crate::world::{World, event, publish, write_file};
 
 /// Keeps every span.
 #[derive(Clone, Default)]
 struct Collector {
     spans: Arc<Mutex<Vec<Span>>>,
+    /// The headers of the latest request.
+    headers: Arc<Mutex<MetadataMap>>,
     refuses: Arc<AtomicBool>,
 }
 
@@ -31,6 +44,7 @@ impl TraceService for Collector {
         if self.refuses.load(Ordering::Relaxed) {
             return Err(Status::unavailable("the collector is full"));
         }
+        self.headers.lock().clone_from(request.metadata());
         let parts = request.into_inner().resource_spans.into_iter();
         let spans = parts
             .flat_map(|part| part.scope_spans)
@@ -43,7 +57,7 @@ impl TraceService for Collector {
 impl Collector {
     /// Serves on a free port until the test ends.
     async fn start() -> anyhow::Result<(Self, String)> {
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
+        let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = format!("http://{}", listener.local_addr()?);
         let collector = Self::default();
         let served = tonic::transport::Server::builder()
@@ -68,6 +82,34 @@ impl Collector {
         let found = wait_until("the spans of the trace", look).await;
         found.map_err(|error| anyhow::anyhow!("{error}: {:#?}", self.spans.lock()))
     }
+}
+
+/// Starts a TLS proxy for the collector at `address` and returns the proxy's URL. Writes the CA to
+/// `ca.crt` in `directory`.
+#[expect(clippy::disallowed_methods, reason = "certificates must be valid now")]
+async fn tls_proxy(address: &str, directory: &Path) -> anyhow::Result<String> {
+    let (authority, ca) = Authority::new(SystemTime::now(), 2)?;
+    let issued = authority.issue(&["127.0.0.1".to_owned()], SystemTime::now(), 1)?;
+    let files = TlsFiles {
+        certificate: write_file(directory, "collector.crt", &issued.certificate)?.into(),
+        key: write_file(directory, "collector.key", &issued.key)?.into(),
+        authorities: write_file(directory, "ca.crt", &ca.certificate)?.into(),
+    };
+    let acceptor = NodeTls::load(files, TlsMode::Require, None)?.acceptor(Port::Api);
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let url = format!("https://{}", listener.local_addr()?);
+    let target = address.trim_start_matches("http://").to_owned();
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            let (acceptor, target) = (acceptor.clone(), target.clone());
+            tokio::spawn(async move {
+                let mut node = acceptor.accept(stream).await?;
+                let mut collector = TcpStream::connect(target).await?;
+                tokio::io::copy_bidirectional(&mut node, &mut collector).await
+            });
+        }
+    });
+    Ok(url)
 }
 
 const HELLO: &str = "\
@@ -105,7 +147,7 @@ async fn the_path_of_an_event_arrives_in_the_trace_of_its_caller() -> anyhow::Re
     ];
     let spans = collector.trace(&trace, &names).await?;
     assert_eq!(
-        spans["request"].parent_span_id.as_ref(),
+        spans["request"].parent_span_id,
         0x00f0_67aa_0ba9_02b7_u64.to_be_bytes()
     );
     for (child, parent) in [
@@ -137,6 +179,10 @@ async fn the_path_of_an_event_arrives_in_the_trace_of_its_caller() -> anyhow::Re
         .map(|it| it.key.as_str())
         .collect();
     assert_eq!(keys, ["attempt", "worker_id"]);
+    for attribute in &delivered.attributes {
+        let value = attribute.value.as_ref().and_then(|it| it.value.as_ref());
+        assert!(matches!(value, Some(Value::IntValue(_))), "{attribute:?}");
+    }
     let all = format!("{:?}", collector.spans.lock());
     assert!(!all.contains("mail.example"), "{all}");
     world.expect_no_warnings();
@@ -169,5 +215,36 @@ async fn a_collector_that_refuses_costs_spans_and_one_line() -> anyhow::Result<(
         warnings[0].contains("collector does not accept traces"),
         "{warnings:#?}"
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn spans_arrive_over_tls_with_headers_and_without_personal_data() -> anyhow::Result<()> {
+    let (collector, address) = Collector::start().await?;
+    let directory = tempfile::tempdir()?;
+    let address = tls_proxy(&address, directory.path()).await?;
+    let token = write_file(directory.path(), "token", "Bearer s3cret\n")?;
+    let config = format!(
+        "[traces]\nendpoint = \"{address}\"\nshare = \"100%\"\nca-file = \"{}\"\n\
+         headers = {{ X-Tenant = \"shop\" }}\nheader-files = {{ authorization = \"{token}\" }}\n",
+        directory.path().join("ca.crt").display()
+    );
+    let world = World::start_with(&config).await?;
+    crate::world::accept(&world.client, event("ann@mail.example", "1", "seen")).await?;
+    // The `decide` span has the field `customer_id`.
+    let decided = || async {
+        let spans = collector.spans.lock().clone();
+        spans.into_iter().find(|span| span.name == "decide")
+    };
+    let decided = wait_until("the `decide` span", decided).await?;
+    assert!(decided.attributes.is_empty(), "{decided:?}");
+    let all = format!("{:?}", collector.spans.lock());
+    assert!(!all.contains("mail.example"), "{all}");
+    let headers = collector.headers.lock().clone();
+    let header = |name: &str| headers.get(name).map(|value| value.as_bytes().to_vec());
+    assert_eq!(header("authorization"), Some(b"Bearer s3cret".to_vec()));
+    assert_eq!(header("x-tenant"), Some(b"shop".to_vec()));
+    assert!(!world.node.log().concat().contains("s3cret"));
+    world.expect_no_warnings();
     Ok(())
 }

@@ -13,6 +13,16 @@ const PREFIX: &str = "JOURNEY__";
 /// How alike a known key must be to be suggested: a slip of the pen is, another word is not.
 const LIKENESS_MIN: f64 = 0.85;
 
+/// An error does not quote the value of a key that contains one of these words.
+const SECRET_KEY_PARTS: [&str; 6] = [
+    "pas",
+    "token",
+    "secret",
+    "header",
+    "authorization",
+    "api-key",
+];
+
 /// What is laid over the defaults.
 #[derive(Debug, Default)]
 pub(crate) struct Layers {
@@ -107,7 +117,7 @@ fn malformed(origin: &str, error: &toml::de::Error) -> ConfigError {
 fn without_secrets(line: &str) -> String {
     let is_secret = |key: &str| {
         let key = key.to_lowercase();
-        ["pas", "token", "secret"].iter().any(|it| key.contains(it)) && !key.contains("file")
+        SECRET_KEY_PARTS.iter().any(|it| key.contains(it)) && !key.contains("file")
     };
     let quoted = line.split_once(" | ").and_then(|_| line.split_once('='));
     if let Some((key, _)) = quoted.filter(|(key, _)| is_secret(key)) {

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use journey_traces::Exporter;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
 
@@ -136,10 +135,8 @@ impl Config {
 fn telling_problems(config: &Config) -> impl Iterator<Item = String> {
     let log_level = log_level_problem(&config.log.level);
     let log_level = log_level.map(|problem| format!("log.level: {problem}"));
-    let endpoint = Some(&config.traces.endpoint).filter(|endpoint| !endpoint.is_empty());
-    let endpoint = endpoint.and_then(|endpoint| Exporter::check(endpoint).err());
-    let endpoint = endpoint.map(|problem| format!("traces.endpoint: {problem}"));
-    log_level.into_iter().chain(endpoint)
+    let traces = config.traces.collector().err().unwrap_or_default();
+    log_level.into_iter().chain(traces)
 }
 
 /// Timeouts are ordered: heartbeats come often within the shortest election timeout.

@@ -6,11 +6,9 @@
 //!   proto/journey/v1/*.proto          ──► v1       (gRPC services, messages, JSON mapping)
 //!   proto/journey/durable/v1/*.proto  ──► durable  (journal entries and state rows)
 //!   proto/journey/internal/v1/*.proto ──► internal (node-to-node protocol)
-//!   proto/opentelemetry/*.proto       ──► otlp     (trace export)
 //! ```
 //!
-//! Entry points: [`v1`], [`durable`], [`internal`] and [`otlp`]. Server reflection uses
-//! [`DESCRIPTORS`].
+//! Entry points: [`v1`], [`durable`] and [`internal`]. Server reflection uses [`DESCRIPTORS`].
 
 /// The encoded file descriptor set of the public API and its imports.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
@@ -32,10 +30,4 @@ pub mod durable {
 #[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]
 pub mod internal {
     tonic::include_proto!("journey.internal.v1");
-}
-
-/// The OpenTelemetry protocol (OTLP) for exporting spans.
-#[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]
-pub mod otlp {
-    tonic::include_proto!("opentelemetry.proto.collector.trace.v1");
 }

@@ -1,189 +1,118 @@
-//! Turns the spans of this process into spans of traces.
+//! Decides which `tracing` spans are recorded, and in which trace.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
-use journey_proto::otlp::span::Kind;
-use journey_proto::otlp::{KeyValue, Span as FinishedSpan};
-use rand::Rng as _;
-use tracing::span::{Attributes as SpanAttributes, Id, Record};
+use opentelemetry::Context;
+use opentelemetry::trace::{
+    SpanBuilder, SpanContext, SpanKind, TraceContextExt as _, TraceFlags, TraceState, Tracer,
+};
+use opentelemetry_sdk::trace::{Sampler, SdkTracer, ShouldSample};
 use tracing::{Level, Metadata, Span, Subscriber};
-use tracing_subscriber::filter::{FilterFn, filter_fn};
-use tracing_subscriber::layer::Context;
-use tracing_subscriber::registry::{LookupSpan, SpanRef};
+use tracing_opentelemetry::get_otel_context;
+use tracing_subscriber::filter::filter_fn;
+use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::{Layer, Registry};
 
-use crate::attributes::Attributes;
-use crate::exporter::Queue;
 use crate::trace_parent::TraceParent;
 
-/// Where spans come from: crates of our own. Those of the exporter's connection would be told of
-/// for ever.
+/// Target prefixes of this project's crates. Spans of libraries are excluded, because exporting
+/// would then produce further spans without end.
 const TARGETS: [&str; 2] = ["journey_", "cluster"];
-/// Spans that may begin a trace. What a node does by itself all the time, such as applying what
-/// another one leads, is none.
-const ROOTS: [&str; 2] = ["request", "deliver"];
+/// The span field that holds the caller's `traceparent` header.
+const TRACE_PARENT_FIELD: &str = "traceparent";
 
-/// Which traces are recorded.
+/// The sampling rate.
 #[derive(Debug, Clone, Copy)]
 pub struct Sampling {
-    /// Of a million traces that begin here; whoever calls with a trace of his own decides himself.
+    /// Recorded traces per million that start on this node. A caller's `traceparent` overrides it.
     pub per_million: u32,
 }
 
-/// The layer. Put it behind [`TraceLayer::filter`].
-#[derive(Debug)]
-pub struct TraceLayer {
-    sampling: Sampling,
-    queue: Queue,
-}
+/// Sets the parent and the kind of each span, so that callers need only `tracing`.
+struct NodeTracer(SdkTracer);
 
-/// A span that is recorded and goes on.
-#[derive(Debug)]
-struct OpenSpan {
-    trace_id: u128,
-    span_id: u64,
-    parent_id: Option<u64>,
-    begun_ns: u64,
-    /// When it was left last: a span may be kept beyond its work.
-    left_ns: u64,
-    attributes: Vec<KeyValue>,
-}
-
-impl TraceLayer {
-    pub(crate) const fn new(sampling: Sampling, queue: Queue) -> Self {
-        Self { sampling, queue }
+impl Sampling {
+    pub(crate) fn sampler(self) -> impl ShouldSample {
+        let ratio = f64::from(self.per_million) / 1e6;
+        Sampler::parent_based(Sampler::TraceIdRatioBased(ratio))
     }
+}
 
-    /// Lets spans of our own through, and nothing else.
-    #[must_use]
-    pub fn filter() -> FilterFn {
-        let is_ours: fn(&Metadata<'_>) -> bool = |metadata| {
-            let mut targets = TARGETS.iter();
-            metadata.is_span() && targets.any(|target| metadata.target().starts_with(target))
+impl Tracer for NodeTracer {
+    type Span = <SdkTracer as Tracer>::Span;
+
+    fn build_with_context(&self, builder: SpanBuilder, parent: &Context) -> Self::Span {
+        let kind = match builder.name.as_ref() {
+            "request" => SpanKind::Server,
+            "deliver" => SpanKind::Client,
+            _ => SpanKind::Internal,
         };
-        filter_fn(is_ours).with_max_level_hint(Level::DEBUG)
-    }
-
-    /// The trace and the caller's span that a span without a recorded parent belongs to, if it is
-    /// to be recorded.
-    fn root(&self, name: &str, attributes: &Attributes) -> Option<(u128, Option<u64>)> {
-        if !ROOTS.contains(&name) {
-            return None;
-        }
-        let given = attributes.trace_parent.as_deref();
-        if let Some(given) = given.and_then(TraceParent::parse) {
-            return given
-                .is_sampled
-                .then_some((given.trace_id, Some(given.span_id)));
-        }
-        let mut rng = rand::rng();
-        let is_chosen = rng.random_range(0..1_000_000) < self.sampling.per_million;
-        is_chosen.then(|| (rng.random_range(1..=u128::MAX), None))
-    }
-}
-
-impl<S> Layer<S> for TraceLayer
-where
-    S: Subscriber + for<'l> LookupSpan<'l>,
-{
-    fn on_new_span(&self, given: &SpanAttributes<'_>, id: &Id, context: Context<'_, S>) {
-        let Some(span) = context.span(id) else { return };
-        let mut attributes = Attributes::default();
-        given.record(&mut attributes);
-        let within = span.parent().and_then(|parent| recorded(&parent));
-        let within = within.map(|parent| (parent.trace_id, Some(parent.span_id)));
-        let Some((trace_id, parent_id)) = within.or_else(|| self.root(span.name(), &attributes))
-        else {
-            return;
+        let parent = if parent.span().span_context().is_sampled() {
+            parent
+        } else if kind == SpanKind::Internal {
+            // Background work, such as a follower's `apply`, never starts a trace.
+            &Context::new().with_telemetry_suppressed()
+        } else {
+            &remote_parent(&builder).unwrap_or_default()
         };
-        let now_ns = now_ns();
-        span.extensions_mut().insert(OpenSpan {
-            trace_id,
-            span_id: rand::rng().random_range(1..=u64::MAX),
-            parent_id,
-            begun_ns: now_ns,
-            left_ns: now_ns,
-            attributes: attributes.taken,
-        });
-    }
-
-    fn on_record(&self, id: &Id, values: &Record<'_>, context: Context<'_, S>) {
-        let Some(span) = context.span(id) else { return };
-        if let Some(open) = span.extensions_mut().get_mut::<OpenSpan>() {
-            let mut attributes = Attributes::default();
-            values.record(&mut attributes);
-            open.attributes.extend(attributes.taken);
-        }
-    }
-
-    fn on_exit(&self, id: &Id, context: Context<'_, S>) {
-        let Some(span) = context.span(id) else { return };
-        if let Some(open) = span.extensions_mut().get_mut::<OpenSpan>() {
-            open.left_ns = now_ns();
-        }
-    }
-
-    fn on_close(&self, id: Id, context: Context<'_, S>) {
-        let Some(span) = context.span(&id) else {
-            return;
-        };
-        let open = span.extensions_mut().remove::<OpenSpan>();
-        if let Some(open) = open {
-            self.queue.put(finished(span.name(), open));
-        }
+        self.0.build_with_context(builder.with_kind(kind), parent)
     }
 }
 
-fn finished(name: &str, open: OpenSpan) -> FinishedSpan {
-    let kind = match name {
-        "request" => Kind::Server,
-        "deliver" => Kind::Client,
-        _ => Kind::Internal,
-    };
-    let bytes = |id: u64| id.to_be_bytes().to_vec().into();
-    FinishedSpan {
-        trace_id: open.trace_id.to_be_bytes().to_vec().into(),
-        span_id: bytes(open.span_id),
-        parent_span_id: open.parent_id.map(bytes).unwrap_or_default(),
-        name: name.to_owned(),
-        kind: kind.into(),
-        start_time_unix_nano: open.begun_ns,
-        end_time_unix_nano: open.left_ns,
-        attributes: open.attributes,
-    }
-}
-
-/// The recorded span that a span is, or is in.
-fn recorded<S: for<'l> LookupSpan<'l>>(span: &SpanRef<'_, S>) -> Option<TraceParent> {
-    span.scope().find_map(|span| {
-        let extensions = span.extensions();
-        let open = extensions.get::<OpenSpan>()?;
-        Some(TraceParent {
-            trace_id: open.trace_id,
-            span_id: open.span_id,
-            is_sampled: true,
+/// Returns the `traceparent` header for a call to another node, or `None` if the current span is
+/// not recorded.
+#[must_use]
+pub fn traceparent() -> Option<TraceParent> {
+    let context = Span::current().with_subscriber(|(id, dispatch)| {
+        // The current span may belong to a library and be enabled only for the log.
+        let mut scope = dispatch.downcast_ref::<Registry>()?.span(id)?.scope();
+        scope.find_map(|span| {
+            get_otel_context(&span.id(), dispatch).filter(Context::has_active_span)
         })
+    })??;
+    let span = context.span();
+    let span = span.span_context();
+    span.is_sampled().then(|| TraceParent {
+        trace_id: u128::from_be_bytes(span.trace_id().to_bytes()),
+        span_id: u64::from_be_bytes(span.span_id().to_bytes()),
+        is_sampled: true,
     })
 }
 
-/// What the next node is to be told of the trace that the caller is in; `None` where nothing is
-/// recorded.
-#[must_use]
-pub fn traceparent() -> Option<TraceParent> {
-    let of_span = Span::current().with_subscriber(|(id, subscriber)| {
-        let registry = subscriber.downcast_ref::<Registry>()?;
-        recorded(&registry.span(id)?)
-    });
-    of_span.flatten()
+pub(crate) fn new<S>(tracer: SdkTracer) -> impl Layer<S> + Send + Sync
+where
+    S: Subscriber + for<'s> LookupSpan<'s> + Send + Sync,
+{
+    // The allowlist would remove the optional attributes, and parents come from `tracing` alone.
+    tracing_opentelemetry::layer()
+        .with_tracer(NodeTracer(tracer))
+        .with_location(false)
+        .with_target(false)
+        .with_threads(false)
+        .with_tracked_inactivity(false)
+        .with_context_activation(false)
+        .with_filter(filter_fn(is_exported).with_max_level_hint(Level::DEBUG))
 }
 
-#[expect(
-    clippy::disallowed_methods,
-    reason = "a collector puts spans of many machines on one axis of time; nothing is decided by it"
-)]
-fn now_ns() -> u64 {
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
-    u64::try_from(since_epoch.unwrap_or_default().as_nanos()).unwrap_or(u64::MAX)
+/// Rejects events, and spans with an `otel.name` field, whose value would bypass the allowlist as
+/// the span's name.
+fn is_exported(metadata: &Metadata<'_>) -> bool {
+    let is_own = |prefix: &&str| metadata.target().starts_with(prefix);
+    metadata.is_span()
+        && TARGETS.iter().any(is_own)
+        && metadata.fields().field("otel.name").is_none()
+}
+
+/// Returns the caller's span, if the new span has a valid `traceparent` field.
+fn remote_parent(builder: &SpanBuilder) -> Option<Context> {
+    let mut attributes = builder.attributes.iter().flatten();
+    let header = attributes.find(|it| it.key.as_str() == TRACE_PARENT_FIELD)?;
+    let parent = TraceParent::parse(&header.value.as_str())?;
+    Some(Context::new().with_remote_span_context(SpanContext::new(
+        parent.trace_id.into(),
+        parent.span_id.into(),
+        TraceFlags::default().with_sampled(parent.is_sampled),
+        true,
+        TraceState::NONE,
+    )))
 }
 
 #[cfg(test)]

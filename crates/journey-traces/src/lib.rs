@@ -1,20 +1,26 @@
-//! Exports a node's spans to an OpenTelemetry collector.
+//! Exports a node's spans to an OpenTelemetry collector, by OTLP over gRPC.
 //!
 //! This crate never exports personal data: only span fields on a fixed allowlist are sent. It never
 //! blocks a caller: spans that the collector does not accept in time are dropped and counted.
 //!
 //! ```text
-//!   traceparent ─► TraceLayer ─ finished spans ─► Exporter thread ─► OTLP over gRPC
-//!                      └─► traceparent() ─► the next node
+//!   span ─► tracing-opentelemetry ─► allowlist ─► bounded queue ─► opentelemetry-otlp ─► collector
+//!                    └─► traceparent() ─► the next node
 //! ```
 //!
-//! Entry points: [`TraceLayer`] and [`Exporter`].
+//! Entry points: [`Collector::new`], [`Exporter::start`] and [`traceparent`].
 
-mod attributes;
+mod allowlist;
+mod collector;
+mod error;
 mod exporter;
 mod layer;
+mod limits;
+mod queue;
 mod trace_parent;
 
-pub use exporter::{Exporter, ExporterError, Origin};
-pub use layer::{Sampling, TraceLayer, traceparent};
+pub use collector::Collector;
+pub use error::ExporterError;
+pub use exporter::{Exporter, Origin};
+pub use layer::{Sampling, traceparent};
 pub use trace_parent::TraceParent;

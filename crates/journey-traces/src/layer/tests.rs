@@ -1,29 +1,52 @@
-//! Which spans are recorded, in which trace, and what they carry.
+//! Which spans are recorded, in which trace, and with which fields.
 
-use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::mpsc::{SyncSender, sync_channel};
 
-use tracing::Span;
+use opentelemetry::KeyValue;
+use opentelemetry::trace::{SpanKind, Status};
+use opentelemetry_sdk::error::OTelSdkResult;
+use opentelemetry_sdk::trace::{SpanData, SpanExporter};
+use tracing::field::Empty;
+use tracing::{Span, debug_span};
 use tracing_subscriber::Layer as _;
-use tracing_subscriber::layer::SubscriberExt as _;
+use tracing_subscriber::filter::LevelFilter;
+use tracing_subscriber::layer::{Identity, SubscriberExt as _};
 
-use super::{FinishedSpan, Sampling, TraceLayer, traceparent};
-use crate::exporter::Queue;
-use crate::trace_parent::TraceParent;
+use crate::exporter::runtime;
+use crate::{Exporter, Origin, Sampling, TraceParent, traceparent};
 
 const GIVEN: &str = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
-/// The spans that `work` leaves behind, in the order in which they ended.
-fn recorded(per_million: u32, work: impl FnOnce()) -> Vec<FinishedSpan> {
-    let (queue, mut taken) = Queue::of_test(Arc::new(AtomicU64::new(0)));
-    let layer = TraceLayer::new(Sampling { per_million }, queue);
-    let subscriber = tracing_subscriber::registry().with(layer.with_filter(TraceLayer::filter()));
+#[derive(Debug)]
+struct Recorder(SyncSender<Vec<SpanData>>);
+
+impl SpanExporter for Recorder {
+    async fn export(&self, batch: Vec<SpanData>) -> OTelSdkResult {
+        self.0.try_send(batch).unwrap();
+        Ok(())
+    }
+}
+
+/// Returns the spans that `work` exports, in the order in which they ended.
+fn recorded(per_million: u32, work: impl FnOnce()) -> Vec<SpanData> {
+    let (sender, batches) = sync_channel(64);
+    let origin = Origin {
+        release: String::new(),
+        instance: String::new(),
+    };
+    let sampling = Sampling { per_million };
+    let exporter = Exporter::new(Recorder(sender), runtime().unwrap(), origin, sampling);
+    // Like a debug log, the first layer also enables the spans and events that are not exported.
+    let subscriber = tracing_subscriber::registry()
+        .with(Identity::new().with_filter(LevelFilter::DEBUG))
+        .with(Some(exporter.layer()));
     tracing::subscriber::with_default(subscriber, work);
-    std::iter::from_fn(|| taken.next()).collect()
+    exporter.shutdown();
+    batches.iter().flatten().collect()
 }
 
 fn request(given: &str) -> Span {
-    tracing::debug_span!(
+    debug_span!(
         "request",
         op = "Ingest",
         traceparent = given,
@@ -31,56 +54,127 @@ fn request(given: &str) -> Span {
     )
 }
 
+fn names(spans: &[SpanData]) -> Vec<&str> {
+    spans.iter().map(|span| span.name.as_ref()).collect()
+}
+
 #[test]
-fn a_caller_decides_what_is_recorded_of_his_trace() {
-    let mut told = None;
+fn spans_follow_the_trace_and_sampling_decision_of_the_caller() {
+    let mut forwarded = None;
     let spans = recorded(0, || {
         request(GIVEN).in_scope(|| {
-            tracing::debug_span!("decide", customer_id = "ann", n_events = 3).in_scope(|| {
-                told = traceparent();
+            debug_span!("decide", customer_id = "ann", n_events = 3).in_scope(|| {
+                forwarded = traceparent();
             });
         });
     });
-    let names: Vec<&str> = spans.iter().map(|span| span.name.as_str()).collect();
-    assert_eq!(names, ["decide", "request"]);
+    assert_eq!(names(&spans), ["decide", "request"]);
     let given = TraceParent::parse(GIVEN).unwrap();
     for span in &spans {
-        assert_eq!(span.trace_id.as_ref(), given.trace_id.to_be_bytes());
-        assert!(span.start_time_unix_nano <= span.end_time_unix_nano);
+        assert_eq!(span.span_context.trace_id(), given.trace_id.into());
+        assert!(span.start_time <= span.end_time);
     }
-    let (decide, request) = (&spans[0], &spans[1]);
-    assert_eq!(request.parent_span_id.as_ref(), given.span_id.to_be_bytes());
-    assert_eq!(decide.parent_span_id, request.span_id);
-    let told = told.unwrap();
-    assert_eq!(decide.span_id.as_ref(), told.span_id.to_be_bytes());
-    assert!(told.is_sampled);
-    let keys = |span: &FinishedSpan| -> Vec<String> {
-        span.attributes.iter().map(|it| it.key.clone()).collect()
-    };
-    assert_eq!(
-        (keys(decide), keys(request)),
-        (vec!["n_events".into()], vec!["op".into()])
-    );
-    let unsampled = recorded(1_000_000, || drop(request_of_nobody_else().entered()));
+    let (decide, root) = (&spans[0], &spans[1]);
+    assert_eq!(root.parent_span_id, given.span_id.into());
+    assert_eq!(decide.parent_span_id, root.span_context.span_id());
+    let forwarded = forwarded.unwrap();
+    assert_eq!(forwarded.trace_id, given.trace_id);
+    assert_eq!(decide.span_context.span_id(), forwarded.span_id.into());
+    assert!(forwarded.is_sampled);
+    assert_eq!(decide.attributes, [KeyValue::new("n_events", 3)]);
+    assert_eq!(root.attributes, [KeyValue::new("op", "Ingest")]);
+    assert_eq!(decide.span_kind, SpanKind::Internal);
+    assert_eq!(root.span_kind, SpanKind::Server);
+    let unsampled = recorded(1_000_000, || {
+        let _request = request(&GIVEN.replace("-01", "-00")).entered();
+        let _decide = debug_span!("decide").entered();
+        assert_eq!(traceparent(), None);
+    });
     assert_eq!(unsampled.len(), 0);
 }
 
-fn request_of_nobody_else() -> Span {
-    request(&GIVEN.replace("-01", "-00"))
-}
-
 #[test]
-fn a_share_of_what_begins_here_is_recorded() {
+fn new_traces_are_sampled_at_the_configured_rate() {
     let work = || {
         for _ in 0..1_000 {
             drop(request("").entered());
         }
-        // What a node does by itself begins no trace.
-        drop(tracing::debug_span!("apply").entered());
+        // Background work starts no trace.
+        drop(debug_span!("apply").entered());
         assert_eq!(traceparent(), None);
     };
     assert_eq!(recorded(0, work).len(), 0);
     assert_eq!(recorded(1_000_000, work).len(), 1_000);
     let half = recorded(500_000, work).len();
     assert!((300..700).contains(&half), "{half}");
+}
+
+#[test]
+fn a_delivery_inside_an_unsampled_request_starts_its_own_trace() {
+    let spans = recorded(1_000_000, || {
+        let _request = request(&GIVEN.replace("-01", "-00")).entered();
+        drop(debug_span!("deliver").entered());
+    });
+    assert_eq!(names(&spans), ["deliver"]);
+    assert_eq!(spans[0].parent_span_id, 0.into());
+    assert_eq!(spans[0].span_kind, SpanKind::Client);
+}
+
+#[test]
+fn a_library_span_does_not_break_the_trace() {
+    let spans = recorded(0, || {
+        let _request = request(GIVEN).entered();
+        let outside = traceparent().unwrap();
+        let _library = debug_span!(target: "hyper", "connect").entered();
+        assert_eq!(traceparent(), Some(outside));
+        drop(debug_span!("decide").entered());
+    });
+    assert_eq!(names(&spans), ["decide", "request"]);
+    assert_eq!(spans[0].parent_span_id, spans[1].span_context.span_id());
+}
+
+#[test]
+fn a_span_ends_at_its_last_exit_even_if_a_later_child_keeps_it_open() {
+    let spans = recorded(0, || {
+        let request = request(GIVEN);
+        request.in_scope(|| {});
+        drop(debug_span!(parent: &request, "apply").entered());
+    });
+    assert_eq!(names(&spans), ["apply", "request"]);
+    assert!(spans[1].end_time <= spans[0].start_time);
+}
+
+#[test]
+fn only_allowlisted_fields_are_exported_and_keep_their_types() {
+    const EMAIL: &str = "ann@mail.example";
+    let spans = recorded(1_000_000, || {
+        let error = std::io::Error::other(EMAIL);
+        let error: &dyn std::error::Error = &error;
+        let span = debug_span!(
+            "deliver",
+            effect_id = EMAIL,
+            error,
+            otel.status_description = EMAIL,
+            request_id = "17",
+            attempt = 2_u32,
+            partition_id = Empty,
+            customer_id = Empty,
+        );
+        let _inside = span.enter();
+        assert!(traceparent().is_some());
+        span.record("partition_id", 7_u64);
+        span.record("customer_id", EMAIL);
+        tracing::error!(error, op = EMAIL, "cannot reach {EMAIL}");
+        drop(debug_span!("decide", otel.name = EMAIL).entered());
+    });
+    assert_eq!(names(&spans), ["deliver"]);
+    let expected = [
+        KeyValue::new("request_id", "17"),
+        KeyValue::new("attempt", 2),
+        KeyValue::new("partition_id", 7),
+    ];
+    assert_eq!(spans[0].attributes, expected);
+    assert_eq!(spans[0].status, Status::Unset);
+    assert!(spans[0].events.is_empty());
+    assert!(!format!("{spans:?}").contains(EMAIL), "{spans:?}");
 }
