@@ -3,8 +3,8 @@
 
 pub(crate) mod cluster;
 
+use journey_node::metric_names::MetricName;
 use journey_partition::PartitionCounters;
-use journey_server::metric_names::MetricName;
 
 /// A partition counter: its metric, its labels and the function that reads it.
 pub(crate) type PartitionMetric = (

@@ -63,38 +63,43 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_consensus::{Consensus, GroupHandle};
+use journey_node::access::AccessMode;
+use journey_node::catalogs::follow as follow_documents;
+use journey_node::ingest_budget::IngestLimits;
+use journey_node::node::{Node, NodeParts};
+use journey_node::rate_limit::WorkspaceRates;
+use journey_node::routes::Routes;
 use journey_partition::{Clock as _, PartitionHandle};
 use journey_server::{
-    AccessMode, IngestLimits, Node, NodeParts, Routes, WorkspaceRates, bind, erase_from_backups,
-    follow_documents, follow_usage, guard_canaries, run_relay, share_learned,
+    bind, erase_from_backups, follow_usage, guard_canaries, run_relay, share_learned,
 };
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::task::TaskTracker;
 
+use self::api::Api;
+use self::backups::{Backups, SharedBackups};
+use self::checkpointing::{CheckpointingActivity, CheckpointingTargets, CheckpointingWatch};
+use self::cluster_clock::Clocks;
 pub use self::connectors::ConnectorStatus;
+use self::connectors::Connectors;
 pub(crate) use self::console::console_url;
+use self::context::{Listening, NodeContext};
 pub use self::error::NodeError;
 use self::error::{Failed, failure_of};
-
+use self::health::{Health, Phase};
+use self::local_partitions::{LocalPartitionOptions, LocalPartitions};
+use self::members::LocalMember;
+use self::observed_node::ObservedNode;
+use self::observer::Observer;
+use self::security::Security;
+use self::sources::Sources;
+use self::start_partitions::open_partitions;
+use self::unready_api::UnreadyApi;
 use crate::clock::SystemClock;
 use crate::config::Config;
-use crate::files::{self, Ports};
-use crate::node::api::Api;
-use crate::node::backups::{Backups, SharedBackups};
-use crate::node::checkpointing::{CheckpointingActivity, CheckpointingTargets, CheckpointingWatch};
-use crate::node::cluster_clock::Clocks;
-use crate::node::connectors::Connectors;
-use crate::node::context::{Listening, NodeContext};
-use crate::node::health::{Health, Phase};
-use crate::node::local_partitions::{LocalPartitionOptions, LocalPartitions};
-use crate::node::members::LocalMember;
-use crate::node::observed_node::ObservedNode;
-use crate::node::observer::Observer;
-use crate::node::security::Security;
-use crate::node::sources::Sources;
-use crate::node::start_partitions::open_partitions;
-use crate::node::unready_api::UnreadyApi;
+use crate::files;
+use crate::files::Ports;
 use crate::test_hooks::TestHooks;
 
 /// How long streams may go on after a stop was asked for; then they are cut. What was acknowledged

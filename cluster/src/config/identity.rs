@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use journey_server::{IdentityRules, SignatureAlgorithm, role_of};
+use journey_node::access::SignatureAlgorithm;
+use journey_node::access::identity_provider::{IdentityRules, role_of};
 use serde::Deserialize;
 
 /// `[auth.jwt]`

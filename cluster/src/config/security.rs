@@ -4,7 +4,9 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use journey_server::{AccessMode, AccessRules, AdminTokens, IdentityProvider};
+use journey_node::access::identity_provider::IdentityProvider;
+use journey_node::access::secret::AdminTokens;
+use journey_node::access::{AccessMode, AccessRules};
 use journey_transport::{NodeTls, TlsError, TlsFiles, TlsMode};
 use serde::Deserialize;
 

@@ -1,7 +1,7 @@
 //! Cluster-wide metrics, as seen by this node. Every node exports them, so aggregate them with the
 //! maximum rather than the sum, unless a metric says otherwise.
 
-use journey_server::metric_names::MetricName;
+use journey_node::metric_names::MetricName;
 
 /// Label `state`: `joining`, `active`, `draining`, `down`.
 pub(crate) const NODES: MetricName = MetricName::gauge(

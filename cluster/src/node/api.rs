@@ -5,7 +5,8 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use journey_server::{Connections, Incoming, Node, ServeError, serve};
+use journey_node::node::Node;
+use journey_server::{Connections, Incoming, ServeError, serve};
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::{oneshot, watch};

@@ -8,15 +8,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_archive::{ArchiveError, Archives};
-use journey_server::{Node, backfill_aggregates};
+use journey_node::node::Node;
+use journey_server::backfill_aggregates;
 use journey_storage::{DataDirectory, StorageError};
 use journey_types::{PartitionId, with_sources};
 
 use self::fetching::Fetcher;
+use super::context::NodeContext;
+use super::disk::{DirectoryProbe, SpaceProbe as _};
+use super::error::NodeError;
 use crate::config::Config;
-use crate::node::context::NodeContext;
-use crate::node::disk::{DirectoryProbe, SpaceProbe as _};
-use crate::node::error::NodeError;
 
 /// An archive exceeds its size by at most what comes in so long.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);

@@ -24,10 +24,11 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use journey_backup::{BackupName, BackupWriter, Manifest};
 use journey_consensus::MetadataHandle;
-use journey_partition::Clock as _;
-use journey_partition::ErasedCustomer;
+use journey_node::backup_source::BackupSource;
+use journey_node::error::ServerError;
+use journey_node::routes::RouteTable;
+use journey_partition::{Clock as _, ErasedCustomer};
 use journey_proto::v1 as wire;
-use journey_server::{BackupSource, RouteTable, ServerError};
 use journey_transport::Dialer;
 use journey_types::{PartitionId, StoredFormat, Timestamp, with_sources};
 use tokio::sync::{mpsc, watch};
@@ -37,10 +38,10 @@ use self::base::Base;
 use self::marking::Marked;
 pub(crate) use self::metrics::BackupMetrics;
 use self::place::BackupPlace;
+use super::context::NodeContext;
+use super::local_partitions::LocalPartitions;
 use crate::clock::SystemClock;
 use crate::config::BackupConfig;
-use crate::node::context::NodeContext;
-use crate::node::local_partitions::LocalPartitions;
 
 /// What takes backups on a node.
 pub(crate) struct Backups {

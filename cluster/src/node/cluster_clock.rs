@@ -15,17 +15,17 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use journey_consensus::{MetadataHandle, NodeRecord};
+use journey_node::limits::CLOCK_SKEW_MAX;
 use journey_partition::Clock;
-use journey_server::limits::CLOCK_SKEW_MAX;
 use journey_transport::Dialer;
 use journey_types::{NodeId, TimeSpan, Timestamp};
 use parking_lot::RwLock;
 use tokio_util::task::TaskTracker;
 
+use super::context::NodeContext;
+use super::health::Health;
+use super::member_calls;
 use crate::clock::{SystemClock, monotonic_now};
-use crate::node::context::NodeContext;
-use crate::node::health::Health;
-use crate::node::member_calls;
 
 /// How far a clock may be from the median.
 pub(crate) const SKEW_MAX: Duration = CLOCK_SKEW_MAX;

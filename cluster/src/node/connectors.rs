@@ -21,18 +21,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_model::Surroundings;
+use journey_node::node::Node;
 use journey_partition::{DeliverySettings, RetryBudget};
-use journey_server::Node;
 use journey_types::{Channel, ConnectorId, Destination, InvalidId, TimeSpan, WorkspaceId};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 pub use self::status::ConnectorStatus;
-
 use self::status::SharedStatus;
 use self::worker::ConnectorWorker;
+use super::error::NodeError;
 use crate::config::{Config, ConnectorConfig, ConnectorConfigs, EndpointConfig, RetryConfig};
-use crate::node::error::NodeError;
 
 /// How long deliveries under way may go on after a stop was asked for; then they are cut, and their
 /// effects come again with the same ids.

@@ -4,12 +4,12 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 
 use journey_console::{Console, ConsoleOptions};
-use journey_server::ConsoleLinks;
+use journey_node::console_links::ConsoleLinks;
 use journey_storage::EncryptionKeys;
 use journey_transport::Dialer;
 
-use crate::node::error::NodeError;
-use crate::node::observer::Observer;
+use super::error::NodeError;
+use super::observer::Observer;
 
 /// Shows the console where health and metrics are answered; `None` where they are not.
 pub(super) fn start(

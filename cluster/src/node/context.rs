@@ -10,21 +10,21 @@ use journey_consensus::{
     ClusterIdentity, Consensus, ConsensusOptions, LogStorage, MetadataHandle, NodeIdentity,
 };
 use journey_model::Catalog;
-use journey_server::{Connections, compile_catalog};
+use journey_server::Connections;
 use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_transport::Dialer;
 use journey_types::{DURATION_BOUNDS_US, Histogram, NodeId, StoredFormat};
 use tokio::sync::watch;
 
+use super::cluster_clock::ClusterClock;
+use super::directory::NodeDirectory;
+use super::error::NodeError;
+use super::health::Health;
+use super::members::LocalMember;
+use super::membership::ClusterJoin;
+use super::{archiving, members, membership};
 use crate::clock::monotonic_now;
 use crate::config::Config;
-use crate::node::archiving;
-use crate::node::cluster_clock::ClusterClock;
-use crate::node::directory::NodeDirectory;
-use crate::node::error::NodeError;
-use crate::node::health::Health;
-use crate::node::members::{self, LocalMember};
-use crate::node::membership::{self, ClusterJoin};
 use crate::test_hooks::TestHooks;
 
 /// Threads of consensus: 2 serve 16 groups.

@@ -4,11 +4,11 @@ use std::fmt;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use journey_server::Diagnostics;
+use journey_node::diagnostics::Diagnostics;
 
+use super::observed_node::ObserverState;
+use super::{http, metrics};
 use crate::config::Config;
-use crate::node::observed_node::ObserverState;
-use crate::node::{http, metrics};
 use crate::{log_level, logging};
 
 /// Of this process.

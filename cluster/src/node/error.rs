@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use journey_archive::ArchiveError;
 use journey_consensus::{ConsensusError, MetadataError};
+use journey_node::error::ServerError;
 use journey_partition::PartitionError;
-use journey_server::{ServeError, ServerError};
+use journey_server::ServeError;
 use journey_storage::StorageError;
 use journey_transport::TlsError;
 use journey_types::{Lsn, PartitionId, StoredFormat};

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use journey_server::metric_names::{MetricKind, MetricName, MetricSink};
+use journey_node::metric_names::{MetricKind, MetricName, MetricSink};
 use journey_types::HistogramCounts;
 
 /// The media type of the text.

@@ -7,16 +7,16 @@ use std::sync::atomic::{AtomicI64, AtomicU8, Ordering};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
+use journey_node::limits::CLOCK_SKEW_MAX;
 use journey_partition::ClockHeld;
-use journey_server::limits::CLOCK_SKEW_MAX;
 use journey_types::{NodeId, PartitionId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use crate::node::disk::{DiskLevel, Space};
-use crate::node::error::NodeError;
-use crate::node::followers::Follower;
-use crate::node::progress::Stall;
+use super::disk::{DiskLevel, Space};
+use super::error::NodeError;
+use super::followers::Follower;
+use super::progress::Stall;
 
 /// Where the node is in its life.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_server::IdentityProvider;
+use journey_node::access::identity_provider::IdentityProvider;
 use journey_transport::fetch;
 
 use crate::config::JwtConfig;

@@ -14,12 +14,14 @@ use arc_swap::ArcSwap;
 use journey_archive::Archives;
 use journey_consensus::{Consensus, GroupHandle, GroupId, GroupOptions, GroupStart, ReplicaId};
 use journey_model::Catalog;
+use journey_node::hosted::HostedPartitions;
+use journey_node::routes::RouteTable;
 use journey_partition::{
     Applier, Decide, DeliverySettings, MemoryBounds, PartitionHandle, PartitionOptions, Replica,
     ReplicaOptions, SharedReplica, partition_tree, remove_partition,
 };
-use journey_server::{HostedPartitions, RouteTable};
-use journey_storage::{Engine, limits::STATE_VALUE_SIZE_BYTES_MAX};
+use journey_storage::Engine;
+use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_types::{ClusterKey, Histogram, PartitionId, TimeSpan};
 use parking_lot::Mutex;
 use rand::Rng as _;
@@ -27,15 +29,15 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::cluster_clock::ClusterClock;
+use super::connectors;
+use super::error::{Failed, NodeError};
+use super::journal::GroupJournal;
+use super::machine::PartitionMachine;
+use super::probe::PartitionProbe;
 use crate::config::Config;
 use crate::cores::n_cores;
 use crate::metric_names::PARTITION_METRICS;
-use crate::node::cluster_clock::ClusterClock;
-use crate::node::connectors;
-use crate::node::error::{Failed, NodeError};
-use crate::node::journal::GroupJournal;
-use crate::node::machine::PartitionMachine;
-use crate::node::probe::PartitionProbe;
 
 /// Customers hosted by one partition's actor; most share their state with the replica's cache.
 const HOSTED_CUSTOMERS_MAX: usize = 8_192;

@@ -8,18 +8,17 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use journey_delivery::BreakerState;
+use journey_node::metric_names::{MICROSECONDS, MetricName, MetricSink as _};
 use journey_partition::{LATENESS_BOUNDS_MS, MAILBOX_DEPTH_BOUNDS, PartitionStatus, ReplicaStats};
-use journey_server::metric_names::{MICROSECONDS, MetricName, MetricSink as _};
 use journey_types::{DURATION_BOUNDS_US, HistogramCounts, TimeSpan};
 use rustix::time::ClockId;
 
-use crate::files::{self, Ports};
-use crate::logging;
-use crate::metric_names as names;
-use crate::node::connectors::ConnectorStatus;
-use crate::node::disk::DiskLevel;
-use crate::node::exposition::{Exposition, as_f64};
-use crate::node::observed_node::{ObservedNode, ObserverState};
+use super::connectors::ConnectorStatus;
+use super::disk::DiskLevel;
+use super::exposition::{Exposition, as_f64};
+use super::observed_node::{ObservedNode, ObserverState};
+use crate::files::Ports;
+use crate::{files, logging, metric_names as names};
 
 /// Milliseconds of a second.
 const MILLISECONDS: f64 = 1_000.0;
@@ -42,7 +41,7 @@ pub(crate) fn text(observed: &ObserverState) -> String {
         backups(&mut text, &watched);
         let archive_bytes = watched.node.archives().size_bytes();
         gauge(&mut text, &names::ARCHIVE_SIZE, archive_bytes);
-        for (kind, n) in watched.node.n_changes() {
+        for (kind, n) in watched.node.watching.lock().n_changes() {
             text.value(&names::CHANGES, &[("kind", kind)], as_f64(n));
         }
         text.into_text()

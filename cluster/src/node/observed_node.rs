@@ -5,19 +5,19 @@ use std::sync::{Arc, OnceLock};
 use arc_swap::ArcSwapOption;
 use axum::Router;
 use journey_consensus::{LogStorage, MetadataHandle};
+use journey_node::node::Node;
 use journey_partition::{PartitionStatus, ReplicaStats};
-use journey_server::Node;
 use journey_types::{Histogram, Timestamp};
 use tokio::runtime::Handle;
 
+use super::backups::Backups;
+use super::checkpointing::CheckpointingActivity;
+use super::connectors::ConnectorReader;
+use super::health::Health;
+use super::leader_watch::LeaderChanges;
+use super::local_partitions::LocalPartitions;
+use super::replica_comparison::Comparisons;
 use crate::files::Ports;
-use crate::node::backups::Backups;
-use crate::node::checkpointing::CheckpointingActivity;
-use crate::node::connectors::ConnectorReader;
-use crate::node::health::Health;
-use crate::node::leader_watch::LeaderChanges;
-use crate::node::local_partitions::LocalPartitions;
-use crate::node::replica_comparison::Comparisons;
 
 /// The parts of a running node that are looked at.
 pub(crate) struct ObservedNode {

@@ -8,13 +8,13 @@
 use std::sync::Arc;
 
 use journey_consensus::{GroupId, MetadataState};
-use journey_server::RouteTable;
+use journey_node::routes::RouteTable;
 use journey_types::NodeId;
 use tokio::sync::watch;
 use tokio_util::task::TaskTracker;
 
-use crate::node::context::NodeContext;
-use crate::node::local_partitions::LocalPartitions;
+use super::context::NodeContext;
+use super::local_partitions::LocalPartitions;
 
 /// Follows leaders and table for as long as somebody watches the routes.
 pub(crate) fn spawn(

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use journey_server::AccessRules;
+use journey_node::access::AccessRules;
 use journey_transport::{Dialer, NodeTls};
 
+use super::error::NodeError;
+use super::{identity_keys, renewal};
 use crate::config::Config;
-use crate::node::error::NodeError;
-use crate::node::{identity_keys, renewal};
 
 /// Certificates, tokens, and what goes out with them.
 #[derive(Debug)]

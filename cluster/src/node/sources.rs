@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
-use journey_server::{HostedSources, Node, read_sources};
+use journey_node::node::Node;
+use journey_node::sources::hosted::HostedSources;
+use journey_server::read_sources;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
+use super::error::NodeError;
 use crate::config::{Config, source_options};
-use crate::node::error::NodeError;
 
 /// The sources while they are read.
 #[derive(Debug)]

@@ -5,15 +5,15 @@ use std::sync::Weak;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use journey_consensus::{MetadataHandle, ReplicaId};
+use journey_node::status_source::StatusSource;
 use journey_proto::internal::{DrainLeadersAnswer, NodeReport};
-use journey_server::StatusSource;
 use journey_types::PartitionId;
 use tonic::{Code, Status};
 
-use crate::node::leadership_drain::drain_leaders;
-use crate::node::leadership_transfer::{may_lead, transfer};
-use crate::node::member_calls;
-use crate::node::members::{LocalMember, report};
+use super::leadership_drain::drain_leaders;
+use super::leadership_transfer::{may_lead, transfer};
+use super::member_calls;
+use super::members::{LocalMember, report};
 
 impl StatusSource for LocalMember {
     fn drain_leaders(

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use journey_customer::CustomerState;
 use journey_model::Diagnostic;
+use journey_node::access::grant::Workspaces;
+use journey_node::node::Node;
 
-use crate::access::Workspaces;
 use crate::limits::SAMPLED_CUSTOMERS_MAX;
-use crate::node::Node;
 
 /// Adds to each warning of an absent trait how many customers have none.
 pub(crate) async fn count(node: &Node, workspaces: &Workspaces, diagnostics: &mut [Diagnostic]) {

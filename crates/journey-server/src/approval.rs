@@ -6,13 +6,13 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 use journey_consensus::SettingKind;
 use journey_model::CheckReport;
+use journey_node::access::grant::Grant;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use crate::access::Grant;
-use crate::error::ServerError;
 use crate::limits::APPROVAL_HOLDS_MS;
-use crate::node::Node;
 
 /// Who has approved something, and when. The durable form of a setting's value.
 #[derive(Debug, Serialize, Deserialize)]

@@ -3,29 +3,28 @@
 mod backfill;
 mod backfill_requests;
 mod owners;
-mod paced_reader;
 mod page;
 
 use std::sync::Arc;
 
 use futures::future::try_join_all;
-use journey_archive::Archive;
-use journey_partition::PartitionHandle;
+use journey_node::archive::archive_of;
+use journey_node::convert::workspace_id;
+use journey_node::error::ServerError;
+use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
 use journey_proto::v1 as wire;
 use journey_proto::v1::archive_service_client::ArchiveServiceClient;
 use journey_proto::v1::archive_service_server::ArchiveService;
 use journey_transport::CallChannel;
-use journey_types::{Lsn, PartitionId, WorkspaceId};
+use journey_types::{PartitionId, WorkspaceId};
+use journey_wire::timestamp_to_wire;
 use tonic::{Request, Response, Status};
 
 pub use self::backfill::backfill_aggregates;
 pub(crate) use self::backfill_requests::{backfill_notes, request_backfills};
-pub(crate) use self::paced_reader::PacedReader;
-use crate::convert::{timestamp_to_wire, workspace_id};
-use crate::error::ServerError;
-use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
-use crate::node::Node;
-use crate::router::{RequestScope, Target, peer_request};
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -117,37 +116,6 @@ pub(crate) async fn read(
         }
         Target::Nowhere => Err(node.not_leader(partition).into()),
     }
-}
-
-/// The archive of a partition that is led here, once it reaches that entry or all that was
-/// acknowledged.
-async fn archive_of(
-    node: &Node,
-    handle: &PartitionHandle,
-    through: Option<Lsn>,
-) -> Result<Arc<Archive>, ServerError> {
-    let partition = handle.partition();
-    if !node.archives().are_kept() {
-        let reason = format!(
-            "the event archive is off: archive.retention is 0 on the node that leads partition {partition}"
-        );
-        return Err(ServerError::Precondition { reason });
-    }
-    let archive = node.archives().get(partition);
-    let archive = archive.ok_or_else(|| node.not_leader(partition))?;
-    if through.is_none_or(|through| archive.end() < through) {
-        let proven = handle.prove_leadership().await;
-        proven.map_err(|refusal| ServerError::Unavailable {
-            reason: refusal.to_string(),
-        })?;
-    }
-    if archive.is_fetching() && !node.routes().is_alone() {
-        let reason = format!(
-            "the leader of partition {partition} is fetching its event archive from other replicas"
-        );
-        return Err(ServerError::Unavailable { reason });
-    }
-    Ok(archive)
 }
 
 fn admitted(scope: &RequestScope, workspace: &str) -> Result<WorkspaceId, ServerError> {

@@ -14,15 +14,15 @@ mod relations;
 use std::sync::Arc;
 
 use journey_model::Plan;
+use journey_node::node::Node;
+use journey_node::paging::{Page, page_size, token_parts, token_text};
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::atlas_service_server::AtlasService;
 use tonic::{Request, Response, Status};
 
 use self::estate::Estate;
 use self::relations::Relations;
-use crate::node::Node;
-use crate::paging::{Page, page_size, token_parts, token_text};
-use crate::router::RequestScope;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]

@@ -1,69 +1,52 @@
 //! Records who asks for a change before it is made, and tells of it.
 
-mod subjects;
+pub(crate) mod subjects;
 
+use journey_consensus::AuditNote;
+use journey_node::access::grant::Grant;
+use journey_node::router::scope::RequestScope;
+use journey_types::StoredFormat;
 use std::sync::Arc;
 
-use journey_consensus::{AuditEntry, AuditNote};
+use journey_consensus::AuditEntry;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_proto::v1::audit_service_server::AuditService;
-use journey_types::{StoredFormat, Timestamp};
+use journey_types::Timestamp;
 use journey_wire::timestamp_to_wire;
 use tonic::{Request, Response, Status};
 
-pub(crate) use self::subjects::Audited;
-use crate::access::Grant;
-use crate::error::ServerError;
 use crate::limits::AUDIT_ENTRIES_PER_PAGE;
-use crate::node::{Node, within};
-use crate::router::RequestScope;
 
-impl Node {
-    /// Records that the caller asks for this change; without that it is not made. What another node
-    /// sends on was recorded there.
-    pub(crate) async fn audit<M: Audited>(
-        &self,
-        call: &str,
-        request: &Request<M>,
-    ) -> Result<(), ServerError> {
-        let grant = request.extensions().get::<Arc<Grant>>();
-        let is_of_node = grant.is_none_or(|grant| grant.is_of_node());
-        let Some(subject) = request.get_ref().subject() else {
-            return Ok(());
-        };
-        if is_of_node && RequestScope::of(request.metadata())?.is_forwarded {
-            return Ok(());
-        }
-        // Nodes of an earlier release could not read it; nor is it needed for the way back to them.
-        if self.metadata().current().stored_format() < StoredFormat::CALLERS {
-            return Ok(());
-        }
-        let note = AuditNote {
-            at_ms: self.now().unix_ms(),
-            caller: grant.map_or_else(String::new, |grant| grant.name.clone()),
-            call: call.to_owned(),
-            subject,
-        };
-        self.record(note).await
-    }
+use self::subjects::Audited;
 
-    /// Adds an entry to the chain.
-    pub(crate) async fn record(&self, note: AuditNote) -> Result<(), ServerError> {
-        let recorded = within(self.answer_max(), self.metadata().audit(note)).await;
-        match recorded {
-            Some(Ok(())) => Ok(()),
-            Some(Err(error)) => Err(unrecorded(&error.to_string())),
-            None => Err(unrecorded("the metadata group does not answer")),
-        }
+/// Records that the caller asks for this change; without that it is not made. What another node
+/// sends on was recorded there.
+pub(crate) async fn audit<M: Audited>(
+    node: &Node,
+    call: &str,
+    request: &Request<M>,
+) -> Result<(), ServerError> {
+    let grant = request.extensions().get::<Arc<Grant>>();
+    let is_of_node = grant.is_none_or(|grant| grant.is_of_node());
+    let Some(subject) = request.get_ref().subject() else {
+        return Ok(());
+    };
+    if is_of_node && RequestScope::of(request.metadata())?.is_forwarded {
+        return Ok(());
     }
-}
-
-fn unrecorded(reason: &str) -> ServerError {
-    ServerError::Unavailable {
-        reason: format!(
-            "the request was rejected because it cannot be recorded in the audit log: {reason}"
-        ),
+    // Nodes of an earlier release could not read it; nor is it needed for the way back to them.
+    if node.metadata().current().stored_format() < StoredFormat::CALLERS {
+        return Ok(());
     }
+    let note = AuditNote {
+        at_ms: node.now().unix_ms(),
+        caller: grant.map_or_else(String::new, |grant| grant.name.clone()),
+        call: call.to_owned(),
+        subject,
+    };
+    node.record(note).await
 }
 
 /// The gRPC service.

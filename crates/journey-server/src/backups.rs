@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
+use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_proto::v1::backup_service_server::BackupService;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
+use crate::audit::audit;
 use crate::limits::BACKUP_PROGRESS_MAX;
-use crate::node::Node;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -33,7 +34,7 @@ impl BackupService for BackupApi {
         &self,
         request: Request<wire::CreateBackupRequest>,
     ) -> Result<Response<Self::CreateBackupStream>, Status> {
-        self.node.audit("CreateBackup", &request).await?;
+        audit(&self.node, "CreateBackup", &request).await?;
         let (progress, mut told) = mpsc::channel(BACKUP_PROGRESS_MAX);
         let (answers, answered) = mpsc::channel(BACKUP_PROGRESS_MAX);
         let taken = self

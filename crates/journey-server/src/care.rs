@@ -7,15 +7,14 @@ use std::sync::Arc;
 
 use journey_customer::{CustomerState, Emotion};
 use journey_model::{Catalog, EMOTIONS};
+use journey_node::convert::requested_customer;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::care_service_server::CareService;
 use journey_types::Timestamp;
 use journey_wire::timestamp_to_wire;
 use tonic::{Request, Response, Status};
-
-use crate::convert::requested_customer;
-use crate::node::Node;
-use crate::router::RequestScope;
 
 pub(crate) struct CareApi(pub(crate) Arc<Node>);
 

@@ -1,10 +1,9 @@
 //! What a check has found, as callers are told.
 
 use journey_model::{CheckReport, Diagnostic, Severity};
+use journey_node::error::{ServerError, Violation};
+use journey_node::paging::Page;
 use journey_proto::v1 as wire;
-
-use crate::error::{ServerError, Violation};
-use crate::paging::Page;
 
 /// Refuses to publish what has errors, each with its place.
 pub(crate) fn refuse_errors(report: &CheckReport) -> Result<(), ServerError> {

@@ -15,18 +15,19 @@ mod upgrade;
 
 use std::sync::Arc;
 
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::cluster_service_server::ClusterService;
 use journey_types::{NodeId, PartitionId};
 use tonic::{Request, Response, Status};
 
+use self::answers::JudgedPoll;
+use self::node_state::NodeChange;
+use self::status_poll::{StatusPoll, StatusPolls};
 use crate::access::shown_token;
-use crate::cluster::answers::JudgedPoll;
-use crate::cluster::node_state::NodeChange;
-use crate::cluster::status_poll::{StatusPoll, StatusPolls};
-use crate::error::ServerError;
-use crate::node::Node;
-use crate::router::RequestScope;
+use crate::audit::audit;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -58,7 +59,7 @@ impl ClusterApi {
         request: Request<wire::ChangeNodeRequest>,
         change: NodeChange,
     ) -> Result<Response<wire::ChangeNodeResponse>, Status> {
-        self.node.audit(change.call(), &request).await?;
+        audit(&self.node, change.call(), &request).await?;
         let id = NodeId::new(request.into_inner().node);
         let poll = self.status_poll().await;
         let changed = node_state::change(&self.node, &poll, (id, change)).await?;
@@ -121,7 +122,7 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<wire::TransferLeaderRequest>,
     ) -> Result<Response<wire::TransferLeaderResponse>, Status> {
-        self.node.audit("TransferLeader", &request).await?;
+        audit(&self.node, "TransferLeader", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let parts = (self.node.as_ref(), self.node.status_source());
         let answer = transfer::transfer(parts, &scope, request.into_inner()).await?;
@@ -139,7 +140,7 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<wire::ChangeNodeRequest>,
     ) -> Result<Response<wire::ChangeNodeResponse>, Status> {
-        self.node.audit("UndrainNode", &request).await?;
+        audit(&self.node, "UndrainNode", &request).await?;
         let id = NodeId::new(request.into_inner().node);
         let poll = self.status_poll().await;
         let mut answer = node_state::change(&self.node, &poll, (id, NodeChange::Undrain)).await?;
@@ -151,7 +152,7 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<wire::ChangeNodeRequest>,
     ) -> Result<Response<wire::DrainLeadersResponse>, Status> {
-        self.node.audit("DrainLeaders", &request).await?;
+        audit(&self.node, "DrainLeaders", &request).await?;
         let id = NodeId::new(request.into_inner().node);
         let poll = self.status_poll().await;
         let drained = leadership_drain::begin(&self.node, &poll, id).await?;
@@ -169,7 +170,7 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<wire::AcceptClockRequest>,
     ) -> Result<Response<wire::AcceptClockResponse>, Status> {
-        self.node.audit("AcceptClock", &request).await?;
+        audit(&self.node, "AcceptClock", &request).await?;
         let mut partitions = 0;
         for handle in self.node.hosted().all().values() {
             let status = handle.status().await;
@@ -206,7 +207,7 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<wire::FinalizeUpgradeRequest>,
     ) -> Result<Response<wire::Upgrade>, Status> {
-        self.node.audit("FinalizeUpgrade", &request).await?;
+        audit(&self.node, "FinalizeUpgrade", &request).await?;
         let poll = self.status_poll().await;
         upgrade::finalize(&self.node, &poll).await?;
         let active_format = self.node.metadata().current().stored_format();

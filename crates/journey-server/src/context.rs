@@ -1,16 +1,17 @@
 //! Global variables: what operators say of them, and what holds now.
 
 use journey_model::{Context, ContextValue, DocumentKind, Instruction};
+use journey_node::access::grant::Workspaces;
+use journey_node::catalogs;
+use journey_node::control::{said, write};
+use journey_node::error::ServerError;
+use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::{TimeSpan, Timestamp, Value, WorkspaceId, read_json};
+use journey_wire::timestamp_to_wire;
 use tonic::Status;
 
-use crate::access::Workspaces;
-use crate::catalogs;
-use crate::control::{instruction_to_wire, write};
-use crate::convert::timestamp_to_wire;
-use crate::error::ServerError;
-use crate::node::Node;
+use crate::control::instruction_to_wire;
 
 /// Says something of a fact; returns when every partition decides by it.
 pub(crate) async fn set(
@@ -48,7 +49,7 @@ pub(crate) async fn set(
     };
     let written = write(node, |_, _| {
         let id = Context::id_of_saying(name, workspace.as_ref());
-        Ok(vec![crate::control::said(
+        Ok(vec![said(
             DocumentKind::ContextValue,
             id,
             value.to_document(),

@@ -8,12 +8,19 @@
 
 mod journey_status;
 mod retry;
-mod write;
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use journey_consensus::NewDocument;
-use journey_model::{Catalog, ConditionOwner, Directive, DocumentKind, JourneyControl, Verb};
+use journey_model::{Catalog, ConditionOwner, Directive, Verb};
+use journey_node::access::grant::Workspaces;
+use journey_node::catalogs;
+use journey_node::control::document_of;
+use journey_node::control::write;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::operations::{Asker, documents_of};
+use journey_node::router::scope::RequestScope;
 use journey_partition::core::limits::DISPATCH_AFTER_TURN_MAX;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, StoredFormat};
@@ -22,14 +29,8 @@ use tonic::Status;
 
 pub(crate) use self::journey_status::{instruction_to_wire, journey_status};
 pub(crate) use self::retry::retry;
-pub(crate) use self::write::write;
-use crate::access::Workspaces;
-use crate::catalogs;
-use crate::error::ServerError;
 use crate::limits::UNANSWERED_LOOK_PAUSE;
-use crate::node::Node;
-use crate::operations::{Asker, documents_of, make_room};
-use crate::router::RequestScope;
+use crate::operations::make_room;
 
 /// Asks something of a whole journey, as an operation unless it is so already; returns when it is
 /// in effect.
@@ -121,27 +122,4 @@ pub(crate) fn visits(catalog: &Catalog, asking: &[ConditionOwner]) -> Vec<NewDoc
         document_of(journey, &control.visiting_all())
     };
     journeys.map(visit).collect()
-}
-
-pub(crate) fn document_of(journey: &JourneyId, control: &JourneyControl) -> NewDocument {
-    said(
-        DocumentKind::Control,
-        journey.to_string(),
-        control.to_document(),
-    )
-}
-
-/// A document that comes from no file of an author.
-pub(crate) fn said(
-    kind: DocumentKind,
-    id: String,
-    (source, hash): (String, String),
-) -> NewDocument {
-    NewDocument {
-        kind: kind.to_string(),
-        id,
-        hash,
-        source_name: "journeyctl".to_owned(),
-        source,
-    }
 }

@@ -10,6 +10,13 @@ use std::sync::Arc;
 
 use journey_customer::{CustomerState, Instance};
 use journey_model::Catalog;
+use journey_node::convert::{decimal_text, exact_text, workspace_id};
+use journey_node::error::{ServerError, internal};
+use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
+use journey_node::node::Node;
+use journey_node::paging::{Page, page_size, token_parts, token_text};
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
 use journey_proto::v1::customer_service_client::CustomerServiceClient;
@@ -19,15 +26,11 @@ use journey_types::limits::INSTANCES_PER_CUSTOMER_MAX;
 use journey_types::{
     AggregateId, ConditionId, CustomerId, CustomerKey, PartitionId, Value, WorkspaceId,
 };
+use journey_wire::{struct_from_map, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
 use self::inside::Place;
-use crate::convert::{decimal_text, exact_text, struct_from_map, timestamp_to_wire, workspace_id};
-use crate::error::ServerError;
-use crate::limits::{CUSTOMERS_LOOKED_AT_PER_PAGE, FORWARD_ANSWER_SIZE_BYTES_MAX};
-use crate::node::Node;
-use crate::paging::{Page, page_size, token_parts, token_text};
-use crate::router::{RequestScope, Target, peer_request};
+use crate::limits::CUSTOMERS_LOOKED_AT_PER_PAGE;
 use crate::scan::next_batch;
 use crate::segments;
 use crate::waits_for::{waits, waits_text};
@@ -261,12 +264,6 @@ type Service = CustomerServiceClient<CallChannel>;
 
 fn service(channel: CallChannel) -> Service {
     CustomerServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
-}
-
-pub(crate) fn internal(error: impl std::fmt::Display) -> ServerError {
-    ServerError::Internal {
-        reason: error.to_string(),
-    }
 }
 
 #[tonic::async_trait]

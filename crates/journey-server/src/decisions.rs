@@ -5,6 +5,11 @@ mod learned;
 use std::sync::Arc;
 
 use journey_customer::{Choice, Command, Question, Rejection, Reply};
+use journey_node::convert::requested_customer;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
 use journey_partition::Answer;
 use journey_proto::v1 as wire;
 use journey_proto::v1::decision_service_client::DecisionServiceClient;
@@ -14,11 +19,7 @@ use journey_wire::read_map;
 use tonic::{Request, Response, Status};
 
 pub use self::learned::share_learned;
-use crate::convert::requested_customer;
-use crate::error::ServerError;
 use crate::limits::DECISION_CONTEXT_SIZE_BYTES_MAX;
-use crate::node::Node;
-use crate::router::{RequestScope, Target, peer_request};
 
 pub(crate) struct DecisionApi(pub(crate) Arc<Node>);
 

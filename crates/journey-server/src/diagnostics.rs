@@ -1,10 +1,13 @@
 //! What a node tells of itself to those who run it: any node fetches it from every other one.
 
-use std::fmt;
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Leader;
 use journey_proto::v1 as wire;
 use journey_proto::v1::diagnose_request::Part;
 use journey_proto::v1::diagnostics_service_client::DiagnosticsServiceClient;
@@ -13,30 +16,7 @@ use journey_transport::CallChannel;
 use journey_types::NodeId;
 use tonic::{Request, Response, Status};
 
-use crate::error::ServerError;
-use crate::node::Node;
-use crate::router::{Leader, RequestScope, peer_request};
-
-/// Where all of it comes from, as whoever puts the node together has it. Nothing of a customer may
-/// be in it.
-pub trait Diagnostics: fmt::Debug + Send + Sync {
-    /// The release that runs.
-    fn release(&self) -> String;
-    /// What `/metrics` answers.
-    fn metrics(&self) -> String;
-    /// What `/healthz?verbose` answers.
-    fn health(&self) -> String;
-    /// The active configuration, without secrets.
-    fn configuration(&self) -> String;
-    /// The latest lines of the log.
-    fn log(&self) -> String;
-    /// Sets what is logged, for ever or for a while; an empty text is what the configuration says.
-    /// Answers what is in effect now.
-    ///
-    /// # Errors
-    /// When the text is no level and no filter; says what to write.
-    fn set_log_level(&self, level: &str, span: Option<Duration>) -> Result<String, String>;
-}
+use crate::audit::audit;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -118,7 +98,7 @@ impl DiagnosticsService for DiagnosticsApi {
         &self,
         request: Request<wire::SetLogLevelRequest>,
     ) -> Result<Response<wire::SetLogLevelResponse>, Status> {
-        self.node.audit("SetLogLevel", &request).await?;
+        audit(&self.node, "SetLogLevel", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         if let Some(other) = self.elsewhere(&scope, request.node)? {

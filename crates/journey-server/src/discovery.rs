@@ -13,41 +13,26 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use journey_discovery::{Alerts, ChangeKind, Evidence};
+use journey_discovery::Evidence;
+use journey_node::changes::Watched;
+use journey_node::convert::workspace_id;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Leader;
 use journey_proto::v1 as wire;
 use journey_proto::v1::discovery_service_client::DiscoveryServiceClient;
 use journey_proto::v1::discovery_service_server::DiscoveryService;
-use journey_types::Timestamp;
+use journey_wire::timestamp_to_wire;
 use tokio::time::{Instant, sleep_until};
 use tonic::{Request, Response, Status};
 
 use self::following::Following;
-use crate::convert::{timestamp_to_wire, workspace_id};
-use crate::error::ServerError;
 use crate::limits::{CHANGES_KEPT_FOR, EVIDENCE_SIZE_BYTES_MAX};
-use crate::node::Node;
-use crate::router::{Leader, RequestScope, peer_request};
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
 pub(crate) struct DiscoveryApi(pub(crate) Arc<Node>);
-
-/// What a node has found at its last look.
-#[derive(Debug, Default)]
-pub(crate) struct Watching {
-    is_off: bool,
-    own: wire::GetEvidenceResponse,
-    looked_at: Option<Timestamp>,
-    n_partitions_seen: usize,
-    workspaces: BTreeMap<String, Watched>,
-}
-
-#[derive(Debug, Default)]
-struct Watched {
-    alerts: Alerts,
-    usual_since: Option<Timestamp>,
-    has_learned: bool,
-}
 
 #[tonic::async_trait]
 impl DiscoveryService for DiscoveryApi {
@@ -85,19 +70,6 @@ impl DiscoveryService for DiscoveryApi {
         _: Request<wire::GetEvidenceRequest>,
     ) -> Result<Response<wire::GetEvidenceResponse>, Status> {
         Ok(Response::new(self.0.watching.lock().own.clone()))
-    }
-}
-
-impl Node {
-    /// How many changes of each kind last, in all workspaces.
-    #[must_use]
-    pub fn n_changes(&self) -> [(&'static str, u64); ChangeKind::ALL.len()] {
-        let watching = self.watching.lock();
-        ChangeKind::ALL.map(|kind| {
-            let all = watching.workspaces.values().flat_map(|it| it.alerts.all());
-            let lasting = all.filter(|it| !it.is_over && it.change.kind == kind);
-            (kind.word(), lasting.count() as u64)
-        })
     }
 }
 

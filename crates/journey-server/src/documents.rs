@@ -2,14 +2,13 @@
 
 use journey_consensus::StoredDocument;
 use journey_model::{DocumentKind, Owners};
+use journey_node::access::grant::Workspaces;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::paging::{Page, not_of_this_list, page_size, token_parts, token_text};
 use journey_proto::v1 as wire;
 use journey_types::Timestamp;
-
-use crate::access::Workspaces;
-use crate::convert::timestamp_to_wire;
-use crate::error::ServerError;
-use crate::node::Node;
-use crate::paging::{Page, not_of_this_list, page_size, token_parts, token_text};
+use journey_wire::timestamp_to_wire;
 
 /// One page of the newest versions, by kind and id.
 pub(crate) fn list(

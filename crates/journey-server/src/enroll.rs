@@ -5,21 +5,23 @@ use std::time::Duration;
 
 use journey_customer::{Command, Enrollment, Reply, words_of_refusal};
 use journey_model::{Catalog, DocumentKind};
+use journey_node::convert::{customer_key, id_text, workspace_id};
+use journey_node::error::ServerError;
+use journey_node::limits::RETRY_AFTER_DEFAULT;
+use journey_node::node::Node;
+use journey_node::refusals::{CallFailure, rejection_code, retry_after};
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Leader;
+use journey_node::shares::Shares;
 use journey_partition::{Answer, Refusal};
 use journey_proto::v1 as wire;
 use journey_proto::v1::enroll_result::Status as EnrollStatus;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
 use journey_types::{CustomerKey, EffectOrigin, EnrollmentId, JourneyId, PartitionId, WorkspaceId};
+use journey_wire::read_map;
 use tonic::Status;
 
-use crate::convert::{customer_key, read_map, workspace_id};
-use crate::error::ServerError;
-use crate::incidents::id_text;
-use crate::limits::{ENROLLMENTS_PER_CALL_MAX, RETRY_AFTER_DEFAULT};
-use crate::node::Node;
-use crate::refusals::{CallFailure, rejection_code, retry_after};
-use crate::router::{Leader, RequestScope, peer_request};
-use crate::shares::Shares;
+use crate::limits::ENROLLMENTS_PER_CALL_MAX;
 
 /// Enrolls the customers of a call: each partition's here, or by one hop at the node that leads it.
 ///

@@ -5,26 +5,27 @@ mod erasures;
 mod export;
 mod import;
 mod privacy_page;
-mod relay;
 mod relay_task;
 mod secret;
 
 use std::sync::Arc;
 
 use journey_customer::{CustomerState, RelayBody};
+use journey_node::convert::requested_customer;
+use journey_node::error::ServerError;
+use journey_node::identity::relay::until;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::identity_service_server::IdentityService;
 use journey_types::{CustomerKey, StoredFormat};
 use tonic::{Request, Response, Status};
 
+use crate::audit::audit;
+
 pub use self::erasures::erase_from_backups;
 pub(crate) use self::privacy_page::PrivacyPageApi;
-use self::relay::until;
 pub use self::relay_task::run_relay;
-use crate::convert::requested_customer;
-use crate::error::ServerError;
-use crate::node::Node;
-use crate::router::RequestScope;
 
 pub(crate) struct IdentityApi(pub(crate) Arc<Node>);
 
@@ -56,7 +57,7 @@ impl IdentityApi {
             &request.get_ref().workspace,
             &request.get_ref().customer_id,
         )?;
-        self.0.audit(call, request).await?;
+        audit(&self.0, call, request).await?;
         Ok(key)
     }
 }
@@ -70,7 +71,7 @@ impl IdentityService for IdentityApi {
             .other_id
             .parse()
             .map_err(|error| ServerError::invalid("other_id", format!("{error}")))?;
-        self.0.audit("Merge", &request).await?;
+        audit(&self.0, "Merge", &request).await?;
         merge(&self.0, &one, &one.beside(&other))
             .await
             .map(Response::new)
@@ -129,7 +130,7 @@ impl IdentityService for IdentityApi {
     async fn import(&self, request: Request<wire::ImportRequest>) -> Answer<wire::Person> {
         let asked = request.get_ref();
         let workspace = self.admit(&request, &asked.workspace, "anybody")?.workspace;
-        self.0.audit("Import", &request).await?;
+        audit(&self.0, "Import", &request).await?;
         let key = import::import(&self.0, workspace, asked).await?;
         Ok(Response::new(person_to_wire(
             &self.0.person(&key).await?.state,

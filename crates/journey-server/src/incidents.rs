@@ -12,25 +12,25 @@ use std::sync::Arc;
 
 use journey_codec::Held;
 use journey_customer::{CustomerState, DeadLetter, Reply};
+use journey_node::convert::workspace_id;
+use journey_node::error::{ServerError, internal};
+use journey_node::former_incarnation::check_origin;
+use journey_node::node::Node;
+use journey_node::paging::{token_parts, token_text};
+use journey_node::router::scope::RequestScope;
+use journey_node::routes::Target;
 use journey_partition::{Answer, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_types::{
-    CustomerId, CustomerKey, Destination, EffectId, EffectKey, EffectOrigin, Generation, InvalidId,
-    JourneyId, PartitionId, Timestamp, WorkspaceId,
+    CustomerId, CustomerKey, Destination, EffectId, InvalidId, JourneyId, PartitionId, Timestamp,
+    WorkspaceId,
 };
 
 pub use self::dead_letters::DeadLetterApi;
 use self::list::{Listing, list_page, sums_elsewhere};
 use self::operation::{IncidentOperation, carry_out};
 pub use self::quarantine::QuarantineApi;
-use crate::convert::workspace_id;
-use crate::customers::internal;
-use crate::error::ServerError;
-use crate::former_incarnation::check_origin;
 use crate::limits::INCIDENT_CUSTOMERS_AT_ONCE;
-use crate::node::Node;
-use crate::paging::{token_parts, token_text};
-use crate::router::{RequestScope, Target};
 
 /// Which of the incidents are meant.
 #[derive(Debug, Clone)]
@@ -207,25 +207,6 @@ pub(crate) fn sum(held: impl Iterator<Item = Held>, size_bytes_max: u64) -> wire
             size_bytes_max: sum.size_bytes_max + size_bytes_max,
         }
     })
-}
-
-/// The id by which something is named that a customer has set aside: that of the effect, or one
-/// formed alike.
-pub(crate) fn id_text(
-    origin: EffectOrigin,
-    customer: &CustomerKey,
-    generation: Generation,
-    key: impl Into<EffectKey>,
-) -> String {
-    let key = key.into();
-    let id = EffectId {
-        origin,
-        customer: customer.clone(),
-        generation,
-        sequence: key.sequence,
-        ordinal: key.origin.into(),
-    };
-    id.to_string()
 }
 
 /// Reads an id of this cluster.

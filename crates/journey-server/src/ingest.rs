@@ -1,39 +1,26 @@
 //! Takes in events: checks each, sends them to the partitions of their customers, and answers one
 //! by one.
 
-mod batch;
-mod forward;
-mod lanes;
-mod numbered;
-mod results;
-mod route;
-
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use journey_customer::IngestMode;
+use journey_node::api_metrics::INGEST_STREAM_BATCH;
+use journey_node::ingest::batch::{Batch, Routing};
+use journey_node::ingest::forward::IN_ORDER;
+use journey_node::ingest::lanes::StreamLanes;
+use journey_node::ingest::results::failed_as;
+use journey_node::ingest::{ingest, mode_of, partitions_of};
+use journey_node::limits::STREAM_BATCHES_IN_FLIGHT_MAX;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::ingest_service_server::IngestService;
-use journey_types::PartitionId;
-use journey_wire::customer_of;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Response, Status, Streaming};
 
-pub(crate) use self::batch::checked;
-pub(crate) use self::numbered::produce;
-
-use self::batch::{Batch, Routing};
-use self::forward::IN_ORDER;
-use self::lanes::StreamLanes;
-use self::results::failed_as;
-use crate::api_metrics::INGEST_STREAM_BATCH;
-use crate::error::ServerError;
-use crate::limits::{STREAM_BATCHES_IN_FLIGHT_MAX, STREAM_QUIET_SPAN};
-use crate::node::Node;
-use crate::router::RequestScope;
+use crate::limits::STREAM_QUIET_SPAN;
 use crate::status::readable;
 
 /// The gRPC service.
@@ -58,23 +45,7 @@ impl IngestService for IngestApi {
     ) -> Result<Response<wire::IngestResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
         let in_order = request.metadata().contains_key(IN_ORDER);
-        let request = request.into_inner();
-        let mode = mode_of(request.mode)?;
-        let routing = Routing::Single {
-            scope: &scope,
-            in_order,
-        };
-        let concerned = || partitions_of(&self.node, &request.events);
-        let pass = self.node.pass(concerned).await;
-        let batch = Batch::submit(&self.node, request.events, mode, routing)?;
-        drop(pass);
-        if let Some(refused) = batch.refused_as_a_whole() {
-            self.node
-                .metrics()
-                .shed(refused.reason(), batch.n_events() as u64);
-            return Err(refused.into());
-        }
-        let results = batch.finish(&self.node).await?;
+        let results = ingest(&self.node, &scope, request.into_inner(), in_order).await?;
         Ok(Response::new(wire::IngestResponse { results }))
     }
 
@@ -166,14 +137,6 @@ async fn submit_in_order(
     Ok((request.batch, batch))
 }
 
-/// The partitions of the events' customers.
-fn partitions_of(node: &Node, events: &[wire::CustomerEvent]) -> BTreeSet<PartitionId> {
-    let customers = events.iter().filter_map(|event| customer_of(event).ok());
-    customers
-        .map(|customer| node.partition_of(&customer))
-        .collect()
-}
-
 /// Waits for the batches in order and answers each.
 async fn answer_batches(
     node: Arc<Node>,
@@ -198,19 +161,6 @@ async fn answer_batches(
         }
         if answers.send(answer).await.is_err() {
             return;
-        }
-    }
-}
-
-/// A mode that this node does not know is refused: taken as another, events would send what they
-/// must not.
-fn mode_of(mode: i32) -> Result<IngestMode, ServerError> {
-    match wire::IngestMode::try_from(mode) {
-        Ok(wire::IngestMode::History) => Ok(IngestMode::History),
-        Ok(wire::IngestMode::Unspecified | wire::IngestMode::Live) => Ok(IngestMode::Live),
-        Err(_) => {
-            let text = format!("{mode} is not an ingest mode; use LIVE (1) or HISTORY (2)");
-            Err(ServerError::invalid("mode", text))
         }
     }
 }

@@ -15,18 +15,18 @@ use std::task::{Context, Poll};
 
 use futures::StreamExt as _;
 use http_body_util::{BodyExt as _, BodyStream, StreamBody};
+use journey_node::ingest_budget::{AdmissionPermit, Overload};
+use journey_node::limits::REQUEST_SIZE_BYTES_MAX;
+use journey_node::node::Node;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Request, Response};
 use tower_layer::Layer;
 use tower_service::Service;
 
-use crate::ingest_budget::{AdmissionPermit, Overload};
-use crate::limits::{PEEK_SIZE_BYTES_MAX, REQUEST_SIZE_BYTES_MAX};
-use crate::node::Node;
+use self::peek::{CallSummary, peek};
+use self::refusal::Refusals;
+use crate::limits::PEEK_SIZE_BYTES_MAX;
 use crate::status::readable_answer;
-
-use peek::{CallSummary, peek};
-use refusal::Refusals;
 
 /// The one call that is looked at.
 const INGEST_PATH: &str = "/journey.v1.IngestService/Ingest";

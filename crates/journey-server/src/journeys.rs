@@ -1,12 +1,19 @@
 //! Checks, publishes and lists documents, adds up what the partitions count, and enrolls customers.
 
-mod publish;
+pub(crate) mod publish;
 mod published;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use journey_model::{Verb, check_within};
+use journey_node::access::grant::Workspaces;
+use journey_node::error::ServerError;
+use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
+use journey_node::node::Node;
+use journey_node::operations::Asker;
+use journey_node::router::scope::RequestScope;
+use journey_node::{catalogs, results, retirement};
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
 use journey_proto::v1::journey_service_server::JourneyService;
@@ -16,26 +23,13 @@ use tonic::{Request, Response, Status};
 
 use self::publish::checked;
 pub(crate) use self::publish::{publish, refuse_canaries, sources_of};
-use crate::absent_traits;
-use crate::access::{Workspaces, caller_of};
-use crate::approval;
-use crate::awaited_delivery;
-use crate::catalogs;
+use crate::access::caller_of;
+use crate::audit::audit;
 use crate::check_findings::{diagnostics_to_wire, refuse_errors};
-use crate::context;
-use crate::control;
-use crate::documents;
-use crate::enroll;
-use crate::error::ServerError;
-use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
-use crate::node::Node;
-use crate::operations::Asker;
-use crate::results;
-use crate::retirement;
-use crate::router::RequestScope;
-use crate::segments;
-use crate::shared_audiences;
-use crate::skip_reasons;
+use crate::{
+    absent_traits, approval, awaited_delivery, context, control, documents, enroll, segments,
+    shared_audiences, skip_reasons,
+};
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -76,7 +70,7 @@ impl JourneyService for JourneyApi {
         request: Request<wire::PublishJourneysRequest>,
     ) -> Result<Response<wire::PublishJourneysResponse>, Status> {
         self.node.admit_documents()?;
-        self.node.audit("PublishJourneys", &request).await?;
+        audit(&self.node, "PublishJourneys", &request).await?;
         let caller = caller_of(&request);
         let workspaces = Workspaces::of(request.metadata())?;
         let sources = sources_of(request.into_inner().files)?;
@@ -177,7 +171,7 @@ impl JourneyService for JourneyApi {
         request: Request<wire::ApproveJourneysRequest>,
     ) -> Result<Response<wire::ApproveJourneysResponse>, Status> {
         self.node.must_store(StoredFormat::CALLERS)?;
-        self.node.audit("ApproveJourneys", &request).await?;
+        audit(&self.node, "ApproveJourneys", &request).await?;
         let caller = caller_of(&request);
         let workspaces = Workspaces::of(request.metadata())?;
         let sources = sources_of(request.into_inner().files)?;
@@ -194,7 +188,7 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::SetContextRequest>,
     ) -> Result<Response<wire::ContextFact>, Status> {
-        self.node.audit("SetContext", &request).await?;
+        audit(&self.node, "SetContext", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
         let set = context::set(&self.node, &workspaces, request.into_inner());
         set.await.map(Response::new)
@@ -275,7 +269,7 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::ControlJourneyRequest>,
     ) -> Result<Response<wire::ControlJourneyResponse>, Status> {
-        self.node.audit("PauseJourney", &request).await?;
+        audit(&self.node, "PauseJourney", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
         let wire::ControlJourneyRequest { id, by, reason } = request.get_ref();
         let asker = Asker { by, reason, id: "" };
@@ -288,7 +282,7 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::ControlJourneyRequest>,
     ) -> Result<Response<wire::ControlJourneyResponse>, Status> {
-        self.node.audit("ResumeJourney", &request).await?;
+        audit(&self.node, "ResumeJourney", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
         let wire::ControlJourneyRequest { id, by, reason } = request.get_ref();
         let asker = Asker { by, reason, id: "" };
@@ -301,7 +295,7 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::StopJourneyRequest>,
     ) -> Result<Response<wire::ControlJourneyResponse>, Status> {
-        self.node.audit("StopJourney", &request).await?;
+        audit(&self.node, "StopJourney", &request).await?;
         let workspaces = Workspaces::of(request.metadata())?;
         let wire::StopJourneyRequest {
             id,
@@ -321,7 +315,7 @@ impl JourneyService for JourneyApi {
         &self,
         request: Request<wire::RetryJourneyRequest>,
     ) -> Result<Response<wire::RetryJourneyResponse>, Status> {
-        self.node.audit("RetryJourney", &request).await?;
+        audit(&self.node, "RetryJourney", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let page = control::retry(&self.node, &scope, request.into_inner()).await?;
         Ok(Response::new(page))

@@ -7,6 +7,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 
+use journey_node::api_metrics::OTHER;
+use journey_node::node::Node;
+use journey_node::router::scope::TRACE_PARENT;
 use prost::Message as _;
 use prost_types::FileDescriptorSet;
 use tokio::time::Instant;
@@ -16,14 +19,9 @@ use tower_layer::Layer;
 use tower_service::Service;
 use tracing::Instrument as _;
 
-use crate::api_metrics::OTHER;
-use crate::node::Node;
-
 /// The header that names a request, in every answer; callers may set it, and support may be told
 /// it.
 const REQUEST_ID: &str = "x-request-id";
-/// The header that says in which trace a caller is (W3C Trace Context).
-pub(crate) const TRACE_PARENT: &str = "traceparent";
 /// Longest request id of a caller that is taken over.
 const REQUEST_ID_SIZE_BYTES_MAX: usize = 64;
 

@@ -14,16 +14,17 @@ mod start;
 
 use std::sync::Arc;
 
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_server::OperationService;
 use journey_types::StoredFormat;
 use tonic::{Request, Response, Status};
 
 pub use self::canary::guard_canaries;
-pub(crate) use self::start::{Asker, documents_of, make_room};
+pub(crate) use self::start::make_room;
 use crate::access::caller_of;
-use crate::node::Node;
-use crate::router::RequestScope;
+use crate::audit::audit;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -55,7 +56,7 @@ impl OperationService for OperationApi {
         request: Request<wire::StartOperationRequest>,
     ) -> Result<Response<wire::StartOperationResponse>, Status> {
         self.node.must_store(StoredFormat::OPERATIONS)?;
-        self.node.audit("StartOperation", &request).await?;
+        audit(&self.node, "StartOperation", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let started = start::start(&self.node, &scope.workspaces, request.get_ref());
         started.await.map(Response::new)
@@ -78,7 +79,7 @@ impl OperationService for OperationApi {
         &self,
         request: Request<wire::CancelOperationRequest>,
     ) -> Result<Response<wire::Operation>, Status> {
-        self.node.audit("CancelOperation", &request).await?;
+        audit(&self.node, "CancelOperation", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let wire::CancelOperationRequest { number, by } = request.into_inner();
         start::cancel(&self.node, &scope.workspaces, number, &by).await?;
@@ -107,7 +108,7 @@ impl OperationService for OperationApi {
     ) -> Result<Response<wire::PublishEditResponse>, Status> {
         self.node.must_store(StoredFormat::OPERATIONS)?;
         self.node.admit_documents()?;
-        self.node.audit("PublishEdit", &request).await?;
+        audit(&self.node, "PublishEdit", &request).await?;
         let (scope, caller) = (RequestScope::of(request.metadata())?, caller_of(&request));
         let published =
             edit::publish_edit(&self.node, (&caller, &scope.workspaces), request.get_ref());

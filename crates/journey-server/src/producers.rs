@@ -1,32 +1,15 @@
 //! The service for producers that number their events. Every partition keeps their watermarks, so
 //! one that a restore has set back sets the producer back too.
 
-mod convert;
-
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures::future::{join, join_all};
-use journey_partition::Refusal;
+use journey_node::ingest::numbered::produce;
+use journey_node::node::Node;
+use journey_node::producers::{advance, list};
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
-use journey_proto::v1::producer_service_client::ProducerServiceClient;
 use journey_proto::v1::producer_service_server::ProducerService;
-use journey_types::{Advance, PartitionId, StoredFormat};
 use tonic::{Request, Response, Status};
-
-pub(crate) use self::convert::{
-    position_from_wire, position_to_wire, producer_id, rejected_to_wire, watermark_from_wire,
-    watermark_to_wire,
-};
-
-use self::convert::{advance_from_wire, producer_to_wire};
-use crate::error::ServerError;
-use crate::ingest::produce;
-use crate::node::{Node, within};
-use crate::router::RequestScope;
-
-/// The partition that keeps the records which producers have rejected.
-const KEEPER: PartitionId = PartitionId::new(0);
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -60,99 +43,4 @@ impl ProducerService for ProducerApi {
         let producers = list(&self.0, &scope, &request.into_inner().producer).await?;
         Ok(Response::new(wire::ListProducersResponse { producers }))
     }
-}
-
-/// Has every partition that is meant write the watermarks down.
-pub(crate) async fn advance(
-    node: &Node,
-    scope: &RequestScope,
-    mut request: wire::AdvanceRequest,
-) -> Result<(), Status> {
-    node.must_store(StoredFormat::PRODUCERS)?;
-    // The keeper first: behind any other watermark a refused event would pass for a repeat, and
-    // never be listed.
-    if !request.set_aside.is_empty() && scope.means(KEEPER) {
-        let only_keeper = RequestScope {
-            only: Some([KEEPER].into()),
-            ..scope.clone()
-        };
-        advance_at_once(node, &only_keeper, &request).await?;
-        if scope.only == only_keeper.only {
-            return Ok(());
-        }
-    }
-    request.set_aside.clear();
-    advance_at_once(node, scope, &request).await
-}
-
-async fn advance_at_once(
-    node: &Node,
-    scope: &RequestScope,
-    request: &wire::AdvanceRequest,
-) -> Result<(), Status> {
-    let advance: Advance = advance_from_wire(request)?;
-    let scatter = node.scatter(scope).await?;
-    let here = scatter.here.iter();
-    let here = here.map(|partition| within(node.answer_max(), partition.advance(advance.clone())));
-    let call = |channel, request| async move {
-        let mut service = ProducerServiceClient::new(channel);
-        service.advance(request).await
-    };
-    let (here, there) = join(join_all(here), scatter.ask(node, request, call)).await;
-    for answer in here {
-        if let Err(refusal) = answer.unwrap_or(Err(Refusal::OutcomeUnknown)) {
-            let reason = refusal.to_string();
-            return Err(match refusal.is_retryable() {
-                true => ServerError::Unavailable { reason }.into(),
-                false => ServerError::Precondition { reason }.into(),
-            });
-        }
-    }
-    there.map(drop)
-}
-
-/// The producer of that name or, without one, all: each with the lowest watermarks of the
-/// partitions that are meant.
-pub(crate) async fn list(
-    node: &Node,
-    scope: &RequestScope,
-    name: &str,
-) -> Result<Vec<wire::Producer>, Status> {
-    node.read(scope, || async {
-        let scatter = node.scatter(scope).await?;
-        let mut found = BTreeMap::new();
-        for partition in &scatter.here {
-            let own: Vec<wire::Producer> = partition.read_producers(|all| {
-                let meant = all.0.iter();
-                let meant = meant.filter(|(id, _)| name.is_empty() || id.as_str() == name);
-                meant.map(producer_to_wire).collect()
-            });
-            own.into_iter().for_each(|it| merge(&mut found, it));
-        }
-        let request = wire::ListProducersRequest {
-            producer: name.to_owned(),
-        };
-        let call = |channel, request| async move {
-            let mut service = ProducerServiceClient::new(channel);
-            service.list_producers(request).await
-        };
-        let others: Vec<wire::ListProducersResponse> = scatter.ask(node, &request, call).await?;
-        let others = others.into_iter().flat_map(|it| it.producers);
-        others.for_each(|it| merge(&mut found, it));
-        Ok(found.into_values().collect())
-    })
-    .await
-}
-
-/// A source partition that some partitions lack has sent nothing yet: its first advance was cut
-/// short.
-fn merge(found: &mut BTreeMap<String, wire::Producer>, other: wire::Producer) {
-    let own = found.entry(other.name.clone()).or_default();
-    own.name = other.name;
-    own.set_aside_total += other.set_aside_total;
-    own.set_aside.extend(other.set_aside);
-    own.watermarks.extend(other.watermarks);
-    own.watermarks
-        .sort_by_key(|it| (it.track, position_from_wire(it.next)));
-    own.watermarks.dedup_by_key(|it| it.track);
 }

@@ -1,9 +1,8 @@
 //! Reads a partition's customer scan from an async task.
 
+use journey_node::error::ServerError;
+use journey_node::limits::CUSTOMERS_READ_AT_ONCE;
 use journey_partition::{CustomerScan, ScannedCustomer};
-
-use crate::error::ServerError;
-use crate::limits::CUSTOMERS_READ_AT_ONCE;
 
 /// Returns the next customers, or `None` at the end. Yields to other tasks after a full batch.
 pub(crate) async fn next_batch(

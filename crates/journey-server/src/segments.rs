@@ -1,16 +1,16 @@
 //! Segments with how many customers are in each, as the partitions have counted.
 
 use journey_model::{Catalog, ConditionOwner, DocumentKind, Segment};
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::paging::{Page, page_size, token_parts, token_text};
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_types::{ConditionId, SegmentId};
+use journey_wire::timestamp_to_wire;
 use tonic::Status;
 
-use crate::convert::timestamp_to_wire;
-use crate::error::ServerError;
 use crate::journeys::service;
-use crate::node::Node;
-use crate::paging::{Page, page_size, token_parts, token_text};
-use crate::router::RequestScope;
 
 /// One page of them, added up over the partitions that are meant.
 pub(crate) async fn list(

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use journey_node::limits::REQUEST_SIZE_BYTES_MAX;
+use journey_node::node::Node;
 use journey_proto::v1::access_service_server::AccessServiceServer;
 use journey_proto::v1::archive_service_server::ArchiveServiceServer;
 use journey_proto::v1::atlas_service_server::AtlasServiceServer;
@@ -53,8 +55,7 @@ use crate::incidents::{DeadLetterApi, QuarantineApi};
 use crate::ingest::IngestApi;
 use crate::ingest_admission::IngestAdmission;
 use crate::journeys::JourneyApi;
-use crate::limits::{CONNECTION_STREAMS_MAX, LINK_SIZE_BYTES_MAX, REQUEST_SIZE_BYTES_MAX};
-use crate::node::Node;
+use crate::limits::{CONNECTION_STREAMS_MAX, LINK_SIZE_BYTES_MAX};
 use crate::observe::Observe;
 use crate::operations::OperationApi;
 use crate::producers::ProducerApi;

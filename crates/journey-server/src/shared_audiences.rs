@@ -8,12 +8,12 @@ use journey_customer::CustomerState;
 use journey_model::{
     Catalog, CheckReport, Diagnostic, DocumentKind, Plan, SERVICE_PURPOSE, Source, StepKind,
 };
+use journey_node::access::grant::Workspaces;
+use journey_node::node::Node;
 use journey_types::{CatalogRevision, Channel, JourneyId};
 
 use crate::absent_traits::sample;
-use crate::access::Workspaces;
 use crate::limits::{SHARED_AUDIENCE_PEOPLE_MIN, SHARED_AUDIENCE_PERCENT_MIN};
-use crate::node::Node;
 
 /// Warns of checked journeys whose people hear from another one, too.
 pub(crate) async fn warn(

@@ -4,15 +4,15 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use journey_customer::{JourneyCounts, OTHER_SKIP_REASONS, SkipReason};
+use journey_node::error::{ServerError, Violation};
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use tonic::Status;
 
 use crate::counts::{merge_skip_reasons, skip_reasons_to_wire};
-use crate::error::{ServerError, Violation};
 use crate::journeys::service;
 use crate::limits::{SKIP_REASONS_PER_FORWARD_MAX, SKIP_REASONS_SHOWN_MAX};
-use crate::node::Node;
-use crate::router::RequestScope;
 
 /// By journey.
 type Found = BTreeMap<String, Vec<wire::ObstacleCount>>;

@@ -1,12 +1,20 @@
 //! The sources of a node's configuration: who reads them, and the service that tells of them.
 
-mod hosted;
 mod reading;
-mod report;
-mod sink;
 
 use std::sync::Arc;
 
+use journey_node::error::ServerError;
+use journey_node::ingest::batch::checked;
+use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
+use journey_node::node::Node;
+use journey_node::producers::advance;
+use journey_node::producers::convert::watermark_to_wire;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Leader;
+use journey_node::sources::hosted::HostedSource;
+use journey_node::sources::report;
+use journey_node::sources::sink::ClusterSink;
 use journey_proto::v1 as wire;
 use journey_proto::v1::resume_source_request::From as ResumeFrom;
 use journey_proto::v1::source_service_client::SourceServiceClient;
@@ -16,16 +24,9 @@ use journey_types::NodeId;
 use journey_wire::event_to_wire;
 use tonic::{Request, Response, Status};
 
-pub use self::hosted::{HostedSource, HostedSources};
 pub use self::reading::read_sources;
-
-use self::sink::ClusterSink;
-use crate::error::ServerError;
-use crate::ingest::checked;
-use crate::limits::{FORWARD_ANSWER_SIZE_BYTES_MAX, RECORD_PROBLEMS_MAX};
-use crate::node::Node;
-use crate::producers::{advance, watermark_to_wire};
-use crate::router::{Leader, RequestScope, peer_request};
+use crate::audit::audit;
+use crate::limits::RECORD_PROBLEMS_MAX;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -50,7 +51,7 @@ impl SourceService for SourceApi {
         request: Request<wire::ResumeSourceRequest>,
     ) -> Result<Response<wire::ResumeSourceResponse>, Status> {
         let node = &self.0;
-        node.audit("ResumeSource", &request).await?;
+        audit(node, "ResumeSource", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let from = match request.from() {
@@ -125,7 +126,7 @@ impl SourceService for SourceApi {
         request: Request<wire::ForgetSourceRequest>,
     ) -> Result<Response<wire::ForgetSourceResponse>, Status> {
         let node = &self.0;
-        node.audit("ForgetSource", &request).await?;
+        audit(node, "ForgetSource", &request).await?;
         let name = request.into_inner().name;
         let (source, gaps) = report::one(node, &name).await?;
         let has_it = source.nodes.first().map(|on| {

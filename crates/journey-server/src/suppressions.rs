@@ -11,6 +11,11 @@ mod token;
 
 use std::sync::Arc;
 
+use crate::audit::subjects::Audited;
+use journey_node::convert::workspace_id;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::suppression_service_server::SuppressionService;
 use journey_types::{StoredFormat, WorkspaceId};
@@ -18,11 +23,8 @@ use tonic::{Request, Response, Status};
 
 use self::filter::Filter;
 use self::limits::ADDRESSES_PER_CALL_MAX;
-use crate::audit::Audited;
-use crate::convert::workspace_id;
-use crate::error::ServerError;
-use crate::node::Node;
-use crate::router::RequestScope;
+
+use crate::audit::audit;
 
 pub(crate) struct SuppressionApi(pub(crate) Arc<Node>);
 
@@ -64,7 +66,7 @@ impl SuppressionService for SuppressionApi {
         let asked = request.get_ref();
         let workspace = self.admit(&RequestScope::of(request.metadata())?, &asked.workspace)?;
         check_count("suppressions", asked.suppressions.len())?;
-        self.0.audit("AddSuppressions", &request).await?;
+        audit(&self.0, "AddSuppressions", &request).await?;
         let added = add::add(&self.0, &workspace, &asked.suppressions);
         added.await.map(Response::new)
     }
@@ -77,7 +79,7 @@ impl SuppressionService for SuppressionApi {
         let workspace = self.admit(&RequestScope::of(request.metadata())?, &asked.workspace)?;
         check_count("addresses", asked.addresses.len())?;
         let filter = Filter::new(workspace, asked.filter.as_ref())?;
-        self.0.audit("RemoveSuppressions", &request).await?;
+        audit(&self.0, "RemoveSuppressions", &request).await?;
         let results = remove::remove(&self.0, &filter, &asked.addresses).await?;
         Ok(Response::new(wire::RemoveSuppressionsResponse { results }))
     }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use futures::future::BoxFuture;
+use journey_node::error::ServerError;
 use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::http::{Request, Response};
@@ -16,7 +17,6 @@ use tower_layer::Layer;
 use tower_service::Service;
 
 use crate::connections::Incoming;
-use crate::error::ServerError;
 use crate::serve::ServeError;
 
 /// Says what a node waits for.

@@ -3,6 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_node::limits::PAGE_SIZE_MAX;
+use journey_node::node::Node;
+use journey_node::quotas::Quota;
+use journey_node::router::scope::RequestScope;
 use journey_partition::{Usage, Usages};
 use journey_proto::v1 as wire;
 use journey_types::WorkspaceId;
@@ -10,13 +14,10 @@ use tokio::time::{Instant, sleep};
 use tonic::Status;
 
 use crate::limits::{
-    CUSTOMERS_COUNTED_AT_ONCE, PAGE_SIZE_MAX, QUOTA_LOOK_INTERVAL, REST_PER_FIRST_COUNT,
-    REST_PER_LATER_COUNT, UNBOUNDED_COUNT_INTERVAL,
+    CUSTOMERS_COUNTED_AT_ONCE, QUOTA_LOOK_INTERVAL, REST_PER_FIRST_COUNT, REST_PER_LATER_COUNT,
+    UNBOUNDED_COUNT_INTERVAL,
 };
-use crate::node::Node;
-use crate::quotas::Quota;
-use crate::router::RequestScope;
-use crate::workspaces;
+use journey_node::workspaces;
 
 /// Counts on in the partitions that this node leads, and tells them who has reached a quota. Ends with
 /// the node's services.

@@ -4,16 +4,20 @@ mod confirm;
 mod credit;
 mod dispatched;
 mod remote_streams;
-mod settle;
 mod settlements;
-mod subscription;
-mod unsent;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::FutureExt as _;
 use futures::stream::BoxStream;
+use journey_node::convert::workspace_id;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
+use journey_node::workers::settle::{Settled, check_number, place_of, settle, settle_each};
+use journey_node::workers::subscription::NodeSubscription;
+use journey_node::workers::unsent::Unsent;
 use journey_partition::{Destinations, Dispatch, Subscription, WorkerId};
 use journey_proto::v1 as wire;
 use journey_proto::v1::work_request::Request as WorkMessage;
@@ -29,18 +33,10 @@ use tonic::{Request, Response, Status, Streaming};
 use self::credit::Ledger;
 use self::dispatched::effect_to_wire;
 use self::remote_streams::{ReceivedMessage, RemoteEvent, RemoteStreams};
-pub use self::settle::SettledOne;
-use self::settle::{Settled, check_number, place_of, settle, settle_each};
 use self::settlements::Settlements;
-pub use self::subscription::NodeSubscription;
-pub use self::unsent::Unsent;
-use crate::convert::workspace_id;
-use crate::error::ServerError;
 use crate::limits::{
     CLAIM_SPAN, WORKER_CREDIT_DEFAULT, WORKER_CREDIT_MAX, WORKER_MESSAGES_QUEUED_MAX,
 };
-use crate::node::Node;
-use crate::router::RequestScope;
 use crate::status::readable;
 
 /// The gRPC service.

@@ -110,7 +110,7 @@ fn every_command_on_the_pages_can_be_typed() -> anyhow::Result<()> {
 fn the_metrics_on_the_pages_are_exported() -> anyhow::Result<()> {
     let sources = [
         "cluster/src/metric_names.rs",
-        "crates/journey-server/src/metric_names.rs",
+        "crates/journey-node/src/metric_names.rs",
     ];
     let exported = sources
         .map(page)

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use journey_archive::{Archive, Gap};
 use journey_consensus::{NodeState, ReplicaRole};
+use journey_node::node::Node;
 use journey_proto::internal as wire;
-use journey_server::Node;
 use journey_transport::Dialer;
 use journey_types::{NodeId, PartitionId};
 use tokio::time::{sleep, timeout};

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use journey_backup::{Manifest, erase_from};
+use journey_node::error::ServerError;
 use journey_partition::ErasedCustomer;
-use journey_server::ServerError;
 use journey_types::{Timestamp, with_sources};
 
 use super::Backups;

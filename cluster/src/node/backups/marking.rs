@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use journey_consensus::{MetadataError, MetadataState};
+use journey_node::error::ServerError;
 use journey_proto::internal as wire;
-use journey_server::ServerError;
 use journey_types::{BackupMark, NodeId, PartitionId, Timestamp};
 use tokio::sync::mpsc;
 
 use super::base::Base;
-use super::marked_partition::{self, Chunks};
-use super::{Backups, partition_ids};
+use super::marked_partition::Chunks;
+use super::{Backups, marked_partition, partition_ids};
 use crate::clock::monotonic_now;
 use crate::node::member_calls;
 

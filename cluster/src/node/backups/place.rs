@@ -1,8 +1,8 @@
 //! Where backups go, and what lies there.
 
 use journey_backup::{BackupError, BackupKey, Location, Store};
+use journey_node::error::ServerError;
 use journey_proto::v1 as wire;
-use journey_server::ServerError;
 use journey_types::with_sources;
 
 use crate::config::BackupConfig;

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use journey_customer::{Command, EffectStatus};
 use journey_delivery::{AttemptClass, Endpoint, Health, ReportedMessage};
+use journey_node::node::Node;
+use journey_node::workers::settle::SettledOne;
 use journey_partition::Dispatch;
-use journey_server::{Node, SettledOne};
 use journey_types::{CustomerKey, Timestamp};
 
 use super::bounces::tell;

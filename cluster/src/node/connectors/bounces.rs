@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use journey_client::{event_to_wire, wire};
 use journey_delivery::{MailReport, ReportedMessage};
+use journey_node::node::Node;
 use journey_proto::v1::ingest_service_server::IngestService as _;
-use journey_server::{IngestApi, Node};
+use journey_server::IngestApi;
 use journey_types::Timestamp;
 use tonic::Request;
 

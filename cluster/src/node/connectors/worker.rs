@@ -6,8 +6,10 @@ use std::time::{Duration, Instant};
 use journey_delivery::{
     AttemptClass, BreakerOptions, BreakerState, Endpoint, Flow, FlowOptions, Health,
 };
+use journey_node::node::Node;
+use journey_node::workers::subscription::NodeSubscription;
+use journey_node::workers::unsent::Unsent;
 use journey_partition::{Destinations, Dispatch, Subscription, WorkerCredit};
-use journey_server::{Node, NodeSubscription, Unsent};
 use journey_types::{InvalidId, WorkspaceId};
 use tokio::sync::mpsc;
 use tokio::task::{JoinError, JoinSet};

@@ -1,6 +1,6 @@
 //! The text form.
 
-use journey_server::metric_names::{MetricName, MetricSink as _};
+use journey_node::metric_names::{MetricName, MetricSink as _};
 use journey_types::HistogramCounts;
 
 use super::Exposition;

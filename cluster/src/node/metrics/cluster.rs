@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use journey_consensus::placement::replicas_wanted;
 use journey_consensus::{MetadataState, NodeState, PlacedReplica, ReplicaRole};
-use journey_server::metric_names::MetricSink as _;
+use journey_node::metric_names::MetricSink as _;
 use journey_types::NodeId;
 
 use super::gauge;

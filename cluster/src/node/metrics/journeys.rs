@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_customer::SkipReason;
+use journey_node::metric_names::MetricSink as _;
 use journey_partition::InstanceMetrics;
-use journey_server::metric_names::MetricSink as _;
 use journey_types::{JourneyId, MessageStatus, Timestamp};
 
 use super::gauge;

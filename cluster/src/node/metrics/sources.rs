@@ -1,7 +1,7 @@
 //! Metrics of the sources that this node has.
 
-use journey_server::HostedSources;
-use journey_server::metric_names::MetricSink as _;
+use journey_node::metric_names::MetricSink as _;
+use journey_node::sources::hosted::HostedSources;
 use journey_sources::State;
 
 use crate::metric_names as names;

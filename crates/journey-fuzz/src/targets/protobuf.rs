@@ -1,7 +1,7 @@
 //! Requests as clients send them: protobuf, then what the server makes of them.
 
+use journey_node::convert::event_from_wire;
 use journey_proto::v1 as wire;
-use journey_server::event_from_wire;
 use journey_types::Timestamp;
 use journey_wire::event_to_wire;
 use prost::Message;

@@ -3,18 +3,20 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use journey_node::access::grant::Grant;
+use journey_node::access::token::{Token, split};
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_proto::v1 as wire;
+use journey_proto::v1::Role;
 use journey_proto::v1::access_service_server::AccessService;
-use journey_proto::v1::{self as wire, Role};
 use journey_types::{StoredFormat, Timestamp, WorkspaceId};
 use journey_wire::timestamp_from_wire;
 use tonic::{Request, Response, Status};
 
-use super::grant::Grant;
 use super::layer::caller_of;
-use super::token::{Token, split};
-use crate::error::ServerError;
+use crate::audit::audit;
 use crate::limits::TOKEN_NAME_CHARS_MAX;
-use crate::node::Node;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -37,7 +39,7 @@ impl AccessService for AccessApi {
         request: Request<wire::CreateTokenRequest>,
     ) -> Result<Response<wire::CreateTokenResponse>, Status> {
         self.node.must_store(StoredFormat::CALLERS)?;
-        self.node.audit("CreateToken", &request).await?;
+        audit(&self.node, "CreateToken", &request).await?;
         let request = request.into_inner();
         let now = self.node.now();
         let expires_at = expiry_of(&request, now)?;
@@ -63,7 +65,7 @@ impl AccessService for AccessApi {
         &self,
         request: Request<wire::RevokeTokenRequest>,
     ) -> Result<Response<wire::RevokeTokenResponse>, Status> {
-        self.node.audit("RevokeToken", &request).await?;
+        audit(&self.node, "RevokeToken", &request).await?;
         let named = request.into_inner().id;
         let id = split(&named).map_or(named.as_str(), |(id, _)| id);
         let revoked = self.node.access().tokens().remove(id).await?;

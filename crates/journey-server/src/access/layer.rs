@@ -5,6 +5,9 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use journey_node::access::grant::{Grant, WORKSPACES, Workspaces};
+use journey_node::error::ServerError;
+use journey_node::node::Node;
 use journey_proto::v1::Role;
 use tonic::Status;
 use tonic::body::Body;
@@ -15,10 +18,7 @@ use tower_layer::Layer;
 use tower_service::Service;
 
 use super::calls::{Call, Reach, call_of};
-use super::grant::{Grant, WORKSPACES, Workspaces};
 use super::revocable::RevocableBody;
-use crate::error::ServerError;
-use crate::node::Node;
 
 /// The layer.
 #[derive(Debug, Clone)]

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use http_body::Frame;
+use journey_node::node::Node;
 use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::http::HeaderMap;
 
 use crate::limits::TOKEN_LOOK_INTERVAL;
-use crate::node::Node;
 
 /// The answers of a stream, and behind them why it ended, where its token is refused by then.
 pub(super) struct RevocableBody {

@@ -11,14 +11,14 @@ use std::time::Duration;
 use journey_archive::{Archive, ArchiveError};
 use journey_customer::{Command, EarlierEvents};
 use journey_model::Catalog;
+use journey_node::archive::archive_of;
+use journey_node::archive::backfill_requests::BackfillRequest;
+use journey_node::error::ServerError;
+use journey_node::limits::{ADOPTION_TIMEOUT, RETRY_AFTER_BUSY};
+use journey_node::node::Node;
 use journey_partition::{Answer, PartitionHandle, Refusal, SubmitError};
 use journey_types::{AggregateId, CatalogRevision, CustomerEvent, CustomerKey, Lsn, Sequence};
 use tokio::time::{Instant, sleep, timeout};
-
-use super::backfill_requests::BackfillRequest;
-use crate::error::ServerError;
-use crate::limits::{ADOPTION_TIMEOUT, RETRY_AFTER_BUSY};
-use crate::node::Node;
 
 /// How soon work is taken up where a leadership came here, or an attempt broke off.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
@@ -86,9 +86,7 @@ async fn backfill_partition(node: &Node, handle: &PartitionHandle) -> Result<(),
             aggregates: Arc::new(aggregates.collect()),
             left_out: BTreeSet::new(),
         };
-        backfill
-            .run(super::archive_of(node, handle, None).await?)
-            .await?;
+        backfill.run(archive_of(node, handle, None).await?).await?;
     }
     for request in requests {
         request.note_done(node, partition).await?;

@@ -1,87 +1,23 @@
-//! Which aggregates are still to be backfilled, and where: records of the metadata, so that whoever
-//! leads a partition after a crash or a failover takes the work up.
-//!
-//! ```text
-//!   name    <revision> <aggregate> <aggregate> …      written before that revision is published
-//!   value   <partition> <partition> …                 those that are done; the last removes the record
-//! ```
+//! Requests backfills for the new aggregates of a publish, and reports their progress.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use journey_consensus::limits::SETTING_NAME_SIZE_BYTES_MAX;
-use journey_consensus::{MetadataError, MetadataState, SettingKind};
+use journey_consensus::{MetadataError, SettingKind};
+use journey_node::archive::backfill_requests::{BackfillRequest, text};
+use journey_node::error::ServerError;
+use journey_node::node::{Node, within};
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
-use journey_types::{AggregateId, PartitionId, StoredFormat, WorkspaceId};
+use journey_types::{AggregateId, StoredFormat, WorkspaceId};
 use journey_wire::timestamp_from_wire;
 use tokio::time::timeout;
-
-use crate::error::ServerError;
-use crate::node::{Node, within};
-use crate::router::RequestScope;
 
 /// As many numbers of 20 digits as fit into a name beside the revision.
 const AGGREGATES_PER_REQUEST_MAX: usize = SETTING_NAME_SIZE_BYTES_MAX / 21 - 1;
 /// A publish waits so long for its aggregates; a large archive is read behind it.
 const PUBLISH_WAIT_MAX: Duration = Duration::from_secs(3);
-
-/// Aggregates that came with one publish.
-#[derive(Debug, Clone)]
-pub(super) struct BackfillRequest {
-    pub(super) name: String,
-    pub(super) revision: u64,
-    pub(super) aggregates: BTreeSet<AggregateId>,
-    done: BTreeSet<u64>,
-}
-
-impl BackfillRequest {
-    /// Those whose revision was published.
-    pub(super) fn all(metadata: &MetadataState) -> impl Iterator<Item = Self> {
-        let records = metadata
-            .settings()
-            .filter(|(kind, ..)| *kind == SettingKind::Backfill);
-        records.filter_map(|(_, name, record)| {
-            let mut named = numbers(name);
-            Some(Self {
-                name: name.to_owned(),
-                revision: named.next().filter(|it| *it <= metadata.revision())?,
-                aggregates: named.map(AggregateId::new).collect(),
-                done: numbers(&record.value).collect(),
-            })
-        })
-    }
-
-    pub(super) fn is_done_in(&self, partition: PartitionId) -> bool {
-        self.done.contains(&partition.get().into())
-    }
-
-    pub(super) async fn note_done(
-        &self,
-        node: &Node,
-        partition: PartitionId,
-    ) -> Result<(), MetadataError> {
-        // Ends: each conflict is another partition that is done.
-        loop {
-            let metadata = node.metadata().latest().await?;
-            let Some(record) = metadata.setting(SettingKind::Backfill, &self.name) else {
-                return Ok(());
-            };
-            let mut done: BTreeSet<u64> = numbers(&record.value).collect();
-            done.insert(partition.get().into());
-            let value = (done.len() < node.n_partitions() as usize).then(|| text(done));
-            let set = (node.metadata()).set_setting(
-                SettingKind::Backfill,
-                &self.name,
-                record.version,
-                value,
-            );
-            match set.await {
-                Err(MetadataError::Conflict { .. }) => {}
-                set => return set.map(drop),
-            }
-        }
-    }
-}
 
 /// Asks for the new aggregates of a revision that is about to be published. Where another publish
 /// gets that revision, nothing is found to be backfilled.
@@ -163,13 +99,4 @@ pub(super) fn labels(node: &Node, workspace: &WorkspaceId) -> Vec<String> {
 
 fn can_backfill(node: &Node) -> bool {
     node.archives().are_kept() && node.must_store(StoredFormat::BACKFILLED_AGGREGATES).is_ok()
-}
-
-fn numbers(text: &str) -> impl Iterator<Item = u64> {
-    text.split(' ').filter_map(|number| number.parse().ok())
-}
-
-fn text(numbers: impl IntoIterator<Item = u64>) -> String {
-    let numbers: Vec<String> = numbers.into_iter().map(|it| it.to_string()).collect();
-    numbers.join(" ")
 }

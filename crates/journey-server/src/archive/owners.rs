@@ -5,12 +5,11 @@ use std::sync::Arc;
 
 use journey_archive::ArchivedEvent;
 use journey_customer::CustomerState;
+use journey_node::error::internal;
+use journey_node::node::Node;
 use journey_partition::PartitionHandle;
 use journey_types::CustomerKey;
 use tonic::Status;
-
-use crate::customers::internal;
-use crate::node::Node;
 
 /// Puts events under the identifier that they were sent for, where that was split off since.
 pub(super) async fn give_back(

@@ -5,11 +5,10 @@ use std::ops::Range;
 
 use journey_archive::{Archive, ArchiveError, ArchivedEvent, Page};
 use journey_customer::IngestMode;
+use journey_node::error::ServerError;
 use journey_proto::v1 as wire;
 use journey_types::{CustomerId, EventName, InvalidId, Lsn, Timestamp, WorkspaceId, json_of_map};
 use journey_wire::{event_to_wire, timestamp_from_wire, timestamp_to_wire};
-
-use crate::error::ServerError;
 
 /// A request that was checked.
 #[derive(Clone)]

@@ -7,6 +7,10 @@ use std::sync::Arc;
 use futures::future::try_join_all;
 use journey_customer::CustomerState;
 use journey_model::{Catalog, Instruction, Plan, Verb};
+use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
+use journey_node::node::Node;
+use journey_node::results;
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::arm_comparison::Verdict;
 use journey_proto::v1::atlas_service_client::AtlasServiceClient;
@@ -16,10 +20,7 @@ use tonic::Status;
 use super::limits::HOLDOUTS_MAX;
 use crate::absent_traits::sample;
 use crate::counts::{counts_to_wire, merge_counts, sum_here};
-use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
-use crate::node::Node;
-use crate::router::RequestScope;
-use crate::{results, segments};
+use crate::segments;
 
 /// Codes of skip reasons: a step did not do what it is for.
 pub(super) const FAILURES: [&str; 2] = ["step_failed", "message_lost"];

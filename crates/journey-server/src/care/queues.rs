@@ -4,6 +4,12 @@ use journey_customer::{
     Command, CustomerState, EffectStatus, OutboxRow, Outcome, Reply, WorkBody, WorkKind,
 };
 use journey_model::StepKind;
+use journey_node::convert::{id_text, workspace_id};
+use journey_node::error::{ServerError, internal};
+use journey_node::limits::CUSTOMERS_READ_AT_ONCE;
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
 use journey_partition::{Answer, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_proto::v1::care_service_client::CareServiceClient;
@@ -12,16 +18,10 @@ use journey_types::{Destination, EffectId, Value, WorkspaceId};
 use journey_wire::{read_value, timestamp_from_wire, timestamp_to_wire};
 use tonic::Status;
 
-use crate::convert::workspace_id;
-use crate::customers::internal;
-use crate::error::ServerError;
-use crate::incidents::id_text;
 use crate::limits::{
-    CUSTOMERS_READ_AT_ONCE, TASK_CLAIM_SPAN, TASK_HOLDERS_LOOKED_AT_MAX, TASK_LINE_SIZE_BYTES_MAX,
-    TASK_LINES_MAX, TASKS_LISTED_MAX,
+    TASK_CLAIM_SPAN, TASK_HOLDERS_LOOKED_AT_MAX, TASK_LINE_SIZE_BYTES_MAX, TASK_LINES_MAX,
+    TASKS_LISTED_MAX,
 };
-use crate::node::Node;
-use crate::router::{RequestScope, Target, peer_request};
 use crate::waits_for::held_by_operation;
 
 pub(super) async fn list(

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_consensus::{NodeState, PartitionPlacement, ReplicaRole};
 use journey_proto::v1 as wire;
 use journey_types::{N_SLOTS, NodeId, PartitionId};
+use journey_wire::timestamp_to_wire;
 
-use crate::cluster::findings::{PartitionVerdict, findings, health_of, is_zone_safe, judge};
-use crate::cluster::status_poll::{GroupView, PolledNode, ReplicaView, StatusPoll};
-use crate::cluster::table::cluster_id_text;
-use crate::convert::timestamp_to_wire;
+use super::findings::{PartitionVerdict, findings, health_of, is_zone_safe, judge};
+use super::status_poll::{GroupView, PolledNode, ReplicaView, StatusPoll};
+use super::table::cluster_id_text;
 
 /// A status poll with every partition judged.
 #[derive(Debug)]

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use journey_consensus::{NodeState, PartitionPlacement, ReplicaRole};
+use journey_node::limits::CLOCK_SKEW_MAX;
 use journey_proto::v1 as wire;
 use journey_proto::v1::ClusterHealth;
 use journey_types::{NodeId, PartitionId};
 use journey_wire::FindingSubject;
 
-use crate::cluster::status_poll::{GroupView, PolledNode, StatusPoll};
-use crate::limits::CLOCK_SKEW_MAX;
+use super::status_poll::{GroupView, PolledNode, StatusPoll};
 
 /// What is said of one partition.
 #[derive(Debug, Clone, PartialEq, Eq)]

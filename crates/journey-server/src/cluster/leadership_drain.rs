@@ -1,14 +1,14 @@
 //! An operator lets a node lead nothing, before its machine is worked on; the node itself sees to it.
 
+use journey_node::error::ServerError;
+use journey_node::node::Node;
 use journey_proto::internal::NodeReport;
 use journey_proto::v1 as wire;
 use journey_types::NodeId;
 use tonic::{Code, Status};
 
-use crate::cluster::node_state::no_node;
-use crate::cluster::status_poll::{PolledNode, StatusPoll};
-use crate::error::ServerError;
-use crate::node::Node;
+use super::node_state::no_node;
+use super::status_poll::{PolledNode, StatusPoll};
 
 /// Lets others lead what that node leads, and keeps it so.
 pub(super) async fn begin(

@@ -4,14 +4,14 @@
 use std::sync::Arc;
 
 use journey_consensus::{MetadataError, MetadataState, NodeRecord, NodeState};
+use journey_node::error::ServerError;
+use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::NodeId;
 
-use crate::cluster::answers::state_to_wire;
-use crate::cluster::status_poll::StatusPoll;
-use crate::error::ServerError;
+use super::answers::state_to_wire;
+use super::status_poll::StatusPoll;
 use crate::limits::WRITE_ATTEMPTS_MAX;
-use crate::node::Node;
 
 /// What is wanted of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -19,13 +19,12 @@ use journey_consensus::{
     GroupId, MetadataHandle, MetadataState, NodeRecord, PartitionPlacement, PartitionTable,
     ReplicaId, ReplicaRole,
 };
+use journey_node::limits::STATUS_POLL_ANSWER_MAX;
+use journey_node::status_source::StatusSource;
 use journey_proto::internal::{NodeReport, ReplicaReport};
 use journey_types::{NodeId, PartitionId, Timestamp};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
-
-use crate::limits::STATUS_POLL_ANSWER_MAX;
-use crate::status_source::StatusSource;
 
 /// A node that is a member, and what it said.
 #[derive(Debug, Clone)]

@@ -1,11 +1,10 @@
 //! What a client needs to go direct: the slot rule, and who leads each partition.
 
 use journey_consensus::MetadataState;
+use journey_node::error::ServerError;
+use journey_node::routes::RouteTable;
 use journey_proto::v1 as wire;
 use journey_types::N_SLOTS;
-
-use crate::error::ServerError;
-use crate::router::RouteTable;
 
 /// The table as this node knows it.
 pub(super) fn table(

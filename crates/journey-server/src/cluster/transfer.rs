@@ -6,16 +6,17 @@ use journey_consensus::{
     MetadataError, MetadataState, NodeRecord, NodeState, PartitionPlacement, PartitionTable,
     PlacedReplica, PlacementChange, ReplicaId, ReplicaRole,
 };
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
+use journey_node::status_source::StatusSource;
 use journey_proto::v1 as wire;
 use journey_proto::v1::cluster_service_client::ClusterServiceClient;
 use journey_types::{NodeId, PartitionId};
 use tonic::Status;
 
-use crate::error::ServerError;
 use crate::limits::{TRANSFER_SEEN_MAX, WRITE_ATTEMPTS_MAX};
-use crate::node::Node;
-use crate::router::{RequestScope, Target, peer_request};
-use crate::status_source::StatusSource;
 
 /// Carries the request out where the partition is led.
 pub(super) async fn transfer(

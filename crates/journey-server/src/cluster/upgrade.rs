@@ -2,12 +2,12 @@
 //! and its finalizing.
 
 use journey_consensus::MetadataError;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::StoredFormat;
 
-use crate::cluster::status_poll::StatusPoll;
-use crate::error::ServerError;
-use crate::node::Node;
+use super::status_poll::StatusPoll;
 
 /// What the cluster could write, by the word of its nodes.
 #[derive(Debug, PartialEq, Eq)]

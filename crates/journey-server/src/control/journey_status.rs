@@ -2,20 +2,20 @@
 
 use journey_customer::EffectStatus;
 use journey_model::Instruction;
+use journey_node::error::{ServerError, internal};
+use journey_node::limits::CUSTOMERS_READ_AT_ONCE;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
 use journey_types::{JourneyId, Timestamp};
+use journey_wire::timestamp_to_wire;
 use tokio::time::Instant;
 use tonic::Status;
 
-use crate::convert::timestamp_to_wire;
 use crate::counts::sum_here;
-use crate::customers::internal;
-use crate::error::ServerError;
-use crate::limits::{CUSTOMERS_READ_AT_ONCE, UNANSWERED_COUNT_MAX};
-use crate::node::Node;
-use crate::router::RequestScope;
+use crate::limits::UNANSWERED_COUNT_MAX;
 
 /// Adds up what the partitions say that are meant.
 ///

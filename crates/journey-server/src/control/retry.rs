@@ -4,6 +4,11 @@ use std::sync::Arc;
 
 use journey_customer::{Command, ParkedInstances, Reply};
 use journey_model::Catalog;
+use journey_node::error::{ServerError, internal};
+use journey_node::node::Node;
+use journey_node::paging::{customer_of_token, token_of_customer, token_parts, token_text};
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
 use journey_partition::{Answer, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
@@ -13,12 +18,7 @@ use tonic::Status;
 
 use super::published;
 use crate::counts::sum_here;
-use crate::customers::internal;
-use crate::error::ServerError;
 use crate::limits::RETRY_PAGE_MAX;
-use crate::node::Node;
-use crate::paging::{customer_of_token, token_of_customer, token_parts, token_text};
-use crate::router::{RequestScope, Target, peer_request};
 use crate::scan::next_batch;
 
 /// One page: as many customers as are looked at in [`RETRY_PAGE_MAX`].

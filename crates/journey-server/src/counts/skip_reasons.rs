@@ -6,8 +6,7 @@ use journey_customer::{JourneyCounts, JourneyPlace, SkipReasonLine, skip_reason_
 use journey_model::Plan;
 use journey_proto::v1 as wire;
 use journey_types::Timestamp;
-
-use crate::convert::timestamp_to_wire;
+use journey_wire::timestamp_to_wire;
 
 /// Every entry that somebody came to.
 pub(super) fn entries_to_wire(counts: &JourneyCounts) -> Vec<wire::EntryCounts> {

@@ -4,8 +4,7 @@ use journey_customer::{Contact, CustomerState, cap_uses};
 use journey_model::Catalog;
 use journey_proto::v1 as wire;
 use journey_types::Timestamp;
-
-use crate::convert::timestamp_to_wire;
+use journey_wire::timestamp_to_wire;
 
 pub(super) fn consents_to_wire(contact: &Contact) -> Vec<wire::Consent> {
     let consents = contact.effective_answers();

@@ -14,13 +14,13 @@ use std::sync::Arc;
 
 use journey_customer::{CustomerState, Ending, Instance, TimelineItem, words_of_refusal};
 use journey_model::{Catalog, DocumentKind, Plan};
+use journey_node::error::ServerError;
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, Timestamp};
+use journey_wire::timestamp_to_wire;
 
 use super::timeline;
-use crate::convert::timestamp_to_wire;
-use crate::error::ServerError;
 use crate::journeys::no_journey;
 
 /// Everything that explaining looks at.

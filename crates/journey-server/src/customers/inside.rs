@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use journey_customer::{CustomerState, Instance};
 use journey_model::Catalog;
+use journey_node::error::ServerError;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, StepId};
 
 use crate::control;
 use crate::counts::sum_here;
-use crate::error::ServerError;
 
 /// Where customers can be.
 pub(super) struct Place {

@@ -4,15 +4,16 @@ use std::ops::ControlFlow::{Break, Continue};
 use std::sync::Arc;
 
 use journey_customer::CustomerState;
+use journey_node::convert::requested_customer;
+use journey_node::error::{ServerError, internal};
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::{Leader, Target};
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_types::PartitionId;
 use tonic::{Request, Response, Status};
 
-use super::{CustomerApi, Service, internal, service};
-use crate::convert::requested_customer;
-use crate::error::ServerError;
-use crate::router::{Leader, RequestScope, Target, peer_request};
+use super::{CustomerApi, Service, service};
 
 /// A request about one customer.
 pub(super) trait AboutCustomer: Clone + Send + Sync {

@@ -2,14 +2,14 @@
 //! time and kind, in pages.
 
 use journey_customer::{TimelineItem, timeline_kinds};
+use journey_node::error::ServerError;
+use journey_node::paging::{Page, page_size, token_parts, token_text};
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
 use journey_types::{InstanceNumber, Timestamp};
+use journey_wire::{timestamp_from_wire, timestamp_to_wire};
 
-use crate::convert::{timestamp_from_wire, timestamp_to_wire};
-use crate::error::ServerError;
 use crate::limits::TIMELINE_LATEST;
-use crate::paging::{Page, page_size, token_parts, token_text};
 
 /// Answers a request from what is known of the customer.
 pub(super) fn answer(

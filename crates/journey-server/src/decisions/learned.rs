@@ -3,21 +3,20 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use journey_codec::{decode_counts, encode_counts};
+use journey_codec::encode_counts;
 use journey_customer::{FATES, JourneyCounts, Learned};
 use journey_model::{DecisionPoint, shape_of};
+use journey_node::convert::workspace_id;
+use journey_node::error::ServerError;
+use journey_node::learned::gather;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
-use journey_proto::v1::decision_service_client::DecisionServiceClient;
 use journey_types::{JourneyId, WorkspaceId};
 use tonic::Status;
 
-use crate::convert::workspace_id;
-use crate::customers::internal;
-use crate::error::ServerError;
-use crate::limits::{LEARNED_SHARED_EVERY, LEARNED_SIZE_BYTES_MAX};
-use crate::node::Node;
-use crate::router::RequestScope;
+use crate::limits::LEARNED_SHARED_EVERY;
 
 /// Until the node stops. While some partition does not answer, the others decide by what they knew.
 pub async fn share_learned(node: Arc<Node>) {
@@ -52,37 +51,6 @@ pub(super) fn sums_of(partitions: &[PartitionHandle]) -> wire::GetSumsResponse {
             .map(|(subject, it)| (subject.to_string(), encode_counts(it)))
             .collect(),
     }
-}
-
-async fn gather(node: &Node) -> Result<Learned, Status> {
-    let scatter = node.scatter(&RequestScope::default()).await?;
-    let mut parts: Vec<_> = scatter
-        .here
-        .iter()
-        .flat_map(PartitionHandle::learned_sums)
-        .collect();
-    let call = |channel, request| async {
-        DecisionServiceClient::new(channel)
-            .max_decoding_message_size(LEARNED_SIZE_BYTES_MAX)
-            .get_sums(request)
-            .await
-    };
-    for (subject, counts) in scatter
-        .ask(node, &wire::GetSumsRequest {}, call)
-        .await?
-        .into_iter()
-        .flat_map(|it| it.counts)
-    {
-        let subject = JourneyId::new(subject).map_err(internal)?;
-        parts.extend(
-            decode_counts(&counts)
-                .map_err(internal)?
-                .learned
-                .into_iter()
-                .map(|(key, sums)| (subject.clone(), key, sums)),
-        );
-    }
-    Ok(Learned::of(parts))
 }
 
 pub(super) async fn report(

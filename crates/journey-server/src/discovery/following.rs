@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use journey_archive::{Archive, ArchiveError};
 use journey_discovery::{Evidence, Watch};
+use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::{Lsn, PartitionId, Timestamp, WorkspaceId};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::limits::{WATCH_LEARNS_SIZE_BYTES_MAX, WATCHED_PEOPLE_MAX, WATCHED_WORKSPACES_MAX};
-use crate::node::Node;
 
 /// How far each archive is read.
 #[derive(Debug, Default)]

@@ -4,19 +4,19 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use journey_customer::RelayBody;
-use journey_partition::{ErasedCustomer, Erasures, PartitionHandle};
+use journey_node::error::{ServerError, internal};
+use journey_node::identity::backup_erasure::erase_from_place;
+use journey_node::identity::erased::found_in;
+use journey_node::identity::relay::{service, until};
+use journey_node::node::Node;
+use journey_node::router::scope::peer_request;
+use journey_node::routes::Leader;
 use journey_proto::v1 as wire;
-use journey_types::{CustomerKey, Sequence, StoredFormat, Timestamp};
+use journey_types::CustomerKey;
 use tonic::Status;
 
 use super::person_to_wire;
-use super::relay::{service, until};
-use crate::convert::requested_customer;
-use crate::customers::internal;
-use crate::error::ServerError;
-use crate::limits::{BACKUP_ERASURE_INTERVAL, PAGE_SIZE_MAX};
-use crate::node::Node;
-use crate::router::{Leader, RequestScope, peer_request};
+use crate::limits::BACKUP_ERASURE_INTERVAL;
 
 /// Erases the person behind an identifier. An e-mail address or a phone number is erased both as typed
 /// and in its normalized spelling.
@@ -204,69 +204,4 @@ pub async fn erase_from_backups(node: Arc<Node>) {
         }
     };
     node.stopping().run_until_cancelled(rounds).await;
-}
-
-async fn erase_from_place(node: &Node, place: Option<String>) -> Result<(), Status> {
-    if node.must_store(StoredFormat::IDENTITIES).is_err() {
-        return Ok(());
-    }
-    let Some(since) = node.backup_source().oldest(place.clone()).await? else {
-        return Ok(());
-    };
-    let mut erased = Vec::new();
-    for partition in node.partition_ids() {
-        let mut request = wire::RelayRequest {
-            erased_of: Some(partition.get()),
-            since_ms: since.unix_ms(),
-            ..Default::default()
-        };
-        loop {
-            let page = node.relay(&RequestScope::default(), &request).await?.erased;
-            request.skip += page.len() as u64;
-            for it in &page {
-                let customer = requested_customer(&it.workspace, &it.customer_id)?;
-                erased.push(ErasedCustomer {
-                    partition,
-                    customer,
-                    disowned_by: it.disowned_by.parse().ok(),
-                    through: Sequence::new(it.through),
-                    at: Timestamp::from_unix_ms(it.at_ms),
-                });
-            }
-            if page.len() < PAGE_SIZE_MAX {
-                break;
-            }
-        }
-    }
-    Ok(node.backup_source().erase(place, erased).await?)
-}
-
-async fn found_in(handle: PartitionHandle) -> Result<Arc<Erasures>, ServerError> {
-    let found = tokio::task::spawn_blocking(move || handle.erasures()).await;
-    found.map_err(internal)?.map_err(internal)
-}
-
-/// Some of those who were erased from a partition that is led here.
-pub(super) async fn page(
-    handle: PartitionHandle,
-    request: &wire::RelayRequest,
-) -> Result<wire::RelayResponse, ServerError> {
-    let found = found_in(handle).await?;
-    let since = found
-        .customers()
-        .filter(|it| it.at.unix_ms() >= request.since_ms);
-    let page = since
-        .skip(usize::try_from(request.skip).unwrap_or(usize::MAX))
-        .take(PAGE_SIZE_MAX);
-    let erased = page.map(|it| wire::ErasedIdentifier {
-        workspace: it.customer.workspace.to_string(),
-        customer_id: it.customer.customer.to_string(),
-        through: it.through.get(),
-        at_ms: it.at.unix_ms(),
-        disowned_by: it.disowned_by.map(|id| id.to_string()).unwrap_or_default(),
-    });
-    Ok(wire::RelayResponse {
-        erased: erased.collect(),
-        ..Default::default()
-    })
 }

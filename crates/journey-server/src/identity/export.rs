@@ -6,20 +6,20 @@ use std::collections::BTreeMap;
 use data_encoding::HEXLOWER;
 use journey_customer::{Address, Aggregate, CustomerState, TimelineItem};
 use journey_model::Catalog;
+use journey_node::error::internal;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
 use journey_types::{CustomerKey, Timestamp, Value, read_json};
 use journey_wire::{timestamp_from_wire, timestamp_to_wire};
-use ring::signature::KeyPair;
+use ring::signature::KeyPair as _;
 use tonic::{Code, Status};
 
 use super::secret::Secret;
 use crate::archive;
 use crate::care::care_to_wire;
-use crate::customers::internal;
 use crate::limits::{EXPORT_READS_FOR, EXPORTED_EVENTS_SIZE_BYTES_MAX};
-use crate::node::Node;
-use crate::router::RequestScope;
 
 /// What `format` says.
 pub(super) const FORMAT: &str = "journeyd customer 1";

@@ -7,16 +7,17 @@ use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use journey_customer::{
     Aggregate, ConsentAnswer, ConsentScope, Interest, RelayBody, Share, Suppression,
 };
+use journey_node::convert::requested_customer;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::{AggregateId, CustomerKey, Timestamp, Value, WorkspaceId, read_json};
-use ring::signature::{ED25519, KeyPair, UnparsedPublicKey};
+use ring::signature::KeyPair as _;
+use ring::signature::{ED25519, UnparsedPublicKey};
 use tonic::{Code, Status};
 
 use super::export::{FORMAT, json};
 use super::secret::Secret;
-use crate::convert::requested_customer;
-use crate::error::ServerError;
-use crate::node::Node;
 
 /// Gives the customer that has it now.
 pub(super) async fn import(

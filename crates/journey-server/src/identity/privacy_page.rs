@@ -11,9 +11,11 @@ use std::sync::Arc;
 
 use journey_consensus::AuditNote;
 use journey_customer::{ALL_JOURNEYS, CustomerState, OWN_SOURCE};
+use journey_node::error::ServerError;
+use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_proto::v1::get_own_view_request::Wish;
-use journey_proto::v1::ingest_service_server::IngestService;
+use journey_proto::v1::ingest_service_server::IngestService as _;
 use journey_proto::v1::own_view_service_server::OwnViewService;
 use journey_types::{IDENTIFY, Timestamp, Value, json_of_map, read_json};
 use tokio::sync::Semaphore;
@@ -22,10 +24,8 @@ use tonic::{Request, Response, Status};
 use self::link::Link;
 pub(super) use self::link::create_link;
 use super::{erasures, export};
-use crate::error::ServerError;
 use crate::ingest::IngestApi;
 use crate::limits::{CORRECTION_SIZE_BYTES_MAX, PRIVACY_PAGES_AT_ONCE};
-use crate::node::Node;
 
 pub(crate) struct PrivacyPageApi {
     node: Arc<Node>,

@@ -4,16 +4,17 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use futures::StreamExt as _;
 use futures::future::{join_all, select_all};
-use futures::stream::{self, FuturesUnordered};
-use futures::{FutureExt, StreamExt};
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt, stream};
 use journey_customer::{RelayBody, RelayLane, RelayMessage};
+use journey_node::error::internal;
+use journey_node::node::Node;
 use journey_types::CustomerKey;
 use tonic::Status;
 
-use crate::customers::internal;
 use crate::limits::{RECEIVERS_AT_ONCE, RELAY_POLL_INTERVAL, SENDERS_AT_ONCE};
-use crate::node::Node;
 
 /// Runs until the node stops.
 pub async fn run_relay(node: Arc<Node>) {

@@ -3,13 +3,12 @@
 
 use data_encoding::HEXLOWER;
 use journey_consensus::{MetadataState, SettingKind};
+use journey_node::error::{ServerError, internal};
+use journey_node::node::Node;
 use journey_storage::EncryptionKey;
 use ring::signature::Ed25519KeyPair;
-use sha2::{Digest, Sha256};
-
-use crate::customers::internal;
-use crate::error::ServerError;
-use crate::node::Node;
+use sha2::Digest as _;
+use sha2::Sha256;
 
 const NAME: &str = "customers";
 

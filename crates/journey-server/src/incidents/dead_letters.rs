@@ -3,27 +3,29 @@
 use std::sync::Arc;
 
 use journey_customer::{CustomerState, DeadLetter, EffectBody};
+use journey_node::access::grant::Workspaces;
+use journey_node::convert::{exact_text, id_text};
+use journey_node::error::{ServerError, internal};
+use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
 use journey_partition::PartitionHandle;
 use journey_partition::core::limits::DEAD_LETTERS_SIZE_BYTES_MAX;
 use journey_proto::v1 as wire;
 use journey_proto::v1::dead_letter_service_client::DeadLetterServiceClient;
 use journey_proto::v1::dead_letter_service_server::DeadLetterService;
 use journey_transport::CallChannel;
-use journey_types::CustomerKey;
-use journey_types::WorkspaceId;
+use journey_types::{CustomerKey, WorkspaceId};
+use journey_wire::{struct_from_map, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
 use super::{
-    Filter, IncidentOperation, Listing, add_sum, carry_out, id_text, list_page, parsed_id, sum,
+    Filter, IncidentOperation, Listing, add_sum, carry_out, list_page, parsed_id, sum,
     sums_elsewhere, target_of_id,
 };
-use crate::access::Workspaces;
-use crate::convert::{exact_text, struct_from_map, timestamp_to_wire};
-use crate::customers::internal;
-use crate::error::ServerError;
-use crate::limits::{FORWARD_ANSWER_SIZE_BYTES_MAX, STOPPED_QUEUES_SHOWN_MAX};
-use crate::node::Node;
-use crate::router::{RequestScope, Target, peer_request};
+use crate::audit::audit;
+use crate::limits::STOPPED_QUEUES_SHOWN_MAX;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -214,7 +216,7 @@ impl DeadLetterService for DeadLetterApi {
         &self,
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
-        self.node.audit("ReplayDeadLetters", &request).await?;
+        audit(&self.node, "ReplayDeadLetters", &request).await?;
         let even_withdrawn = request.get_ref().even_withdrawn;
         let replay = IncidentOperation::ReplayDeadLetters { even_withdrawn };
         carry_out(&self.node, replay, request).await
@@ -224,7 +226,7 @@ impl DeadLetterService for DeadLetterApi {
         &self,
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
-        self.node.audit("DiscardDeadLetters", &request).await?;
+        audit(&self.node, "DiscardDeadLetters", &request).await?;
         carry_out(&self.node, IncidentOperation::DiscardDeadLetters, request).await
     }
 }

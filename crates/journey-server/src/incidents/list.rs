@@ -3,16 +3,18 @@
 use std::future::Future;
 
 use journey_customer::CustomerState;
+use journey_node::limits::PAGE_SIZE_BYTES_MAX;
+use journey_node::node::Node;
+use journey_node::paging::{page_size, token_text};
+use journey_node::router::scatter::Scatter;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
 use journey_proto::v1 as wire;
 use journey_transport::CallChannel;
 use prost::Message;
 use tonic::{Request, Response, Status};
 
 use super::{Customers, Filter, list_start, partitions_meant, token_behind_all};
-use crate::limits::PAGE_SIZE_BYTES_MAX;
-use crate::node::Node;
-use crate::paging::{page_size, token_text};
-use crate::router::{RequestScope, Scatter, Target, peer_request};
 
 /// What one of the lists is made of.
 pub(crate) trait Listing: Message + Default {

@@ -4,6 +4,12 @@
 use std::collections::BTreeSet;
 
 use journey_customer::{Command, CustomerState, IncidentRef};
+use journey_node::convert::id_text;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
+use journey_node::shares::Shares;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::dead_letter_service_client::DeadLetterServiceClient;
@@ -12,12 +18,8 @@ use journey_transport::CallChannel;
 use journey_types::{EffectId, PartitionId};
 use tonic::{Request, Response, Status};
 
-use super::{Customers, Filter, id_text, parsed_id, partitions_meant, put_answer};
-use crate::error::ServerError;
+use super::{Customers, Filter, parsed_id, partitions_meant, put_answer};
 use crate::limits::INCIDENTS_PER_CALL_MAX;
-use crate::node::Node;
-use crate::router::{RequestScope, Target, peer_request};
-use crate::shares::Shares;
 
 /// What is done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

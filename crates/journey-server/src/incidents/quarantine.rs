@@ -4,6 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use journey_customer::{Command, CustomerState, QuarantinedCommand, Reply};
+use journey_node::convert::{exact_text, id_text, requested_customer};
+use journey_node::error::{ServerError, internal};
+use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
 use journey_partition::Answer;
 use journey_partition::core::limits::QUARANTINE_SIZE_BYTES_MAX;
 use journey_proto::v1 as wire;
@@ -11,18 +17,15 @@ use journey_proto::v1::quarantine_service_client::QuarantineServiceClient;
 use journey_proto::v1::quarantine_service_server::QuarantineService;
 use journey_transport::CallChannel;
 use journey_types::Sequence;
+use journey_wire::{struct_from_map, timestamp_to_wire};
 use tonic::{Request, Response, Status};
 
 use super::{
-    Filter, IncidentOperation, Listing, add_sum, carry_out, id_text, list_page, parsed_id, sum,
+    Filter, IncidentOperation, Listing, add_sum, carry_out, list_page, parsed_id, sum,
     sums_elsewhere, target_of_id,
 };
-use crate::convert::{exact_text, requested_customer, struct_from_map, timestamp_to_wire};
-use crate::customers::internal;
-use crate::error::ServerError;
-use crate::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
-use crate::node::Node;
-use crate::router::{RequestScope, Target, peer_request};
+
+use crate::audit::audit;
 
 /// The gRPC service.
 #[derive(Debug, Clone)]
@@ -167,7 +170,7 @@ impl QuarantineService for QuarantineApi {
         &self,
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
-        self.node.audit("ReplayQuarantined", &request).await?;
+        audit(&self.node, "ReplayQuarantined", &request).await?;
         self.carry_out(IncidentOperation::ReplayQuarantined, request)
             .await
     }
@@ -176,7 +179,7 @@ impl QuarantineService for QuarantineApi {
         &self,
         request: Request<wire::SetAsideRequest>,
     ) -> Result<Response<wire::SetAsideReport>, Status> {
-        self.node.audit("DiscardQuarantined", &request).await?;
+        audit(&self.node, "DiscardQuarantined", &request).await?;
         self.carry_out(IncidentOperation::DiscardQuarantined, request)
             .await
     }
@@ -185,7 +188,7 @@ impl QuarantineService for QuarantineApi {
         &self,
         request: Request<wire::ReleaseCustomerRequest>,
     ) -> Result<Response<wire::ReleaseCustomerResponse>, Status> {
-        self.node.audit("ReleaseCustomer", &request).await?;
+        audit(&self.node, "ReleaseCustomer", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
         let request = request.into_inner();
         let key = requested_customer(&request.workspace, &request.customer_id)?;

@@ -2,9 +2,8 @@
 //! much it holds. What does not read is left to the decoder behind, which says what is wrong with
 //! it.
 
+use journey_node::limits::EVENTS_PER_BATCH_MAX;
 use journey_types::take_varint;
-
-use crate::limits::EVENTS_PER_BATCH_MAX;
 
 /// Bytes before a gRPC message: whether it is compressed, and its length.
 const PREFIX_SIZE_BYTES: usize = 5;

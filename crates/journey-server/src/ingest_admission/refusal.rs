@@ -1,14 +1,13 @@
 //! What a refused call hears. An overloaded node says the same thousands of times a second, so it
 //! is put into words once.
 
+use journey_node::error::ServerError;
+use journey_node::ingest_budget::Overload;
+use journey_node::limits::RETRY_AFTER_BUSY;
 use parking_lot::Mutex;
 use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Response};
-
-use crate::error::ServerError;
-use crate::ingest_budget::Overload;
-use crate::limits::RETRY_AFTER_BUSY;
 
 /// Words refusals, and keeps the last one.
 #[derive(Debug, Default)]

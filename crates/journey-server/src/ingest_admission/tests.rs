@@ -2,11 +2,11 @@
 //! and gives back what was held.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
+use journey_node::ingest_budget::{Budget, IngestLimits, Overload};
 use journey_proto::v1 as wire;
 use prost::Message as _;
 
 use super::peek::{CallSummary, peek};
-use crate::ingest_budget::{Budget, IngestLimits, Overload};
 
 fn body(workspace: &str, n_events: usize) -> Bytes {
     let event = |n: usize| wire::CustomerEvent {

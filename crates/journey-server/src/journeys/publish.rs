@@ -2,19 +2,18 @@
 
 use journey_consensus::{MetadataError, NewDocument, Publication};
 use journey_model::{Catalog, CheckReport, CheckedDocument, ConditionOwner, DocumentKind, Source};
+use journey_node::error::ServerError;
+use journey_node::node::{Node, within};
+use journey_node::{catalogs, retirement};
 use journey_proto::v1 as wire;
 use journey_types::JourneyId;
 use prost::Message as _;
 
 use crate::archive::{backfill_notes, request_backfills};
-use crate::catalogs;
 use crate::check_findings::diagnostics_to_wire;
 use crate::control;
-use crate::error::ServerError;
 use crate::graph::graph_to_wire;
 use crate::limits::{FILES_PER_PUBLISH_MAX, GRAPHS_SIZE_BYTES_MAX};
-use crate::node::{Node, within};
-use crate::retirement;
 
 pub(crate) fn sources_of(files: Vec<wire::SourceFile>) -> Result<Vec<Source>, ServerError> {
     if files.is_empty() || files.len() > FILES_PER_PUBLISH_MAX {

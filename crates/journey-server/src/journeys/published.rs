@@ -4,22 +4,22 @@ use std::sync::Arc;
 
 use journey_consensus::StoredDocument;
 use journey_model::{Catalog, DirectiveText, DocumentKind, EntryRule, EntryTrigger, JourneyGraph};
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::paging::{Page, page_size, token_parts, token_text};
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_types::{DefinitionVersion, JourneyId, Timestamp};
+use journey_wire::timestamp_to_wire;
 use tonic::{Code, Response, Status};
 
 use super::{no_journey, service};
 use crate::control::instruction_to_wire;
-use crate::convert::timestamp_to_wire;
 use crate::counts::{
     add_entries_of, counts_to_wire, goal_values_here, merge_counts, sum_here, total_statuses,
 };
 use crate::documents::workspace_of;
-use crate::error::ServerError;
 use crate::graph::graph_to_wire;
-use crate::node::Node;
-use crate::paging::{Page, page_size, token_parts, token_text};
-use crate::router::RequestScope;
 
 /// The counts of one journey in every partition that is meant.
 async fn counts_of(

@@ -7,16 +7,17 @@ use std::sync::Arc;
 
 use journey_consensus::AuditNote;
 use journey_model::{Canary, Directive, JourneyControl, Verb};
+use journey_node::control::{self, write};
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::operations::{Asker, documents_of};
+use journey_node::results;
+use journey_node::router::scope::RequestScope;
 use journey_types::JourneyId;
 use tonic::Status;
 
 use self::guards::{Judgement, judge};
-use super::start::{Asker, documents_of};
-use crate::error::ServerError;
 use crate::limits::CANARY_LOOK_INTERVAL;
-use crate::node::Node;
-use crate::router::RequestScope;
-use crate::{control, results};
 
 /// Who has asked, where the cluster acts by itself.
 const GUARD: &str = "canary guard";
@@ -81,7 +82,7 @@ async fn act(
         || directive.verb.to_string(),
         |it| format!("widen the canary to {}", it.size()),
     );
-    let written = control::write(node, |metadata, catalog| {
+    let written = write(node, |metadata, catalog| {
         let control = catalog.controls.get(journey);
         let Some(control) = control.filter(|it| it.canary.as_ref() == Some(canary)) else {
             return Ok(Vec::new());

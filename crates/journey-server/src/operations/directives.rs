@@ -7,14 +7,14 @@ use journey_model::{
     AggregateNeed, Catalog, Directive, DirectiveText, DocumentKind, Expression, OperationDraft,
     Site, Verb,
 };
+use journey_node::access::grant::Workspaces;
+use journey_node::error::{ServerError, Violation};
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, StepId};
 use journey_wire::directive_from_wire;
 
 use super::list::theirs;
-use crate::access::Workspaces;
 use crate::control;
-use crate::error::{ServerError, Violation};
 
 /// Adds what a caller asks of the journeys that they may know of.
 pub(super) fn add_directives(

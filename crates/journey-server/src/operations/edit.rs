@@ -9,6 +9,12 @@ use journey_model::{
     CanarySettings, Catalog, CheckReport, ConditionOwner, DocumentKind, Expression, OperationDraft,
     Plan, PublishedDocument, check_within, differences,
 };
+use journey_node::access::grant::{Grant, Workspaces};
+use journey_node::catalogs;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::operations::{Asker, documents_of};
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
 use journey_types::limits::DELAY_MAX;
@@ -17,15 +23,11 @@ use sha2::{Digest as _, Sha256};
 use tonic::Status;
 
 use super::preview;
-use super::start::{Asker, documents_of, make_room};
-use crate::access::{Grant, Workspaces};
+use super::start::make_room;
+use crate::approval;
 use crate::check_findings::refuse_errors;
-use crate::error::ServerError;
 use crate::journeys::{publish, refuse_canaries, sources_of};
 use crate::limits::CANARY_BAKE_DEFAULT;
-use crate::node::Node;
-use crate::router::RequestScope;
-use crate::{approval, catalogs};
 
 /// Sound files on top of what is live.
 struct Edit {

@@ -3,6 +3,10 @@
 use std::collections::BTreeSet;
 
 use journey_model::{Catalog, DocumentKind, Operation};
+use journey_node::access::grant::Workspaces;
+use journey_node::error::ServerError;
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
@@ -10,10 +14,6 @@ use journey_wire::{add_effect, directive_to_wire, timestamp_to_wire};
 use tonic::Status;
 
 use super::preview::add_counts;
-use crate::access::Workspaces;
-use crate::error::ServerError;
-use crate::node::Node;
-use crate::router::RequestScope;
 
 /// The one of that number, or for 0 all of them, in the partitions that are meant.
 pub(super) async fn list(

@@ -5,6 +5,13 @@ use std::sync::Arc;
 
 use journey_customer::{Command, CustomerState, OperationCounts};
 use journey_model::{Catalog, Operation, OperationDraft, Verb};
+use journey_node::catalogs;
+use journey_node::error::{ServerError, internal};
+use journey_node::node::Node;
+use journey_node::operations::Asker;
+use journey_node::paging::{customer_of_token, token_of_customer, token_parts, token_text};
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
 use journey_partition::{OperationPreview, PartitionHandle};
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
@@ -15,15 +22,9 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use super::directives::add_directives;
-use super::start::Asker;
-use crate::customers::internal;
-use crate::error::ServerError;
+use crate::enroll;
 use crate::limits::{ENROLLMENTS_PER_CALL_MAX, RETRY_PAGE_MAX};
-use crate::node::Node;
-use crate::paging::{customer_of_token, token_of_customer, token_parts, token_text};
-use crate::router::{RequestScope, Target, peer_request};
 use crate::scan::next_batch;
-use crate::{catalogs, enroll};
 
 /// One page of customers, or those of a list.
 pub(super) async fn preview(

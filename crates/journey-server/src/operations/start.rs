@@ -4,56 +4,24 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use journey_consensus::{MetadataState, NewDocument};
 use journey_model::limits::OPERATIONS_KEPT_MAX;
-use journey_model::{Catalog, DocumentKind, Instruction, Operation, OperationDraft, Verb};
+use journey_model::{Instruction, Operation, Verb};
+use journey_node::access::grant::Workspaces;
+use journey_node::catalogs;
+use journey_node::control::write;
+use journey_node::error::ServerError;
+use journey_node::limits::STATUS_POLL_ANSWER_MAX;
+use journey_node::node::Node;
+use journey_node::operations::{Asker, document_of, documents_of};
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::start_operation_response::State;
-use journey_types::StoredFormat;
 use tokio::time::Instant;
 use tonic::Status;
 
 use super::directives::add_directives;
 use super::list::{list, theirs};
-use crate::access::Workspaces;
-use crate::error::ServerError;
-use crate::limits::{
-    OPERATION_ID_SIZE_BYTES_MAX, OPERATION_REASON_SIZE_BYTES_MAX, STATUS_POLL_ANSWER_MAX,
-};
-use crate::node::Node;
-use crate::router::RequestScope;
-use crate::{catalogs, control};
-
-/// Who asks, why, and under which id.
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Asker<'a> {
-    pub(crate) by: &'a str,
-    pub(crate) reason: &'a str,
-    pub(crate) id: &'a str,
-}
-
-impl Asker<'_> {
-    /// The next operation, which asks nothing yet.
-    pub(crate) fn draft<'c>(
-        self,
-        node: &Node,
-        catalog: &'c Catalog,
-    ) -> Result<OperationDraft<'c>, ServerError> {
-        for (field, text, max) in [
-            ("id", self.id, OPERATION_ID_SIZE_BYTES_MAX),
-            ("reason", self.reason, OPERATION_REASON_SIZE_BYTES_MAX),
-        ] {
-            if text.len() > max {
-                let text = format!("has {} bytes, at most {max} are allowed", text.len());
-                return Err(ServerError::invalid(field, text));
-            }
-        }
-        let mut draft = OperationDraft::new(catalog, Instruction::new(node.now(), self.by));
-        self.id.clone_into(&mut draft.operation.id);
-        self.reason.clone_into(&mut draft.operation.reason);
-        Ok(draft)
-    }
-}
+use crate::control;
 
 /// Begins an operation, unless one of its id is there.
 pub(super) async fn start(
@@ -69,7 +37,7 @@ pub(super) async fn start(
     } = request;
     make_room(node).await?;
     let number = AtomicU32::new(0);
-    let written = control::write(node, |metadata, catalog| {
+    let written = write(node, |metadata, catalog| {
         let mut known = catalog
             .operations
             .values()
@@ -130,7 +98,7 @@ pub(super) async fn cancel(
     let is_followed = progress(node, number)
         .await
         .is_some_and(|it| it.partitions_behind == 0);
-    let written = control::write(node, |_, catalog| {
+    let written = write(node, |_, catalog| {
         let operation = theirs(catalog, workspaces, number)?;
         if operation.directives.iter().any(|it| it.verb.controls()) {
             let advice = match operation.reverts() {
@@ -186,48 +154,4 @@ async fn progress(node: &Node, number: u32) -> Option<wire::Operation> {
     )
     .await;
     listed.ok()?.ok()?.pop()
-}
-
-/// What is written for a draft. Until the cluster stores operations, a journey is paused and stopped by
-/// its control alone.
-pub(crate) fn documents_of(
-    draft: &OperationDraft<'_>,
-    metadata: &MetadataState,
-) -> Result<Vec<NewDocument>, ServerError> {
-    let controls = draft.changed_controls();
-    let mut documents: Vec<_> = controls
-        .map(|(journey, it)| control::document_of(journey, it))
-        .collect();
-    if metadata.stored_format() >= StoredFormat::OPERATIONS {
-        documents.push(document_of(&draft.operation));
-    }
-    for (journey, version) in &draft.republished {
-        let mut versions = metadata
-            .versions(DocumentKind::Journey.word(), journey.as_str())
-            .iter();
-        let earlier = versions
-            .find(|it| it.version == version.get())
-            .ok_or_else(|| {
-                let reason = format!(
-                    "version {version} of journey `{journey}` is retired; publish its file again"
-                );
-                ServerError::Precondition { reason }
-            })?;
-        documents.push(NewDocument {
-            kind: earlier.kind.clone(),
-            id: earlier.id.clone(),
-            hash: earlier.hash.clone(),
-            source_name: earlier.source_name.clone(),
-            source: earlier.source.clone(),
-        });
-    }
-    Ok(documents)
-}
-
-fn document_of(operation: &Operation) -> NewDocument {
-    control::said(
-        DocumentKind::Operations,
-        operation.document_id(),
-        operation.to_document(),
-    )
 }

@@ -6,6 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use journey_node::node::Node;
+use journey_node::sources::hosted::HostedSource;
+use journey_node::sources::report;
+use journey_node::sources::report::own_id;
+use journey_node::sources::sink::ClusterSink;
 use journey_proto::v1 as wire;
 use journey_proto::v1::SourceState;
 use journey_sources::{State, run};
@@ -13,11 +18,7 @@ use sha2::{Digest as _, Sha256};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::hosted::HostedSource;
-use super::report::{self, own_id};
-use super::sink::ClusterSink;
 use crate::limits::SOURCE_LOOK_INTERVAL;
-use crate::node::Node;
 
 /// A source that is read here.
 struct Running {

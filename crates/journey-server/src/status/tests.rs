@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use journey_node::error::{ServerError, Violation};
 use journey_proto::v1 as wire;
 use prost::Message as _;
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
 use super::{TOO_LARGE, readable, readable_answer};
-use crate::error::{ServerError, Violation};
 
 #[test]
 fn every_refusal_carries_code_reason_and_details() {

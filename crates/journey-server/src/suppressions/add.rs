@@ -7,6 +7,7 @@ use journey_customer::{
     Address, AddressChange, AddressRequest, AddressSuppression, RelayBody, SuppressionReason,
 };
 use journey_model::Catalog;
+use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::{Channel, Timestamp, WorkspaceId};
 use journey_wire::timestamp_from_wire;
@@ -14,7 +15,6 @@ use tonic::Status;
 
 use super::limits::{ADDRESS_SIZE_BYTES_MAX, RECORDS_AT_ONCE};
 use super::records::requested_reason;
-use crate::node::Node;
 
 /// Channels that are valid before a document names them, so that an import can come first.
 const USUAL_CHANNELS: [&str; 4] = ["email", "push", "sms", "whatsapp"];

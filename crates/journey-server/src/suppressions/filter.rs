@@ -1,12 +1,12 @@
 //! Selects the suppressions that a list shows or a removal removes.
 
 use journey_customer::{AddressSuppression, SuppressionReason};
+use journey_node::error::ServerError;
 use journey_proto::v1 as wire;
 use journey_types::{Channel, Timestamp, WorkspaceId};
 use journey_wire::timestamp_from_wire;
 
 use super::records::requested_reason;
-use crate::error::ServerError;
 
 /// A validated filter. `None` matches everything.
 pub(super) struct Filter {

@@ -1,6 +1,12 @@
 //! Lists suppressed addresses by scanning the address records of one partition after another.
 
 use journey_customer::CustomerState;
+use journey_node::error::{ServerError, internal};
+use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
+use journey_node::node::Node;
+use journey_node::paging::{Page, not_of_this_list, page_size, token_parts, token_text};
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::suppression_service_client::SuppressionServiceClient;
@@ -10,12 +16,7 @@ use tonic::Status;
 
 use super::filter::Filter;
 use super::records::{find, suppression_to_wire};
-use crate::customers::internal;
-use crate::error::ServerError;
-use crate::limits::{CUSTOMERS_LOOKED_AT_PER_PAGE, FORWARD_ANSWER_SIZE_BYTES_MAX};
-use crate::node::Node;
-use crate::paging::{Page, not_of_this_list, page_size, token_parts, token_text};
-use crate::router::{RequestScope, Target, peer_request};
+use crate::limits::CUSTOMERS_LOOKED_AT_PER_PAGE;
 use crate::scan::next_batch;
 
 /// Looks up one address, with the customers who have it.

@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use journey_customer::{Address, AddressSuppression, CustomerState, SuppressionReason};
+use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use journey_types::{AddressId, CustomerKey, WorkspaceId};
+use journey_wire::timestamp_to_wire;
 use tonic::{Code, Status};
-
-use crate::convert::timestamp_to_wire;
-use crate::node::Node;
 
 /// The state that is stored under a key, if there is one.
 pub(super) async fn read(

@@ -2,13 +2,13 @@
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use journey_customer::{AddressChange, AddressRequest, AddressSuppression, RelayBody};
+use journey_node::node::Node;
 use journey_proto::v1 as wire;
 use tonic::Status;
 
 use super::filter::Filter;
 use super::limits::RECORDS_AT_ONCE;
 use super::records::{find, suppression_to_wire};
-use crate::node::Node;
 
 /// Returns one result for each address, in their order.
 pub(super) async fn remove(

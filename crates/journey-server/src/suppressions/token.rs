@@ -1,6 +1,11 @@
 //! Resolves a message token: token ─► address record or slot ─► customer ─► effect id.
 
 use journey_customer::CustomerState;
+use journey_node::access::grant::Workspaces;
+use journey_node::error::{ServerError, internal};
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::suppression_service_client::SuppressionServiceClient;
@@ -11,10 +16,6 @@ use journey_types::{
 use tonic::{Code, Status};
 
 use super::records::read;
-use crate::customers::internal;
-use crate::error::ServerError;
-use crate::node::Node;
-use crate::router::{RequestScope, Target, peer_request};
 
 pub(super) async fn resolve(
     node: &Node,

@@ -1,16 +1,15 @@
 //! Whether a dispatch still stands: for a worker that must be sure before it acts.
 
 use journey_customer::{CustomerState, EffectStatus};
+use journey_node::error::{ServerError, internal};
+use journey_node::node::Node;
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
+use journey_node::workers::settle::{effect_of, service};
 use journey_proto::v1 as wire;
 use journey_types::{EffectId, Timestamp};
+use journey_wire::timestamp_to_wire;
 use tonic::Status;
-
-use super::settle::{effect_of, service};
-use crate::convert::timestamp_to_wire;
-use crate::customers::internal;
-use crate::error::ServerError;
-use crate::node::Node;
-use crate::router::{RequestScope, Target, peer_request};
 
 /// Asks the leader of the effect's customer, which proves with one round to a quorum that it leads.
 pub(super) async fn confirm(

@@ -4,38 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use journey_customer::{EffectStatus, OutboxRow};
+use journey_customer::EffectStatus;
+use journey_node::workers::attempt::Attempt;
 use journey_partition::{Dispatch, WorkerCredit};
-use journey_types::{CustomerKey, EffectKey, Generation, TimeSpan, Timestamp};
+use journey_types::{TimeSpan, Timestamp};
 
 use crate::limits::{CREDIT_LOST_AFTER, WORKER_CREDIT_MAX};
-
-/// One attempt of one effect.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Attempt {
-    pub(super) customer: CustomerKey,
-    pub(super) generation: Generation,
-    pub(super) effect: EffectKey,
-    pub(super) attempt: u32,
-}
-
-impl Attempt {
-    pub(super) fn of(dispatch: &Dispatch) -> Self {
-        let OutboxRow {
-            generation,
-            effect,
-            attempt,
-            ..
-        } = *dispatch.row;
-        let customer = dispatch.customer.clone();
-        Self {
-            customer,
-            generation,
-            effect,
-            attempt,
-        }
-    }
-}
 
 /// What a stream may still take, and what it holds.
 ///

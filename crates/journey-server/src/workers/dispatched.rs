@@ -1,23 +1,12 @@
 //! A dispatch in the wire form.
 
 use journey_customer::{EffectBody, EffectStatus};
+use journey_node::convert::exact_text;
+use journey_node::node::Node;
 use journey_partition::Dispatch;
 use journey_proto::v1 as wire;
-use journey_types::{Destination, StoredFormat};
-
-use crate::convert::{exact_text, struct_from_map, timestamp_to_wire};
-use crate::node::Node;
-
-impl Node {
-    /// The token by which bounces and receipts find a message. Calls and tasks have none.
-    #[must_use]
-    pub fn message_token(&self, dispatch: &Dispatch) -> Option<String> {
-        // Nodes of an earlier release cannot resolve a token.
-        self.must_store(StoredFormat::MESSAGING).ok()?;
-        let Dispatch { customer, row, .. } = dispatch;
-        row.token(self.cluster_key(), self.origin_at(row.created_at), customer)
-    }
-}
+use journey_types::Destination;
+use journey_wire::{struct_from_map, timestamp_to_wire};
 
 /// The effect as its worker gets it.
 pub(super) fn effect_to_wire(node: &Node, dispatch: Dispatch) -> wire::Effect {

@@ -19,6 +19,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_node::node::Node;
+use journey_node::router::scope::RequestScope;
+use journey_node::routes::{Leader, RouteTable};
 use journey_proto::v1 as wire;
 use journey_types::NodeId;
 use tokio::sync::{mpsc, watch};
@@ -30,8 +33,6 @@ use self::remote_credit::RemoteCredit;
 pub(super) use self::remote_credit::RemoteEvent;
 use super::credit::Ledger;
 use crate::limits::{FORWARD_STREAM_PAUSE, WORKER_MESSAGES_QUEUED_MAX};
-use crate::node::Node;
-use crate::router::{Leader, RequestScope, RouteTable};
 
 /// The streams to other nodes.
 pub(super) struct RemoteStreams {

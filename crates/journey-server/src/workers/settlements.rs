@@ -13,10 +13,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use futures::future::{BoxFuture, FutureExt as _};
 use futures::stream::{FuturesUnordered, StreamExt as _};
+use journey_node::limits::OUTCOMES_PER_MESSAGE_MAX;
+use journey_node::workers::settle::{Place, Settled};
 use journey_proto::v1 as wire;
 
-use super::settle::{Place, Settled};
-use crate::limits::{OUTCOMES_HELD_MAX, OUTCOMES_PER_MESSAGE_MAX};
+use crate::limits::OUTCOMES_HELD_MAX;
 
 /// Records outcomes of one place.
 pub(super) type Record = Box<dyn Fn(Vec<wire::Outcome>) -> BoxFuture<'static, Settled> + Send>;

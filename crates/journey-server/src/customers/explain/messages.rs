@@ -6,10 +6,11 @@ use journey_customer::{
 use journey_proto::v1 as wire;
 use journey_proto::v1::customer_message::Wait;
 use journey_types::{EffectKey, MessageStatus, Timestamp};
-use journey_wire::{message_status_name, message_status_to_wire, timestamp_from_wire};
+use journey_wire::{
+    message_status_name, message_status_to_wire, timestamp_from_wire, timestamp_to_wire,
+};
 
 use super::{Explained, instant};
-use crate::convert::timestamp_to_wire;
 use crate::waits_for::blocker_of;
 
 /// The messages of the journey, oldest status first.

@@ -4,6 +4,9 @@ use std::collections::BTreeSet;
 
 use data_encoding::BASE64URL_NOPAD;
 use journey_model::Normaliser;
+use journey_node::convert::requested_customer;
+use journey_node::error::{ServerError, internal};
+use journey_node::node::Node;
 use journey_partition::Remembered;
 use journey_proto::v1 as wire;
 use journey_types::{CustomerKey, TimeSpan};
@@ -11,12 +14,8 @@ use journey_wire::timestamp_to_wire;
 use serde::{Deserialize, Serialize};
 use tonic::{Code, Status};
 
-use crate::convert::requested_customer;
-use crate::customers::internal;
-use crate::error::ServerError;
 use crate::identity::secret::Secret;
 use crate::limits::{LINK_SIZE_BYTES_MAX, LINK_VALID_FOR_DEFAULT, LINK_VALID_FOR_MAX};
-use crate::node::Node;
 
 /// What a link is encrypted for.
 const PLACE: &[u8] = b"own view 1";

@@ -1,7 +1,9 @@
 //! What a worker stream may take.
 
+use journey_customer::OutboxRow;
 use journey_customer::{EffectBody, WorkBody, WorkKind};
 use journey_partition::WorkerId;
+use journey_types::{CustomerKey, Generation};
 use journey_types::{DefinitionVersion, Destination, EffectKey, InstanceNumber, WorkspaceId};
 
 use super::*;

@@ -3,6 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use journey_node::limits::FORWARD_ANSWER_MAX;
+use journey_node::node::Node;
+use journey_node::router::scope::streamed_peer_request;
+use journey_node::routes::Leader;
+use journey_node::workers::settle::service;
+use journey_node::workers::unsent::Unsent;
 use journey_proto::v1 as wire;
 use journey_proto::v1::work_request::Request as WorkMessage;
 use journey_proto::v1::work_response::Response as WorkAnswer;
@@ -14,11 +20,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tonic::Streaming;
 
-use crate::limits::{FORWARD_ANSWER_MAX, FORWARD_WIND_UP_MAX, WORKER_MESSAGES_QUEUED_MAX};
-use crate::node::Node;
-use crate::router::{Leader, streamed_peer_request};
-use crate::workers::settle::service;
-use crate::workers::unsent::Unsent;
+use crate::limits::{FORWARD_WIND_UP_MAX, WORKER_MESSAGES_QUEUED_MAX};
 
 /// What another node sends.
 pub(in crate::workers) enum ForwardedMessage {

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use journey_node::routes::{Leader, RouteTable};
+use journey_node::workers::unsent::Unsent;
 use journey_proto::v1 as wire;
 use journey_proto::v1::work_request::Request as WorkMessage;
 use journey_types::{NodeId, Timestamp};
@@ -10,9 +12,7 @@ use journey_wire::timestamp_from_wire;
 use super::forwarded_stream::{
     AttemptName, ForwardedMessage, ForwardedStream, ReceivedMessage, RemoteAttempt,
 };
-use crate::router::{Leader, RouteTable};
 use crate::workers::credit::Ledger;
-use crate::workers::unsent::Unsent;
 
 /// What comes of something that another node sent.
 pub(in crate::workers) enum RemoteEvent {

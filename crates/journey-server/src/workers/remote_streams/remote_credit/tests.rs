@@ -61,7 +61,7 @@ fn effect(id: &str, until_ms: i64) -> ForwardedMessage {
         until,
         ..Default::default()
     };
-    ForwardedMessage::Effect(Box::new(effect), Unsent::of_nothing())
+    ForwardedMessage::Effect(Box::new(effect), Unsent::default())
 }
 
 fn outcome(id: &str) -> wire::Outcome {

@@ -1,0 +1,128 @@
+//! Authenticates callers and limits them to their workspaces.
+
+mod documents;
+pub mod grant;
+pub mod identity_provider;
+pub mod secret;
+mod signatures;
+pub mod token;
+mod tokens;
+
+pub use jsonwebtoken::Algorithm as SignatureAlgorithm;
+
+use std::sync::Arc;
+
+use journey_consensus::MetadataHandle;
+use journey_types::Timestamp;
+
+use self::grant::Grant;
+use self::identity_provider::IdentityProvider;
+use self::secret::AdminTokens;
+use self::token::split;
+use self::tokens::Tokens;
+use crate::error::ServerError;
+
+/// Whether callers have to say who they are.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AccessMode {
+    /// Nobody is asked: whoever reaches the node may do anything.
+    Open,
+    /// A token that is shown counts, and so does none: while clients change over.
+    Allow,
+    /// Whoever shows none is refused.
+    Require,
+}
+
+/// What a node asks of its callers.
+#[derive(Debug)]
+pub struct AccessRules {
+    /// Whether it asks.
+    pub mode: AccessMode,
+    /// Those that stand in a file of the node.
+    pub admin: AdminTokens,
+    /// Whether somebody has to approve what another one publishes.
+    pub wants_approval: bool,
+    /// Who else vouches for callers.
+    pub provider: Option<Arc<IdentityProvider>>,
+}
+
+impl Default for AccessRules {
+    fn default() -> Self {
+        Self {
+            mode: AccessMode::Open,
+            admin: AdminTokens::default(),
+            wants_approval: false,
+            provider: None,
+        }
+    }
+}
+
+/// Knows callers by what they show.
+#[derive(Debug)]
+pub struct Access {
+    rules: AccessRules,
+    tokens: Tokens,
+}
+
+impl Access {
+    pub fn new(rules: AccessRules, metadata: MetadataHandle) -> Self {
+        Self {
+            rules,
+            tokens: Tokens::new(metadata),
+        }
+    }
+
+    pub const fn is_open(&self) -> bool {
+        matches!(self.rules.mode, AccessMode::Open)
+    }
+
+    /// Whether somebody has to approve what another one publishes.
+    pub const fn wants_approval(&self) -> bool {
+        self.rules.wants_approval
+    }
+
+    pub const fn tokens(&self) -> &Tokens {
+        &self.tokens
+    }
+
+    /// What somebody may do who shows this, or nothing.
+    ///
+    /// # Errors
+    /// [`ServerError::Unauthenticated`] with what to do.
+    pub fn grant(&self, shown: Option<&str>, now: Timestamp) -> Result<Arc<Grant>, ServerError> {
+        let refused = |reason: &str| {
+            let reason = reason.to_owned();
+            Err(ServerError::Unauthenticated { reason })
+        };
+        let Some(shown) = shown else {
+            return match self.rules.mode {
+                AccessMode::Open | AccessMode::Allow => Ok(Grant::of_anybody()),
+                AccessMode::Require => refused(
+                    "this node requires a token: send it as `authorization: Bearer …` (journeyctl: --token-file, JOURNEYCTL_TOKEN)",
+                ),
+            };
+        };
+        if self.is_open() {
+            return Ok(Grant::of_anybody());
+        }
+        if self.rules.admin.knows(shown) {
+            return Ok(Grant::of_admin());
+        }
+        let Some((id, secret)) = split(shown) else {
+            return match &self.rules.provider {
+                Some(provider) => provider.grant(shown, now),
+                None => refused("the credential is not a token: tokens begin with `jd_`"),
+            };
+        };
+        match self.tokens.find(id) {
+            Some(token) if !token.has_secret(secret) => {
+                refused("the token is invalid: part of it is missing or mistyped")
+            }
+            Some(token) if token.has_expired(now) => refused(
+                "the token has expired: an admin can create another one with `journeyctl token create`",
+            ),
+            Some(token) => Ok(token.grant()),
+            None => refused("the token is unknown: it was revoked, or is for another cluster"),
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! What a caller may do.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, LazyLock};
+
+use journey_proto::v1::Role;
+use journey_types::{WorkspaceId, percent_decode, percent_encode};
+use tonic::Request;
+use tonic::codegen::http::HeaderValue;
+use tonic::metadata::{MetadataMap, MetadataValue};
+
+use crate::error::ServerError;
+
+/// Request metadata: the workspaces that a call may touch, divided by commas. A caller may name
+/// fewer than it has; what its grant says stands over it.
+pub const WORKSPACES: &str = "journey-workspaces";
+
+/// What a caller may do.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Grant {
+    /// Who it is: no two callers have the same.
+    pub id: String,
+    /// The name of its token.
+    pub name: String,
+    pub roles: BTreeSet<Role>,
+    pub workspaces: Workspaces,
+}
+
+impl Grant {
+    /// Of whoever is asked for nothing.
+    pub fn of_anybody() -> Arc<Self> {
+        static ANYBODY: LazyLock<Arc<Grant>> = LazyLock::new(|| Grant::of_all(""));
+        Arc::clone(&ANYBODY)
+    }
+
+    /// Of whoever has the token in the node's file: its operator, and other nodes.
+    pub(super) fn of_admin() -> Arc<Self> {
+        static ADMIN: LazyLock<Arc<Grant>> = LazyLock::new(|| Grant::of_all("admin token"));
+        Arc::clone(&ADMIN)
+    }
+
+    /// Whether other nodes call so, and whoever has the token that they show.
+    pub fn is_of_node(self: &Arc<Self>) -> bool {
+        Arc::ptr_eq(self, &Self::of_admin())
+    }
+
+    fn of_all(name: &str) -> Arc<Self> {
+        Arc::new(Self {
+            id: name.to_owned(),
+            name: name.to_owned(),
+            roles: BTreeSet::from([Role::Admin]),
+            workspaces: Workspaces::All,
+        })
+    }
+}
+
+/// The workspaces that a call may touch.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub enum Workspaces {
+    /// Every one.
+    #[default]
+    All,
+    /// These.
+    Only(Arc<BTreeSet<WorkspaceId>>),
+}
+
+impl From<BTreeSet<WorkspaceId>> for Workspaces {
+    /// Where none is named, all are meant.
+    fn from(named: BTreeSet<WorkspaceId>) -> Self {
+        if named.is_empty() {
+            Self::All
+        } else {
+            Self::Only(Arc::new(named))
+        }
+    }
+}
+
+impl Workspaces {
+    /// Reads a request's metadata.
+    pub fn of(metadata: &MetadataMap) -> Result<Self, ServerError> {
+        let Some(named) = metadata.get(WORKSPACES) else {
+            return Ok(Self::All);
+        };
+        let named = named.to_str().unwrap_or_default().split(',');
+        let only = named.map(|name| {
+            let name =
+                percent_decode(name).ok_or_else(|| "is not a list of workspaces".to_owned())?;
+            WorkspaceId::new(name).map_err(|error| error.to_string())
+        });
+        let only: Result<BTreeSet<WorkspaceId>, String> = only.collect();
+        let only = only.map_err(|reason| ServerError::invalid(WORKSPACES, reason))?;
+        Ok(Self::Only(Arc::new(only)))
+    }
+
+    /// As request metadata; `None` for all.
+    pub fn header(&self) -> Option<HeaderValue> {
+        let Self::Only(only) = self else {
+            return None;
+        };
+        let names: Vec<String> = only.iter().map(|it| percent_encode(it.as_str())).collect();
+        let header = HeaderValue::from_str(&names.join(","));
+        Some(header.expect("letters, digits, `%` and commas fit into metadata"))
+    }
+
+    /// Lets a request to another node touch no more than these.
+    pub fn mark<M>(&self, request: &mut Request<M>) {
+        let named = self.header();
+        let named = named.and_then(|it| MetadataValue::try_from(it.as_bytes()).ok());
+        if let Some(named) = named {
+            request.metadata_mut().insert(WORKSPACES, named);
+        }
+    }
+
+    /// Refuses what lies in another one.
+    pub fn admit(&self, workspace: &WorkspaceId) -> Result<(), ServerError> {
+        match self {
+            Self::Only(only) if !only.contains(workspace) => Err(ServerError::Forbidden {
+                reason: format!(
+                    "this token is for workspace {}, not for {workspace}",
+                    self.names()
+                ),
+            }),
+            Self::All | Self::Only(_) => Ok(()),
+        }
+    }
+
+    /// Their names, divided by commas; nothing for all.
+    pub fn names(&self) -> String {
+        self.list().join(",")
+    }
+
+    /// Their names; nothing for all.
+    pub fn list(&self) -> Vec<String> {
+        match self {
+            Self::All => Vec::new(),
+            Self::Only(only) => only.iter().map(ToString::to_string).collect(),
+        }
+    }
+}

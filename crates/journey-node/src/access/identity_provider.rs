@@ -1,0 +1,220 @@
+//! Callers that an identity provider knows: their tokens are JWTs that it has signed.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use arc_swap::ArcSwap;
+use journey_proto::v1::Role;
+use journey_types::{Timestamp, WorkspaceId};
+use jsonwebtoken::jwk::JwkSet;
+use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode, decode_header};
+use parking_lot::Mutex;
+use serde_json::{Map, Value};
+use sha2::{Digest as _, Sha256};
+use tokio::sync::Notify;
+
+use super::grant::{Grant, Workspaces};
+use super::signatures;
+use crate::error::ServerError;
+use crate::limits::{JWT_CLOCK_DIFFERENCE_MS, JWTS_REMEMBERED_MAX};
+
+/// What a token of the provider must be, and what it says of its owner.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct IdentityRules {
+    /// Who made it.
+    pub issuer: String,
+    /// For whom it was made.
+    pub audience: String,
+    /// `RS256`, `ES256` or `EdDSA`: never taken from the token.
+    pub algorithm: Algorithm,
+    /// The claim that tells what its owner may do.
+    pub roles_claim: String,
+    /// What a value of that claim means here; a value that is the word for a role means it.
+    pub roles: BTreeMap<String, Role>,
+    /// The claim that tells its workspaces; without one it is for all.
+    pub workspaces_claim: Option<String>,
+}
+
+/// Knows callers by what their provider says of them.
+#[derive(Debug)]
+pub struct IdentityProvider {
+    rules: IdentityRules,
+    validation: Validation,
+    keys: ArcSwap<HashMap<String, DecodingKey>>,
+    /// Told when a token names a key that is not here.
+    lacks_key: Notify,
+    /// Tokens whose signature was right, by their digests.
+    checked: Mutex<HashMap<[u8; 32], CheckedToken>>,
+}
+
+#[derive(Debug, Clone)]
+struct CheckedToken {
+    grant: Arc<Grant>,
+    expires_at: Timestamp,
+}
+
+impl IdentityProvider {
+    /// One whose keys are told by [`Self::set_keys`].
+    #[must_use]
+    pub fn new(rules: IdentityRules) -> Arc<Self> {
+        signatures::install();
+        let mut validation = Validation::new(rules.algorithm);
+        validation.set_audience(&[&rules.audience]);
+        validation.set_issuer(&[&rules.issuer]);
+        validation.set_required_spec_claims(&["exp", "aud", "iss"]);
+        // Times are held against the node's clock.
+        validation.validate_exp = false;
+        Arc::new(Self {
+            rules,
+            validation,
+            keys: ArcSwap::default(),
+            lacks_key: Notify::new(),
+            checked: Mutex::default(),
+        })
+    }
+
+    /// Takes over what the provider publishes as its keys; answers how many can be used.
+    ///
+    /// # Errors
+    /// When the text is no set of keys, or none of them can be used.
+    pub fn set_keys(&self, text: &str) -> Result<usize, String> {
+        let set: JwkSet = serde_json::from_str(text)
+            .map_err(|error| format!("invalid key set (JWKS): {error}"))?;
+        let keys = set.keys.iter().filter_map(|key| {
+            let id = key.common.key_id.clone().unwrap_or_default();
+            let decoding = DecodingKey::from_jwk(key).ok()?;
+            (decoding.family() == self.rules.algorithm.family()).then_some((id, decoding))
+        });
+        let keys: HashMap<String, DecodingKey> = keys.collect();
+        if keys.is_empty() {
+            let algorithm = self.rules.algorithm;
+            return Err(format!("the key set has no key for {algorithm:?}"));
+        }
+        let n_keys = keys.len();
+        self.keys.store(Arc::new(keys));
+        // A key that was taken back speaks for nobody any more.
+        self.checked.lock().clear();
+        Ok(n_keys)
+    }
+
+    /// Completes when a token names a key that is not here.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn lacks_key(&self) {
+        self.lacks_key.notified().await;
+    }
+
+    /// What the owner of a token may do.
+    pub fn grant(&self, token: &str, now: Timestamp) -> Result<Arc<Grant>, ServerError> {
+        let digest = Sha256::digest(token.as_bytes()).into();
+        let checked = self.checked.lock().get(&digest).cloned();
+        let checked = match checked {
+            Some(checked) => checked,
+            None => {
+                let checked = self.check(token, now)?;
+                let mut remembered = self.checked.lock();
+                if remembered.len() >= JWTS_REMEMBERED_MAX {
+                    remembered.clear();
+                }
+                remembered.insert(digest, checked.clone());
+                checked
+            }
+        };
+        if now.unix_ms() - JWT_CLOCK_DIFFERENCE_MS >= checked.expires_at.unix_ms() {
+            return refused("the token has expired: sign in again");
+        }
+        Ok(checked.grant)
+    }
+
+    fn check(&self, token: &str, now: Timestamp) -> Result<CheckedToken, ServerError> {
+        let Ok(header) = decode_header(token) else {
+            return refused("the credential is neither a token of this cluster nor a JWT");
+        };
+        let keys = self.keys.load();
+        let key = header.kid.unwrap_or_default();
+        let Some(key) = keys.get(&key) else {
+            self.lacks_key.notify_one();
+            return refused(
+                "the token is signed by an unknown key: if the provider has just rotated its keys, try again in a minute",
+            );
+        };
+        let claims = match decode::<Map<String, Value>>(token, key, &self.validation) {
+            Ok(decoded) => decoded.claims,
+            Err(error) => return refused(&format!("the token was rejected: {error}")),
+        };
+        let instant = |claim: &str| {
+            let seconds = claims.get(claim)?.as_f64()?;
+            #[expect(clippy::cast_possible_truncation, reason = "bounds are saturated")]
+            let ms = (seconds * 1_000.0) as i64;
+            Some(Timestamp::from_unix_ms(ms))
+        };
+        let Some(expires_at) = instant("exp") else {
+            return refused("the token has no expiry time");
+        };
+        let begins_at = instant("nbf").map_or(0, Timestamp::unix_ms);
+        if begins_at > now.unix_ms() + JWT_CLOCK_DIFFERENCE_MS {
+            return refused("the token is not valid yet");
+        }
+        let grant = Arc::new(self.grant_of(&claims)?);
+        Ok(CheckedToken { grant, expires_at })
+    }
+
+    fn grant_of(&self, claims: &Map<String, Value>) -> Result<Grant, ServerError> {
+        let rules = &self.rules;
+        let roles: BTreeSet<Role> = words_of(claims.get(&rules.roles_claim))
+            .into_iter()
+            .filter_map(|word| {
+                let known = rules.roles.get(word).copied();
+                known.or_else(|| role_of(word))
+            })
+            .collect();
+        let workspaces = match &rules.workspaces_claim {
+            None => Workspaces::All,
+            Some(claim) => {
+                let named = words_of(claims.get(claim)).into_iter();
+                let named: BTreeSet<WorkspaceId> = named
+                    .filter_map(|name| WorkspaceId::new(name).ok())
+                    .collect();
+                if named.is_empty() {
+                    return Err(ServerError::Forbidden {
+                        reason: format!("the token's claim `{claim}` names no workspace"),
+                    });
+                }
+                Workspaces::Only(Arc::new(named))
+            }
+        };
+        let name = claims.get("sub").and_then(Value::as_str);
+        let name = name.unwrap_or("a caller without a name");
+        Ok(Grant {
+            id: format!("{} {name}", rules.issuer),
+            name: name.to_owned(),
+            roles,
+            workspaces,
+        })
+    }
+}
+
+/// A role by the word for it.
+#[must_use]
+pub fn role_of(word: &str) -> Option<Role> {
+    let role = Role::from_str_name(&format!("ROLE_{}", word.to_uppercase()))?;
+    (role != Role::Unspecified).then_some(role)
+}
+
+/// The values of a claim: a list of texts, or one text with spaces between them.
+fn words_of(claim: Option<&Value>) -> Vec<&str> {
+    match claim {
+        Some(Value::Array(values)) => values.iter().filter_map(Value::as_str).collect(),
+        Some(Value::String(text)) => text.split_whitespace().collect(),
+        Some(_) | None => Vec::new(),
+    }
+}
+
+fn refused<T>(reason: &str) -> Result<T, ServerError> {
+    let reason = reason.to_owned();
+    Err(ServerError::Unauthenticated { reason })
+}
+
+#[cfg(test)]
+mod tests;

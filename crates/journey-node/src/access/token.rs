@@ -1,0 +1,136 @@
+//! A token: its text, which only its owner has, and what the cluster keeps of it.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use data_encoding::HEXLOWER;
+use journey_proto::v1 as wire;
+use journey_proto::v1::Role;
+use journey_types::{Timestamp, WorkspaceId};
+use journey_wire::timestamp_to_wire;
+use serde::{Deserialize, Serialize};
+
+use super::grant::Grant;
+use super::secret::SecretDigest;
+
+/// What a token begins with, so that whoever looks for secrets in texts finds it.
+const PREFIX: &str = "jd_";
+/// Random bytes of its id and of its secret.
+const ID_SIZE_BYTES: usize = 6;
+const SECRET_SIZE_BYTES: usize = 32;
+
+/// Takes `jd_<id>_<secret>` apart.
+pub fn split(text: &str) -> Option<(&str, &str)> {
+    text.strip_prefix(PREFIX)?.split_once('_')
+}
+
+/// A token that the cluster knows.
+#[derive(Debug, Clone)]
+pub struct Token {
+    pub id: String,
+    digest: SecretDigest,
+    created_at: Timestamp,
+    expires_at: Option<Timestamp>,
+    grant: Arc<Grant>,
+}
+
+/// Its durable form, in the value of a setting.
+#[derive(Debug, Serialize, Deserialize)]
+struct TokenRecord {
+    name: String,
+    digest: String,
+    roles: Vec<i32>,
+    workspaces: Vec<String>,
+    created_at_ms: i64,
+    expires_at_ms: Option<i64>,
+}
+
+/// Random text of so many bytes.
+fn random_hex<const N: usize>() -> String {
+    let mut bytes = [0_u8; N];
+    rand::fill(&mut bytes);
+    HEXLOWER.encode(&bytes)
+}
+
+impl Token {
+    /// A new one, with its text.
+    pub fn new(
+        mut grant: Grant,
+        created_at: Timestamp,
+        expires_at: Option<Timestamp>,
+    ) -> (Self, String) {
+        let id = random_hex::<ID_SIZE_BYTES>();
+        let secret = random_hex::<SECRET_SIZE_BYTES>();
+        grant.id.clone_from(&id);
+        let text = format!("{PREFIX}{id}_{secret}");
+        let token = Self {
+            id,
+            digest: SecretDigest::of(&secret),
+            created_at,
+            expires_at,
+            grant: Arc::new(grant),
+        };
+        (token, text)
+    }
+
+    pub(super) fn has_secret(&self, secret: &str) -> bool {
+        self.digest.is_of(secret)
+    }
+
+    pub(super) fn has_expired(&self, now: Timestamp) -> bool {
+        self.expires_at.is_some_and(|at| now >= at)
+    }
+
+    pub fn grant(&self) -> Arc<Grant> {
+        Arc::clone(&self.grant)
+    }
+
+    pub(super) fn to_record(&self) -> String {
+        let record = TokenRecord {
+            name: self.grant.name.clone(),
+            digest: self.digest.to_hex(),
+            roles: self.grant.roles.iter().map(|role| *role as i32).collect(),
+            workspaces: self.grant.workspaces.list(),
+            created_at_ms: self.created_at.unix_ms(),
+            expires_at_ms: self.expires_at.map(Timestamp::unix_ms),
+        };
+        serde_json::to_string(&record).expect("texts and numbers are JSON")
+    }
+
+    /// `None` for what no release has written.
+    pub(super) fn of_record(id: &str, record: &str) -> Option<Self> {
+        let record: TokenRecord = serde_json::from_str(record).ok()?;
+        let workspaces: Result<BTreeSet<WorkspaceId>, _> =
+            record.workspaces.iter().map(WorkspaceId::new).collect();
+        let workspaces = workspaces.ok()?;
+        let grant = Grant {
+            id: id.to_owned(),
+            name: record.name,
+            // A role of a later release is none here: it gives nothing.
+            roles: record
+                .roles
+                .into_iter()
+                .filter_map(|role| Role::try_from(role).ok())
+                .collect(),
+            workspaces: workspaces.into(),
+        };
+        Some(Self {
+            id: id.to_owned(),
+            digest: SecretDigest::from_hex(&record.digest)?,
+            created_at: Timestamp::from_unix_ms(record.created_at_ms),
+            expires_at: record.expires_at_ms.map(Timestamp::from_unix_ms),
+            grant: Arc::new(grant),
+        })
+    }
+
+    pub fn to_wire(&self) -> wire::Token {
+        wire::Token {
+            id: self.id.clone(),
+            name: self.grant.name.clone(),
+            roles: self.grant.roles.iter().map(|role| *role as i32).collect(),
+            workspaces: self.grant.workspaces.list(),
+            created_at: Some(timestamp_to_wire(self.created_at)),
+            expires_at: self.expires_at.map(timestamp_to_wire),
+        }
+    }
+}

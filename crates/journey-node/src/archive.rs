@@ -1,0 +1,44 @@
+//! Access to the event archives of this node.
+
+pub mod backfill_requests;
+pub(crate) mod paced_reader;
+
+use std::sync::Arc;
+
+use journey_archive::Archive;
+use journey_partition::PartitionHandle;
+use journey_types::Lsn;
+
+use crate::error::ServerError;
+use crate::node::Node;
+
+/// The archive of a partition that is led here, once it reaches that entry or all that was
+/// acknowledged.
+pub async fn archive_of(
+    node: &Node,
+    handle: &PartitionHandle,
+    through: Option<Lsn>,
+) -> Result<Arc<Archive>, ServerError> {
+    let partition = handle.partition();
+    if !node.archives().are_kept() {
+        let reason = format!(
+            "the event archive is off: archive.retention is 0 on the node that leads partition {partition}"
+        );
+        return Err(ServerError::Precondition { reason });
+    }
+    let archive = node.archives().get(partition);
+    let archive = archive.ok_or_else(|| node.not_leader(partition))?;
+    if through.is_none_or(|through| archive.end() < through) {
+        let proven = handle.prove_leadership().await;
+        proven.map_err(|refusal| ServerError::Unavailable {
+            reason: refusal.to_string(),
+        })?;
+    }
+    if archive.is_fetching() && !node.routes().is_alone() {
+        let reason = format!(
+            "the leader of partition {partition} is fetching its event archive from other replicas"
+        );
+        return Err(ServerError::Unavailable { reason });
+    }
+    Ok(archive)
+}

@@ -1,0 +1,26 @@
+//! Appends entries to the audit log.
+
+use journey_consensus::AuditNote;
+
+use crate::error::ServerError;
+use crate::node::{Node, within};
+
+impl Node {
+    /// Adds an entry to the chain.
+    pub async fn record(&self, note: AuditNote) -> Result<(), ServerError> {
+        let recorded = within(self.answer_max(), self.metadata().audit(note)).await;
+        match recorded {
+            Some(Ok(())) => Ok(()),
+            Some(Err(error)) => Err(unrecorded(&error.to_string())),
+            None => Err(unrecorded("the metadata group does not answer")),
+        }
+    }
+}
+
+fn unrecorded(reason: &str) -> ServerError {
+    ServerError::Unavailable {
+        reason: format!(
+            "the request was rejected because it cannot be recorded in the audit log: {reason}"
+        ),
+    }
+}

@@ -1,0 +1,5 @@
+//! Reaches any customer from any node, and follows erasures.
+
+pub mod backup_erasure;
+pub mod erased;
+pub mod relay;

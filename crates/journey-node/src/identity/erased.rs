@@ -1,0 +1,39 @@
+//! Lists the erased customers of a partition that this node leads.
+
+use std::sync::Arc;
+
+use journey_partition::{Erasures, PartitionHandle};
+use journey_proto::v1 as wire;
+
+use crate::error::{ServerError, internal};
+use crate::limits::PAGE_SIZE_MAX;
+
+pub async fn found_in(handle: PartitionHandle) -> Result<Arc<Erasures>, ServerError> {
+    let found = tokio::task::spawn_blocking(move || handle.erasures()).await;
+    found.map_err(internal)?.map_err(internal)
+}
+
+/// Some of those who were erased from a partition that is led here.
+pub(super) async fn page(
+    handle: PartitionHandle,
+    request: &wire::RelayRequest,
+) -> Result<wire::RelayResponse, ServerError> {
+    let found = found_in(handle).await?;
+    let since = found
+        .customers()
+        .filter(|it| it.at.unix_ms() >= request.since_ms);
+    let page = since
+        .skip(usize::try_from(request.skip).unwrap_or(usize::MAX))
+        .take(PAGE_SIZE_MAX);
+    let erased = page.map(|it| wire::ErasedIdentifier {
+        workspace: it.customer.workspace.to_string(),
+        customer_id: it.customer.customer.to_string(),
+        through: it.through.get(),
+        at_ms: it.at.unix_ms(),
+        disowned_by: it.disowned_by.map(|id| id.to_string()).unwrap_or_default(),
+    });
+    Ok(wire::RelayResponse {
+        erased: erased.collect(),
+        ..Default::default()
+    })
+}

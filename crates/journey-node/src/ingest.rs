@@ -1,0 +1,67 @@
+//! Validates events and submits each to the partition of its customer.
+
+pub mod batch;
+pub mod forward;
+pub mod lanes;
+pub mod numbered;
+pub mod results;
+mod route;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use journey_customer::IngestMode;
+use journey_proto::v1 as wire;
+use journey_types::PartitionId;
+use journey_wire::customer_of;
+use tonic::Status;
+
+use self::batch::{Batch, Routing};
+use crate::error::ServerError;
+use crate::node::Node;
+use crate::router::scope::RequestScope;
+
+/// The partitions of the events' customers.
+pub fn partitions_of(node: &Node, events: &[wire::CustomerEvent]) -> BTreeSet<PartitionId> {
+    let customers = events.iter().filter_map(|event| customer_of(event).ok());
+    customers
+        .map(|customer| node.partition_of(&customer))
+        .collect()
+}
+
+/// A mode that this node does not know is refused: taken as another, events would send what they
+/// must not.
+pub fn mode_of(mode: i32) -> Result<IngestMode, ServerError> {
+    match wire::IngestMode::try_from(mode) {
+        Ok(wire::IngestMode::History) => Ok(IngestMode::History),
+        Ok(wire::IngestMode::Unspecified | wire::IngestMode::Live) => Ok(IngestMode::Live),
+        Err(_) => {
+            let text = format!("{mode} is not an ingest mode; use LIVE (1) or HISTORY (2)");
+            Err(ServerError::invalid("mode", text))
+        }
+    }
+}
+
+/// Ingests one batch and returns one result for each event. With `in_order`, a temporary failure
+/// also rejects the later events of the same partition.
+///
+/// # Errors
+/// When the request is invalid, or the whole batch is rejected.
+pub async fn ingest(
+    node: &Arc<Node>,
+    scope: &RequestScope,
+    request: wire::IngestRequest,
+    in_order: bool,
+) -> Result<Vec<wire::EventResult>, Status> {
+    let mode = mode_of(request.mode)?;
+    let routing = Routing::Single { scope, in_order };
+    let pass = node.pass(|| partitions_of(node, &request.events)).await;
+    let batch = Batch::submit(node, request.events, mode, routing)?;
+    drop(pass);
+    if let Some(refused) = batch.refused_as_a_whole() {
+        node.metrics()
+            .shed(refused.reason(), batch.n_events() as u64);
+        return Err(refused.into());
+    }
+    batch.finish(node).await
+}

@@ -1,0 +1,300 @@
+//! One batch of events: taken apart by partition, each share decided here or sent on to its leader,
+//! put together again.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+
+use futures::future::FutureExt as _;
+use journey_customer::{Command, IngestMode};
+use journey_model::{Catalog, SENTIMENT};
+use journey_partition::{Answer, Refusal, SubmissionOrder};
+use journey_proto::v1 as wire;
+use journey_proto::v1::event_result::Status as EventStatus;
+use journey_types::{CustomerEvent, PartitionId, StoredFormat, Timestamp};
+use journey_wire::customer_of;
+use tokio::time::Instant;
+use tonic::Status;
+
+use super::forward::{ForwardedEvents, forward};
+use super::lanes::StreamLanes;
+use super::results::{event_result, failed_as, rejected, warnings_of};
+use super::route::{Route, current_route};
+use crate::access::grant::Workspaces;
+use crate::convert::{event_from_wire, workspace_id};
+use crate::error::ServerError;
+use crate::limits::EVENTS_PER_BATCH_MAX;
+use crate::node::{Commands, Node};
+use crate::router::scope::RequestScope;
+use crate::routes::Leader;
+use crate::shares::SharesUnderWay;
+
+/// Said of an accepted event that names two ids of one customer.
+const NOT_MERGED_YET: &str = "not_merged_yet";
+
+/// How the shares of a batch are routed.
+#[derive(Debug)]
+pub enum Routing<'w> {
+    /// Each by itself; in order after failures, where that is asked for.
+    Single {
+        scope: &'w RequestScope,
+        in_order: bool,
+    },
+    /// In the order of a stream.
+    Stream(&'w mut StreamLanes),
+}
+
+impl Routing<'_> {
+    /// Refuses an event of a workspace that the caller's token is not for.
+    fn admit(&self, event: &wire::CustomerEvent) -> Result<(), ServerError> {
+        let workspaces = match self {
+            Self::Single { scope, .. } => &scope.workspaces,
+            Self::Stream(lanes) => lanes.workspaces(),
+        };
+        if *workspaces == Workspaces::All {
+            return Ok(());
+        }
+        // One that is no workspace is refused below, for that.
+        workspace_id(&event.workspace).map_or(Ok(()), |workspace| workspaces.admit(&workspace))
+    }
+}
+
+/// A submitted batch: what is known already, and the shares that are still out.
+pub struct Batch {
+    results: Vec<wire::EventResult>,
+    under_way: SharesUnderWay<'static, wire::EventResult>,
+}
+
+/// Events by where they go.
+#[derive(Default)]
+struct Sorted {
+    here: BTreeMap<PartitionId, (Vec<usize>, Commands)>,
+    there: BTreeMap<Leader, (Vec<usize>, ForwardedEvents)>,
+}
+
+impl fmt::Debug for Batch {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("Batch")
+    }
+}
+
+impl Batch {
+    /// Checks the events and submits them, by partition, in order. Returns without waiting.
+    #[tracing::instrument(level = "debug", name = "ingest", skip_all, fields(n_events = events.len()))]
+    pub fn submit(
+        node: &Arc<Node>,
+        events: Vec<wire::CustomerEvent>,
+        mode: IngestMode,
+        mut routing: Routing<'_>,
+    ) -> Result<Self, ServerError> {
+        if events.is_empty() || events.len() > EVENTS_PER_BATCH_MAX {
+            let n_events = events.len();
+            let text =
+                format!("contains {n_events} events, 1 to {EVENTS_PER_BATCH_MAX} are allowed");
+            return Err(ServerError::invalid("events", text));
+        }
+        let mut results = vec![wire::EventResult::default(); events.len()];
+        let sorted = sort(node, events, mode, (&mut routing, &mut results));
+        let mut under_way = SharesUnderWay::begin();
+        for (partition, (positions, commands)) in sorted.here {
+            let (order, guard) = match &mut routing {
+                Routing::Single { in_order, .. } => {
+                    let order = in_order.then(SubmissionOrder::default);
+                    (order, None)
+                }
+                Routing::Stream(lanes) => {
+                    let (order, guard) = lanes.submitted_here(partition, &commands);
+                    (Some(order), Some(guard))
+                }
+            };
+            let (partition_id, n_events) = (partition.get(), commands.len());
+            tracing::debug!(partition_id, n_events, "events submitted");
+            let submitted = node.submit(partition, commands, order);
+            under_way.submitted((partition, positions), submitted, guard);
+        }
+        for (leader, (positions, forwarded)) in sorted.there {
+            let (node_id, n_events) = (leader.node.get(), positions.len());
+            tracing::debug!(to = node_id, n_events, "events forwarded");
+            let answers = match &mut routing {
+                Routing::Single { in_order, .. } => {
+                    forward(Arc::clone(node), leader, forwarded, (mode, *in_order)).boxed()
+                }
+                Routing::Stream(lanes) => lanes.submitted_there(leader, forwarded, mode),
+            };
+            under_way.sent_on(positions, answers);
+        }
+        Ok(Self { results, under_way })
+    }
+
+    /// When every event was refused at the door for load or disk: the one refusal to answer instead
+    /// of a result for each.
+    pub fn refused_as_a_whole(&self) -> Option<ServerError> {
+        self.under_way.refused_as_a_whole(self.results.len())
+    }
+
+    pub const fn n_events(&self) -> usize {
+        self.results.len()
+    }
+
+    pub const fn begun(&self) -> Instant {
+        self.under_way.begun()
+    }
+
+    /// Waits for every share and puts the results in the order of the batch.
+    ///
+    /// # Errors
+    /// What another node said to the whole batch, where all of it went there.
+    pub async fn finish(self, node: &Node) -> Result<Vec<wire::EventResult>, Status> {
+        let Self {
+            mut results,
+            under_way,
+        } = self;
+        let is_one_call = under_way.is_one_call(results.len());
+        let mut failure = None;
+        let answered = |result: &mut wire::EventResult, partition, answer| {
+            answer_event(node, result, (partition, answer));
+        };
+        let failed = |result: &mut wire::EventResult, status: &Status| {
+            *result = failed_as(status);
+            failure.get_or_insert_with(|| status.clone());
+        };
+        under_way
+            .finish(node.answer_max(), &mut results, answered, failed)
+            .await;
+        match failure {
+            Some(status) if is_one_call => Err(status),
+            Some(_) | None => Ok(results),
+        }
+    }
+}
+
+/// Puts a partition's answer in the place of what is noted of the event.
+pub(super) fn answer_event(
+    node: &Node,
+    result: &mut wire::EventResult,
+    (partition, answer): (PartitionId, Answer),
+) {
+    let mut leader = None;
+    if let Answer::Refused(refusal) = &answer {
+        node.metrics().shed(refusal.code(), 1);
+        // It led until just now: who does may be known already.
+        if matches!(refusal, Refusal::NotLeader) {
+            leader = node.routes().leader_elsewhere(partition);
+        }
+    }
+    let noted = std::mem::replace(result, event_result(node.origin(), partition, answer));
+    if let Some(leader) = leader {
+        result.leader_address = leader.address;
+    }
+    if result.status() != EventStatus::Accepted {
+        return;
+    }
+    result.warnings = noted.warnings;
+    if noted.reason == NOT_MERGED_YET {
+        result.reason = noted.reason;
+        result.message = "accepted, not merged yet".to_owned();
+    }
+}
+
+/// Puts each event where it goes; what is refused at once has its result.
+fn sort(
+    node: &Node,
+    events: Vec<wire::CustomerEvent>,
+    mode: IngestMode,
+    (routing, results): (&mut Routing<'_>, &mut [wire::EventResult]),
+) -> Sorted {
+    let received_at = node.now();
+    let catalog = node.catalog();
+    let is_alone = node.routes().is_alone();
+    let mut chosen: BTreeMap<PartitionId, Route> = BTreeMap::new();
+    let mut sorted = Sorted::default();
+    for (position, event) in events.into_iter().enumerate() {
+        if let Err(refused) = routing.admit(&event) {
+            results[position] = rejected(refused.reason(), refused.to_string(), false);
+            continue;
+        }
+        // An event whose customer does not read is refused below, as one that is decided here is.
+        if !is_alone && let Ok(customer) = customer_of(&event) {
+            let partition = node.partition_of(&customer);
+            let route = chosen
+                .entry(partition)
+                .or_insert_with(|| route_of(node, routing, partition, &event));
+            match route {
+                Route::Here => {}
+                Route::There(leader) => {
+                    let (positions, forwarded) = sorted.there.entry(leader.clone()).or_default();
+                    positions.push(position);
+                    forwarded.push(partition, event);
+                    continue;
+                }
+                Route::Refused(refusal, message, leader) => {
+                    let mut result = rejected(refusal.code(), message.clone(), true);
+                    result.leader_address.clone_from(leader);
+                    results[position] = result;
+                    continue;
+                }
+            }
+        }
+        match checked(event, received_at, &catalog) {
+            Ok(event) => {
+                if is_left_apart(&event, &catalog) {
+                    // Joined with the answer, if that is `accepted`.
+                    results[position].reason = NOT_MERGED_YET.to_owned();
+                }
+                results[position].warnings = warnings_of(&event, &catalog);
+                let partition = node.partition_of(&event.customer);
+                let share = sorted.here.entry(partition).or_default();
+                share.0.push(position);
+                share
+                    .1
+                    .push((event.customer.clone(), Command::ingest(event, mode)));
+            }
+            Err((code, message)) => results[position] = rejected(code, message, false),
+        }
+    }
+    sorted
+}
+
+/// Where the events of a partition go, of which this is the first in the batch.
+fn route_of(
+    node: &Node,
+    routing: &mut Routing<'_>,
+    partition: PartitionId,
+    first: &wire::CustomerEvent,
+) -> Route {
+    match routing {
+        Routing::Single { scope, .. } => current_route(node, scope, partition),
+        Routing::Stream(lanes) => lanes.route_of(partition, first),
+    }
+}
+
+/// Whether it names another identifier that is not merged by it.
+fn is_left_apart(event: &CustomerEvent, catalog: &Catalog) -> bool {
+    let by_rules = || {
+        catalog
+            .within(&event.customer.workspace)
+            .identity
+            .leaves_unmerged(event)
+    };
+    event.other_identifier().is_some()
+        && (catalog.stored_format < StoredFormat::IDENTITIES || by_rules())
+}
+
+/// An event as it is taken in; else the code and the words of its refusal.
+pub fn checked(
+    event: wire::CustomerEvent,
+    received_at: Timestamp,
+    catalog: &Catalog,
+) -> Result<CustomerEvent, (&'static str, String)> {
+    let mut event =
+        event_from_wire(event, received_at).map_err(|fault| (fault.code, fault.message))?;
+    let catalog = catalog.within(&event.customer.workspace);
+    catalog
+        .schemas
+        .conform(&mut event)
+        .map_err(|refusal| ("schema_refused", refusal.to_string()))?;
+    if let Some(score) = catalog.policies.care.sentiment_of(&event) {
+        event.properties.insert(SENTIMENT.to_owned(), score);
+    }
+    Ok(event)
+}

@@ -1,0 +1,162 @@
+//! Events that their producer numbers: checked as all others, and submitted with their positions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::future::FutureExt as _;
+use journey_customer::{Command, Rejection};
+use journey_partition::{Answer, Refusal, SubmissionOrder};
+use journey_proto::v1 as wire;
+use journey_proto::v1::producer_service_client::ProducerServiceClient;
+use journey_types::{PartitionId, StoredFormat, Taken};
+use journey_wire::customer_of;
+use tonic::Status;
+
+use super::batch::{answer_event, checked};
+use super::mode_of;
+use super::results::{failed_as, rejected, warnings_of};
+use super::route::{Route, current_route};
+use crate::error::ServerError;
+use crate::limits::EVENTS_PER_BATCH_MAX;
+use crate::node::{Commands, Node};
+use crate::producers::convert::{position_from_wire, producer_id};
+use crate::router::scope::{RequestScope, peer_request};
+use crate::routes::Leader;
+use crate::shares::SharesUnderWay;
+
+/// Places in the request, their partitions, their events.
+type ShareThere = (Vec<usize>, BTreeSet<PartitionId>, Vec<wire::NumberedEvent>);
+
+/// Events by where they go, each share with its places in the request.
+#[derive(Default)]
+struct Sorted {
+    here: BTreeMap<PartitionId, (Vec<usize>, Commands, Vec<Taken>)>,
+    there: BTreeMap<Leader, ShareThere>,
+}
+
+/// One result for each event. Without `retry` it is final, or says `PRODUCER_REFUSED`.
+pub async fn produce(
+    node: &Node,
+    scope: &RequestScope,
+    request: wire::ProduceRequest,
+) -> Result<Vec<wire::EventResult>, Status> {
+    node.must_store(StoredFormat::PRODUCERS)?;
+    let n_events = request.events.len();
+    if !(1..=EVENTS_PER_BATCH_MAX).contains(&n_events) {
+        let text = format!("contains {n_events} events, 1 to {EVENTS_PER_BATCH_MAX} are allowed");
+        return Err(ServerError::invalid("events", text).into());
+    }
+    let partitions = || {
+        request
+            .events
+            .iter()
+            .filter_map(|it| partition_of(node, it))
+    };
+    let pass = node.pass(|| partitions().collect()).await;
+    let (producer, mode) = (request.producer.clone(), request.mode);
+    let mut results = vec![wire::EventResult::default(); n_events];
+    let sorted = sort(node, scope, request, &mut results)?;
+    let mut under_way = SharesUnderWay::begin();
+    for (partition, (positions, commands, numbers)) in sorted.here {
+        let order = SubmissionOrder::numbered(numbers.into());
+        let submitted = node.submit(partition, commands, Some(order));
+        under_way.submitted((partition, positions), submitted, None);
+    }
+    drop(pass);
+    for (leader, (positions, partitions, events)) in sorted.there {
+        let share = wire::ProduceRequest {
+            producer: producer.clone(),
+            events,
+            mode,
+        };
+        let sent = async move {
+            let call = |channel| {
+                let request = peer_request(share.clone(), &[]);
+                async move { ProducerServiceClient::new(channel).produce(request).await }
+            };
+            let answered = node.try_forward(&leader, &partitions, &call).await?;
+            Ok(answered.results)
+        };
+        under_way.sent_on(positions, sent.boxed());
+    }
+    let answered = |result: &mut wire::EventResult, partition, answer: Answer| {
+        let may_pass = may_pass(&answer);
+        answer_event(node, result, (partition, answer));
+        result.retry = may_pass.unwrap_or(result.retry);
+    };
+    // What is wrong with a call says nothing of its events.
+    let failed = |result: &mut wire::EventResult, status: &Status| {
+        *result = failed_as(status);
+        result.retry = true;
+    };
+    under_way
+        .finish(node.answer_max(), &mut results, answered, failed)
+        .await;
+    Ok(results)
+}
+
+/// Where a producer, which can go on only behind a final answer, must hear otherwise than a caller.
+const fn may_pass(answer: &Answer) -> Option<bool> {
+    match answer {
+        // For days, and for one customer alone.
+        Answer::Rejected(Rejection::TooManyEventIds { .. } | Rejection::QuarantineFull) => {
+            Some(false)
+        }
+        Answer::Refused(Refusal::Stopped { .. }) => Some(true),
+        Answer::Done { .. } | Answer::Rejected(_) | Answer::Refused(_) => None,
+    }
+}
+
+fn partition_of(node: &Node, numbered: &wire::NumberedEvent) -> Option<PartitionId> {
+    let customer = customer_of(numbered.event.as_ref()?).ok()?;
+    Some(node.partition_of(&customer))
+}
+
+/// Puts each event where it goes; what is refused at once has its result.
+fn sort(
+    node: &Node,
+    scope: &RequestScope,
+    request: wire::ProduceRequest,
+    results: &mut [wire::EventResult],
+) -> Result<Sorted, ServerError> {
+    let (producer, mode) = (producer_id(&request.producer)?, mode_of(request.mode)?);
+    let (received_at, catalog) = (node.now(), node.catalog());
+    // One route for all events of a partition, so that none overtakes another.
+    let mut routes: BTreeMap<PartitionId, Route> = BTreeMap::new();
+    let mut sorted = Sorted::default();
+    for (position, numbered) in request.events.into_iter().enumerate() {
+        if let Some(partition) = partition_of(node, &numbered) {
+            let route = routes.entry(partition);
+            match route.or_insert_with(|| current_route(node, scope, partition)) {
+                Route::Here => {}
+                Route::There(leader) => {
+                    let share = sorted.there.entry(leader.clone()).or_default();
+                    share.0.push(position);
+                    share.1.insert(partition);
+                    share.2.push(numbered);
+                    continue;
+                }
+                Route::Refused(refusal, message, leader) => {
+                    results[position] = rejected(refusal.code(), message.clone(), true);
+                    results[position].leader_address.clone_from(leader);
+                    continue;
+                }
+            }
+        }
+        match checked(numbered.event.unwrap_or_default(), received_at, &catalog) {
+            Ok(event) => {
+                results[position].warnings = warnings_of(&event, &catalog);
+                let customer = event.customer.clone();
+                let share = sorted.here.entry(node.partition_of(&customer)).or_default();
+                share.0.push(position);
+                share.1.push((customer, Command::ingest(event, mode)));
+                share.2.push(Taken {
+                    producer: producer.clone(),
+                    source_partition: numbered.track,
+                    position: position_from_wire(numbered.position),
+                });
+            }
+            Err((code, message)) => results[position] = rejected(code, message, false),
+        }
+    }
+    Ok(sorted)
+}

@@ -1,0 +1,71 @@
+//! Leaderships on their way: a command that comes meanwhile waits a moment instead of failing.
+//!
+//! ```text
+//!   request ─► pass ─ who decides is known ──► submitted, or sent on ─► the pass is let go of
+//!               └──── nobody does at the moment: waits until somebody does, up to a bound
+//!   hand-over ─► begin: no passes for that partition ─► its leader steps down ─► another one leads ─► end
+//! ```
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use journey_types::PartitionId;
+use parking_lot::Mutex;
+use tokio::sync::{OwnedRwLockReadGuard, RwLock};
+use tokio::time::Instant;
+
+/// The partitions whose leadership this node transfers now. Clones are the same set.
+#[derive(Debug, Clone, Default)]
+pub struct LeadershipTransfers {
+    pub moving: Arc<RwLock<BTreeSet<PartitionId>>>,
+    /// Since when a partition has been without a leader.
+    pub(crate) leaderless: Arc<Mutex<BTreeMap<PartitionId, Instant>>>,
+}
+
+/// Held from the look at who decides until the commands are on their way there.
+pub(crate) type Pass = OwnedRwLockReadGuard<BTreeSet<PartitionId>>;
+
+/// A leadership that is being transferred. Dropping it ends the wait of whoever waits for it.
+#[derive(Debug)]
+pub struct LeadershipTransfer {
+    leadership_transfers: LeadershipTransfers,
+    partition: PartitionId,
+}
+
+impl LeadershipTransfers {
+    /// From now on commands for this partition wait. Those that had their pass are submitted when
+    /// it returns.
+    ///
+    /// # Cancel safety
+    /// Safe: nothing waits.
+    pub async fn begin(&self, partition: PartitionId) -> LeadershipTransfer {
+        self.moving.write().await.insert(partition);
+        LeadershipTransfer {
+            leadership_transfers: self.clone(),
+            partition,
+        }
+    }
+
+    /// Changes the routes while nobody holds a pass: who has found a leader for each partition still
+    /// finds it when the commands are sent.
+    ///
+    /// # Cancel safety
+    /// Safe: nothing has changed.
+    pub async fn between_passes(&self, change: impl FnOnce()) {
+        let _none_held = self.moving.write().await;
+        change();
+    }
+}
+
+impl Drop for LeadershipTransfer {
+    fn drop(&mut self) {
+        let partition = self.partition;
+        // Passes are held for a moment only.
+        if let Ok(mut moving) = self.leadership_transfers.moving.try_write() {
+            moving.remove(&partition);
+            return;
+        }
+        let moving = Arc::clone(&self.leadership_transfers.moving);
+        tokio::spawn(async move { moving.write().await.remove(&partition) });
+    }
+}

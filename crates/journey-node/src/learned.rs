@@ -1,0 +1,45 @@
+//! Collects the learned models of all partitions.
+
+use journey_codec::decode_counts;
+use journey_customer::Learned;
+use journey_partition::PartitionHandle;
+use journey_proto::v1 as wire;
+use journey_proto::v1::decision_service_client::DecisionServiceClient;
+use journey_types::JourneyId;
+use tonic::Status;
+
+use crate::error::internal;
+use crate::limits::LEARNED_SIZE_BYTES_MAX;
+use crate::node::Node;
+use crate::router::scope::RequestScope;
+
+pub async fn gather(node: &Node) -> Result<Learned, Status> {
+    let scatter = node.scatter(&RequestScope::default()).await?;
+    let mut parts: Vec<_> = scatter
+        .here
+        .iter()
+        .flat_map(PartitionHandle::learned_sums)
+        .collect();
+    let call = |channel, request| async {
+        DecisionServiceClient::new(channel)
+            .max_decoding_message_size(LEARNED_SIZE_BYTES_MAX)
+            .get_sums(request)
+            .await
+    };
+    for (subject, counts) in scatter
+        .ask(node, &wire::GetSumsRequest {}, call)
+        .await?
+        .into_iter()
+        .flat_map(|it| it.counts)
+    {
+        let subject = JourneyId::new(subject).map_err(internal)?;
+        parts.extend(
+            decode_counts(&counts)
+                .map_err(internal)?
+                .learned
+                .into_iter()
+                .map(|(key, sums)| (subject.clone(), key, sums)),
+        );
+    }
+    Ok(Learned::of(parts))
+}

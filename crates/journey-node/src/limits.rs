@@ -1,0 +1,197 @@
+//! The limits of the node runtime, each with its reason.
+
+use std::time::Duration;
+
+/// Maximum number of events in one batch. A batch of small events stays near 100 KiB, which keeps
+/// latency even. A larger batch is rejected.
+pub const EVENTS_PER_BATCH_MAX: usize = 1_000;
+
+/// Maximum size of one request: 1,000 events of 4 KiB, or fewer with larger properties. A larger
+/// request is rejected.
+pub const REQUEST_SIZE_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// Maximum number of one stream's batches that are processed concurrently. It hides commit latency
+/// and bounds memory. At the limit, the stream applies backpressure.
+pub const STREAM_BATCHES_IN_FLIGHT_MAX: usize = 16;
+
+/// Maximum number of items on a page. A larger `page_size` is rejected.
+pub const PAGE_SIZE_MAX: usize = 1_000;
+
+/// Number of items on a page when the request specifies no `page_size`.
+pub const PAGE_SIZE_DEFAULT: usize = 100;
+
+/// Size at which a page ends early. By default, clients reject messages above 4 MiB, and the last
+/// item and the response's other fields must fit too.
+pub const PAGE_SIZE_BYTES_MAX: usize = 3 * 1024 * 1024;
+
+/// Maximum total size of the violations in one error. The response metadata carries them three
+/// times, as text and in details that encoding enlarges by a third, and clients accept 8 KiB of
+/// metadata. Further violations are only counted.
+pub const VIOLATIONS_SIZE_BYTES_MAX: usize = 1_400;
+
+/// Maximum size of the exact JSON text next to a `Struct` in a response. A customer's values take
+/// up to 1 MiB in memory and at most twice that as a `Struct`, so even the largest customer fits on
+/// a page. The text could take six times as much, so a larger text is omitted.
+pub const EXACT_TEXT_SIZE_BYTES_MAX: usize = 1024 * 1024;
+
+/// Maximum number of outcomes in one message from a worker. A larger message is rejected.
+pub const OUTCOMES_PER_MESSAGE_MAX: usize = 1_000;
+
+/// Suggested retry delay when no better estimate exists: a few commits, or one election.
+pub const RETRY_AFTER_DEFAULT: Duration = Duration::from_millis(200);
+
+/// How long a publish waits for every partition to adopt the new catalog. After that, the response
+/// lists the partitions that have not.
+pub const ADOPTION_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long a publish waits for partitions to report unused journey versions. After a timeout, the
+/// versions are kept, and the next publish asks again.
+pub const UNUSED_ASK_MAX: Duration = Duration::from_millis(300);
+
+/// How long a publish scans customers for the versions in use: enough for a few tens of thousands.
+/// With more customers, the scan continues in the background between publishes.
+pub const UNUSED_LOOK_MAX: Duration = Duration::from_millis(50);
+
+/// Ratio of sleep time to work time for that background scan, which limits it to a tenth of a core.
+pub const REST_PER_LOOK: u32 = 9;
+
+/// Maximum number of workspaces that the rate limiter tracks. A token bucket that has refilled can
+/// be evicted, so this is the number of workspaces that can send within one second. Requests from
+/// further workspaces are rejected as over the rate limit.
+pub const WORKSPACE_BUCKETS_MAX: usize = 1_024;
+
+/// Suggested retry delay for a request that must wait for other requests to finish: a few commits.
+pub const RETRY_AFTER_BUSY: Duration = Duration::from_millis(100);
+
+/// Suggested retry delay while the disk is nearly full. It is long because an operator must free
+/// space.
+pub const RETRY_AFTER_DISK: Duration = Duration::from_secs(5);
+
+/// Maximum number of attempts to write a journey control, such as a pause or stop, that conflicts
+/// with concurrent publishes. It is high because a stop must not lose to a publish. After the last
+/// attempt, the call fails with the conflict.
+pub const CONTROL_ATTEMPTS_MAX: u32 = 20;
+
+/// Number of customers that a scan reads before it yields to other tasks.
+pub const CUSTOMERS_READ_AT_ONCE: usize = 64;
+
+/// Maximum number of cached connections to other nodes: more than a cluster of 256 partitions can
+/// use. A full cache is cleared and refilled on demand.
+pub const FORWARD_CHANNELS_MAX: usize = 256;
+
+/// Timeout for connecting to another node. Within one network, a connection succeeds immediately or
+/// not at all.
+pub const FORWARD_CONNECT_MAX: Duration = Duration::from_millis(500);
+
+/// Timeout of a forwarded request. It allows for the queue of a busy partition. A request to a
+/// frozen or unreachable leader fails sooner, when that leader is replaced.
+pub const FORWARD_ANSWER_MAX: Duration = Duration::from_secs(10);
+
+/// How long a read is retried during leader changes: several elections, and no longer than a write
+/// waits. After that, the read fails as unavailable.
+pub const READ_MAX: Duration = FORWARD_ANSWER_MAX;
+
+/// Maximum delay before a read is retried. The delay ends early when the routing table changes.
+pub const READ_PAUSE: Duration = Duration::from_millis(50);
+
+/// Maximum skew of a node's clock from the cluster's median. Nodes keep their stamps within this
+/// bound. With a larger skew, the cluster is reported as degraded.
+pub const CLOCK_SKEW_MAX: Duration = Duration::from_millis(500);
+
+/// Interval between keepalive pings to another node. A frozen or unreachable node does not close
+/// its connections.
+pub const FORWARD_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Timeout of a keepalive ping. After it, the connection is closed.
+pub const FORWARD_KEEPALIVE_ANSWER_MAX: Duration = Duration::from_secs(2);
+
+/// How long a forwarded request still waits for a leader that has been replaced. A leader that
+/// transferred its leadership responds immediately. After the grace period, the request fails.
+pub const FORWARD_REPLACED_GRACE: Duration = Duration::from_millis(500);
+
+/// The same grace period for a forwarded ingest stream. The former leader passes its pending
+/// batches to the new leader, which may need this long to start.
+pub const LANE_REPLACED_GRACE: Duration = LEADERLESS_PATIENCE;
+
+/// Capacity of a forwarded ingest stream (a lane): every batch in flight on the client's stream,
+/// and as many abandoned ones. When the lane is full, forwarding a further batch fails.
+pub const LANE_BATCHES_MAX: usize = 2 * STREAM_BATCHES_IN_FLIGHT_MAX;
+
+/// How long a command waits for its partition in a multi-node cluster before the call fails.
+/// Without a quorum, it would wait forever. On a single node, a command waits for the disk without
+/// a timeout.
+pub const ANSWER_MAX: Duration = Duration::from_secs(10);
+
+/// Maximum size of a response from another node. It fits a page of 1,000 customers of a few KiB
+/// each. A larger response fails the call.
+pub const FORWARD_ANSWER_SIZE_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// Default limit for the events of `Ingest` calls that are processed concurrently: a few batches
+/// per partition, or a fraction of a second of work. Admitted calls then complete quickly, and
+/// further calls are rejected immediately.
+pub const EVENTS_IN_FLIGHT_DEFAULT: usize = 16_384;
+
+/// Default limit for the total size of those calls: a few kilobytes per event. Further calls are
+/// rejected.
+pub const INGEST_SIZE_BYTES_DEFAULT: usize = 64 * 1024 * 1024;
+
+/// Maximum share of the events in flight that one workspace can hold, so that a noisy neighbor
+/// always leaves room for others. The workspace's further calls are rejected.
+pub const WORKSPACE_SHARE_PERCENT: usize = 75;
+
+/// How long a cluster status poll waits for one node: one second to connect and two for the report.
+/// After that, the node is reported as not responding.
+pub const STATUS_POLL_ANSWER_MAX: Duration = Duration::from_secs(3);
+
+/// How long commands wait for a partition without a leader: a few elections. Once the partition has
+/// been leaderless for longer, commands are rejected immediately.
+pub const LEADERLESS_PATIENCE: Duration = Duration::from_secs(3);
+
+/// Interval between polls for a partition leader. It is short because every leadership transfer
+/// adds it to the latency of waiting requests.
+pub const LEADERLESS_PAUSE: Duration = Duration::from_millis(2);
+
+/// Maximum number of nodes that a request is forwarded to in search of the leader: the former
+/// leader, another node that knows the new leader, and the new leader. After that, the last error
+/// is returned.
+pub const FORWARD_ATTEMPTS_MAX: usize = 3;
+
+/// Maximum number of verified JWTs that are cached, each as a digest and a grant: more than a
+/// company has concurrent callers. A full cache is cleared, and signatures are verified again.
+pub const JWTS_REMEMBERED_MAX: usize = 10_000;
+
+/// Tolerated clock skew between an identity provider and a node. A JWT that is further outside its
+/// validity period is rejected.
+pub const JWT_CLOCK_DIFFERENCE_MS: i64 = 60_000;
+
+/// Maximum size of the ID that a caller gives an operation: a UUID or a few words. A longer ID is
+/// rejected.
+pub const OPERATION_ID_SIZE_BYTES_MAX: usize = 64;
+
+/// Maximum size of an operation's reason: a few sentences, which are kept with every catalog. A
+/// longer reason is rejected.
+pub const OPERATION_REASON_SIZE_BYTES_MAX: usize = 1_024;
+
+/// How long a call waits for a merge, split or erasure to complete: longer than an election, and
+/// shorter than a client's timeout. After that, the call fails as unavailable, and the change
+/// continues in the background.
+pub const IDENTITY_WAIT_MAX: Duration = Duration::from_secs(15);
+
+/// Polling interval during that wait: about the latency of a cross-partition message.
+pub const IDENTITY_LOOK_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Size of cross-partition messages at which a relay request is closed. The request still has room
+/// for a last message of the maximum size. The rest follow later.
+pub const RELAY_SIZE_BYTES_AT_ONCE: usize = 1024 * 1024;
+
+/// Maximum size of one node's model statistics in a response: about 30,000 arms with all features.
+/// With a larger response, the aggregation fails, and partitions keep their previous models.
+pub const LEARNED_SIZE_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// Maximum size of a producer's watermark advance, which must fit in one log entry. A larger
+/// request is rejected.
+pub const ADVANCE_SIZE_BYTES_MAX: usize = 1024 * 1024;
+
+/// Timeout for other nodes and partitions to report the state of sources. After it, the report
+/// notes which part is missing.
+pub const SOURCE_ANSWER_MAX: Duration = Duration::from_secs(2);

@@ -1,0 +1,134 @@
+//! What each workspace may take: kept in the metadata, and read from there once for each change.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use arc_swap::ArcSwap;
+use journey_consensus::{MetadataHandle, MetadataState, SettingKind};
+use journey_partition::{FullWorkspaces, Usage, Usages};
+use journey_types::{WorkspaceId, size_text};
+use serde::{Deserialize, Serialize};
+
+use crate::error::ServerError;
+
+/// What a workspace may take; `None` where nothing is said. The durable form of a setting's value.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Quota {
+    pub customers: Option<u64>,
+    pub size_bytes: Option<u64>,
+    pub events_per_second: Option<u64>,
+}
+
+impl Quota {
+    /// What of it is reached, for people.
+    fn reached(&self, taken: Usage) -> Option<String> {
+        if let Some(max) = self.customers.filter(|max| taken.n_customers >= *max) {
+            return Some(format!("{max} customers"));
+        }
+        let max = self.size_bytes.filter(|max| taken.size_bytes >= *max)?;
+        Some(format!("{} of customers' data", size_text(max)))
+    }
+}
+
+/// The quotas, and what is taken of them.
+#[derive(Debug)]
+pub struct Quotas {
+    metadata: MetadataHandle,
+    read: ArcSwap<ReadQuotas>,
+    /// What workspaces with a quota take, by the last look.
+    taken: ArcSwap<Usages>,
+}
+
+#[derive(Debug, Default)]
+struct ReadQuotas {
+    /// The map that they were read from.
+    map_version: u64,
+    by_workspace: Arc<BTreeMap<WorkspaceId, Quota>>,
+}
+
+impl ReadQuotas {
+    fn of(metadata: &MetadataState) -> Self {
+        let settings = metadata.settings();
+        let records = settings.filter(|(kind, ..)| *kind == SettingKind::Quota);
+        let quotas = records.filter_map(|(_, workspace, record)| {
+            let quota = serde_json::from_str(&record.value).ok()?;
+            Some((WorkspaceId::new(workspace).ok()?, quota))
+        });
+        Self {
+            map_version: metadata.map_version(),
+            by_workspace: Arc::new(quotas.collect()),
+        }
+    }
+}
+
+impl Quotas {
+    pub fn new(metadata: MetadataHandle) -> Self {
+        Self {
+            metadata,
+            read: ArcSwap::default(),
+            taken: ArcSwap::default(),
+        }
+    }
+
+    /// All of them.
+    pub fn all(&self) -> Arc<BTreeMap<WorkspaceId, Quota>> {
+        let metadata = self.metadata.current();
+        let read = self.read.load();
+        if read.map_version == metadata.map_version() {
+            return Arc::clone(&read.by_workspace);
+        }
+        let read = Arc::new(ReadQuotas::of(&metadata));
+        self.read.store(Arc::clone(&read));
+        Arc::clone(&read.by_workspace)
+    }
+
+    /// Makes of the quota of a workspace what `change` says, and answers it.
+    ///
+    /// # Errors
+    /// When somebody else changes it at the same time, or there is no room for one more.
+    pub async fn change(
+        &self,
+        workspace: &WorkspaceId,
+        change: impl FnOnce(Quota) -> Quota,
+    ) -> Result<Quota, ServerError> {
+        let name = workspace.as_str();
+        let known = self.metadata.current();
+        let setting = known.setting(SettingKind::Quota, name);
+        let version = setting.map_or(0, |setting| setting.version);
+        let before = setting.and_then(|it| serde_json::from_str(&it.value).ok());
+        let before = before.unwrap_or_default();
+        let quota = change(before);
+        if quota != before {
+            let value = serde_json::to_string(&quota).expect("numbers are JSON");
+            let value = Some(value).filter(|_| quota != Quota::default());
+            let metadata = &self.metadata;
+            let set = metadata.set_setting(SettingKind::Quota, name, version, value);
+            set.await?;
+        }
+        Ok(quota)
+    }
+
+    /// The workspaces that have reached a quota, by the last look, each with what to say.
+    pub fn full(&self) -> FullWorkspaces {
+        let quotas = self.all();
+        let taken = self.taken.load();
+        let full = taken.iter().filter_map(|(workspace, taken)| {
+            let reached = quotas.get(workspace)?.reached(*taken)?;
+            let reason = format!(
+                "the workspace has reached its quota of {reached} and accepts no new customers; raise it with `journeyctl workspace quota`"
+            );
+            Some((workspace.clone(), reason))
+        });
+        Arc::new(full.collect())
+    }
+
+    /// What a workspace with a quota takes, by the last look.
+    pub fn taken(&self, workspace: &WorkspaceId) -> Option<Usage> {
+        self.taken.load().get(workspace).copied()
+    }
+
+    pub fn note_taken(&self, taken: Usages) {
+        self.taken.store(Arc::new(taken));
+    }
+}

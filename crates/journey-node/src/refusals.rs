@@ -1,0 +1,128 @@
+//! What refusals mean to whoever sent something: a code, and whether and when it may be sent again.
+
+use std::time::Duration;
+
+use journey_customer::Rejection;
+use journey_partition::Refusal;
+use journey_types::PartitionId;
+use tonic::{Code, Status};
+use tonic_types::StatusExt as _;
+
+use crate::error::ServerError;
+use crate::limits::{RETRY_AFTER_BUSY, RETRY_AFTER_DEFAULT, RETRY_AFTER_DISK};
+use crate::node::Submitted;
+use crate::router::forward::reason_of;
+
+/// The code of a rejection, and whether the same command may be accepted later.
+pub const fn rejection_code(rejection: &Rejection) -> (&'static str, bool) {
+    match rejection {
+        Rejection::TooManyEventIds { .. } => ("HOT_CUSTOMER", true),
+        Rejection::StateTooLarge { .. } => ("CUSTOMER_TOO_LARGE", false),
+        Rejection::EventRefused { .. } => ("EVENT_REFUSED", false),
+        Rejection::EnrollRefused { .. } => ("ENROLL_REFUSED", false),
+        Rejection::NotClaimable { .. } => ("NOT_CLAIMABLE", false),
+        Rejection::OutcomeUnfit { .. } => ("OUTCOME_UNFIT", false),
+        Rejection::NoSuchIncident => ("NOT_SET_ASIDE", false),
+        Rejection::NotReplayable { .. } => ("NOT_REPLAYABLE", false),
+        Rejection::Erased { .. } | Rejection::BeforeErasure { .. } => ("ERASED", false),
+        Rejection::NotNow { .. } => ("IDENTITY_BUSY", true),
+        Rejection::IdentityRefused { .. } => ("IDENTITY_REFUSED", false),
+        Rejection::QuarantineFull => ("QUARANTINE_FULL", true),
+    }
+}
+
+/// The one refusal to answer with where every share was refused at the door for load or disk: the
+/// one to wait longest for.
+pub(crate) fn overload_of<'s>(
+    shares: impl Iterator<Item = (PartitionId, &'s Submitted)>,
+) -> Option<ServerError> {
+    let mut longest: Option<(PartitionId, &Refusal)> = None;
+    for (partition, submitted) in shares {
+        let Submitted::Refused(refusal) = submitted else {
+            return None;
+        };
+        overload_subject(partition, refusal)?;
+        let is_longer =
+            longest.is_none_or(|(_, longest)| retry_after(refusal) > retry_after(longest));
+        if is_longer {
+            longest = Some((partition, refusal));
+        }
+    }
+    let (partition, refusal) = longest?;
+    Some(ServerError::Overloaded {
+        cause: refusal.code(),
+        subject: overload_subject(partition, refusal)?,
+        reason: refusal.to_string(),
+        retry_after: retry_after(refusal),
+    })
+}
+
+/// What is exhausted, where a refusal is one of load or disk.
+fn overload_subject(partition: PartitionId, refusal: &Refusal) -> Option<String> {
+    match refusal {
+        Refusal::PartitionBusy { .. } => Some(format!("partition:{partition}")),
+        Refusal::WorkspaceBusy { .. } => Some(format!("workspace on partition:{partition}")),
+        Refusal::WorkspaceRate { .. } => Some("workspace".to_owned()),
+        Refusal::DiskLow => Some("disk".to_owned()),
+        Refusal::HotCustomer { .. }
+        | Refusal::WorkspaceFull { .. }
+        | Refusal::RetryInOrder
+        | Refusal::Quarantined { .. }
+        | Refusal::CustomerParked { .. }
+        | Refusal::NotLeader
+        | Refusal::NoSession { .. }
+        | Refusal::OutcomeUnknown
+        | Refusal::Producer { .. }
+        | Refusal::Stopped { .. } => None,
+    }
+}
+
+/// When what was refused may be sent again.
+pub fn retry_after(refusal: &Refusal) -> Duration {
+    match refusal {
+        Refusal::PartitionBusy { .. } | Refusal::WorkspaceBusy { .. } => RETRY_AFTER_BUSY,
+        Refusal::WorkspaceRate { retry_after_ms, .. } => Duration::from_millis(*retry_after_ms),
+        Refusal::DiskLow => RETRY_AFTER_DISK,
+        Refusal::HotCustomer { .. }
+        | Refusal::WorkspaceFull { .. }
+        | Refusal::RetryInOrder
+        | Refusal::Quarantined { .. }
+        | Refusal::CustomerParked { .. }
+        | Refusal::NotLeader
+        | Refusal::NoSession { .. }
+        | Refusal::OutcomeUnknown
+        | Refusal::Producer { .. }
+        | Refusal::Stopped { .. } => RETRY_AFTER_DEFAULT,
+    }
+}
+
+/// Why a call to another node failed, for each of the items that were in it.
+#[derive(Debug)]
+pub struct CallFailure {
+    pub reason: String,
+    pub message: String,
+    pub is_retryable: bool,
+    pub retry_after: Option<Duration>,
+}
+
+impl CallFailure {
+    pub fn of(status: &Status) -> Self {
+        let is_retryable = matches!(
+            status.code(),
+            Code::Unavailable
+                | Code::ResourceExhausted
+                | Code::Aborted
+                | Code::Cancelled
+                | Code::Unknown
+                | Code::DeadlineExceeded
+        );
+        let retry_info = status.get_details_retry_info();
+        Self {
+            // Without a reason of ours the connection broke, or time was up: nobody knows.
+            reason: reason_of(status).unwrap_or_else(|| "OUTCOME_UNKNOWN".to_owned()),
+            message: status.message().to_owned(),
+            is_retryable,
+            retry_after: retry_info.and_then(|info| info.retry_delay),
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! Versions of documents that nobody needs any more: each publish takes them along.
+//!
+//! Of contents, schemas, maps and what operators say of journeys only the newest version counts.
+//! Instances stay on the version of their journey until migrated: a superseded one goes when every
+//! partition says that nobody in it needs it. That stays true, for nobody enters it any more; so a
+//! publish asks first, and names in its entry what goes with it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use journey_consensus::{MetadataState, NewDocument, RetiredVersions};
+use journey_model::{Catalog, DocumentKind};
+use journey_partition::PartitionHandle;
+use journey_proto::v1 as wire;
+use journey_proto::v1::journey_service_client::JourneyServiceClient;
+use journey_types::{DefinitionVersion, JourneyId};
+use tokio::time::Instant;
+use tonic::Status;
+
+use crate::error::{ServerError, internal};
+use crate::limits::{
+    ADOPTION_TIMEOUT, CUSTOMERS_READ_AT_ONCE, REST_PER_LOOK, UNUSED_ASK_MAX, UNUSED_LOOK_MAX,
+};
+use crate::node::Node;
+use crate::router::scope::RequestScope;
+
+/// A version of a journey.
+pub type JourneyVersion = (JourneyId, DefinitionVersion);
+
+/// What a publish of these documents on top of that catalog retires.
+pub async fn retired_by(
+    node: &Node,
+    catalog: &Catalog,
+    documents: &[NewDocument],
+) -> Vec<RetiredVersions> {
+    let mut retired = replaced(&node.metadata().current(), documents);
+    let everywhere = RequestScope::default();
+    let asked = unused(node, &everywhere, catalog);
+    let unused = match tokio::time::timeout(UNUSED_ASK_MAX, asked).await {
+        Ok(Ok(unused)) => unused,
+        Ok(Err(status)) => {
+            tracing::debug!(%status, "retirement of old journey versions postponed");
+            BTreeSet::new()
+        }
+        Err(_) => BTreeSet::new(),
+    };
+    let mut by_journey: BTreeMap<JourneyId, BTreeSet<u32>> = BTreeMap::new();
+    for (journey, version) in unused {
+        by_journey.entry(journey).or_default().insert(version.get());
+    }
+    let of_journeys = by_journey.into_iter();
+    retired.extend(of_journeys.map(|(journey, versions)| RetiredVersions {
+        kind: DocumentKind::Journey.to_string(),
+        id: journey.to_string(),
+        versions,
+    }));
+    retired
+}
+
+/// Of documents of which only the newest version counts, those that are older, or replaced by these
+/// here.
+pub(crate) fn replaced(
+    metadata: &MetadataState,
+    documents: &[NewDocument],
+) -> Vec<RetiredVersions> {
+    let published = documents
+        .iter()
+        .map(|it| (it.kind.as_str(), it.id.as_str()));
+    let published: BTreeSet<_> = published.collect();
+    let counting = metadata.documents();
+    let counting = counting.filter(|newest| newest.kind != DocumentKind::Journey.word());
+    let replaced = counting.map(|newest| {
+        let (kind, id) = (newest.kind.as_str(), newest.id.as_str());
+        let versions = metadata.versions(kind, id);
+        let n_counting = usize::from(!published.contains(&(kind, id)));
+        let versions = &versions[..versions.len() - n_counting];
+        RetiredVersions {
+            kind: kind.to_owned(),
+            id: id.to_owned(),
+            versions: versions.iter().map(|document| document.version).collect(),
+        }
+    });
+    replaced.filter(|it| !it.versions.is_empty()).collect()
+}
+
+/// Of the versions that the catalog has superseded those that nobody needs in the partitions that
+/// are meant, as far as these can tell at once.
+///
+/// # Errors
+/// [`ServerError::NotLeader`] while a partition cannot be asked.
+pub async fn unused(
+    node: &Node,
+    scope: &RequestScope,
+    catalog: &Catalog,
+) -> Result<BTreeSet<JourneyVersion>, Status> {
+    let mut unused = catalog.superseded(node.now());
+    if unused.is_empty() {
+        return Ok(unused);
+    }
+    let scatter = node.scatter(scope).await?;
+    let request = wire::AwaitRevisionRequest {
+        revision: catalog.revision.get(),
+        find_unused: true,
+    };
+    let call = |channel, request| async move {
+        let mut service = JourneyServiceClient::new(channel);
+        service.await_revision(request).await
+    };
+    let elsewhere: Vec<wire::AwaitRevisionResponse> = scatter.ask(node, &request, call).await?;
+    for other in elsewhere {
+        let other = other.unused.into_iter();
+        let other = other
+            .map(|it| (it.journey, it.version))
+            .collect::<BTreeSet<_>>();
+        unused.retain(|(journey, version)| other.contains(&(journey.to_string(), version.get())));
+    }
+    let until = Instant::now() + UNUSED_LOOK_MAX;
+    for handle in &scatter.here {
+        look(handle, catalog, Some(until)).await?;
+        let found = handle.unused_versions();
+        unused.retain(|version| found.contains(version));
+    }
+    Ok(unused)
+}
+
+/// Goes on with looks for which a publish has no time, in the partitions that this node leads.
+pub(crate) async fn look_on(node: &Node) {
+    let catalog = node.catalog();
+    if catalog.superseded(node.now()).is_empty() {
+        return;
+    }
+    for handle in node.partitions().values().filter(|handle| handle.leads()) {
+        if let Err(error) = look(handle, &catalog, None).await {
+            tracing::debug!(%error, "retirement of old journey versions postponed");
+        }
+    }
+}
+
+/// Looks at the customers of a partition until all have been seen, or time is up; without a limit
+/// it rests in between.
+async fn look(
+    handle: &PartitionHandle,
+    catalog: &Catalog,
+    until: Option<Instant>,
+) -> Result<(), ServerError> {
+    let adopted = handle.wait_catalog(catalog.revision);
+    let adopted = tokio::time::timeout(ADOPTION_TIMEOUT, adopted).await;
+    if !matches!(adopted, Ok(Ok(()))) {
+        let partition = handle.partition();
+        let reason = format!("partition {partition} still uses an older catalog");
+        return Err(ServerError::Unavailable { reason });
+    }
+    handle.look_for_unused(catalog);
+    loop {
+        let began = Instant::now();
+        let has_more = handle.look_on(CUSTOMERS_READ_AT_ONCE).map_err(internal)?;
+        if !has_more || until.is_some_and(|until| Instant::now() > until) {
+            return Ok(());
+        }
+        match until {
+            Some(_) => tokio::task::yield_now().await,
+            None => tokio::time::sleep(began.elapsed() * REST_PER_LOOK).await,
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! A request about every partition, divided by who leads them.
+
+use std::collections::BTreeMap;
+use std::future::Future;
+
+use futures::future::{join_all, try_join_all};
+use journey_partition::PartitionHandle;
+use journey_transport::CallChannel;
+use journey_types::PartitionId;
+use tonic::{Request, Response, Status};
+
+use super::scope::{RequestScope, peer_request};
+use crate::access::grant::Workspaces;
+use crate::error::ServerError;
+use crate::node::Node;
+use crate::routes::{Leader, Target};
+
+/// The partitions that are meant, by where they are led.
+#[derive(Debug, Default)]
+pub struct Scatter {
+    pub here: Vec<PartitionHandle>,
+    pub there: BTreeMap<Leader, Vec<PartitionId>>,
+    /// What the caller may touch; others are asked for no more.
+    pub workspaces: Workspaces,
+}
+
+impl Node {
+    /// Divides the partitions that are meant.
+    ///
+    /// # Errors
+    /// [`ServerError::NotLeader`] for one that cannot be asked now.
+    pub async fn scatter(&self, scope: &RequestScope) -> Result<Scatter, ServerError> {
+        let mut scatter = Scatter {
+            workspaces: scope.workspaces.clone(),
+            ..Scatter::default()
+        };
+        let meant = self
+            .partition_ids()
+            .filter(|partition| scope.means(*partition));
+        let readers = meant
+            .map(|partition| async move { (partition, self.reader_of(scope, partition).await) });
+        for (partition, reader) in join_all(readers).await {
+            match reader? {
+                Target::Here(handle) => scatter.here.push(handle),
+                Target::There(leader) => scatter.there.entry(leader).or_default().push(partition),
+                Target::Nowhere => return Err(self.not_leader(partition)),
+            }
+        }
+        Ok(scatter)
+    }
+}
+
+impl Scatter {
+    /// Asks every other node at once for what it leads.
+    pub async fn ask<M, R, F>(
+        &self,
+        node: &Node,
+        message: &M,
+        call: impl Fn(CallChannel, Request<M>) -> F,
+    ) -> Result<Vec<R>, Status>
+    where
+        M: Clone,
+        F: Future<Output = Result<Response<R>, Status>>,
+    {
+        let asked = self.there.iter().map(|(leader, partitions)| {
+            let call = &call;
+            async move {
+                let distinct = partitions.iter().copied().collect();
+                let request = || {
+                    let mut request = peer_request(message.clone(), partitions);
+                    self.workspaces.mark(&mut request);
+                    request
+                };
+                node.try_forward(leader, &distinct, &|channel| call(channel, request()))
+                    .await
+            }
+        });
+        try_join_all(asked).await
+    }
+}

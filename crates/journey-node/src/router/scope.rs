@@ -1,0 +1,118 @@
+//! The metadata of a forwarded request: how it is written and read.
+
+use std::collections::BTreeSet;
+
+use journey_traces::traceparent;
+use journey_types::PartitionId;
+use tonic::Request;
+use tonic::metadata::{MetadataMap, MetadataValue};
+
+use crate::access::grant::Workspaces;
+use crate::error::ServerError;
+use crate::limits::FORWARD_ANSWER_MAX;
+
+/// Request metadata: it was sent on by another node; never send it on again.
+const FORWARDED: &str = "journey-hop";
+
+/// Its value on the way from the node that the client asked.
+const FIRST: &str = "1";
+
+/// Its value on the way from a node that has just handed its partition over.
+const LAST: &str = "2";
+
+/// Request metadata beside it: the partitions that are meant, where the request itself names none.
+const FORWARDED_PARTITIONS: &str = "journey-hop-partitions";
+
+/// Whether and how a request came over another node, and which workspaces it may touch.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct RequestScope {
+    /// It did: what is not led here is refused.
+    pub is_forwarded: bool,
+    /// It may be sent on once more, where it cannot be refused.
+    pub(crate) may_go_on: bool,
+    /// Only these partitions are meant.
+    pub(crate) only: Option<BTreeSet<PartitionId>>,
+    /// Only these workspaces may be touched. Whoever sends it on has seen to that.
+    pub workspaces: Workspaces,
+}
+
+impl RequestScope {
+    /// Reads a request's metadata.
+    pub fn of(metadata: &MetadataMap) -> Result<Self, ServerError> {
+        let workspaces = Workspaces::of(metadata)?;
+        let scope = metadata.get(FORWARDED);
+        let (is_forwarded, may_go_on) =
+            (scope.is_some(), scope.is_some_and(|scope| scope == FIRST));
+        let Some(named) = metadata.get(FORWARDED_PARTITIONS).filter(|_| is_forwarded) else {
+            return Ok(Self {
+                is_forwarded,
+                may_go_on,
+                only: None,
+                workspaces,
+            });
+        };
+        let numbers = named.to_str().unwrap_or_default().split(',');
+        let only: Result<BTreeSet<PartitionId>, _> = numbers
+            .map(|number| number.parse().map(PartitionId::new))
+            .collect();
+        let only = only.map_err(|_| {
+            ServerError::invalid(
+                FORWARDED_PARTITIONS,
+                "is not a list of partitions such as 0,3,5",
+            )
+        })?;
+        let only = Some(only);
+        Ok(Self {
+            is_forwarded,
+            may_go_on,
+            only,
+            workspaces,
+        })
+    }
+
+    /// A request whose stream goes on as long as it is needed, one hop further than the one that it
+    /// carries on.
+    pub(crate) fn streamed_on<M>(&self, message: M) -> Request<M> {
+        let mut request = streamed_peer_request(message);
+        if self.is_forwarded {
+            let last = MetadataValue::from_static(LAST);
+            request.metadata_mut().insert(FORWARDED, last);
+        }
+        request
+    }
+
+    /// Whether that partition is meant.
+    pub fn means(&self, partition: PartitionId) -> bool {
+        self.only
+            .as_ref()
+            .is_none_or(|only| only.contains(&partition))
+    }
+}
+
+/// A forwarded request, with a deadline.
+pub fn peer_request<M>(message: M, only: &[PartitionId]) -> Request<M> {
+    let mut request = streamed_peer_request(message);
+    request.set_timeout(FORWARD_ANSWER_MAX);
+    if !only.is_empty() {
+        let numbers: Vec<String> = only.iter().map(ToString::to_string).collect();
+        let named = numbers.join(",").parse();
+        let named = named.expect("digits and commas fit into metadata");
+        request.metadata_mut().insert(FORWARDED_PARTITIONS, named);
+    }
+    request
+}
+
+/// A request whose stream goes on as long as it is needed.
+pub fn streamed_peer_request<M>(message: M) -> Request<M> {
+    let mut request = Request::new(message);
+    let first = MetadataValue::from_static(FIRST);
+    request.metadata_mut().insert(FORWARDED, first);
+    let trace = traceparent().and_then(|trace| trace.to_string().parse().ok());
+    if let Some(trace) = trace {
+        request.metadata_mut().insert(TRACE_PARENT, trace);
+    }
+    request
+}
+
+/// The header that says in which trace a caller is (W3C Trace Context).
+pub const TRACE_PARENT: &str = "traceparent";

@@ -1,0 +1,252 @@
+//! One request about many customers: each item is decided in its customer's partition, here or one
+//! hop away, and the answers go back to their places in the request.
+//!
+//! ```text
+//!   items ─► Shares, one a partition ─┬─ led here: submitted ──────────┬─► answers, each in its place
+//!                                     └─ led elsewhere: one call each ─┘
+//! ```
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::future::Future;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use futures::future::{BoxFuture, FutureExt as _, join, join_all, ready};
+use journey_customer::Command;
+use journey_partition::Answer;
+use journey_types::{CustomerKey, PartitionId};
+use tokio::time::Instant;
+use tonic::Status;
+
+use crate::error::ServerError;
+use crate::node::{Commands, Node, Submitted};
+use crate::refusals::overload_of;
+use crate::router::scope::RequestScope;
+use crate::routes::{Leader, Target};
+
+/// The items of a request, by partition.
+#[derive(Debug)]
+pub struct Shares<T>(BTreeMap<PartitionId, Share<T>>);
+
+#[derive(Debug)]
+struct Share<T> {
+    positions: Vec<usize>,
+    commands: Commands,
+    /// As they came, for the node that leads the partition.
+    items: Vec<T>,
+}
+
+impl<T> Default for Shares<T> {
+    fn default() -> Self {
+        Self(BTreeMap::new())
+    }
+}
+
+impl<T> Shares<T> {
+    /// Adds the item at that position of the request, with the command that it is here.
+    pub fn add(
+        &mut self,
+        (node, position): (&Node, usize),
+        command: (CustomerKey, Command),
+        item: T,
+    ) {
+        let share = self.0.entry(node.partition_of(&command.0));
+        let share = share.or_insert_with(|| Share {
+            positions: Vec::new(),
+            commands: Commands::new(),
+            items: Vec::new(),
+        });
+        share.positions.push(position);
+        share.commands.push(command);
+        share.items.push(item);
+    }
+
+    pub fn partitions(&self) -> impl Iterator<Item = PartitionId> {
+        self.0.keys().copied()
+    }
+
+    /// One partition after the other, each as a request of its own.
+    pub fn one_by_one(self) -> impl Iterator<Item = Self> {
+        let shares = self.0.into_iter();
+        shares.map(|share| Self(BTreeMap::from([share])))
+    }
+
+    /// Submits what is led here and has the rest sent on by `call`. Returns without waiting.
+    pub fn submit<'a, R, F>(
+        self,
+        (node, scope): (&Node, &RequestScope),
+        call: impl Fn(PartitionId, Leader, Vec<T>) -> F,
+    ) -> SharesUnderWay<'a, R>
+    where
+        R: Send + 'a,
+        F: Future<Output = Result<Vec<R>, Status>> + Send + 'a,
+    {
+        let mut under_way = SharesUnderWay::begin();
+        for (partition, share) in self.0 {
+            let refusal = match node.target_for(scope, partition) {
+                Ok(Target::Here(_)) => {
+                    let submitted = node.submit(partition, share.commands, None);
+                    under_way.submitted((partition, share.positions), submitted, None);
+                    continue;
+                }
+                Ok(Target::There(leader)) => {
+                    let answers = call(partition, leader, share.items);
+                    under_way.sent_on(share.positions, answers.boxed());
+                    continue;
+                }
+                Ok(Target::Nowhere) => node.not_leader(partition),
+                Err(refusal) => refusal,
+            };
+            under_way.sent_on(share.positions, ready(Err(refusal.into())).boxed());
+        }
+        under_way
+    }
+}
+
+/// What one partition of this node decides.
+#[derive(Debug)]
+struct SubmittedShare {
+    partition: PartitionId,
+    positions: Vec<usize>,
+    submitted: Submitted,
+    _guard: Option<ShareGuard>,
+}
+
+type Answers<'a, R> = BoxFuture<'a, Result<Vec<R>, Status>>;
+
+/// The shares of one request that are decided now.
+pub struct SharesUnderWay<'a, R> {
+    begun: Instant,
+    here: Vec<SubmittedShare>,
+    there: Vec<(Vec<usize>, Answers<'a, R>)>,
+}
+
+impl<R> fmt::Debug for SharesUnderWay<'_, R> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("SharesUnderWay")
+    }
+}
+
+impl<'a, R> SharesUnderWay<'a, R> {
+    pub fn begin() -> Self {
+        Self {
+            begun: Instant::now(),
+            here: Vec::new(),
+            there: Vec::new(),
+        }
+    }
+
+    pub const fn begun(&self) -> Instant {
+        self.begun
+    }
+
+    /// Adds what a partition of this node decides.
+    pub(crate) fn submitted(
+        &mut self,
+        (partition, positions): (PartitionId, Vec<usize>),
+        submitted: Submitted,
+        guard: Option<ShareGuard>,
+    ) {
+        self.here.push(SubmittedShare {
+            partition,
+            positions,
+            submitted,
+            _guard: guard,
+        });
+    }
+
+    /// Adds what another node decides.
+    pub(crate) fn sent_on(&mut self, positions: Vec<usize>, answers: Answers<'a, R>) {
+        self.there.push((positions, answers));
+    }
+
+    /// When every one of so many items was refused at the door for load or disk: the one refusal to
+    /// answer instead of a result for each.
+    pub fn refused_as_a_whole(&self, n_items: usize) -> Option<ServerError> {
+        let n_here: usize = self.here.iter().map(|share| share.positions.len()).sum();
+        if n_here < n_items {
+            return None;
+        }
+        let here = self.here.iter();
+        overload_of(here.map(|share| (share.partition, &share.submitted)))
+    }
+
+    /// Whether one call to another node decides all of so many items.
+    pub(crate) fn is_one_call(&self, n_items: usize) -> bool {
+        matches!(self.there.as_slice(), [(positions, _)] if positions.len() == n_items)
+    }
+
+    /// Waits for every share. `answered` puts what a partition said to the result of its item,
+    /// `failed` why another node has said nothing.
+    pub async fn finish(
+        self,
+        wait_max: Option<Duration>,
+        results: &mut [R],
+        mut answered: impl FnMut(&mut R, PartitionId, Answer),
+        mut failed: impl FnMut(&mut R, &Status),
+    ) {
+        let (there, calls): (Vec<_>, Vec<_>) = self.there.into_iter().unzip();
+        // The calls are under way while the partitions here are waited for.
+        let here = answers_of(self.here, self.begun, wait_max);
+        let (here, calls) = join(here, join_all(calls)).await;
+        for (partition, positions, answers) in here {
+            for (position, answer) in positions.into_iter().zip(answers) {
+                answered(&mut results[position], partition, answer);
+            }
+        }
+        for (positions, called) in there.into_iter().zip(calls) {
+            let status = match called {
+                Ok(answers) if answers.len() == positions.len() => {
+                    for (position, answer) in positions.into_iter().zip(answers) {
+                        results[position] = answer;
+                    }
+                    continue;
+                }
+                Ok(_) => Status::internal("another node returned an unexpected number of results"),
+                Err(status) => status,
+            };
+            for position in positions {
+                failed(&mut results[position], &status);
+            }
+        }
+    }
+}
+
+/// Waits for the answers of partitions, all of them with one deadline: those that do not answer,
+/// and the requests behind this one, would else be waited for one after another.
+async fn answers_of(
+    here: Vec<SubmittedShare>,
+    begun: Instant,
+    wait_max: Option<Duration>,
+) -> Vec<(PartitionId, Vec<usize>, Vec<Answer>)> {
+    let mut all = Vec::with_capacity(here.len());
+    for share in here {
+        let left = wait_max.map(|wait_max| wait_max.saturating_sub(begun.elapsed()));
+        let n_commands = share.positions.len();
+        let answers = share.submitted.answers(n_commands, left).await;
+        all.push((share.partition, share.positions, answers));
+    }
+    all
+}
+
+/// Counts a share as under way until it is dropped.
+#[derive(Debug)]
+pub(crate) struct ShareGuard(Arc<AtomicUsize>);
+
+impl ShareGuard {
+    pub(crate) fn new(n_under_way: &Arc<AtomicUsize>) -> Self {
+        n_under_way.fetch_add(1, Ordering::AcqRel);
+        Self(Arc::clone(n_under_way))
+    }
+}
+
+impl Drop for ShareGuard {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::AcqRel);
+    }
+}
+
+#[cfg(test)]
+mod tests;
