@@ -7,10 +7,10 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use anyhow::Context as _;
+use journey_node::clock::system_now;
 use journey_transport::{Authority, IssuedCertificate};
 
 use crate::arguments::CertsArguments;
-use crate::clock::system_now;
 
 /// How long an authority holds: changing it means new certificates everywhere.
 const AUTHORITY_DAYS: u32 = 3_650;

@@ -20,22 +20,23 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
+use journey_node::node_error::NodeError;
 use serde::Deserialize;
 
-pub(crate) use archive::ArchiveConfig;
-pub(crate) use backup::BackupConfig;
-pub(crate) use cluster::ClusterConfig;
-pub(crate) use connectors::{
+pub(crate) use self::archive::ArchiveConfig;
+pub(crate) use self::backup::BackupConfig;
+pub(crate) use self::cluster::ClusterConfig;
+pub(crate) use self::connectors::{
     ChannelConfig, ConnectorConfig, ConnectorConfigs, ConnectorRate, EndpointConfig, RetryConfig,
 };
-pub(crate) use identity::JwtConfig;
-pub(crate) use layers::{Layers, load};
-pub(crate) use security::{AuthConfig, TlsConfig};
-pub(crate) use sources::{SourceConfig, options as source_options};
-pub(crate) use traces::TracesConfig;
-pub(crate) use units::{ByteCount, Listen, Millis, Rates, Share, Watermark};
-pub use validate::ConfigError;
-pub(crate) use validate::log_level_problem;
+pub(crate) use self::identity::JwtConfig;
+pub(crate) use self::layers::{Layers, load};
+pub(crate) use self::security::{AuthConfig, TlsConfig};
+pub(crate) use self::sources::{SourceConfig, options as source_options};
+pub(crate) use self::traces::TracesConfig;
+pub(crate) use self::units::{ByteCount, Listen, Millis, Rates, Share, Watermark};
+pub use self::validate::ConfigError;
+pub(crate) use self::validate::log_level_problem;
 
 /// The port of the public gRPC API where none is set.
 const PORT_DEFAULT: u16 = 7_701;
@@ -289,6 +290,12 @@ impl Default for LogConfig {
             level: "info".to_owned(),
             format: LogFormat::Text,
         }
+    }
+}
+
+impl From<ConfigError> for NodeError {
+    fn from(error: ConfigError) -> Self {
+        Self::Config(Box::new(error))
     }
 }
 

@@ -15,13 +15,13 @@ use std::time::Duration;
 use anyhow::Context as _;
 use journey_client::{Client, ClientError, wire};
 use journey_delivery::AttemptClass;
+use journey_node::clock::monotonic_now;
 use journey_types::TimeSpan;
 
+use self::screen::Screen;
+use self::traffic::Traffic;
 use crate::arguments::DemoArguments;
-use crate::clock::monotonic_now;
 use crate::config::Config;
-use crate::demo::screen::Screen;
-use crate::demo::traffic::Traffic;
 use crate::logging;
 use crate::node::RunningNode;
 use crate::signals::StopSignals;

@@ -20,6 +20,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use journey_client::wire::ClusterHealth;
 use journey_client::{Client, wire};
+use journey_node::clock::monotonic_now;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -27,7 +28,6 @@ use self::console::{ConsoleCommand, NodeAction};
 use self::plan::NodePlan;
 use self::process::{Launch, Process, ProcessExit};
 use crate::arguments::DevArguments;
-use crate::clock::monotonic_now;
 use crate::demo;
 use crate::signals::StopSignals;
 

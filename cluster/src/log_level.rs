@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use tracing_subscriber::{EnvFilter, Registry, reload};
 
 use crate::config::{LogConfig, log_level_problem};
+use crate::log_targets::with_moved_targets;
 
 /// The libraries of sources log what they send and receive, logins and records too, at any level
 /// that is asked for. What fails is told by the sources themselves.
@@ -38,6 +39,7 @@ pub(crate) fn of(config: &LogConfig) -> reload::Layer<EnvFilter, Registry> {
 
 /// The filter of a level that was checked; what is refused counts as `info`.
 pub(crate) fn filter_of(level: &str) -> EnvFilter {
+    let level = with_moved_targets(level);
     EnvFilter::try_new(format!("{LOG_FILTER},{level},{SILENCED}"))
         .unwrap_or_else(|_| EnvFilter::new(format!("{LOG_FILTER},info,{SILENCED}")))
 }

@@ -20,6 +20,7 @@ use journey_consensus::{
     AuditEntry, AuditNote, ClusterIdentity, GroupId, LogStorage, NewNode, NodePlace,
     RestoredCluster, SettingKind, StoredDocument,
 };
+use journey_node::clock::SystemClock;
 use journey_partition::{
     Clock as _, ReplicaOptions, SnapshotAssembler, SnapshotReceiver, SnapshotRecord, partition_tree,
 };
@@ -28,7 +29,6 @@ use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_types::{ClusterKey, EffectOrigin, Incarnation, PartitionId, StoredFormat, Timestamp};
 use rand::Rng as _;
 
-use crate::clock::SystemClock;
 use crate::config::Config;
 use crate::logging;
 

@@ -5,11 +5,11 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser as _};
+use journey_node::cores::n_cores;
 use toml::Value;
 
 use crate::arguments::{Arguments, Command};
 use crate::config::{Config, Layers, load};
-use crate::cores::n_cores;
 use crate::test_hooks::TestHooks;
 use crate::{certs, demo, dev, logging, recover, restore, start};
 

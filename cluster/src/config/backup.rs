@@ -3,9 +3,10 @@
 use std::path::PathBuf;
 
 use journey_backup::S3Options;
+use journey_jobs::backups::options::BackupOptions;
 use serde::Deserialize;
 
-use crate::config::{Config, Millis};
+use super::{Config, Millis};
 
 /// Each backup reads everything, whatever it writes: more often than this, and it would do nothing
 /// else.
@@ -42,6 +43,19 @@ pub struct BackupConfig {
     pub keep: u32,
     /// The server of buckets.
     pub s3: S3Config,
+}
+
+impl BackupConfig {
+    pub(crate) fn options(&self) -> BackupOptions {
+        BackupOptions {
+            to: self.to.clone(),
+            key_file: self.key_file.clone(),
+            every: self.every.map(Millis::duration),
+            full_every: self.full_every.map(Millis::duration),
+            keep: self.keep,
+            s3: self.s3.options(),
+        }
+    }
 }
 
 impl Default for BackupConfig {

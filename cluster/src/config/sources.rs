@@ -4,7 +4,7 @@
 //! one; what is missing or does not go together is told afterwards, all at once.
 
 mod connection;
-mod options;
+pub(super) mod options;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -5,13 +5,13 @@ use std::time::{Duration, Instant};
 
 use journey_client::wire::event_result::Status;
 use journey_client::{Client, ClientError, struct_from_map, wire};
+use journey_node::clock::{SystemClock, monotonic_now};
 use journey_partition::Clock as _;
 use journey_types::{IDENTIFY, Value};
 use rand::rngs::SmallRng;
 use rand::{Rng as _, SeedableRng as _};
 
-use crate::clock::{SystemClock, monotonic_now};
-use crate::demo::traffic::Traffic;
+use super::traffic::Traffic;
 
 /// Batches per second at most.
 const TICKS_PER_SECOND: u32 = 20;

@@ -5,7 +5,9 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use journey_node::cores::n_cores;
 use journey_node::node::Node;
+use journey_node::node_error::NodeError;
 use journey_server::{Connections, Incoming, ServeError, serve};
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
@@ -13,8 +15,6 @@ use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
 use super::DRAIN_MAX;
-use super::error::NodeError;
-use crate::cores::n_cores;
 
 /// Threads at least, so that one that converts a large batch does not keep all others waiting.
 const THREADS_MIN: usize = 2;
@@ -33,7 +33,8 @@ impl Api {
     /// Serves until it is stopped; `failed` is told what ends it before.
     pub(super) fn start<F>(
         node: Arc<Node>,
-        (listener, connections): (TcpListener, Arc<Connections>),
+        listener: TcpListener,
+        connections: Arc<Connections>,
         serving: watch::Receiver<bool>,
         failed: F,
     ) -> Result<Self, NodeError>

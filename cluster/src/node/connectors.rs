@@ -1,117 +1,71 @@
-//! The connectors of a node: one in-process worker each, which takes effects as a worker stream
-//! does.
-//!
-//! Nothing bypasses claims: a connector subscribes at every partition, gets dispatches of applied
-//! claims, and settles each by a command. What it may not send now, by rate or breaker, it gives no
-//! credit for: the effect stays in its outbox.
-//!
-//! ```text
-//!   Flow ─ credit ─► partitions ─ Dispatch ─► ConnectorWorker ─► attempt: deliver, settle ─► FinishedAttempt ─► Flow
-//! ```
-
-mod attempt;
-mod bounces;
-mod convert;
-mod sender_problem;
-mod status;
-mod worker;
+//! Converts the configuration of connectors.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
 
+use journey_delivery::{BreakerOptions, FlowOptions};
+use journey_jobs::connectors::Connector;
+use journey_jobs::connectors::status::SharedStatus;
 use journey_model::Surroundings;
 use journey_node::node::Node;
+use journey_node::node_error::NodeError;
 use journey_partition::{DeliverySettings, RetryBudget};
 use journey_types::{Channel, ConnectorId, Destination, InvalidId, TimeSpan, WorkspaceId};
-use tokio::task::JoinHandle;
-use tokio_util::sync::CancellationToken;
 
-pub use self::status::ConnectorStatus;
-use self::status::SharedStatus;
-use self::worker::ConnectorWorker;
-use super::error::NodeError;
-use crate::config::{Config, ConnectorConfig, ConnectorConfigs, EndpointConfig, RetryConfig};
+use crate::config::{
+    Config, ConnectorConfig, ConnectorConfigs, ConnectorRate, EndpointConfig, RetryConfig,
+};
 
-/// How long deliveries under way may go on after a stop was asked for; then they are cut, and their
-/// effects come again with the same ids.
-const DRAIN_MAX: Duration = Duration::from_secs(2);
+/// The time from the end of a request until its outcome must be applied: 2 s for the dispatch, and
+/// the rest for a busy partition. A claim lasts for the request's timeout plus this.
+const SETTLE_SPAN_MS: u64 = 5_000;
 
-/// Reads the metrics of every connector.
-pub(crate) type ConnectorReader = Box<dyn Fn() -> Vec<ConnectorStatus> + Send + Sync>;
-
-/// The running connectors.
-#[derive(Debug)]
-pub(crate) struct Connectors {
-    running: Vec<(SharedStatus, JoinHandle<()>)>,
-    stop: CancellationToken,
+/// Opens the endpoint of each connector.
+pub(crate) fn open(
+    configs: &ConnectorConfigs,
+    node: &Node,
+) -> Result<Vec<Arc<Connector>>, NodeError> {
+    for (connector, journeys) in node.missing_connectors() {
+        tracing::warn!(%connector, ?journeys, "published journeys call a connector that is not configured: their calls wait");
+    }
+    let open = |(name, config): (&String, &ConnectorConfig)| {
+        let connector = open_one(name, config).map_err(|reason| NodeError::Connector {
+            name: name.clone(),
+            reason,
+        })?;
+        tracing::info!(connector = name, channels = ?config.channels, "connector started");
+        Ok(Arc::new(connector))
+    };
+    configs.iter().map(open).collect()
 }
 
-impl Connectors {
-    /// Starts a worker for each connector.
-    pub(crate) fn start(configs: &ConnectorConfigs, node: &Arc<Node>) -> Result<Self, NodeError> {
-        for (connector, journeys) in node.missing_connectors() {
-            tracing::warn!(
-                %connector,
-                ?journeys,
-                "published journeys call a connector that is not configured: their calls wait"
-            );
-        }
-        let stop = CancellationToken::new();
-        let mut running = Vec::new();
-        for (name, config) in configs {
-            let unusable = |reason: String| NodeError::Connector {
-                name: name.clone(),
-                reason,
-            };
-            let options = config
-                .endpoint_options()
-                .map_err(|unread| unusable(unread.join("; ")))?;
-            let endpoint = options
-                .open()
-                .map_err(|error| unusable(error.to_string()))?;
-            let status = SharedStatus::new(name);
-            let (worker, dispatches) =
-                ConnectorWorker::subscribe((name, config), endpoint, node, status.clone())
-                    .map_err(|error| unusable(error.to_string()))?;
-            tracing::info!(connector = name, channels = ?config.channels, "connector started");
-            let task = node.tasks().spawn(worker.run(dispatches, stop.clone()));
-            running.push((status, task));
-        }
-        Ok(Self { running, stop })
-    }
-
-    /// Metrics of each connector, by name.
-    pub(crate) fn status(&self) -> Vec<ConnectorStatus> {
-        self.running
-            .iter()
-            .map(|(status, _)| status.read())
-            .collect()
-    }
-
-    /// Reads the same at any time.
-    pub(crate) fn reader(&self) -> ConnectorReader {
-        let statuses: Vec<SharedStatus> = self
-            .running
-            .iter()
-            .map(|(status, _)| status.clone())
-            .collect();
-        Box::new(move || statuses.iter().map(SharedStatus::read).collect())
-    }
-
-    /// Takes no more effects, lets those under way end, up to a bound.
-    pub(crate) async fn stop(self) {
-        self.stop.cancel();
-        for (status, task) in self.running {
-            if let Err(error) = task.await {
-                tracing::error!(connector = status.read().name, %error, "connector failed");
-            }
-        }
-    }
+fn open_one(name: &str, config: &ConnectorConfig) -> Result<Connector, String> {
+    let options = config
+        .endpoint_options()
+        .map_err(|unread| unread.join("; "))?;
+    let invalid = |error: InvalidId| error.to_string();
+    Ok(Connector {
+        name: name.to_owned(),
+        kind: config.endpoint.kind(),
+        endpoint: Arc::new(options.open().map_err(|error| error.to_string())?),
+        workspace: WorkspaceId::new(&config.workspace).map_err(invalid)?,
+        destinations: destinations(name, config).map_err(invalid)?,
+        flow: FlowOptions {
+            concurrency: config.concurrency,
+            rate: config.rate.map(ConnectorRate::get),
+            breaker: BreakerOptions {
+                failures: config.breaker.failures,
+                window: config.breaker.window.duration(),
+                open_for: config.breaker.open_for.duration(),
+            },
+        },
+        claim_span: span(config.timeout.get() + SETTLE_SPAN_MS),
+        status: SharedStatus::new(name),
+    })
 }
 
 /// Where the effects of a connector are bound for: its channels, and the calls that name a webhook.
-fn destinations(name: &str, config: &ConnectorConfig) -> Result<Vec<Destination>, InvalidId> {
+pub fn destinations(name: &str, config: &ConnectorConfig) -> Result<Vec<Destination>, InvalidId> {
     let mut destinations = Vec::new();
     if takes_calls(config) {
         destinations.push(Destination::Connector(ConnectorId::new(name)?));
@@ -146,7 +100,7 @@ pub(crate) fn surroundings(configs: &ConnectorConfigs) -> Result<Surroundings, N
     })
 }
 
-/// The channels that SMTP connectors serve, by workspace. [`Connectors::start`] rejects invalid
+/// The channels that SMTP connectors serve, by workspace. [`open`] rejects invalid
 /// names.
 pub(crate) fn smtp_channels(configs: &ConnectorConfigs) -> BTreeSet<(WorkspaceId, Channel)> {
     let mut served = BTreeSet::new();

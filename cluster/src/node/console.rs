@@ -5,16 +5,18 @@ use std::sync::Arc;
 
 use journey_console::{Console, ConsoleOptions};
 use journey_node::console_links::ConsoleLinks;
+use journey_node::node_error::NodeError;
 use journey_storage::EncryptionKeys;
 use journey_transport::Dialer;
 
-use super::error::NodeError;
 use super::observer::Observer;
 
 /// Shows the console where health and metrics are answered; `None` where they are not.
 pub(super) fn start(
     observer: &Observer,
-    (api, dialer, asks_for_token): (SocketAddr, Dialer, bool),
+    api: SocketAddr,
+    dialer: Dialer,
+    asks_for_token: bool,
     keys: &EncryptionKeys,
 ) -> Result<Option<Arc<dyn ConsoleLinks>>, NodeError> {
     let Some(http) = observer.address() else {

@@ -1,29 +1,36 @@
 //! What the parts of a node share: its data directory, consensus, the metadata group, and its place
 //! in the cluster.
 
+#[cfg(test)]
+mod tests;
+
 use std::net::{SocketAddr, TcpListener};
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 
 use journey_archive::Archives;
 use journey_consensus::{
-    ClusterIdentity, Consensus, ConsensusOptions, LogStorage, MetadataHandle, NodeIdentity,
+    ClusterIdentity, Consensus, ConsensusOptions, LogStorage, MetadataHandle, NodePlace,
 };
+use journey_membership::cluster_clock::ClusterClock;
+use journey_membership::directory::NodeDirectory;
+use journey_membership::local_member::LocalMember;
+use journey_membership::membership;
+use journey_membership::membership::ClusterJoin;
 use journey_model::Catalog;
+use journey_node::catalogs;
+use journey_node::clock::monotonic_now;
+use journey_node::health::Health;
+use journey_node::node_error::NodeError;
+use journey_node::supervisor::Supervisor;
 use journey_server::Connections;
 use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_transport::Dialer;
 use journey_types::{DURATION_BOUNDS_US, Histogram, NodeId, StoredFormat};
 use tokio::sync::watch;
 
-use super::cluster_clock::ClusterClock;
-use super::directory::NodeDirectory;
-use super::error::NodeError;
-use super::health::Health;
-use super::members::LocalMember;
-use super::membership::ClusterJoin;
-use super::{archiving, members, membership};
-use crate::clock::monotonic_now;
+use super::peer_server::PeerServer;
+use super::{archiving, peer_server};
 use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
@@ -60,12 +67,13 @@ pub(crate) struct Listening {
 impl Listening {
     /// Binds the address for other nodes, if there is to be one.
     pub(crate) fn beside(
-        (api, dialer): (SocketAddr, Dialer),
+        api: SocketAddr,
+        dialer: Dialer,
         config: &Config,
         peer_connections: Arc<Connections>,
     ) -> Result<Self, NodeError> {
         let peers = config.cluster.peer_listen.address();
-        let peers = peers.map(members::bind).transpose()?;
+        let peers = peers.map(peer_server::bind).transpose()?;
         Ok(Self {
             api,
             dialer,
@@ -82,15 +90,11 @@ impl NodeContext {
         config: &Config,
         listening: Listening,
         health: Arc<Health>,
+        jobs: &Supervisor,
         test_hooks: &TestHooks,
     ) -> Result<Self, NodeError> {
         let (data_directory, log) = open_storage(config, test_hooks).await?;
-        let options = ConsensusOptions {
-            heartbeat: config.raft.heartbeat_interval.duration(),
-            election_min: config.raft.election_timeout_min.duration(),
-            election_max: config.raft.election_timeout_max.duration(),
-            worker_threads: CONSENSUS_THREADS,
-        };
+        let options = consensus_options(config);
         let directory = Arc::new(NodeDirectory::new(listening.dialer.clone()));
         let own = membership::own_identity(&data_directory.state()).map_err(|fault| {
             NodeError::Identity {
@@ -112,17 +116,24 @@ impl NodeContext {
             partitions: OnceLock::new(),
             clock: Arc::clone(&clock),
             newest_format: test_hooks.newest_format.unwrap_or(StoredFormat::NEWEST),
-            holds_unencrypted: AtomicBool::new(false),
+            holds_unencrypted: Arc::default(),
             drains_leaders: watch::Sender::new(false),
             started: monotonic_now(),
         });
-        let (metadata, identity, node) = enter(
-            (config, own),
-            (&data_directory, &log),
-            &local_member,
-            listening,
-        )
-        .await?;
+        let peers = listening.peers.as_ref().map(TcpListener::local_addr);
+        let peers = peers.transpose().map_err(NodeError::LocalAddress)?;
+        let join = ClusterJoin {
+            supervisor: jobs,
+            seeds: config.cluster.join.clone(),
+            cluster_id: config.cluster.id.map(|id| id.get()),
+            n_partitions: config.partitions,
+            state: data_directory.state(),
+            log: log.clone(),
+            local_member: Arc::clone(&local_member),
+            place: own_place(config, listening.api, peers),
+            own,
+        };
+        let (metadata, identity, node) = enter(join, listening).await?;
         if identity.n_partitions != config.partitions {
             tracing::info!(
                 n_partitions = identity.n_partitions,
@@ -133,7 +144,7 @@ impl NodeContext {
         if let Some(last) = metadata.current().former_incarnations().last() {
             clock.go_on_behind(*last);
         }
-        let catalog = Arc::new(compile_catalog(&metadata.current())?);
+        let catalog = Arc::new(catalogs::compile(&metadata.current())?);
         Ok(Self {
             archives: archiving::archives(config, &data_directory, identity.n_partitions)?,
             data_directory,
@@ -147,6 +158,15 @@ impl NodeContext {
             proposal_us: Arc::new(Histogram::new(DURATION_BOUNDS_US)),
             clock,
         })
+    }
+}
+
+fn consensus_options(config: &Config) -> ConsensusOptions {
+    ConsensusOptions {
+        heartbeat: config.raft.heartbeat_interval.duration(),
+        election_min: config.raft.election_timeout_min.duration(),
+        election_max: config.raft.election_timeout_max.duration(),
+        worker_threads: CONSENSUS_THREADS,
     }
 }
 
@@ -177,37 +197,41 @@ async fn open_storage(
 
 /// Starts the metadata group and finds this node's place in the cluster.
 async fn enter(
-    (config, own): (&Config, NodeIdentity),
-    (data_directory, log): (&DataDirectory, &LogStorage),
-    local_member: &Arc<LocalMember>,
+    mut join: ClusterJoin<'_>,
     listening: Listening,
 ) -> Result<(MetadataHandle, ClusterIdentity, NodeId), NodeError> {
-    let peers = listening.peers.as_ref().map(TcpListener::local_addr);
-    let peers = peers.transpose().map_err(NodeError::LocalAddress)?;
-    let mut join = ClusterJoin {
-        config,
-        state: data_directory.state(),
-        log: log.clone(),
-        local_member: Arc::clone(local_member),
-        place: membership::own_place(config, listening.api, peers),
-        own,
-    };
+    let local_member = Arc::clone(&join.local_member);
     join.recall()?;
     // A node that was let in is called by the leader at once.
     if let Some(listener) = listening.peers {
-        members::serve(
-            Arc::clone(local_member),
-            listener,
-            listening.peer_connections,
-        );
+        let server = PeerServer {
+            own: Arc::clone(&local_member),
+            listener: Arc::new(listener),
+            connections: listening.peer_connections,
+        };
+        join.supervisor
+            .spawn_on(local_member.consensus.runtime(), server);
     }
     let (replica, start) = join.enter().await?;
     let consensus = local_member.consensus.as_ref();
-    let metadata = MetadataHandle::start(consensus, replica, start, data_directory.state()).await?;
+    let metadata =
+        MetadataHandle::start(consensus, replica, start, Arc::clone(&join.state)).await?;
     local_member.directory.follow(metadata.watch());
     local_member.metadata.get_or_init(|| metadata.clone());
     join.find_others(&metadata).await?;
     let (identity, member) = join.settle(&metadata, start).await?;
     local_member.node.get_or_init(|| member.node);
     Ok((metadata, identity, member.node))
+}
+
+/// Where this node is reached and what it takes.
+pub(crate) fn own_place(config: &Config, api: SocketAddr, peers: Option<SocketAddr>) -> NodePlace {
+    let cluster = &config.cluster;
+    let peer_address = || peers.map(|address| address.to_string()).unwrap_or_default();
+    NodePlace {
+        api_address: cluster.advertise.clone().unwrap_or_else(|| api.to_string()),
+        peer_address: cluster.peer_advertise.clone().unwrap_or_else(peer_address),
+        zone: cluster.zone.clone(),
+        weight: cluster.weight,
+    }
 }

@@ -14,7 +14,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use journey_partition::Intake;
+use journey_node::disk::{DiskLevel, Space};
 
 use crate::config::{DiskConfig, Watermark};
 
@@ -29,66 +29,8 @@ const SHARE_OF_BYTES_MAX: u64 = 20 << 30;
 /// Directories inside directories that are looked into: the data directory has two of them.
 const DEPTH_MAX: usize = 8;
 
-/// How full it is.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum DiskLevel {
-    /// Enough room.
-    Ok,
-    /// Somebody should look.
-    Low,
-    /// No new work.
-    High,
-    /// Nothing that writes.
-    Critical,
-}
-
-impl DiskLevel {
-    /// All of them.
-    pub(crate) const ALL: [Self; 4] = [Self::Ok, Self::Low, Self::High, Self::Critical];
-
-    /// Its word in metrics and reports.
-    pub(crate) const fn word(self) -> &'static str {
-        match self {
-            Self::Ok => "ok",
-            Self::Low => "low",
-            Self::High => "high",
-            Self::Critical => "critical",
-        }
-    }
-
-    /// What partitions take in at this level.
-    pub(crate) const fn intake(self) -> Intake {
-        match self {
-            Self::Ok | Self::Low => Intake::Open,
-            Self::High => Intake::NoEvents,
-            Self::Critical => Intake::Nothing,
-        }
-    }
-}
-
-/// One measurement.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Space {
-    /// What there is in all: the disk, or the budget where that is less.
-    pub(crate) total_bytes: u64,
-    /// What is left of it.
-    pub(crate) free_bytes: u64,
-    /// What the log database takes.
-    pub(crate) log_bytes: u64,
-    /// What the state database takes.
-    pub(crate) state_bytes: u64,
-    /// What else lies in the data directory.
-    pub(crate) other_bytes: u64,
-}
-
-/// Measures; tests have one of their own.
-pub(crate) trait SpaceProbe: Send {
-    /// Measures once.
-    fn measure(&self) -> io::Result<Space>;
-}
-
 /// The real one.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct DirectoryProbe {
     directory: PathBuf,
     /// What the directory may take in all; `None` for whatever the disk has.
@@ -105,8 +47,9 @@ impl DirectoryProbe {
     }
 }
 
-impl SpaceProbe for DirectoryProbe {
-    fn measure(&self) -> io::Result<Space> {
+impl DirectoryProbe {
+    /// Measures the disk and the directory once.
+    pub(crate) fn measure(&self) -> io::Result<Space> {
         let disk = rustix::fs::statvfs(&self.directory).map_err(io::Error::from)?;
         let log_bytes = taken(&self.directory.join("log"), DEPTH_MAX)?;
         let state_bytes = taken(&self.directory.join("state"), DEPTH_MAX)?;

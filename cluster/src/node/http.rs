@@ -10,13 +10,13 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::serve::Listener;
+use journey_node::node_error::NodeError;
 use journey_server::{Connection, Incoming};
 use tower_service::Service as _;
 
-use crate::node::error::NodeError;
-use crate::node::exposition::CONTENT_TYPE;
-use crate::node::metrics;
-use crate::node::observed_node::ObserverState;
+use super::exposition::CONTENT_TYPE;
+use super::metrics;
+use super::observed_node::ObserverState;
 
 /// Binds the address; port 0 takes a free one.
 pub(crate) fn bind(address: SocketAddr) -> Result<TcpListener, NodeError> {

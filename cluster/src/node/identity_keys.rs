@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_node::access::identity_provider::IdentityProvider;
+use journey_node::job::{Job, JobSpec, Next};
 use journey_transport::fetch;
+use tokio_util::sync::CancellationToken;
 
 use crate::config::JwtConfig;
 
@@ -16,39 +18,46 @@ const READ_PAUSE_MIN: Duration = Duration::from_secs(60);
 /// The first pause while there are none.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 
-/// Reads them for as long as the runtime lives.
-pub(super) fn spawn(config: JwtConfig, provider: Arc<IdentityProvider>) {
-    tokio::spawn(async move {
-        let mut has_keys = false;
-        loop {
-            match read(&config)
-                .await
-                .and_then(|text| provider.set_keys(&text))
-            {
-                Ok(n_keys) => {
-                    if !has_keys {
-                        tracing::info!(n_keys, "identity provider keys loaded");
-                    }
-                    has_keys = true;
+/// The job. A token with an unknown key makes it read the keys early.
+#[derive(Clone)]
+pub(crate) struct IdentityKeys {
+    pub(super) config: JwtConfig,
+    pub(super) provider: Arc<IdentityProvider>,
+    pub(super) has_keys: bool,
+}
+
+impl Job for IdentityKeys {
+    fn spec(&self) -> JobSpec {
+        JobSpec::new("identity-keys")
+    }
+
+    async fn step(&mut self, _: &CancellationToken) -> Next {
+        match read(&self.config)
+            .await
+            .and_then(|text| self.provider.set_keys(&text))
+        {
+            Ok(n_keys) => {
+                if !self.has_keys {
+                    tracing::info!(n_keys, "identity provider keys loaded");
                 }
-                Err(reason) => {
-                    let keys = &config.keys;
-                    tracing::warn!(keys, reason, "failed to load identity provider keys");
-                }
+                self.has_keys = true;
             }
-            let pause = if has_keys {
-                READ_PAUSE_MIN
-            } else {
-                RETRY_PAUSE
-            };
-            tokio::time::sleep(pause).await;
-            if has_keys {
-                let until = READ_INTERVAL - READ_PAUSE_MIN;
-                // Either way they are read again.
-                drop(tokio::time::timeout(until, provider.lacks_key()).await);
+            Err(reason) => {
+                let keys = &self.config.keys;
+                tracing::warn!(keys, reason, "failed to load identity provider keys");
             }
         }
-    });
+        Next::After(if self.has_keys {
+            READ_INTERVAL
+        } else {
+            RETRY_PAUSE
+        })
+    }
+
+    async fn changed(&mut self) {
+        tokio::time::sleep(READ_PAUSE_MIN).await;
+        self.provider.lacks_key().await;
+    }
 }
 
 async fn read(config: &JwtConfig) -> Result<String, String> {

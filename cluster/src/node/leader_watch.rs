@@ -15,7 +15,7 @@ pub(crate) struct LeaderChanges {
 }
 
 /// Remembers who led each group last.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct LeaderWatch {
     leaders: BTreeMap<GroupId, ReplicaId>,
 }

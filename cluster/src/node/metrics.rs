@@ -4,17 +4,18 @@ mod cluster;
 mod journeys;
 mod sources;
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use journey_delivery::BreakerState;
-use journey_node::metric_names::{MICROSECONDS, MetricName, MetricSink as _};
+use journey_jobs::connectors::Connector;
+use journey_node::disk::DiskLevel;
+use journey_node::metric_names::{MICROSECONDS, MetricName, MetricSink as _, PARTITION_METRICS};
 use journey_partition::{LATENESS_BOUNDS_MS, MAILBOX_DEPTH_BOUNDS, PartitionStatus, ReplicaStats};
 use journey_types::{DURATION_BOUNDS_US, HistogramCounts, TimeSpan};
 use rustix::time::ClockId;
 
-use super::connectors::ConnectorStatus;
-use super::disk::DiskLevel;
 use super::exposition::{Exposition, as_f64};
 use super::observed_node::{ObservedNode, ObserverState};
 use crate::files::Ports;
@@ -29,6 +30,13 @@ pub(crate) fn text(observed: &ObserverState) -> String {
     process(&mut text, observed);
     connections(&mut text, &observed.ports);
     disk(&mut text, observed);
+    for (job, status) in observed.health.jobs().all() {
+        text.value(
+            &names::JOB_RESTARTS,
+            &[("job_name", &job)],
+            as_f64(status.n_restarts),
+        );
+    }
     if let Some(watched) = observed.watched() {
         watched.node.metrics().export(&mut text);
         runtime(&mut text, &watched, observed);
@@ -36,7 +44,7 @@ pub(crate) fn text(observed: &ObserverState) -> String {
         journeys::export(&mut text, &watched);
         consensus(&mut text, &watched, observed);
         cluster::export(&mut text, &watched, observed);
-        connectors(&mut text, &(watched.connectors)());
+        connectors(&mut text, &watched.shared.connectors);
         sources::export(&mut text, watched.node.sources());
         backups(&mut text, &watched);
         let archive_bytes = watched.node.archives().size_bytes();
@@ -115,7 +123,7 @@ fn connections(text: &mut Exposition, ports: &Ports) {
 }
 
 fn backups(text: &mut Exposition, watched: &ObservedNode) {
-    let metrics = watched.backups.metrics().now();
+    let metrics = watched.shared.backups.metrics().now();
     let began_at_ms = metrics
         .last_success
         .map_or(0, |at| at.unix_ms().unsigned_abs());
@@ -172,10 +180,7 @@ fn disk(text: &mut Exposition, observed: &ObserverState) {
 }
 
 fn partitions(text: &mut Exposition, watched: &ObservedNode) {
-    for ((metric, labels, _), n) in names::PARTITION_METRICS
-        .iter()
-        .zip(watched.partitions.metrics())
-    {
+    for ((metric, labels, _), n) in PARTITION_METRICS.iter().zip(watched.partitions.metrics()) {
         text.value(metric, labels, as_f64(n));
     }
     let statuses = watched.statuses();
@@ -258,8 +263,8 @@ fn mailboxes(text: &mut Exposition, statuses: &[PartitionStatus]) {
     text.histogram(&names::MAILBOX_DEPTH, &[], &depth, 1.0);
 }
 
-fn connectors(text: &mut Exposition, connectors: &[ConnectorStatus]) {
-    for status in connectors {
+fn connectors(text: &mut Exposition, connectors: &[Arc<Connector>]) {
+    for status in connectors.iter().map(|it| it.status.read()) {
         let name = ("connector", status.name.as_str());
         let mut one = |metric, n| text.value(metric, &[name], as_f64(n));
         one(&names::CONNECTOR_INFLIGHT, u64::from(status.n_in_flight));
@@ -325,7 +330,7 @@ fn consensus(text: &mut Exposition, watched: &ObservedNode, observed: &ObserverS
     gauge(text, &names::LOG_BYTES, log_bytes);
     let proposals = watched.proposal_us.counts();
     text.histogram(&names::PROPOSAL_DURATION, &[], &proposals, MICROSECONDS);
-    let written = &watched.checkpointing;
+    let written = &watched.shared.checkpointing;
     text.value(&names::SNAPSHOT_AGE, &[], written.age().as_secs_f64());
     let rounds = written.round_us.counts();
     text.histogram(&names::SNAPSHOT_DURATION, &[], &rounds, MICROSECONDS);

@@ -5,18 +5,14 @@ use std::sync::{Arc, OnceLock};
 use arc_swap::ArcSwapOption;
 use axum::Router;
 use journey_consensus::{LogStorage, MetadataHandle};
+use journey_node::health::Health;
+use journey_node::local_partitions::LocalPartitions;
 use journey_node::node::Node;
 use journey_partition::{PartitionStatus, ReplicaStats};
 use journey_types::{Histogram, Timestamp};
 use tokio::runtime::Handle;
 
-use super::backups::Backups;
-use super::checkpointing::CheckpointingActivity;
-use super::connectors::ConnectorReader;
-use super::health::Health;
 use super::leader_watch::LeaderChanges;
-use super::local_partitions::LocalPartitions;
-use super::replica_comparison::Comparisons;
 use crate::files::Ports;
 
 /// The parts of a running node that are looked at.
@@ -26,10 +22,7 @@ pub(crate) struct ObservedNode {
     pub(crate) metadata: MetadataHandle,
     pub(crate) log: LogStorage,
     pub(crate) proposal_us: Arc<Histogram>,
-    pub(crate) checkpointing: Arc<CheckpointingActivity>,
-    pub(crate) connectors: ConnectorReader,
-    pub(crate) backups: Arc<Backups>,
-    pub(crate) comparisons: Arc<Comparisons>,
+    pub(crate) shared: journey_jobs::Shared,
     /// Of the runtime that everything but appliers, log and checkpoints runs on.
     pub(crate) runtime: Handle,
 }

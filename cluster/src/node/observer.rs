@@ -9,26 +9,31 @@ use std::thread::JoinHandle;
 use arc_swap::ArcSwapOption;
 use journey_consensus::{GroupHandle, LogStorage};
 use journey_console::Console;
+use journey_jobs::checkpointing::CheckpointingActivity;
+use journey_node::clock::{SystemClock, monotonic_now};
+use journey_node::disk::DiskLevel;
+use journey_node::followers;
+use journey_node::followers::FollowerWatch;
+use journey_node::health::{DiskReport, Health};
+use journey_node::job::{Job, JobSpec, Next, RESTART_QUICKLY, StopStage};
+use journey_node::local_partitions::LocalPartition;
+use journey_node::node_error::NodeError;
+use journey_node::probe::PartitionProbe;
+use journey_node::progress::{CHECKPOINT_STANDSTILL_MAX, ProgressWatch, STANDSTILL_MAX, Sample};
+use journey_node::supervisor::Supervisor;
 use journey_partition::{Clock as _, Intake, PartitionHandle, Role};
 use journey_types::{DURATION_BOUNDS_US, Histogram};
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
+use tokio_util::sync::CancellationToken;
 
-use crate::clock::{SystemClock, monotonic_now};
+use super::diagnostics::OwnDiagnostics;
+use super::disk::{DirectoryProbe, LOOK_INTERVAL, Watermarks};
+use super::http;
+use super::leader_watch::{LeaderChanges, LeaderWatch};
+use super::observed_node::{ObservedNode, ObserverState};
 use crate::config::Config;
 use crate::files::Ports;
-use crate::node::checkpointing::CheckpointingActivity;
-use crate::node::diagnostics::OwnDiagnostics;
-use crate::node::disk::{DirectoryProbe, DiskLevel, LOOK_INTERVAL, SpaceProbe, Watermarks};
-use crate::node::error::NodeError;
-use crate::node::followers::{self, FollowerWatch};
-use crate::node::health::{DiskReport, Health};
-use crate::node::http;
-use crate::node::leader_watch::{LeaderChanges, LeaderWatch};
-use crate::node::local_partitions::LocalPartition;
-use crate::node::observed_node::{ObservedNode, ObserverState};
-use crate::node::probe::PartitionProbe;
-use crate::node::progress::{CHECKPOINT_STANDSTILL_MAX, ProgressWatch, STANDSTILL_MAX, Sample};
 
 /// The thread. Dropping it ends it.
 #[derive(Debug)]
@@ -45,6 +50,7 @@ impl Observer {
         config: &Config,
         health: Arc<Health>,
         ports: Ports,
+        jobs: &Supervisor,
     ) -> Result<Self, NodeError> {
         let listener = config.http_listen.address().map(http::bind).transpose()?;
         let address = listener.as_ref().map(TcpListener::local_addr).transpose();
@@ -58,9 +64,9 @@ impl Observer {
             runtime_delay_us: Arc::new(Histogram::new(DURATION_BOUNDS_US)),
             console: OnceLock::new(),
         });
-        let mut rounds = Rounds {
+        let rounds = Rounds {
             observed: Arc::clone(&shared),
-            probe: Box::new(DirectoryProbe::new(&config.data_dir, &config.disk)),
+            probe: DirectoryProbe::new(&config.data_dir, &config.disk),
             watermarks: Watermarks::new(&config.disk),
             level: DiskLevel::Ok,
             progress: ProgressWatch::default(),
@@ -72,6 +78,7 @@ impl Observer {
             .enable_all()
             .build()
             .map_err(|error| NodeError::Task(format!("the observer's runtime: {error}")))?;
+        jobs.spawn_on(runtime.handle().clone(), rounds);
         let (stop, stopped) = oneshot::channel::<()>();
         let served = Arc::clone(&shared);
         let thread = std::thread::Builder::new()
@@ -82,7 +89,7 @@ impl Observer {
                         biased;
                         _ = stopped => {}
                         () = http::serve(listener, served) => {}
-                        () = rounds.run() => {}
+
                     }
                 });
             })
@@ -133,9 +140,10 @@ impl Drop for Observer {
 }
 
 /// The rounds of looks.
+#[derive(Clone)]
 struct Rounds {
     observed: Arc<ObserverState>,
-    probe: Box<dyn SpaceProbe>,
+    probe: DirectoryProbe,
     watermarks: Watermarks,
     level: DiskLevel,
     progress: ProgressWatch,
@@ -147,22 +155,28 @@ struct Rounds {
 /// Every so many looks are thorough: once in two seconds.
 const LOOKS_PER_THOROUGH_ONE: u64 = 4;
 
-impl Rounds {
-    async fn run(&mut self) {
-        let mut ticks = tokio::time::interval(LOOK_INTERVAL);
-        ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-        loop {
-            ticks.tick().await;
-            let watched = self.observed.watched();
-            self.look_at_disk(watched.as_deref());
-            if let Some(watched) = watched {
-                self.look_at_progress(&watched);
-                self.look_at_leaders(&watched);
-                measure_delay(&watched.runtime, &self.observed.runtime_delay_us);
-            }
+impl Job for Rounds {
+    fn spec(&self) -> JobSpec {
+        JobSpec {
+            stop_stage: StopStage::Last,
+            restart: RESTART_QUICKLY,
+            ..JobSpec::new("health-check")
         }
     }
 
+    async fn step(&mut self, _: &CancellationToken) -> Next {
+        let watched = self.observed.watched();
+        self.look_at_disk(watched.as_deref());
+        if let Some(watched) = watched {
+            self.look_at_progress(&watched);
+            self.look_at_leaders(&watched);
+            measure_delay(&watched.runtime, &self.observed.runtime_delay_us);
+        }
+        Next::After(LOOK_INTERVAL)
+    }
+}
+
+impl Rounds {
     fn look_at_disk(&mut self, watched: Option<&ObservedNode>) {
         let space = match self.probe.measure() {
             Ok(space) => space,
@@ -192,7 +206,7 @@ impl Rounds {
         self.n_looks += 1;
         let mut samples = vec![
             log_sample(&watched.log),
-            checkpointing_sample(&watched.checkpointing),
+            checkpointing_sample(&watched.shared.checkpointing),
         ];
         let mut stopped = Vec::new();
         let mut clock_held = None;

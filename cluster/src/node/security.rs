@@ -3,10 +3,12 @@
 use std::sync::Arc;
 
 use journey_node::access::AccessRules;
+use journey_node::node_error::NodeError;
+use journey_node::supervisor::Supervisor;
 use journey_transport::{Dialer, NodeTls};
 
-use super::error::NodeError;
-use super::{identity_keys, renewal};
+use super::identity_keys::IdentityKeys;
+use super::renewal::CertificateReload;
 use crate::config::Config;
 
 /// Certificates, tokens, and what goes out with them.
@@ -25,12 +27,19 @@ pub(super) struct Security {
 impl Security {
     /// Reads the files that the configuration names, and takes over what is new in them from then
     /// on.
-    pub(super) fn load(config: &Config) -> Result<Self, NodeError> {
+    pub(super) fn load(config: &Config, jobs: &Supervisor) -> Result<Self, NodeError> {
         let tls = config.tls.load()?;
         let (access, admin_token) = config.auth.load()?;
-        tls.iter().cloned().for_each(renewal::spawn);
+        if let Some(tls) = tls.clone() {
+            let last_error = None;
+            jobs.spawn(CertificateReload { tls, last_error });
+        }
         if let (Some(jwt), Some(provider)) = (&config.auth.jwt, &access.provider) {
-            identity_keys::spawn(jwt.clone(), Arc::clone(provider));
+            jobs.spawn(IdentityKeys {
+                config: jwt.clone(),
+                provider: Arc::clone(provider),
+                has_keys: false,
+            });
         }
         let to_peers = tls.as_ref().map_or_else(Dialer::default, NodeTls::dialer);
         let to_others = match &admin_token {

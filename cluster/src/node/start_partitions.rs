@@ -4,14 +4,14 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use journey_membership::reconciler::start_of;
+use journey_node::clock::monotonic_now;
+use journey_node::cores::n_cores;
+use journey_node::local_partitions::{LocalPartition, LocalPartitions};
+use journey_node::node_error::{NodeError, failure_of};
 use tokio::sync::watch;
 
-use crate::clock::monotonic_now;
-use crate::cores::n_cores;
-use crate::node::context::NodeContext;
-use crate::node::error::{NodeError, failure_of};
-use crate::node::local_partitions::{LocalPartition, LocalPartitions};
-use crate::node::reconciler;
+use super::context::NodeContext;
 
 /// How long the start waits for all partitions to lead: a long replay after a crash included.
 const LEADERS_WAIT_MAX: Duration = Duration::from_secs(300);
@@ -44,7 +44,7 @@ async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Res
     let deadline = monotonic_now() + LEADERS_WAIT_MAX;
     let mut replaying = VecDeque::new();
     for (partition, placed) in metadata.table().replicas_of(context.node) {
-        let start = reconciler::start_of(placed.replica);
+        let start = start_of(placed.replica);
         let health = &context.local_member.health;
         health.awaits(format!("opening partition {partition} and its log"));
         partitions.open(partition, placed.replica, start).await?;

@@ -4,13 +4,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use journey_node::health::Health;
+use journey_node::node_error::NodeError;
 use journey_server::{Connections, Incoming, serve_unready};
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
-
-use super::error::NodeError;
-use super::health::Health;
 
 /// How long callers may take to leave before the API begins: nothing of theirs is under way.
 const LEAVE_MAX: Duration = Duration::from_millis(200);

@@ -2,12 +2,13 @@
 
 pub mod backfill_requests;
 pub(crate) mod paced_reader;
+pub mod pages;
 
 use std::sync::Arc;
 
-use journey_archive::Archive;
+use journey_archive::{Archive, ArchiveError, Archives};
 use journey_partition::PartitionHandle;
-use journey_types::Lsn;
+use journey_types::{Lsn, PartitionId, with_sources};
 
 use crate::error::ServerError;
 use crate::node::Node;
@@ -41,4 +42,22 @@ pub async fn archive_of(
         return Err(ServerError::Unavailable { reason });
     }
     Ok(archive)
+}
+
+/// Whether this replica durably has what the others had to give of a partition's archive: until
+/// then none of them may be erased.
+pub async fn is_secured(archives: &Archives, partition: PartitionId) -> bool {
+    let Some(archive) = archives.get(partition) else {
+        return true;
+    };
+    !archive.is_fetching() && blocking(move || archive.sync()).await.is_ok()
+}
+
+/// Works on files off the runtime.
+pub async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, ArchiveError> + Send + 'static,
+) -> Result<T, String> {
+    let done = tokio::task::spawn_blocking(work).await;
+    let done = done.map_err(|error| error.to_string())?;
+    done.map_err(|error| with_sources(&error))
 }

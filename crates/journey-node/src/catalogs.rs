@@ -13,7 +13,6 @@ use tokio::time::Instant;
 use crate::error::ServerError;
 use crate::limits::{ADOPTION_TIMEOUT, RETRY_AFTER_BUSY};
 use crate::node::Node;
-use crate::retirement;
 use crate::router::scope::{RequestScope, peer_request};
 use crate::routes::Target;
 
@@ -71,34 +70,7 @@ fn build(metadata: &MetadataState, more: Vec<PublishedDocument>) -> Result<Catal
     })
 }
 
-/// Offers every newer catalog to the partitions of this node, as the metadata group publishes it.
-/// Ends with the group.
-pub async fn follow(node: Arc<Node>) {
-    let mut metadata = node.metadata().watch();
-    loop {
-        let state = Arc::clone(&metadata.borrow_and_update());
-        let age = (
-            CatalogRevision::new(state.revision()),
-            state.stored_format(),
-        );
-        if age > node.catalog().age()
-            && let Err(error) = offer(&node, state).await
-        {
-            tracing::error!(%error, "the published documents do not compile on this node");
-        }
-        // What a publish had no time for goes on until there is something new, which comes first.
-        let changed = tokio::select! {
-            biased;
-            changed = metadata.changed() => changed,
-            () = retirement::look_on(&node) => metadata.changed().await,
-        };
-        if changed.is_err() {
-            return;
-        }
-    }
-}
-
-async fn offer(node: &Node, state: Arc<MetadataState>) -> Result<Arc<Catalog>, ServerError> {
+pub async fn offer(node: &Node, state: Arc<MetadataState>) -> Result<Arc<Catalog>, ServerError> {
     let catalog = Arc::new(compile_with(state, Vec::new()).await?);
     node.hosted().offer_catalog(Arc::clone(&catalog));
     Ok(catalog)

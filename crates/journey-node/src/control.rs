@@ -1,6 +1,6 @@
 //! Builds and writes the documents that store operators' instructions.
 
-mod write;
+pub mod write;
 
 use journey_consensus::NewDocument;
 use journey_model::{DocumentKind, JourneyControl};

@@ -4,12 +4,11 @@ use journey_codec::decode_counts;
 use journey_customer::Learned;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
-use journey_proto::v1::decision_service_client::DecisionServiceClient;
 use journey_types::JourneyId;
 use tonic::Status;
 
 use crate::error::internal;
-use crate::limits::LEARNED_SIZE_BYTES_MAX;
+use crate::internal_client::InternalClient;
 use crate::node::Node;
 use crate::router::scope::RequestScope;
 
@@ -20,12 +19,8 @@ pub async fn gather(node: &Node) -> Result<Learned, Status> {
         .iter()
         .flat_map(PartitionHandle::learned_sums)
         .collect();
-    let call = |channel, request| async {
-        DecisionServiceClient::new(channel)
-            .max_decoding_message_size(LEARNED_SIZE_BYTES_MAX)
-            .get_sums(request)
-            .await
-    };
+    let call =
+        |channel, request| async { InternalClient::new(node, channel).get_sums(request).await };
     for (subject, counts) in scatter
         .ask(node, &wire::GetSumsRequest {}, call)
         .await?

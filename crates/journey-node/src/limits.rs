@@ -52,9 +52,6 @@ pub const UNUSED_ASK_MAX: Duration = Duration::from_millis(300);
 /// With more customers, the scan continues in the background between publishes.
 pub const UNUSED_LOOK_MAX: Duration = Duration::from_millis(50);
 
-/// Ratio of sleep time to work time for that background scan, which limits it to a tenth of a core.
-pub const REST_PER_LOOK: u32 = 9;
-
 /// Maximum number of workspaces that the rate limiter tracks. A token bucket that has refilled can
 /// be evicted, so this is the number of workspaces that can send within one second. Requests from
 /// further workspaces are rejected as over the rate limit.
@@ -195,3 +192,7 @@ pub const ADVANCE_SIZE_BYTES_MAX: usize = 1024 * 1024;
 /// Timeout for other nodes and partitions to report the state of sources. After it, the report
 /// notes which part is missing.
 pub const SOURCE_ANSWER_MAX: Duration = Duration::from_secs(2);
+
+/// Maximum size of one node's anomaly statistics in a response: up to 1 MB per workspace. A larger
+/// response is treated as a missing one.
+pub const EVIDENCE_SIZE_BYTES_MAX: usize = 128 * 1024 * 1024;

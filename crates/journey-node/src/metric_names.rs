@@ -1,5 +1,6 @@
 //! The metrics of the API. Their names are a public contract, because dashboards depend on them.
 
+use journey_partition::PartitionCounters;
 use journey_types::HistogramCounts;
 
 /// The Prometheus type of a metric.
@@ -82,3 +83,177 @@ pub const SHED: MetricName = MetricName::counter(
     "journey_shed_total",
     "Events and publishes rejected because of overload or low disk space, by cause.",
 );
+
+/// A partition counter: its metric, its labels and the function that reads it.
+pub(crate) type PartitionMetric = (
+    MetricName,
+    &'static [(&'static str, &'static str)],
+    fn(&PartitionCounters) -> u64,
+);
+
+/// Label `reason`: the exceeded limit, either the `number` of customers or their `memory`.
+const PASSIVATIONS: MetricName = MetricName::counter(
+    "journey_passivations_total",
+    "Customers evicted from memory, by the limit that was exceeded.",
+);
+
+/// The counters that are summed over all partitions.
+pub const PARTITION_METRICS: [PartitionMetric; 22] = [
+    (
+        MetricName::counter(
+            "journey_events_accepted_total",
+            "Events accepted and applied.",
+        ),
+        &[],
+        |c| c.n_accepted,
+    ),
+    (
+        MetricName::counter(
+            "journey_dedupe_hits_total",
+            "Events that were detected as duplicates.",
+        ),
+        &[],
+        |c| c.n_duplicates,
+    ),
+    (
+        MetricName::counter(
+            "journey_rejections_total",
+            "Commands rejected by the domain logic.",
+        ),
+        &[],
+        |c| c.n_rejected,
+    ),
+    (
+        MetricName::counter(
+            "journey_hot_customer_rejections_total",
+            "Commands rejected because the customer's mailbox was full.",
+        ),
+        &[],
+        |c| c.n_hot_customer,
+    ),
+    (
+        MetricName::counter(
+            "journey_quarantined_total",
+            "Commands quarantined because processing them caused a panic.",
+        ),
+        &[],
+        |c| c.n_quarantined,
+    ),
+    (
+        MetricName::counter(
+            "journey_turns_total",
+            "Turns processed, including those that produced no facts.",
+        ),
+        &[],
+        |c| c.n_turns,
+    ),
+    (
+        MetricName::counter(
+            "journey_timer_fires_total",
+            "Applied turns in which timers fired.",
+        ),
+        &[],
+        |c| c.n_fires,
+    ),
+    (
+        MetricName::counter(
+            "journey_timer_idle_fires_total",
+            "Turns in which a due timer was found to be stale.",
+        ),
+        &[],
+        |c| c.n_idle_fires,
+    ),
+    (
+        MetricName::counter(
+            "journey_effects_handed_over_total",
+            "Effects dispatched to workers under an applied claim.",
+        ),
+        &[],
+        |c| c.n_dispatched,
+    ),
+    (
+        MetricName::counter(
+            "journey_claims_unused_total",
+            "Claims that were applied too late for a dispatch, or after the worker had disconnected.",
+        ),
+        &[],
+        |c| c.n_claims_unused,
+    ),
+    (
+        MetricName::counter(
+            "journey_claims_refused_total",
+            "Claims rejected by the domain logic.",
+        ),
+        &[],
+        |c| c.n_claims_refused,
+    ),
+    (
+        MetricName::counter(
+            "journey_workers_refused_total",
+            "Worker streams rejected because the stream limit was reached.",
+        ),
+        &[],
+        |c| c.n_workers_refused,
+    ),
+    (
+        MetricName::counter(
+            "journey_activations_total",
+            "Customers loaded from the replica.",
+        ),
+        &[],
+        |c| c.n_activations,
+    ),
+    (
+        MetricName::counter(
+            "journey_transitions_total",
+            "Applied transitions in which an instance left a step.",
+        ),
+        &[],
+        |c| c.of_facts.n_transitions,
+    ),
+    (
+        MetricName::counter(
+            "journey_parked_total",
+            "Times that an instance was parked, counted when applied.",
+        ),
+        &[],
+        |c| c.of_facts.n_parkings,
+    ),
+    (
+        MetricName::counter(
+            "journey_effects_returned_total",
+            "Effects returned unstarted by a worker, or by a node that could not send them to one. Counted when applied.",
+        ),
+        &[],
+        |c| c.of_facts.n_returns,
+    ),
+    (PASSIVATIONS, &[("reason", "number")], |c| {
+        c.n_passivations_for_number
+    }),
+    (PASSIVATIONS, &[("reason", "memory")], |c| {
+        c.n_passivations_for_memory
+    }),
+    (
+        MetricName::counter("journey_sessions_total", "Leader sessions opened."),
+        &[],
+        |c| c.n_sessions,
+    ),
+    (
+        MetricName::counter("raft_proposals_total", "Log entries proposed."),
+        &[],
+        |c| c.n_proposals,
+    ),
+    (
+        MetricName::counter("raft_proposed_bytes_total", "Bytes proposed."),
+        &[],
+        |c| c.n_proposed_bytes,
+    ),
+    (
+        MetricName::counter(
+            "raft_proposals_lost_total",
+            "Log entries proposed by this node that were rejected, lost or voided.",
+        ),
+        &[],
+        |c| c.n_lost + c.n_superseded,
+    ),
+];

@@ -22,7 +22,6 @@ use journey_types::{
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
 
 use crate::access::{Access, AccessRules};
 use crate::api_metrics::ApiMetrics;
@@ -41,6 +40,7 @@ use crate::router::channels::ForwardChannels;
 use crate::routes::Routes;
 use crate::sources::hosted::HostedSources;
 use crate::status_source::StatusSource;
+use crate::work_budget::WorkBudget;
 
 /// Commands of one partition's share of a request.
 pub(crate) type Commands = Vec<(CustomerKey, Command)>;
@@ -65,8 +65,7 @@ pub struct NodeParts {
     pub surroundings: Surroundings,
     /// The channels that SMTP connectors serve, by workspace.
     pub smtp_channels: BTreeSet<(WorkspaceId, Channel)>,
-    /// Where the services' tasks run.
-    pub tasks: TaskTracker,
+
     /// What each workspace may send.
     pub rates: WorkspaceRates,
     /// What `Ingest` calls may hold at once.
@@ -85,6 +84,8 @@ pub struct NodeParts {
     pub diagnostics: Arc<dyn Diagnostics>,
     /// What it reads events from.
     pub sources: HostedSources,
+    /// The budget for background work.
+    pub work_budget: WorkBudget,
 }
 
 impl fmt::Debug for NodeParts {
@@ -125,6 +126,7 @@ impl Node {
         let rate_limit = RateLimit::new(parts.rates.clone());
         Self {
             budget: Budget::new(parts.ingest_limits),
+            archive_reader: PacedReader::new(parts.work_budget.clone()),
             n_workers: AtomicU64::new(0),
             rate_limit,
             quotas: Quotas::new(parts.metadata.clone()),
@@ -133,7 +135,7 @@ impl Node {
             access,
             parts,
             stopping: CancellationToken::new(),
-            archive_reader: PacedReader::default(),
+
             watching: parking_lot::Mutex::default(),
             publishing: tokio::sync::Mutex::new(()),
         }
@@ -159,6 +161,12 @@ impl Node {
     /// What calls hold before they are decoded.
     pub const fn budget(&self) -> &Budget {
         &self.budget
+    }
+
+    /// The budget for background work.
+    #[must_use]
+    pub const fn work_budget(&self) -> &WorkBudget {
+        &self.parts.work_budget
     }
 
     /// Lets streams end in order, since the API closes: what was read of them is answered, their
@@ -263,12 +271,6 @@ impl Node {
         incarnations.expect("a node serves once its cluster is founded")
     }
 
-    /// Where the services' tasks run.
-    #[must_use]
-    pub const fn tasks(&self) -> &TaskTracker {
-        &self.parts.tasks
-    }
-
     /// A name for a new worker stream, unique in this node.
     pub fn next_worker_id(&self) -> WorkerId {
         WorkerId(self.n_workers.fetch_add(1, Ordering::Relaxed))
@@ -302,7 +304,7 @@ impl Node {
         self.partition_of_slot(slot_of(&self.parts.cluster_key, customer))
     }
 
-    pub(crate) fn partition_of_slot(&self, slot: journey_types::Slot) -> PartitionId {
+    pub fn partition_of_slot(&self, slot: journey_types::Slot) -> PartitionId {
         let slot = u32::from(slot.get());
         PartitionId::new(slot * self.parts.n_partitions / u32::from(N_SLOTS))
     }
@@ -388,6 +390,7 @@ impl Node {
             }
             return Submitted::Refused(refusal);
         }
+        self.work_budget().note_ingest();
         match handle.submit(commands, order) {
             Ok(answers) => Submitted::Waiting(answers),
             Err(error) => Submitted::Refused(refusal_of(error)),

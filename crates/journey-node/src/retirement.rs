@@ -17,11 +17,10 @@ use tokio::time::Instant;
 use tonic::Status;
 
 use crate::error::{ServerError, internal};
-use crate::limits::{
-    ADOPTION_TIMEOUT, CUSTOMERS_READ_AT_ONCE, REST_PER_LOOK, UNUSED_ASK_MAX, UNUSED_LOOK_MAX,
-};
+use crate::limits::{ADOPTION_TIMEOUT, CUSTOMERS_READ_AT_ONCE, UNUSED_ASK_MAX, UNUSED_LOOK_MAX};
 use crate::node::Node;
 use crate::router::scope::RequestScope;
+use crate::work_budget::WorkKind;
 
 /// A version of a journey.
 pub type JourneyVersion = (JourneyId, DefinitionVersion);
@@ -115,7 +114,7 @@ pub async fn unused(
     }
     let until = Instant::now() + UNUSED_LOOK_MAX;
     for handle in &scatter.here {
-        look(handle, catalog, Some(until)).await?;
+        look(node, handle, catalog, Some(until)).await?;
         let found = handle.unused_versions();
         unused.retain(|version| found.contains(version));
     }
@@ -123,13 +122,13 @@ pub async fn unused(
 }
 
 /// Goes on with looks for which a publish has no time, in the partitions that this node leads.
-pub(crate) async fn look_on(node: &Node) {
+pub async fn look_on(node: &Node) {
     let catalog = node.catalog();
     if catalog.superseded(node.now()).is_empty() {
         return;
     }
     for handle in node.partitions().values().filter(|handle| handle.leads()) {
-        if let Err(error) = look(handle, &catalog, None).await {
+        if let Err(error) = look(node, handle, &catalog, None).await {
             tracing::debug!(%error, "retirement of old journey versions postponed");
         }
     }
@@ -138,6 +137,7 @@ pub(crate) async fn look_on(node: &Node) {
 /// Looks at the customers of a partition until all have been seen, or time is up; without a limit
 /// it rests in between.
 async fn look(
+    node: &Node,
     handle: &PartitionHandle,
     catalog: &Catalog,
     until: Option<Instant>,
@@ -151,14 +151,14 @@ async fn look(
     }
     handle.look_for_unused(catalog);
     loop {
-        let began = Instant::now();
+        let work = node.work_budget().begin(WorkKind::Maintenance);
         let has_more = handle.look_on(CUSTOMERS_READ_AT_ONCE).map_err(internal)?;
         if !has_more || until.is_some_and(|until| Instant::now() > until) {
             return Ok(());
         }
         match until {
             Some(_) => tokio::task::yield_now().await,
-            None => tokio::time::sleep(began.elapsed() * REST_PER_LOOK).await,
+            None => work.rest().await,
         }
     }
 }

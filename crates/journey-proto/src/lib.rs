@@ -26,8 +26,12 @@ pub mod durable {
     tonic::include_proto!("journey.durable.v1");
 }
 
-/// The protocol between the nodes of a cluster.
-#[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]
-pub mod internal {
-    tonic::include_proto!("journey.internal.v1");
+// The generated code finds the public messages at `super::super::v1`.
+mod nested {
+    /// The protocol between the nodes of a cluster.
+    #[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]
+    pub mod internal {
+        tonic::include_proto!("journey.internal.v1");
+    }
 }
+pub use nested::internal;

@@ -1,6 +1,5 @@
 //! The service of the event archive. Each partition's leader answers from its own.
 
-mod backfill;
 mod backfill_requests;
 mod owners;
 mod page;
@@ -23,7 +22,6 @@ use journey_types::{PartitionId, WorkspaceId};
 use journey_wire::timestamp_to_wire;
 use tonic::{Request, Response, Status};
 
-pub use self::backfill::backfill_aggregates;
 pub(crate) use self::backfill_requests::{backfill_notes, request_backfills};
 
 /// The gRPC service.
@@ -31,6 +29,7 @@ pub(crate) use self::backfill_requests::{backfill_notes, request_backfills};
 pub(crate) struct ArchiveApi(pub(crate) Arc<Node>);
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl ArchiveService for ArchiveApi {
     async fn describe_archive(
         &self,

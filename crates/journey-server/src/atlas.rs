@@ -39,6 +39,7 @@ impl AtlasApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl AtlasService for AtlasApi {
     async fn get_atlas(
         &self,

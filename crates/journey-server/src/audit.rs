@@ -64,6 +64,7 @@ impl AuditApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl AuditService for AuditApi {
     async fn list_audit(
         &self,

@@ -27,6 +27,7 @@ impl BackupApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl BackupService for BackupApi {
     type CreateBackupStream = ReceiverStream<Result<wire::BackupProgress, Status>>;
 
@@ -42,7 +43,7 @@ impl BackupService for BackupApi {
             .backup_source()
             .create(request.into_inner(), progress);
         let stopping = self.node.stopping().clone();
-        self.node.tasks().spawn(async move {
+        tokio::spawn(async move {
             let mut taken = std::pin::pin!(taken);
             // A backup that nobody waits for any more is given up: dropped, it leaves none.
             let end = loop {

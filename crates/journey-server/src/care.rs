@@ -19,6 +19,7 @@ use tonic::{Request, Response, Status};
 pub(crate) struct CareApi(pub(crate) Arc<Node>);
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl CareService for CareApi {
     async fn get_emotion(
         &self,

@@ -68,6 +68,7 @@ impl ClusterApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl ClusterService for ClusterApi {
     async fn get_table(
         &self,
@@ -94,6 +95,20 @@ impl ClusterService for ClusterApi {
         let poll = self.status_poll().await;
         let nodes = JudgedPoll::of(&poll).nodes();
         Ok(Response::new(wire::ListNodesResponse { nodes }))
+    }
+
+    async fn list_jobs(
+        &self,
+        _request: Request<wire::ListJobsRequest>,
+    ) -> Result<Response<wire::ListJobsResponse>, Status> {
+        let mut response = wire::ListJobsResponse::default();
+        for (id, node) in &self.status_poll().await.nodes {
+            match node.report.as_ref().map(|report| &report.jobs) {
+                Ok(jobs) if !jobs.is_empty() => response.jobs.extend_from_slice(jobs),
+                Ok(_) | Err(_) => response.unreported_nodes.push(id.get()),
+            }
+        }
+        Ok(Response::new(response))
     }
 
     async fn list_partitions(

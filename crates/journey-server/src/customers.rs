@@ -267,6 +267,7 @@ fn service(channel: CallChannel) -> Service {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl CustomerService for CustomerApi {
     async fn get_customer(
         &self,

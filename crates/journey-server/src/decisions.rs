@@ -18,12 +18,12 @@ use journey_types::{CustomerKey, StoredFormat, Value};
 use journey_wire::read_map;
 use tonic::{Request, Response, Status};
 
-pub use self::learned::share_learned;
 use crate::limits::DECISION_CONTEXT_SIZE_BYTES_MAX;
 
 pub(crate) struct DecisionApi(pub(crate) Arc<Node>);
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl DecisionService for DecisionApi {
     async fn decide(
         &self,

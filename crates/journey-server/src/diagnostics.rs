@@ -66,6 +66,7 @@ impl DiagnosticsApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl DiagnosticsService for DiagnosticsApi {
     async fn diagnose(
         &self,

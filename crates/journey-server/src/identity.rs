@@ -5,7 +5,6 @@ mod erasures;
 mod export;
 mod import;
 mod privacy_page;
-mod relay_task;
 mod secret;
 
 use std::sync::Arc;
@@ -21,11 +20,8 @@ use journey_proto::v1::identity_service_server::IdentityService;
 use journey_types::{CustomerKey, StoredFormat};
 use tonic::{Request, Response, Status};
 
-use crate::audit::audit;
-
-pub use self::erasures::erase_from_backups;
 pub(crate) use self::privacy_page::PrivacyPageApi;
-pub use self::relay_task::run_relay;
+use crate::audit::audit;
 
 pub(crate) struct IdentityApi(pub(crate) Arc<Node>);
 
@@ -63,6 +59,7 @@ impl IdentityApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl IdentityService for IdentityApi {
     async fn merge(&self, request: Request<wire::MergeRequest>) -> Answer<wire::Person> {
         let asked = request.get_ref();

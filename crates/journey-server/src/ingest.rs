@@ -38,6 +38,7 @@ impl IngestApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl IngestService for IngestApi {
     async fn ingest(
         &self,
@@ -63,13 +64,9 @@ impl IngestService for IngestApi {
         );
         let node = Arc::clone(&self.node);
         let requests = request.into_inner();
-        self.node
-            .tasks()
-            .spawn(submit_batches((node, lanes), requests, submitted));
+        tokio::spawn(submit_batches((node, lanes), requests, submitted));
         let node = Arc::clone(&self.node);
-        self.node
-            .tasks()
-            .spawn(answer_batches(node, queue, answers));
+        tokio::spawn(answer_batches(node, queue, answers));
         Ok(Response::new(ReceiverStream::new(stream)))
     }
 }

@@ -46,6 +46,7 @@ impl JourneyApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl JourneyService for JourneyApi {
     async fn check_journeys(
         &self,

@@ -110,42 +110,8 @@ pub const SAMPLED_CUSTOMERS_MAX: usize = 256;
 /// Capacity of the queue of a backup's progress messages. A backup never waits for a slow client,
 /// so further messages are dropped.
 pub const BACKUP_PROGRESS_MAX: usize = 16;
-/// Interval between checks of workspace quotas. A workspace that has reached its quota can accept
-/// new customers for this long.
-pub const QUOTA_LOOK_INTERVAL: Duration = Duration::from_secs(2);
-/// Ratio of sleep time to work time for the first count of a partition's customers. Quotas depend
-/// on this count, so it can use a fifth of a core, and counts 1.4 million customers in a few
-/// minutes.
-pub const REST_PER_FIRST_COUNT: u32 = 4;
-/// The same ratio for later counts. They use 2% of a core, because sizes change slowly.
-pub const REST_PER_LATER_COUNT: u32 = 50;
-/// Interval between evaluations of a canary. A longer interval lets a harmful version do more
-/// damage, and each evaluation aggregates over all partitions.
-pub const CANARY_LOOK_INTERVAL: Duration = Duration::from_secs(1);
 /// Default duration of a canary stage: long enough to detect steps that fail immediately.
 pub const CANARY_BAKE_DEFAULT: TimeSpan = TimeSpan::from_hours(1);
-/// Minimum number of customers who must enter the new version before a canary stage ends. This many
-/// are enough to detect a version that fails for half of them.
-pub const CANARY_PEOPLE_MIN: u64 = 20;
-/// Minimum number of customers counted at a time. Each step reads whole slots.
-pub const CUSTOMERS_COUNTED_AT_ONCE: usize = 32;
-/// Interval between recounts of customers when no workspace has a quota.
-pub const UNBOUNDED_COUNT_INTERVAL: Duration = Duration::from_secs(3_600);
-
-/// Maximum number of customers whose cross-partition messages a node relays concurrently on each
-/// lane: enough to fill the batches of its partitions. Further senders wait.
-pub const SENDERS_AT_ONCE: usize = 512;
-
-/// Maximum number of one sender's receivers that are served concurrently. Their acknowledgements
-/// fill a quarter of the sender's mailbox. Further receivers wait.
-pub const RECEIVERS_AT_ONCE: usize = 16;
-
-/// Interval at which the relay checks for partitions that have moved to this node. It is shorter
-/// than the resend timers of their messages.
-pub const RELAY_POLL_INTERVAL: Duration = Duration::from_millis(500);
-
-/// Interval at which erasures are applied to backups. Each run lists the backup bucket.
-pub const BACKUP_ERASURE_INTERVAL: Duration = Duration::from_secs(10 * 60);
 
 /// Maximum size of the events in a customer's export. Together with the largest customer, the
 /// export still fits in a request. Further events are omitted, and `events_complete` is false.
@@ -205,33 +171,6 @@ pub const TASK_CLAIM_SPAN: TimeSpan = TimeSpan::from_secs(10);
 /// closes. A larger context is rejected.
 pub const DECISION_CONTEXT_SIZE_BYTES_MAX: usize = 2 * 1024;
 
-/// Interval at which a node aggregates the learned models of all partitions: short compared to any
-/// outcome window.
-pub const LEARNED_SHARED_EVERY: Duration = Duration::from_secs(1);
-
-/// Interval between checks of which sources the other nodes read. After a node fails, its sources
-/// stall for this interval plus the timeout for that node.
-pub const SOURCE_LOOK_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum number of problems reported for one source record, which can hold thousands of events.
 /// Further problems are omitted.
 pub const RECORD_PROBLEMS_MAX: usize = 20;
-
-/// Total bytes of its archives that a node reads to learn the baseline for anomaly detection:
-/// minutes of work, and tens of millions of events. Older events are not read.
-pub const WATCH_LEARNS_SIZE_BYTES_MAX: u64 = 512 * 1024 * 1024;
-
-/// Number of a workspace's customers whose last step each partition remembers for anomaly
-/// detection. It remembers up to twice as many, in 5 MB, and then evicts the least recently active.
-pub const WATCHED_PEOPLE_MAX: usize = 28_000;
-
-/// Maximum number of workspaces that a partition monitors for anomalies, which bounds its memory.
-/// The first workspaces to send events are monitored, and the rest are ignored.
-pub const WATCHED_WORKSPACES_MAX: usize = 100;
-
-/// Maximum size of one node's anomaly statistics in a response: up to 1 MB per workspace. A larger
-/// response is treated as a missing one.
-pub const EVIDENCE_SIZE_BYTES_MAX: usize = 128 * 1024 * 1024;
-
-/// How long an anomaly stays listed after it has ended, so that it is still visible the next
-/// morning.
-pub const CHANGES_KEPT_FOR: TimeSpan = TimeSpan::from_days(1);

@@ -77,6 +77,9 @@ fn operations() -> BTreeMap<String, &'static str> {
             }
         }
     }
+    for op in ["Relay", "GetSums", "GetEvidence"] {
+        ops.insert(format!("/journey.internal.v1.NodeService/{op}"), op);
+    }
     ops.insert("/grpc.health.v1.Health/Check".to_owned(), "HealthCheck");
     ops.insert("/grpc.health.v1.Health/Watch".to_owned(), "HealthWatch");
     ops

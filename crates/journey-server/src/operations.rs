@@ -5,7 +5,6 @@
 //!   edited files ─┘   └─► start: documents of the metadata ─► adopted by every partition ─► each customer's next turn
 //! ```
 
-mod canary;
 mod directives;
 mod edit;
 mod list;
@@ -21,7 +20,6 @@ use journey_proto::v1::operation_service_server::OperationService;
 use journey_types::StoredFormat;
 use tonic::{Request, Response, Status};
 
-pub use self::canary::guard_canaries;
 pub(crate) use self::start::make_room;
 use crate::access::caller_of;
 use crate::audit::audit;
@@ -41,6 +39,7 @@ impl OperationApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl OperationService for OperationApi {
     async fn preview_operation(
         &self,

@@ -16,6 +16,7 @@ use tonic::{Request, Response, Status};
 pub(crate) struct ProducerApi(pub(crate) Arc<Node>);
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl ProducerService for ProducerApi {
     async fn produce(
         &self,

@@ -1,12 +1,16 @@
 //! Puts the services on a socket: limits, health, reflection, graceful end.
 
+use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use journey_node::job::next_change;
 use journey_node::limits::REQUEST_SIZE_BYTES_MAX;
 use journey_node::node::Node;
+use journey_node::node_error::NodeError;
+use journey_proto::internal::node_service_server::NodeServiceServer;
 use journey_proto::v1::access_service_server::AccessServiceServer;
 use journey_proto::v1::archive_service_server::ArchiveServiceServer;
 use journey_proto::v1::atlas_service_server::AtlasServiceServer;
@@ -54,6 +58,7 @@ use crate::identity::{IdentityApi, PrivacyPageApi};
 use crate::incidents::{DeadLetterApi, QuarantineApi};
 use crate::ingest::IngestApi;
 use crate::ingest_admission::IngestAdmission;
+use crate::internal::InternalApi;
 use crate::journeys::JourneyApi;
 use crate::limits::{CONNECTION_STREAMS_MAX, LINK_SIZE_BYTES_MAX};
 use crate::observe::Observe;
@@ -150,7 +155,7 @@ async fn serve_api(
     let (health_reporter, health) = tonic_health::server::health_reporter();
     let serves = *serving.borrow();
     tell_health(&health_reporter, serves).await;
-    let telling = tokio::spawn(follow_health(health_reporter, serving));
+
     let reflection = || {
         tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(journey_proto::DESCRIPTORS)
@@ -174,15 +179,17 @@ async fn serve_api(
         .add_service(reflection().build_v1()?)
         // Many tools ask by the older name only.
         .add_service(reflection().build_v1alpha()?)
-        .serve_with_incoming_shutdown(incoming.into_stream(), shutdown)
-        .await;
-    telling.abort();
-    Ok(served?)
+        .serve_with_incoming_shutdown(incoming.into_stream(), shutdown);
+    tokio::select! {
+        served = served => Ok(served?),
+        never = follow_health(health_reporter, serving) => match never {},
+    }
 }
 
 /// Tells `grpc.health.v1` each time the node begins or ceases to serve.
-async fn follow_health(reporter: HealthReporter, mut serving: watch::Receiver<bool>) {
-    while serving.changed().await.is_ok() {
+async fn follow_health(reporter: HealthReporter, mut serving: watch::Receiver<bool>) -> Infallible {
+    loop {
+        next_change(&mut serving).await;
         let serves = *serving.borrow_and_update();
         tell_health(&reporter, serves).await;
     }
@@ -232,6 +239,10 @@ fn services(node: &Arc<Node>) -> Routes {
         .add_service(DecisionServiceServer::new(DecisionApi(node())))
         .add_service(CareServiceServer::new(CareApi(node())))
         .add_service(
+            NodeServiceServer::new(InternalApi(node()))
+                .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),
+        )
+        .add_service(
             ProducerServiceServer::new(ProducerApi(node()))
                 .max_decoding_message_size(REQUEST_SIZE_BYTES_MAX),
         )
@@ -270,4 +281,10 @@ fn services(node: &Arc<Node>) -> Routes {
             OwnViewServiceServer::new(PrivacyPageApi::new(node()))
                 .max_decoding_message_size(2 * LINK_SIZE_BYTES_MAX),
         )
+}
+
+impl From<ServeError> for NodeError {
+    fn from(error: ServeError) -> Self {
+        Self::Serve(Box::new(error))
+    }
 }

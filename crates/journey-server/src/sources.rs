@@ -1,7 +1,5 @@
 //! The sources of a node's configuration: who reads them, and the service that tells of them.
 
-mod reading;
-
 use std::sync::Arc;
 
 use journey_node::error::ServerError;
@@ -24,7 +22,6 @@ use journey_types::NodeId;
 use journey_wire::event_to_wire;
 use tonic::{Request, Response, Status};
 
-pub use self::reading::read_sources;
 use crate::audit::audit;
 use crate::limits::RECORD_PROBLEMS_MAX;
 
@@ -33,6 +30,7 @@ use crate::limits::RECORD_PROBLEMS_MAX;
 pub(crate) struct SourceApi(pub(crate) Arc<Node>);
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl SourceService for SourceApi {
     async fn list_sources(
         &self,

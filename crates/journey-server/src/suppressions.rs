@@ -42,6 +42,7 @@ impl SuppressionApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl SuppressionService for SuppressionApi {
     async fn list_suppressions(
         &self,

@@ -87,6 +87,7 @@ impl OutgoingResponse {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl WorkerService for WorkerApi {
     type WorkStream = BoxStream<'static, Result<wire::WorkResponse, Status>>;
 
@@ -98,7 +99,7 @@ impl WorkerService for WorkerApi {
         let scope = RequestScope::of(request.metadata())?;
         let node = Arc::clone(&self.node);
         let requests = request.into_inner();
-        self.node.tasks().spawn(async move {
+        tokio::spawn(async move {
             if let Err(status) = serve_worker((node, scope), requests, answers.clone()).await {
                 // The worker may be gone already; then nobody needs the reason.
                 drop(

@@ -29,6 +29,7 @@ impl WorkspaceApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl WorkspaceService for WorkspaceApi {
     async fn list_workspaces(
         &self,

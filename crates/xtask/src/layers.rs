@@ -9,6 +9,7 @@ use cargo_metadata::MetadataCommand;
 const LAYERS: &[(&str, u8)] = &[
     ("journey-types", 0),
     ("journey-proto", 0),
+    ("journey-macros", 0),
     // Only tests and xtask depend on it, so rule A1 does not apply.
     ("journey-test-env", 0),
     ("journey-model", 1),

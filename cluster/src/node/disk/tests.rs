@@ -1,6 +1,8 @@
 //! Marks, hysteresis, and what a directory takes.
 
-use super::{DirectoryProbe, DiskLevel, Space, SpaceProbe as _, Watermarks};
+use journey_node::disk::{DiskLevel, Space};
+
+use super::{DirectoryProbe, Watermarks};
 use crate::config::{ByteCount, DiskConfig, Watermark};
 
 fn space(free_mib: u64) -> Space {

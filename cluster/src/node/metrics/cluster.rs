@@ -5,13 +5,13 @@ use std::sync::atomic::Ordering;
 
 use journey_consensus::placement::replicas_wanted;
 use journey_consensus::{MetadataState, NodeState, PlacedReplica, ReplicaRole};
+use journey_node::followers::Follower;
 use journey_node::metric_names::MetricSink as _;
 use journey_types::NodeId;
 
 use super::gauge;
 use crate::metric_names::cluster as names;
 use crate::node::exposition::{Exposition, as_f64};
-use crate::node::followers::Follower;
 use crate::node::observed_node::{ObservedNode, ObserverState};
 
 /// The states of a member.
@@ -43,7 +43,7 @@ pub(super) fn export(text: &mut Exposition, watched: &ObservedNode, observed: &O
     let still = observed.health.standing_still();
     let n_lacking = n_under_replicated(watched, &metadata, &silent, &still);
     gauge(text, &names::UNDER_REPLICATED, n_lacking);
-    let comparisons = &watched.comparisons;
+    let comparisons = &watched.shared.comparisons;
     gauge(text, &names::DIFFERING_REPLICAS, comparisons.n_differing());
     gauge(text, &names::COMPARISONS, comparisons.n_compared());
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_customer::SkipReason;
+use journey_node::local_partitions::LocalPartition;
 use journey_node::metric_names::MetricSink as _;
 use journey_partition::InstanceMetrics;
 use journey_types::{JourneyId, MessageStatus, Timestamp};
@@ -12,7 +13,6 @@ use journey_types::{JourneyId, MessageStatus, Timestamp};
 use super::gauge;
 use crate::metric_names as names;
 use crate::node::exposition::{Exposition, as_f64};
-use crate::node::local_partitions::LocalPartition;
 use crate::node::observed_node::ObservedNode;
 
 /// Journeys with series of their own, those with most instances; the others share the label

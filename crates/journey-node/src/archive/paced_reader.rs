@@ -1,30 +1,38 @@
-//! What bounds the share of the machine that reads of the archive take, however many ask.
+//! Limits the share of the machine that reads of the event archive use, however many callers read.
 
 use std::sync::Arc;
 
 use journey_archive::ArchiveError;
 use journey_types::with_sources;
 use tokio::sync::{Mutex, oneshot};
-use tokio::time::Instant;
 
 use crate::error::ServerError;
+use crate::work_budget::{WorkBudget, WorkKind};
 
-/// Reads one page at a time, and rests as long as that took: half of one core at most.
-#[derive(Debug, Default)]
-pub struct PacedReader(Arc<Mutex<()>>);
+/// Reads one page at a time, within the budget for background work.
+#[derive(Debug)]
+pub struct PacedReader {
+    turn: Arc<Mutex<()>>,
+    budget: WorkBudget,
+}
 
 impl PacedReader {
+    pub fn new(budget: WorkBudget) -> Self {
+        let turn = Arc::default();
+        Self { turn, budget }
+    }
+
     pub async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce() -> Result<T, ArchiveError> + Send + 'static,
     ) -> Result<T, ServerError> {
-        let turn = Arc::clone(&self.0).lock_owned().await;
+        let turn = Arc::clone(&self.turn).lock_owned().await;
+        let work = self.budget.begin(WorkKind::Archive);
         let (answer, answered) = oneshot::channel();
         // The turn goes with the work: a caller who leaves does not cut the rest short.
         tokio::task::spawn_blocking(move || {
-            let began = Instant::now();
             drop(answer.send(read()));
-            std::thread::sleep(began.elapsed());
+            work.rest_blocking();
             drop(turn);
         });
         let reason = match answered.await {

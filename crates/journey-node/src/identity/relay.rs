@@ -10,8 +10,6 @@ use journey_codec::{
 use journey_customer::{CustomerState, RelayBody, RelayMessage, Reply};
 use journey_partition::{Answer, PartitionHandle, Remembered};
 use journey_proto::v1 as wire;
-use journey_proto::v1::identity_service_client::IdentityServiceClient;
-use journey_transport::CallChannel;
 use journey_types::{BackupMark, CustomerKey, PartitionId};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
@@ -19,10 +17,8 @@ use tonic::Status;
 use super::erased;
 use crate::convert::requested_customer;
 use crate::error::{ServerError, internal};
-use crate::limits::{
-    FORWARD_ANSWER_SIZE_BYTES_MAX, IDENTITY_LOOK_INTERVAL, IDENTITY_WAIT_MAX,
-    RELAY_SIZE_BYTES_AT_ONCE,
-};
+use crate::internal_client::InternalClient;
+use crate::limits::{IDENTITY_LOOK_INTERVAL, IDENTITY_WAIT_MAX, RELAY_SIZE_BYTES_AT_ONCE};
 use crate::node::Node;
 use crate::refusals::rejection_code;
 use crate::router::scope::{RequestScope, peer_request};
@@ -37,10 +33,6 @@ pub struct Arrival {
     pub mark: BackupMark,
     /// The reply of an address record, which replaces the receipt.
     pub answer: Option<RelayMessage>,
-}
-
-pub fn service(channel: CallChannel) -> IdentityServiceClient<CallChannel> {
-    IdentityServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
 }
 
 /// Looks until customers have done what they were asked.
@@ -191,7 +183,7 @@ impl Node {
                 }
                 Target::There(leader) => {
                     let call = |channel| async {
-                        service(channel)
+                        InternalClient::new(self, channel)
                             .relay(peer_request(request.clone(), &[]))
                             .await
                     };

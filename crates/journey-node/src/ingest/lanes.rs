@@ -287,7 +287,7 @@ impl StreamLanes {
         }
         if !is_open {
             let channel = self.node.channels().of(leader)?;
-            let lane = Lane::open((&self.node, &self.scope), channel, leader.address.clone());
+            let lane = Lane::open(&self.scope, channel, leader.address.clone());
             self.lanes.insert(leader.node, lane);
         }
         Ok(&self.lanes[&leader.node])
@@ -333,13 +333,13 @@ struct Lane {
 }
 
 impl Lane {
-    fn open((node, scope): (&Node, &RequestScope), channel: CallChannel, address: String) -> Self {
+    fn open(scope: &RequestScope, channel: CallChannel, address: String) -> Self {
         let (shares, queue) = mpsc::channel(LANE_BATCHES_MAX);
         let closed = CancellationToken::new();
         let guard = closed.clone().drop_guard();
         let given_up = closed.clone();
         let scope = scope.clone();
-        node.tasks().spawn(async move {
+        tokio::spawn(async move {
             let _closes = guard;
             tokio::select! {
                 biased;

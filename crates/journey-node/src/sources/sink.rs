@@ -36,6 +36,7 @@ impl<'s> ClusterSink<'s> {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl Sink for ClusterSink<'_> {
     fn now(&self) -> Timestamp {
         self.node.now()

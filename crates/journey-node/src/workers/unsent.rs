@@ -10,7 +10,7 @@ use std::time::Duration;
 use journey_customer::{Command, EffectStatus, Outcome};
 use journey_partition::Dispatch;
 use journey_proto::v1 as wire;
-use journey_types::Timestamp;
+use journey_types::{Backoff, Timestamp};
 use journey_wire::timestamp_from_wire;
 
 use super::attempt::Attempt;
@@ -69,8 +69,7 @@ impl Drop for Unsent {
         };
         // Without a runtime the node is going down, and its claims run out.
         if tokio::runtime::Handle::try_current().is_ok() {
-            let tasks = node.tasks().clone();
-            tasks.spawn(give_back(node, attempt, until));
+            tokio::spawn(give_back(node, attempt, until));
         }
     }
 }
@@ -83,18 +82,15 @@ async fn give_back(node: Arc<Node>, attempt: Attempt, until: Timestamp) {
         attempt: attempt.attempt,
         outcome: Outcome::Returned { retry_at: None },
     };
-    let mut pause = PAUSE_FIRST;
+    let mut backoff = RETRY_BACKOFF;
     while node.now() < until {
         match node.settle_one(&attempt.customer, command.clone()).await {
             SettledOne::Refused { retry: true } => {}
             SettledOne::Recorded | SettledOne::Rejected(_) | SettledOne::Refused { .. } => return,
         }
-        tokio::time::sleep(pause).await;
-        pause = (pause * 2).min(PAUSE_MAX);
+        tokio::time::sleep(backoff.next_delay()).await;
     }
 }
 
-/// The pause before it is said again: about an election.
-const PAUSE_FIRST: Duration = RETRY_AFTER_DEFAULT;
-/// The longest of these pauses: short against a claim.
-const PAUSE_MAX: Duration = Duration::from_secs(2);
+/// Delays between attempts: at first about an election, and always short compared to a claim.
+const RETRY_BACKOFF: Backoff = Backoff::new(RETRY_AFTER_DEFAULT, Duration::from_secs(2));

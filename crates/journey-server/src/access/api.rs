@@ -33,6 +33,7 @@ impl AccessApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl AccessService for AccessApi {
     async fn create_token(
         &self,

@@ -1,8 +1,7 @@
 //! Which role may make which call: the table that everything else goes by, the manual too.
 
-use journey_proto::v1::Role;
-
 use Reach::{Everything, Workspaces};
+use journey_proto::v1::Role;
 
 /// Whether a call concerns single workspaces.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,6 +48,9 @@ const fn call(name: &'static str, roles: &'static [Role], reach: Reach) -> Call 
     Call { name, roles, reach }
 }
 
+/// Any call of the internal service. Nodes call it with the admin token.
+const INTERNAL: Call = call("the internal service", ADMIN, Everything);
+
 /// Every call, by service.
 const CALLS: &[Call] = &[
     call("AccessService/CreateToken", ADMIN, Everything),
@@ -72,6 +74,7 @@ const CALLS: &[Call] = &[
     call("ClusterService/GetStatus", OPERATOR, Everything),
     call("ClusterService/GetTable", ANY, Workspaces),
     call("ClusterService/GetUpgrade", OPERATOR, Everything),
+    call("ClusterService/ListJobs", OPERATOR, Everything),
     call("ClusterService/ListNodes", OPERATOR, Everything),
     call("ClusterService/ListPartitions", OPERATOR, Everything),
     call("ClusterService/OpenConsole", PEOPLE, Workspaces),
@@ -166,6 +169,9 @@ pub const fn calls() -> &'static [Call] {
 
 /// The call of a path such as `/journey.v1.IngestService/Ingest`.
 pub(super) fn call_of(path: &str) -> Option<&'static Call> {
+    if path.starts_with("/journey.internal.") {
+        return Some(&INTERNAL);
+    }
     let name = path.strip_prefix("/journey.v1.")?;
     let at = CALLS.binary_search_by(|call| call.name.cmp(name)).ok()?;
     CALLS.get(at)

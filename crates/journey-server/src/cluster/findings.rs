@@ -94,6 +94,7 @@ pub(super) fn findings(
     for node in poll.nodes.values() {
         findings.extend(node_finding(node, verdicts));
         findings.extend(clock_finding(node));
+        findings.extend(job_finding(node));
     }
     findings.extend(metadata_finding(poll));
     findings.extend(under_replicated(poll, verdicts));
@@ -186,6 +187,17 @@ fn clock_finding(node: &PolledNode) -> Option<wire::Finding> {
             "correct the machine's clock (chrony, ntpd); no restart is needed",
         )
     })
+}
+
+/// The background jobs of a node that have panicked recently.
+fn job_finding(node: &PolledNode) -> Option<wire::Finding> {
+    let jobs = node.report.as_ref().ok()?.jobs.iter();
+    let names: Vec<&str> = jobs
+        .filter(|job| !job.healthy)
+        .map(|job| job.name.as_str())
+        .collect();
+    (!names.is_empty()).then(|| about_node(node.record.id, ClusterHealth::Degraded, format!("background jobs panicked recently: {}", names.join(", ")),
+"they restart automatically; see `journeyctl job list`, and report the panic in the node's log"))
 }
 
 fn metadata_finding(poll: &StatusPoll) -> Option<wire::Finding> {

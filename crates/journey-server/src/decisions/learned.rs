@@ -1,7 +1,6 @@
 //! What all partitions have learned: for each of them to decide by, and for people.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use journey_codec::encode_counts;
 use journey_customer::{FATES, JourneyCounts, Learned};
@@ -15,25 +14,6 @@ use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, WorkspaceId};
 use tonic::Status;
-
-use crate::limits::LEARNED_SHARED_EVERY;
-
-/// Until the node stops. While some partition does not answer, the others decide by what they knew.
-pub async fn share_learned(node: Arc<Node>) {
-    let sharing = async {
-        loop {
-            if node.catalog().learns()
-                && let Ok(learned) = gather(&node).await.map(Arc::new)
-            {
-                node.partitions()
-                    .values()
-                    .for_each(|it| it.offer_learned(Arc::clone(&learned)));
-            }
-            tokio::time::sleep(LEARNED_SHARED_EVERY).await;
-        }
-    };
-    node.stopping().run_until_cancelled(sharing).await;
-}
 
 pub(super) fn sums_of(partitions: &[PartitionHandle]) -> wire::GetSumsResponse {
     let mut all: BTreeMap<JourneyId, JourneyCounts> = BTreeMap::new();

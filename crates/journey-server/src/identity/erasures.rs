@@ -1,22 +1,22 @@
 //! An erasure, and how far the files of all nodes and their backups have followed.
 
-use std::sync::Arc;
-
 use futures::future::join_all;
 use journey_customer::RelayBody;
 use journey_node::error::{ServerError, internal};
 use journey_node::identity::backup_erasure::erase_from_place;
 use journey_node::identity::erased::found_in;
-use journey_node::identity::relay::{service, until};
+use journey_node::identity::relay::until;
+use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::router::scope::peer_request;
 use journey_node::routes::Leader;
 use journey_proto::v1 as wire;
+use journey_proto::v1::identity_service_client::IdentityServiceClient;
+use journey_transport::CallChannel;
 use journey_types::CustomerKey;
 use tonic::Status;
 
 use super::person_to_wire;
-use crate::limits::BACKUP_ERASURE_INTERVAL;
 
 /// Erases the person behind an identifier. An e-mail address or a phone number is erased both as typed
 /// and in its normalized spelling.
@@ -190,18 +190,6 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
     Ok(answer)
 }
 
-/// Keeps the backups of this node's configuration free of erased people. Ends with the node's services.
-pub async fn erase_from_backups(node: Arc<Node>) {
-    let rounds = async {
-        loop {
-            tokio::time::sleep(BACKUP_ERASURE_INTERVAL).await;
-            if let Err(status) = erase_from_place(&node, None).await {
-                tracing::warn!(
-                    reason = status.message(),
-                    "backups may still contain erased customers"
-                );
-            }
-        }
-    };
-    node.stopping().run_until_cancelled(rounds).await;
+pub(super) fn service(channel: CallChannel) -> IdentityServiceClient<CallChannel> {
+    IdentityServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
 }

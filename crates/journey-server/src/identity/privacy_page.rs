@@ -33,6 +33,7 @@ pub(crate) struct PrivacyPageApi {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl OwnViewService for PrivacyPageApi {
     async fn get_own_view(
         &self,

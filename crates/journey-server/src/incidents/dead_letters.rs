@@ -180,6 +180,7 @@ fn service(channel: CallChannel) -> DeadLetterServiceClient<CallChannel> {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl DeadLetterService for DeadLetterApi {
     async fn list_dead_letters(
         &self,

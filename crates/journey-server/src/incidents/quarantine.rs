@@ -135,6 +135,7 @@ fn service(channel: CallChannel) -> QuarantineServiceClient<CallChannel> {
 }
 
 #[tonic::async_trait]
+#[journey_macros::without_lifetime_bounds]
 impl QuarantineService for QuarantineApi {
     async fn list_quarantined(
         &self,

@@ -1,7 +1,6 @@
 //! Resolves a message token: token ─► address record or slot ─► customer ─► effect id.
 
 use journey_customer::CustomerState;
-use journey_node::access::grant::Workspaces;
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};

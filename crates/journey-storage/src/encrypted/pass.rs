@@ -17,7 +17,7 @@ use crate::tables::Table;
 
 /// Encrypts the rows that earlier releases stored, and hashes the customers in their keys, step by
 /// step. Begun anew after a restart, it goes on with what is left.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct EncryptionPass {
     engine: EncryptedEngine,
     cluster_key: ClusterKey,

@@ -263,6 +263,13 @@ impl ClusterService for FakeNode {
         Err(not_needed())
     }
 
+    async fn list_jobs(
+        &self,
+        _request: Request<wire::ListJobsRequest>,
+    ) -> Result<Response<wire::ListJobsResponse>, Status> {
+        Err(not_needed())
+    }
+
     async fn list_partitions(
         &self,
         _request: Request<wire::ListPartitionsRequest>,

@@ -88,7 +88,7 @@ impl ForwardedStream {
             ended: end.clone(),
         };
         let channel = node.channels().of(leader).ok();
-        node.tasks().spawn(reader.run(channel, queue));
+        tokio::spawn(reader.run(channel, queue));
         let address = leader.address.clone();
         Self::new((generation, address), (lent, requests), end.drop_guard())
     }

@@ -1,0 +1,204 @@
+//! Builds the parts of a node from its configuration, and starts their jobs.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use journey_jobs::Shared;
+use journey_jobs::backups::{Backups, SharedBackups};
+use journey_jobs::encryption::Encryption;
+use journey_jobs::parts::JobParts;
+use journey_membership::cluster_clock::Clocks;
+use journey_membership::partition_leadership::PartitionLeadership;
+use journey_membership::parts::MembershipParts;
+use journey_node::access::AccessMode;
+use journey_node::cores::n_cores;
+use journey_node::ingest_budget::IngestLimits;
+use journey_node::job::Scope;
+use journey_node::local_partitions::{LocalPartitionOptions, LocalPartitions};
+use journey_node::node::{Node, NodeParts};
+use journey_node::node_error::{Failed, NodeError};
+use journey_node::rate_limit::WorkspaceRates;
+use journey_node::routes::{RouteTable, Routes};
+use journey_node::supervisor::Supervisor;
+use journey_node::work_budget::WorkBudget;
+use journey_partition::PartitionHandle;
+use tokio::sync::watch;
+
+use super::context::NodeContext;
+use super::observer::Observer;
+use super::security::Security;
+use super::start_partitions::open_partitions;
+use super::{connectors, console, sources};
+use crate::config::Config;
+use crate::test_hooks::TestHooks;
+
+/// The parts of a node that exist once it has joined its cluster.
+pub(super) struct Assembly<'a> {
+    pub(super) config: &'a Config,
+    pub(super) context: &'a NodeContext,
+    pub(super) jobs: &'a Supervisor,
+    pub(super) observer: &'a Observer,
+    pub(super) failed: &'a Failed,
+}
+
+impl Assembly<'_> {
+    /// Creates the set of partitions, which is empty at first.
+    pub(super) fn partitions(
+        &self,
+        test_hooks: &TestHooks,
+    ) -> Result<Arc<LocalPartitions>, NodeError> {
+        let Self {
+            config, context, ..
+        } = self;
+        let partitions = Arc::new(LocalPartitions::new(LocalPartitionOptions {
+            consensus: Arc::clone(&context.consensus),
+            archives: Arc::clone(&context.archives),
+            engine: context.data_directory.state(),
+            cluster_key: context.identity.key,
+            n_partitions: context.identity.n_partitions,
+            catalog: Arc::clone(&context.catalog),
+            proposal_us: Arc::clone(&context.proposal_us),
+            clock: Arc::clone(&context.clock) as Arc<_>,
+            decide: test_hooks.decide.unwrap_or(journey_customer::decide),
+            customer_cache_bytes: config.storage.customer_cache.get(),
+            requests_max: config.limits.requests_per_partition as usize,
+            delivery: connectors::delivery_settings(config)?,
+            work_budget: WorkBudget::new(n_cores()),
+        }));
+        (context.local_member.partitions).get_or_init(|| Arc::downgrade(&partitions));
+        let (hosted, metadata) = (
+            partitions.hosted().clone(),
+            context.metadata.group().clone(),
+        );
+        self.jobs.set_roles(move |scope| match scope {
+            Scope::Node => true,
+            Scope::Leader => hosted.all().values().any(PartitionHandle::leads),
+            Scope::Cluster => metadata.leadership().borrow().is_leader,
+        });
+        Ok(partitions)
+    }
+
+    /// Opens the partitions, starts the membership jobs, and returns the route table.
+    pub(super) async fn start_membership(
+        &self,
+        partitions: &Arc<LocalPartitions>,
+        failure: &watch::Receiver<Option<Arc<NodeError>>>,
+    ) -> Result<watch::Receiver<Arc<RouteTable>>, NodeError> {
+        let parts = MembershipParts {
+            node: self.context.node,
+            own: Arc::clone(&self.context.local_member),
+            metadata: self.context.metadata.clone(),
+            partitions: Arc::clone(partitions),
+            down_after: self.config.cluster.down_after.duration(),
+        };
+        // The clock is checked before a partition uses it.
+        Clocks::new(&parts).look_first().await;
+        self.jobs.spawn(PartitionLeadership {
+            partitions: Arc::clone(partitions),
+            failed: self.failed.clone(),
+        });
+        open_partitions(partitions, self.context, failure).await?;
+        Ok(journey_membership::spawn_all(self.jobs, &parts))
+    }
+
+    /// Creates the node that the API and the jobs use.
+    pub(super) fn node(
+        &self,
+        partitions: &Arc<LocalPartitions>,
+        routes: watch::Receiver<Arc<RouteTable>>,
+        address: SocketAddr,
+        security: Security,
+    ) -> Result<(Arc<Node>, Shared), NodeError> {
+        let Self {
+            config,
+            context,
+            observer,
+            ..
+        } = self;
+        let asks_for_token = security.access.mode == AccessMode::Require;
+        let backups = Arc::new(Backups::new(
+            config.backup.options(),
+            security.to_peers,
+            context.metadata.clone(),
+            partitions,
+            routes.clone(),
+        ));
+        let keys = context.data_directory.keys();
+        let node = Node::new(NodeParts {
+            clock: Arc::clone(&context.clock) as Arc<_>,
+            hosted: partitions.hosted().clone(),
+            n_partitions: context.identity.n_partitions,
+            metadata: context.metadata.clone(),
+            cluster_key: context.identity.key,
+            routes: Routes::following(routes),
+            dialer: security.to_others,
+            access: security.access,
+            surroundings: connectors::surroundings(&config.connectors)?,
+            smtp_channels: connectors::smtp_channels(&config.connectors),
+            rates: rates_of(config),
+            ingest_limits: IngestLimits {
+                events: config.limits.events_in_flight as usize,
+                ..IngestLimits::default()
+            },
+            status_source: Arc::clone(&context.local_member) as Arc<_>,
+            archives: Arc::clone(&context.archives),
+            backup_source: Arc::new(SharedBackups(Arc::clone(&backups))),
+            console: console::start(observer, address, security.to_itself, asks_for_token, &keys)?,
+            diagnostics: Arc::new(observer.diagnostics(config)),
+            sources: sources::hosted(config)?,
+            work_budget: partitions.work_budget().clone(),
+        });
+        let shared = Shared {
+            backups,
+            connectors: connectors::open(&config.connectors, &node)?,
+            checkpointing: Arc::default(),
+            comparisons: Arc::default(),
+        };
+        Ok((Arc::new(node), shared))
+    }
+
+    /// Starts the jobs that work on customers and their data.
+    pub(super) fn start_jobs(
+        &self,
+        node: &Arc<Node>,
+        partitions: &Arc<LocalPartitions>,
+        shared: &Shared,
+    ) {
+        let Self {
+            config, context, ..
+        } = self;
+        let own = &context.local_member;
+        if let Some(pass) = context.data_directory.encryption_pass(context.identity.key) {
+            tracing::info!("encrypting data stored by an earlier release");
+            own.holds_unencrypted.store(true, Ordering::Release);
+            self.jobs.spawn(Encryption {
+                pass,
+                holds_unencrypted: Arc::clone(&own.holds_unencrypted),
+                budget: node.work_budget().clone(),
+                failed: self.failed.clone(),
+            });
+        }
+        let parts = JobParts {
+            node: Arc::clone(node),
+            own: context.node,
+            partitions: Arc::clone(partitions),
+            dialer: own.directory.dialer(),
+            health: Arc::clone(&own.health),
+            failed: self.failed.clone(),
+            log_bytes_max: config.storage.log_bytes_max.get(),
+            compare_every: config.cluster.compare_replicas_every.duration(),
+            watch_every: config.archive.watch_every.duration(),
+        };
+        journey_jobs::spawn_all(self.jobs, &parts, shared);
+    }
+}
+
+/// What the configuration lets each workspace send.
+fn rates_of(config: &Config) -> WorkspaceRates {
+    let general = config.limits.workspace_events_per_second;
+    WorkspaceRates {
+        default: (general > 0).then_some(general),
+        by_workspace: config.limits.workspaces.by_workspace().clone(),
+    }
+}

@@ -1,0 +1,236 @@
+//! Backups of the whole cluster, taken by the node that is asked.
+//!
+//! ```text
+//!   metadata gives mark b ─► every leader journals b, and opens a snapshot exactly there ─► no publish meanwhile?
+//!     ─► all partitions are written at once, from wherever they lie ─► cluster ─► manifest: now there is a backup
+//! ```
+//!
+//! Nothing waits for a backup: partitions go on, and keep what changes until it is read.
+
+mod base;
+mod erasure;
+mod marking;
+mod metadata;
+mod metrics;
+pub mod options;
+mod place;
+pub(crate) mod schedule;
+mod writing;
+
+use std::fmt;
+use std::sync::{Arc, Weak};
+
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use journey_backup::{BackupName, BackupWriter, Manifest};
+use journey_consensus::MetadataHandle;
+use journey_node::backup_source::BackupSource;
+use journey_node::clock::SystemClock;
+use journey_node::error::ServerError;
+use journey_node::local_partitions::LocalPartitions;
+use journey_node::routes::RouteTable;
+use journey_partition::{Clock as _, ErasedCustomer};
+use journey_proto::v1 as wire;
+use journey_transport::Dialer;
+use journey_types::{PartitionId, StoredFormat, Timestamp, with_sources};
+use tokio::sync::{mpsc, watch};
+
+use self::base::Base;
+use self::marking::Marked;
+use self::metrics::BackupMetrics;
+use self::options::BackupOptions;
+use self::place::BackupPlace;
+
+/// What takes backups on a node.
+pub struct Backups {
+    config: BackupOptions,
+    dialer: Dialer,
+    metadata: MetadataHandle,
+    partitions: Weak<LocalPartitions>,
+    routes: watch::Receiver<Arc<RouteTable>>,
+    metrics: BackupMetrics,
+    /// One backup at a time on this node.
+    taking: Arc<tokio::sync::Mutex<()>>,
+}
+
+impl fmt::Debug for Backups {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "Backups({:?})", self.config)
+    }
+}
+
+impl Backups {
+    pub fn new(
+        config: BackupOptions,
+        dialer: Dialer,
+        metadata: MetadataHandle,
+        partitions: &Arc<LocalPartitions>,
+        routes: watch::Receiver<Arc<RouteTable>>,
+    ) -> Self {
+        Self {
+            config,
+            dialer,
+            metadata,
+            partitions: Arc::downgrade(partitions),
+            routes,
+            metrics: BackupMetrics::default(),
+            taking: Arc::default(),
+        }
+    }
+
+    /// What was counted.
+    pub const fn metrics(&self) -> &BackupMetrics {
+        &self.metrics
+    }
+
+    /// Takes a backup and counts how it went.
+    async fn take(
+        &self,
+        request: wire::CreateBackupRequest,
+        progress: mpsc::Sender<wire::BackupProgress>,
+    ) -> Result<wire::Backup, ServerError> {
+        let to = Some(request.to).filter(|to| !to.is_empty());
+        let place = BackupPlace::of(&self.config, to)?;
+        if self.metadata.current().stored_format() < StoredFormat::BACKUP_MARKS {
+            let reason = "a backup writes journal markers that earlier releases cannot read; once every \
+                 node runs this release, run `journeyctl upgrade finalize`, then take the backup";
+            return Err(ServerError::Precondition {
+                reason: reason.to_owned(),
+            });
+        }
+        let Ok(_only) = self.taking.try_lock() else {
+            let reason = "this node is already taking a backup; wait for it to finish".to_owned();
+            return Err(ServerError::Conflict { reason });
+        };
+        let began_at = SystemClock.now();
+        let taken = self.write(&place, (began_at, request.incremental), progress);
+        let taken = taken.await;
+        match &taken {
+            Ok(manifest) => {
+                self.metrics
+                    .succeeded(began_at, SystemClock.now(), manifest);
+                tracing::info!(
+                    backup = %manifest.name,
+                    place = %place.store.location(),
+                    customers = manifest.customers(),
+                    size_bytes = manifest.size_bytes(),
+                    goes_on_from = manifest.base.as_ref().map(BackupName::as_str),
+                    "backup taken"
+                );
+            }
+            Err(error) => {
+                self.metrics.failed();
+                tracing::warn!(%error, "backup failed");
+            }
+        }
+        Ok(place.store.to_wire(taken?))
+    }
+
+    async fn write(
+        &self,
+        place: &BackupPlace,
+        (began_at, is_incremental): (Timestamp, bool),
+        progress: mpsc::Sender<wire::BackupProgress>,
+    ) -> Result<Manifest, ServerError> {
+        let known = self.metadata.current();
+        let base = match known.identity().filter(|_| is_incremental) {
+            Some(cluster) => Base::find(place, cluster).await.map_err(|error| {
+                let reason = with_sources(&error);
+                ServerError::Precondition { reason }
+            })?,
+            None => None,
+        };
+        let Marked {
+            mark,
+            metadata,
+            partitions,
+        } = self.mark(base.as_ref()).await?;
+        let name = BackupName::new(began_at, mark);
+        let written = async {
+            let writer = BackupWriter::begin(place.store.clone(), name.clone(), &place.key).await?;
+            let records = metadata::of(&metadata);
+            let keyed = (&writer, journey_types::ClusterKey::new(records.state.key));
+            let (partitions, mut files) = writing::write(keyed, partitions, progress).await?;
+            files.push(writer.write_cluster(&records).await?);
+            let state = &records.state;
+            let manifest = Manifest {
+                format: Manifest::FORMAT,
+                name: name.clone(),
+                cluster: format!("{:016x}", state.cluster_id),
+                incarnation: state.incarnation,
+                mark: mark.get(),
+                began_at: began_at.to_string(),
+                base: base.map(|base| base.name),
+                finished_at: SystemClock.now().to_string(),
+                stored_format: metadata.stored_format().get(),
+                release: env!("CARGO_PKG_VERSION").to_owned(),
+                key: place.key.fingerprint(),
+                partitions,
+                files,
+            };
+            if let Some(base) = &manifest.base
+                && place.store.manifest(base).await?.is_none()
+            {
+                return Err(writing::WriteFault::BaseGone(base.clone()));
+            }
+            writer.finish(&manifest).await?;
+            Ok(manifest)
+        };
+        let written: Result<Manifest, writing::WriteFault> = written.await;
+        if written.is_err()
+            && let Err(error) = place.store.remove(&name).await
+        {
+            tracing::debug!(%error, backup = %name, "incomplete backup left without a manifest");
+        }
+        written.map_err(|fault| ServerError::Unavailable {
+            reason: format!("no backup was created: {fault}"),
+        })
+    }
+}
+
+/// The partitions of a cluster.
+fn partition_ids(n_partitions: u32) -> impl Iterator<Item = PartitionId> {
+    (0..n_partitions).map(PartitionId::new)
+}
+
+/// What the services ask.
+#[derive(Debug, Clone)]
+pub struct SharedBackups(pub Arc<Backups>);
+
+impl BackupSource for SharedBackups {
+    fn is_taking(&self) -> bool {
+        self.0.taking.try_lock().is_err()
+    }
+
+    fn oldest(
+        &self,
+        place: Option<String>,
+    ) -> BoxFuture<'static, Result<Option<Timestamp>, ServerError>> {
+        Arc::clone(&self.0).oldest(place).boxed()
+    }
+
+    fn erase(
+        &self,
+        place: Option<String>,
+        erased: Vec<ErasedCustomer>,
+    ) -> BoxFuture<'static, Result<(), ServerError>> {
+        Arc::clone(&self.0).erase(place, erased).boxed()
+    }
+
+    fn create(
+        &self,
+        request: wire::CreateBackupRequest,
+        progress: mpsc::Sender<wire::BackupProgress>,
+    ) -> BoxFuture<'static, Result<wire::Backup, ServerError>> {
+        let backups = Arc::clone(&self.0);
+        async move { backups.take(request, progress).await }.boxed()
+    }
+
+    fn list(
+        &self,
+        place: Option<String>,
+    ) -> BoxFuture<'static, Result<wire::ListBackupsResponse, ServerError>> {
+        let backups = Arc::clone(&self.0);
+        async move { place::list(&backups.config, place).await }.boxed()
+    }
+}

@@ -1,0 +1,38 @@
+//! What is told of backups in metrics.
+
+use journey_backup::Manifest;
+use journey_types::Timestamp;
+use parking_lot::Mutex;
+
+/// Metrics of the backups that this node took since it started.
+#[derive(Debug, Default)]
+pub struct BackupMetrics(Mutex<Metrics>);
+
+/// The same at one moment.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Metrics {
+    /// When the last one that succeeded began; `None` before the first.
+    pub last_success: Option<Timestamp>,
+    /// How long it took.
+    pub last_duration_ms: u64,
+    /// How much it wrote.
+    pub last_size_bytes: u64,
+    pub n_failures: u64,
+}
+
+impl BackupMetrics {
+    pub(super) fn succeeded(&self, began_at: Timestamp, ended_at: Timestamp, manifest: &Manifest) {
+        let mut metrics = self.0.lock();
+        metrics.last_success = Some(began_at);
+        metrics.last_duration_ms = ended_at.since(began_at).ms().unsigned_abs();
+        metrics.last_size_bytes = manifest.size_bytes();
+    }
+
+    pub fn failed(&self) {
+        self.0.lock().n_failures += 1;
+    }
+
+    pub fn now(&self) -> Metrics {
+        *self.0.lock()
+    }
+}

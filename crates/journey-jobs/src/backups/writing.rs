@@ -1,0 +1,66 @@
+//! Writes all partitions at once: whichever waited would have to keep more of what changes.
+
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use journey_backup::{BackupError, BackupFile, BackupName, BackupWriter, MarkedPartition};
+use journey_node::marked_partition::Chunks;
+use journey_proto::v1 as wire;
+use journey_types::{ClusterKey, PartitionId, with_sources};
+use tokio::sync::mpsc;
+
+/// Why a backup is not written.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum WriteFault {
+    /// The place, or what was sent.
+    #[error("{}", with_sources(.0))]
+    Backup(#[from] BackupError),
+    /// Somebody removed what it was to go on from.
+    #[error("base backup {0} was removed during this backup; take another one")]
+    BaseGone(BackupName),
+    /// The partition's own words.
+    #[error("partition {partition}: {reason}")]
+    Partition {
+        partition: PartitionId,
+        reason: String,
+    },
+}
+
+/// Writes the partitions and tells of each.
+pub(super) async fn write(
+    writer: (&BackupWriter, ClusterKey),
+    partitions: Vec<(PartitionId, Chunks)>,
+    progress: mpsc::Sender<wire::BackupProgress>,
+) -> Result<(Vec<MarkedPartition>, Vec<BackupFile>), WriteFault> {
+    let n_partitions = u32::try_from(partitions.len()).unwrap_or(u32::MAX);
+    let writes = partitions.into_iter();
+    let writes = writes.map(|(partition, chunks)| write_one(writer, partition, chunks));
+    let mut writes: FuturesUnordered<_> = writes.collect();
+    let (mut files, mut marked) = (Vec::new(), Vec::new());
+    while let Some(written) = writes.next().await {
+        let (file, partition) = written?;
+        files.push(file);
+        marked.push(partition);
+        // Whoever does not keep up misses a word.
+        drop(progress.try_send(wire::BackupProgress {
+            partitions_written: u32::try_from(marked.len()).unwrap_or(u32::MAX),
+            partitions: n_partitions,
+            backup: None,
+        }));
+    }
+    marked.sort_by_key(|it: &MarkedPartition| it.partition);
+    files.sort_by(|one: &BackupFile, other| one.name.cmp(&other.name));
+    Ok((marked, files))
+}
+
+async fn write_one(
+    (writer, cluster_key): (&BackupWriter, ClusterKey),
+    partition: PartitionId,
+    mut chunks: Chunks,
+) -> Result<(BackupFile, MarkedPartition), WriteFault> {
+    let mut file = writer.partition(partition, cluster_key).await?;
+    while let Some(chunk) = chunks.recv().await {
+        let chunk = chunk.map_err(|reason| WriteFault::Partition { partition, reason })?;
+        file.take(&chunk).await?;
+    }
+    Ok(file.finish().await?)
+}

@@ -1,0 +1,227 @@
+//! What goes on behind the traffic: checkpoints of every replica, purges of every log.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use journey_consensus::GroupHandle;
+use journey_node::clock::monotonic_now;
+use journey_node::disk::DiskLevel;
+use journey_node::health::Health;
+use journey_node::job::{Job, JobSpec, Next, RESTART_QUICKLY, StopStage};
+use journey_node::local_partitions::{LocalPartition, LocalPartitions};
+use journey_node::node_error::{Failed, NodeError};
+use journey_node::work_budget::WorkKind;
+use journey_partition::{CheckpointProgress, Checkpointer, MemoryPressure, SharedReplica};
+use journey_types::{DURATION_BOUNDS_US, Histogram};
+use parking_lot::Mutex;
+use tokio_util::sync::CancellationToken;
+
+use crate::parts::JobParts;
+
+/// Pause between two rounds over all partitions: a customer that changes all the time is written
+/// once a round, not once an event, and a restart replays about this much of the log.
+const ROUND_PAUSE: Duration = Duration::from_secs(5);
+/// How often a pause looks whether memory presses.
+const PRESSURE_LOOK: Duration = Duration::from_millis(100);
+
+/// Partitions that are written at a time while memory presses: one writer alone is slower than what
+/// changes them, and whoever proposes waits for it.
+const PRESSED_WRITERS_MAX: usize = 2;
+/// Partitions that are written at a time when the node stops: the database takes turns with what
+/// comes from more.
+const STOP_WRITERS_MAX: usize = 4;
+
+/// The same while the disk is low: what can be purged is purged soon.
+const ROUND_PAUSE_LOW: Duration = Duration::from_secs(1);
+/// While the disk is low a log is purged at this part of its size.
+const LOW_PURGE_DIVISOR: u64 = 8;
+
+/// What the checkpoints of a node tell of their progress.
+#[derive(Debug)]
+pub struct CheckpointingActivity {
+    /// Steps done.
+    pub n_steps: AtomicU64,
+    /// Whether one is under way.
+    pub is_busy: AtomicBool,
+    /// How long rounds took.
+    pub round_us: Histogram,
+    /// When the last round that was finished began: what was applied by then is written.
+    written_at: Mutex<Instant>,
+}
+
+impl Default for CheckpointingActivity {
+    fn default() -> Self {
+        Self {
+            n_steps: AtomicU64::new(0),
+            is_busy: AtomicBool::new(false),
+            round_us: Histogram::new(DURATION_BOUNDS_US),
+            written_at: Mutex::new(monotonic_now()),
+        }
+    }
+}
+
+impl CheckpointingActivity {
+    /// How old the state is that lies in rows.
+    pub fn age(&self) -> Duration {
+        monotonic_now().saturating_duration_since(*self.written_at.lock())
+    }
+
+    fn round_ended(&self, begun: Instant) {
+        let took = monotonic_now() - begun;
+        let took_us = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
+        self.round_us.record(took_us);
+        *self.written_at.lock() = begun;
+    }
+}
+
+/// Writes checkpoints of all partitions and purges their logs, in rounds.
+#[derive(Clone)]
+pub(crate) struct Checkpoints {
+    partitions: Arc<LocalPartitions>,
+    metadata: GroupHandle,
+    health: Arc<Health>,
+    activity: Arc<CheckpointingActivity>,
+    failed: Failed,
+    log_bytes_max: u64,
+    rested_since: Instant,
+}
+
+impl Job for Checkpoints {
+    fn spec(&self) -> JobSpec {
+        JobSpec {
+            restart: RESTART_QUICKLY,
+            stop_stage: StopStage::BeforePartitions,
+            ..JobSpec::new("checkpoint")
+        }
+    }
+
+    async fn step(&mut self, _: &CancellationToken) -> Next {
+        let is_low = self.health.disk().level > DiskLevel::Ok;
+        let (rest, divisor) = if is_low {
+            (ROUND_PAUSE_LOW, LOW_PURGE_DIVISOR)
+        } else {
+            (ROUND_PAUSE, 1)
+        };
+        if !presses(&self.partitions) && self.rested_since.elapsed() < rest {
+            return Next::After(PRESSURE_LOOK);
+        }
+        if let Err(error) = round(self, self.log_bytes_max / divisor, &self.activity).await {
+            tracing::error!(%error, "checkpoint or purge failed");
+            self.failed.send_replace(Some(Arc::new(error)));
+            return Next::Done;
+        }
+        self.rested_since = monotonic_now();
+        Next::After(Duration::ZERO)
+    }
+}
+
+impl Checkpoints {
+    pub(crate) fn new(parts: &JobParts, activity: Arc<CheckpointingActivity>) -> Self {
+        Self {
+            partitions: Arc::clone(&parts.partitions),
+            metadata: parts.node.metadata().group().clone(),
+            health: Arc::clone(&parts.health),
+            activity,
+            failed: parts.failed.clone(),
+            log_bytes_max: parts.log_bytes_max,
+            rested_since: monotonic_now(),
+        }
+    }
+}
+
+async fn round(
+    targets: &Checkpoints,
+    log_bytes_max: u64,
+    pulse: &CheckpointingActivity,
+) -> Result<(), NodeError> {
+    let begun = monotonic_now();
+    let partitions = targets.partitions.all();
+    // In turn, so that no partition's memory fills while another one's round goes on.
+    let mut unfinished: Vec<&Arc<LocalPartition>> = partitions.values().collect();
+    while !unfinished.is_empty() {
+        let mut still_unfinished = Vec::with_capacity(unfinished.len());
+        let mut next = unfinished.as_slice();
+        while !next.is_empty() {
+            let n_writers = if presses(&targets.partitions) {
+                PRESSED_WRITERS_MAX
+            } else {
+                1
+            };
+            let (now, later) = next.split_at(n_writers.min(next.len()));
+            next = later;
+            let work = targets.partitions.work_budget().begin(WorkKind::Checkpoint);
+            pulse.is_busy.store(true, Ordering::Release);
+            let steps = futures::future::join_all(now.iter().map(|local| step(local))).await;
+            pulse.is_busy.store(false, Ordering::Release);
+            pulse.n_steps.fetch_add(1, Ordering::Release);
+
+            for (local, step) in now.iter().zip(steps) {
+                if let CheckpointProgress::Written { .. } = step? {
+                    still_unfinished.push(*local);
+                }
+            }
+            if !presses(&targets.partitions) {
+                work.rest().await;
+            }
+        }
+        unfinished = still_unfinished;
+    }
+    pulse.round_ended(begun);
+    for local in partitions.values().filter(|local| !local.is_retired()) {
+        let purged = local.group.purge_if_above(log_bytes_max).await;
+        // Retired meanwhile: nobody needs its log.
+        if !local.is_retired() {
+            purged?;
+        }
+    }
+    targets.metadata.purge_if_above(log_bytes_max).await?;
+    Ok(())
+}
+
+/// Writes some customers of one partition.
+async fn step(local: &Arc<LocalPartition>) -> Result<CheckpointProgress, NodeError> {
+    if local.is_retired() {
+        return Ok(CheckpointProgress::Idle);
+    }
+    let shared = Arc::clone(&local.replica);
+    let step = tokio::task::spawn_blocking(move || Checkpointer.step(&shared)).await;
+    let step = step.map_err(|error| NodeError::Task(error.to_string()))?;
+    // Retired meanwhile: its rows are being deleted.
+    if local.is_retired() {
+        return Ok(CheckpointProgress::Idle);
+    }
+    Ok(step?)
+}
+
+/// Whether some partition's customers are to be written without rest. One that is busy is asked the
+/// next time.
+fn presses(partitions: &LocalPartitions) -> bool {
+    let presses = |local: &Arc<LocalPartition>| {
+        let replica = local.replica.try_lock();
+        replica.is_some_and(|replica| replica.memory_pressure() > MemoryPressure::Low)
+    };
+    partitions.all().values().any(presses)
+}
+
+/// Writes everything, so that the next start has nothing to replay; several partitions at a time,
+/// since whoever stops a node waits for it.
+pub fn checkpoint_all(replicas: &[SharedReplica]) -> Result<(), NodeError> {
+    let next = AtomicUsize::new(0);
+    let write = || {
+        // Which of them takes which replica does not matter.
+        while let Some(replica) = replicas.get(next.fetch_add(1, Ordering::Relaxed)) {
+            Checkpointer.run_to_completion(replica)?;
+        }
+        Ok(())
+    };
+    std::thread::scope(|scope| {
+        let n_writers = STOP_WRITERS_MAX.min(replicas.len());
+        let writers: Vec<_> = (0..n_writers).map(|_| scope.spawn(write)).collect();
+        writers.into_iter().try_for_each(|writer| {
+            writer
+                .join()
+                .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        })
+    })
+}

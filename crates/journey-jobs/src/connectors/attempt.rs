@@ -1,0 +1,104 @@
+//! One attempt: delivers an effect, then settles it until the partition has taken the outcome.
+
+use std::sync::Arc;
+
+use journey_customer::{Command, EffectStatus};
+use journey_delivery::{AttemptClass, Endpoint, Health, ReportedMessage};
+use journey_node::node::Node;
+use journey_node::workers::settle::SettledOne;
+use journey_partition::Dispatch;
+use journey_types::{CustomerKey, Timestamp};
+
+use super::bounces::tell;
+use super::convert::{delivery_of, effect_id_of, settle_command, try_of};
+use super::sender_problem::SenderProblem;
+use crate::limits::SETTLE_BACKOFF;
+
+/// How an attempt went.
+#[derive(Debug)]
+pub(super) struct FinishedAttempt {
+    pub(super) class: AttemptClass,
+    pub(super) health: Health,
+    pub(super) sender_problem: Option<SenderProblem>,
+    pub(super) is_settled: bool,
+}
+
+/// Delivers and settles.
+pub(super) async fn carry_out(
+    node: Arc<Node>,
+    endpoint: Arc<Endpoint>,
+    dispatch: Dispatch,
+) -> FinishedAttempt {
+    let origin = node.origin_at(dispatch.row.created_at);
+    let effect = effect_id_of(origin, &dispatch);
+    let delivery = delivery_of(&effect, node.message_token(&dispatch), &dispatch);
+    let attempt = endpoint
+        .deliver(&delivery, try_of(&dispatch.row), node.now())
+        .await;
+    let class = attempt.class;
+    let unsettled = FinishedAttempt {
+        class,
+        health: attempt.health,
+        sender_problem: SenderProblem::of(&endpoint, &attempt),
+        is_settled: false,
+    };
+    tracing::debug!(
+        class = class.name(),
+        attempt = dispatch.row.attempt,
+        "delivery attempt ended"
+    );
+    if class == AttemptClass::AlreadyTaken {
+        let row = &dispatch.row;
+        tracing::warn!(
+            journey = %row.journey,
+            step = %row.step,
+            "retry of an unanswered attempt was rejected with 422; counting it as accepted"
+        );
+    }
+    let until = match dispatch.row.status {
+        EffectStatus::Claimed { until } => until,
+        // A dispatch is always of a claim; without one there is nothing to wait for.
+        EffectStatus::Open | EffectStatus::Retrying { .. } | EffectStatus::Held { .. } => {
+            Timestamp::EPOCH
+        }
+    };
+    // Before the outcome: after a crash between the two the attempt is repeated, and so is this.
+    if let Some(bounce) = attempt.bounce {
+        let address_id = dispatch.row.message().and_then(|it| it.address_id);
+        let message = ReportedMessage {
+            address_id: address_id.map(|it| it.to_string()),
+            message_token: delivery.message_token,
+            ..ReportedMessage::from(&effect)
+        };
+        if !tell(&node, (message, &bounce), until).await {
+            return unsettled;
+        }
+    }
+    let command = settle_command(&dispatch.row, attempt.verdict, node.now());
+    let is_settled = settle(&node, &dispatch.customer, command, until).await;
+    FinishedAttempt {
+        is_settled,
+        ..unsettled
+    }
+}
+
+/// Submits the outcome until it is answered for good, or the claim has run out: then the effect
+/// comes again.
+async fn settle(node: &Node, customer: &CustomerKey, command: Command, until: Timestamp) -> bool {
+    let mut backoff = SETTLE_BACKOFF;
+    loop {
+        match node.settle_one(customer, command.clone()).await {
+            SettledOne::Recorded => return true,
+            SettledOne::Rejected(rejection) => {
+                tracing::warn!(rejection, "outcome rejected");
+                return true;
+            }
+            SettledOne::Refused { retry: false } => return false,
+            SettledOne::Refused { retry: true } => {}
+        }
+        if node.now() >= until {
+            return false;
+        }
+        tokio::time::sleep(backoff.next_delay()).await;
+    }
+}

@@ -1,0 +1,85 @@
+//! The background jobs of a node, one in each module.
+//!
+//! This crate serves no API and never spawns a long-lived task itself: the node's supervisor runs,
+//! restarts and stops every job.
+//!
+//! Entry point: [`spawn_all`].
+
+mod archive_expiry;
+mod archive_fetch;
+mod backfill;
+mod backup_erasure;
+pub mod backups;
+mod canary;
+mod catalogs;
+mod change_detection;
+pub mod checkpointing;
+pub mod connectors;
+pub mod encryption;
+mod learned;
+mod limits;
+pub mod parts;
+mod relay;
+mod replica_comparison;
+mod retirement;
+mod shredding;
+mod sources;
+mod usage;
+
+use std::sync::Arc;
+
+use journey_node::supervisor::Supervisor;
+
+use backups::Backups;
+use backups::schedule::BackupSchedule;
+use checkpointing::{CheckpointingActivity, Checkpoints};
+use connectors::{Connector, ConnectorJob};
+use parts::JobParts;
+use replica_comparison::{Comparisons, ReplicaComparison};
+
+/// The objects that jobs share with the API and the metrics.
+#[derive(Debug, Clone)]
+pub struct Shared {
+    /// Takes backups.
+    pub backups: Arc<Backups>,
+    /// The configured connectors.
+    pub connectors: Vec<Arc<Connector>>,
+    /// The progress of checkpoints.
+    pub checkpointing: Arc<CheckpointingActivity>,
+    /// The results of replica comparisons.
+    pub comparisons: Arc<Comparisons>,
+}
+
+/// Starts the jobs of a node whose partitions are open.
+pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
+    let node = || Arc::clone(&parts.node);
+    jobs.spawn(archive_expiry::ArchiveExpiry(node()));
+    jobs.spawn(archive_fetch::Fetcher::new(parts));
+    jobs.spawn(backfill::AggregateBackfill::new(node()));
+    jobs.spawn(backup_erasure::BackupErasure(node()));
+    jobs.spawn(canary::CanaryGuard(node()));
+    jobs.spawn(catalogs::CatalogUpdates::new(node()));
+    jobs.spawn(change_detection::ChangeDetection::new(
+        node(),
+        parts.watch_every,
+    ));
+    jobs.spawn(Checkpoints::new(parts, Arc::clone(&shared.checkpointing)));
+    jobs.spawn(learned::LearnedModels(node()));
+    jobs.spawn(relay::Relay(node()));
+    jobs.spawn(ReplicaComparison::new(
+        parts,
+        Arc::clone(&shared.comparisons),
+    ));
+    jobs.spawn(retirement::VersionRetirement::new(node()));
+    jobs.spawn(shredding::Shredder(Arc::clone(&parts.partitions)));
+    jobs.spawn(usage::UsageCount::new(node()));
+    if let Some(schedule) = BackupSchedule::of(&shared.backups) {
+        jobs.spawn(schedule);
+    }
+    for connector in &shared.connectors {
+        jobs.spawn(ConnectorJob::new(node(), connector));
+    }
+    for reader in sources::SourceReader::all(&parts.node) {
+        jobs.spawn(reader);
+    }
+}

@@ -1,0 +1,66 @@
+//! The intervals and limits that background jobs use, each with its reason.
+
+use std::time::Duration;
+
+use journey_types::{Backoff, TimeSpan};
+
+/// Delays before a connector submits an outcome again. Several attempts fit into one claim.
+pub(crate) const SETTLE_BACKOFF: Backoff =
+    Backoff::new(Duration::from_millis(20), Duration::from_millis(500));
+
+/// Interval between checks of workspace quotas. A workspace that has reached its quota can accept
+/// new customers for this long.
+pub(crate) const QUOTA_LOOK_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Interval between evaluations of a canary. A longer interval lets a harmful version do more
+/// damage, and each evaluation aggregates over all partitions.
+pub(crate) const CANARY_LOOK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Minimum number of customers who must enter the new version before a canary stage ends. This many
+/// are enough to detect a version that fails for half of them.
+pub(crate) const CANARY_PEOPLE_MIN: u64 = 20;
+
+/// Minimum number of customers counted at a time. Each step reads whole slots.
+pub(crate) const CUSTOMERS_COUNTED_AT_ONCE: usize = 32;
+
+/// Interval between recounts of customers when no workspace has a quota.
+pub(crate) const UNBOUNDED_COUNT_INTERVAL: Duration = Duration::from_secs(3_600);
+
+/// Maximum number of customers whose cross-partition messages a node relays concurrently on each
+/// lane: enough to fill the batches of its partitions. Further senders wait.
+pub(crate) const SENDERS_AT_ONCE: usize = 512;
+
+/// Maximum number of one sender's receivers that are served concurrently. Their acknowledgements
+/// fill a quarter of the sender's mailbox. Further receivers wait.
+pub(crate) const RECEIVERS_AT_ONCE: usize = 16;
+
+/// Interval at which the relay checks for partitions that have moved to this node. It is shorter
+/// than the resend timers of their messages.
+pub(crate) const RELAY_POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Interval at which erasures are applied to backups. Each run lists the backup bucket.
+pub(crate) const BACKUP_ERASURE_INTERVAL: Duration = Duration::from_secs(10 * 60);
+
+/// Interval at which a node aggregates the learned models of all partitions: short compared to any
+/// outcome window.
+pub(crate) const LEARNED_SHARED_EVERY: Duration = Duration::from_secs(1);
+
+/// Interval between checks of which sources the other nodes read. After a node fails, its sources
+/// stall for this interval plus the timeout for that node.
+pub(crate) const SOURCE_LOOK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Total bytes of its archives that a node reads to learn the baseline for anomaly detection:
+/// minutes of work, and tens of millions of events. Older events are not read.
+pub(crate) const WATCH_LEARNS_SIZE_BYTES_MAX: u64 = 512 * 1024 * 1024;
+
+/// Number of a workspace's customers whose last step each partition remembers for anomaly
+/// detection. It remembers up to twice as many, in 5 MB, and then evicts the least recently active.
+pub(crate) const WATCHED_PEOPLE_MAX: usize = 28_000;
+
+/// Maximum number of workspaces that a partition monitors for anomalies, which bounds its memory.
+/// The first workspaces to send events are monitored, and the rest are ignored.
+pub(crate) const WATCHED_WORKSPACES_MAX: usize = 100;
+
+/// How long an anomaly stays listed after it has ended, so that it is still visible the next
+/// morning.
+pub(crate) const CHANGES_KEPT_FOR: TimeSpan = TimeSpan::from_days(1);

@@ -1,0 +1,34 @@
+//! The parts of a node that jobs use.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_node::health::Health;
+use journey_node::local_partitions::LocalPartitions;
+use journey_node::node::Node;
+use journey_node::node_error::Failed;
+use journey_transport::Dialer;
+use journey_types::NodeId;
+
+/// The inputs of [`crate::spawn_all`].
+#[derive(Debug)]
+pub struct JobParts {
+    /// The node.
+    pub node: Arc<Node>,
+    /// The id of this node.
+    pub own: NodeId,
+    /// The partitions of this node.
+    pub partitions: Arc<LocalPartitions>,
+    /// Opens connections to the peer ports of other nodes.
+    pub dialer: Dialer,
+    /// The health of this node.
+    pub health: Arc<Health>,
+    /// Receives an error that stops the node.
+    pub failed: Failed,
+    /// The size at which the log of a group is purged.
+    pub log_bytes_max: u64,
+    /// The interval between comparisons of replicas.
+    pub compare_every: Duration,
+    /// The interval of change detection. Zero turns it off.
+    pub watch_every: Duration,
+}

@@ -1,0 +1,236 @@
+//! The clock that a node goes by: this machine's, held within 500 ms of the median of the nodes'
+//! clocks, on both sides.
+//!
+//! ```text
+//!   reports of all nodes ─► median of their clocks ─► now = own clock, between median - 500 ms and median + 500 ms
+//! ```
+//!
+//! With fewer than three clocks nobody can say which one is wrong: then this machine's is taken as
+//! it is. A median stands until the next one: it moves on with the monotonic clock, so that a
+//! peer's silence changes nothing.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+use futures::future::join_all;
+use journey_consensus::{MetadataHandle, NodeRecord};
+use journey_node::clock::{SystemClock, monotonic_now};
+use journey_node::health::Health;
+use journey_node::job::{Job, JobSpec, Next};
+use journey_node::limits::CLOCK_SKEW_MAX;
+use journey_node::member_calls;
+use journey_partition::Clock;
+use journey_transport::Dialer;
+use journey_types::{NodeId, TimeSpan, Timestamp};
+use parking_lot::RwLock;
+use tokio_util::sync::CancellationToken;
+
+use crate::parts::MembershipParts;
+
+/// How far a clock may be from the median.
+pub(crate) const SKEW_MAX: Duration = CLOCK_SKEW_MAX;
+/// Pause between two looks at the clocks of others: clocks drift by less than a millisecond in that
+/// time.
+const LOOK_INTERVAL: Duration = Duration::from_secs(5);
+/// The same while there is no median yet, and there could be one.
+const FIRST_LOOK_INTERVAL: Duration = Duration::from_millis(250);
+/// How long a start waits for the first median: a stamp by a clock that runs ahead can never be
+/// taken back.
+const FIRST_LOOK_MAX: Duration = Duration::from_secs(1);
+/// An answer that took longer says too little about its clock.
+const ANSWER_WAIT_MAX: Duration = Duration::from_millis(500);
+/// Clocks that it takes, this node's among them, to tell which one is wrong.
+const CLOCKS_MIN: usize = 3;
+
+/// A clock bounded by those of the other nodes.
+#[derive(Debug, Default)]
+pub struct ClusterClock {
+    /// What a test puts on the machine's clock.
+    ahead_ms: i64,
+    median: RwLock<Option<ClockReading>>,
+    /// The last stamp of the cluster's incarnation before a restore: nothing is stamped like that
+    /// again.
+    former_incarnation: OnceLock<Timestamp>,
+}
+
+/// What a clock said, and when.
+#[derive(Debug, Clone, Copy)]
+struct ClockReading {
+    unix_ms: i64,
+    at: Instant,
+}
+
+impl ClockReading {
+    /// What it says at that moment.
+    fn unix_ms_at(self, now: Instant) -> i64 {
+        self.unix_ms
+            .saturating_add(millis(now.saturating_duration_since(self.at)))
+    }
+}
+
+impl Clock for ClusterClock {
+    fn now(&self) -> Timestamp {
+        let now = self.bounded(self.own_now(), monotonic_now());
+        let former_incarnation = self.former_incarnation.get().copied();
+        former_incarnation.map_or(now, |last| now.max(last.plus(TimeSpan::from_ms(1))))
+    }
+
+    fn monotonic_now(&self) -> Instant {
+        monotonic_now()
+    }
+
+    fn is_confirmed(&self) -> bool {
+        self.median.read().is_some()
+    }
+}
+
+impl ClusterClock {
+    /// Over the machine's clock, set so far ahead.
+    pub fn new(ahead_ms: i64) -> Self {
+        Self {
+            ahead_ms,
+            median: RwLock::default(),
+            former_incarnation: OnceLock::new(),
+        }
+    }
+
+    /// Goes on behind the last stamp of a former incarnation of the cluster.
+    pub fn go_on_behind(&self, former_incarnation: Timestamp) {
+        self.former_incarnation.get_or_init(|| former_incarnation);
+    }
+
+    /// What this machine's clock says, whatever the others say.
+    pub(crate) fn own_now(&self) -> Timestamp {
+        let now_ms = SystemClock.now().unix_ms();
+        Timestamp::from_unix_ms(now_ms.saturating_add(self.ahead_ms))
+    }
+
+    fn bounded(&self, own: Timestamp, now: Instant) -> Timestamp {
+        let Some(median) = *self.median.read() else {
+            return own;
+        };
+        let (median_ms, skew_max_ms) = (median.unix_ms_at(now), millis(SKEW_MAX));
+        let earliest = median_ms.saturating_sub(skew_max_ms);
+        let latest = median_ms.saturating_add(skew_max_ms);
+        Timestamp::from_unix_ms(own.unix_ms().clamp(earliest, latest))
+    }
+
+    /// How many milliseconds this machine's clock is ahead of the median; `None` before there is
+    /// one.
+    fn skew_ms(&self) -> Option<i64> {
+        let (own, now) = (self.own_now(), monotonic_now());
+        let median = (*self.median.read())?;
+        Some(own.unix_ms().saturating_sub(median.unix_ms_at(now)))
+    }
+
+    /// Takes what the clocks of all nodes said, this one's among them.
+    fn learn(&self, clocks: &[ClockReading], now: Instant) {
+        if clocks.len() < CLOCKS_MIN {
+            return;
+        }
+        let mut all: Vec<i64> = clocks.iter().map(|seen| seen.unix_ms_at(now)).collect();
+        all.sort_unstable();
+        // Of an even number the earlier one of the middle: what is stamped too late can never be
+        // taken back.
+        let unix_ms = all[(all.len() - 1) / 2];
+        *self.median.write() = Some(ClockReading { unix_ms, at: now });
+    }
+}
+
+/// What the clocks of a cluster are looked at with.
+#[derive(Debug, Clone)]
+pub struct Clocks {
+    pub dialer: Dialer,
+    pub clock: Arc<ClusterClock>,
+    pub metadata: MetadataHandle,
+    pub own: NodeId,
+    /// Hears of the skew, and of nodes that say nothing.
+    pub health: Arc<Health>,
+}
+
+impl Job for Clocks {
+    fn spec(&self) -> JobSpec {
+        JobSpec::new("clock-sync")
+    }
+
+    async fn step(&mut self, _: &CancellationToken) -> Next {
+        let lacks_median = self.look().await;
+        self.health.set_clock_skew(self.clock.skew_ms());
+        Next::After(if lacks_median {
+            FIRST_LOOK_INTERVAL
+        } else {
+            LOOK_INTERVAL
+        })
+    }
+}
+
+impl Clocks {
+    /// Creates the job that compares the clocks of the nodes.
+    #[must_use]
+    pub fn new(parts: &MembershipParts) -> Self {
+        Self {
+            dialer: parts.own.directory.dialer(),
+            clock: Arc::clone(&parts.own.clock),
+            metadata: parts.metadata.clone(),
+            own: parts.node,
+            health: Arc::clone(&parts.own.health),
+        }
+    }
+
+    /// Waits for the first median, where there may be one, but not for long.
+    pub async fn look_first(&self) {
+        let began = monotonic_now();
+        while self.others().len() + 1 >= CLOCKS_MIN
+            && self.look().await
+            && monotonic_now() - began < FIRST_LOOK_MAX
+        {
+            tokio::time::sleep(FIRST_LOOK_INTERVAL).await;
+        }
+    }
+
+    /// The other members that can be asked.
+    fn others(&self) -> Vec<NodeRecord> {
+        let state = self.metadata.current();
+        let members = state.nodes().filter(|node| node.is_member());
+        let others =
+            members.filter(|node| node.id != self.own && !node.place.peer_address.is_empty());
+        others.cloned().collect()
+    }
+
+    /// Asks the others; answers whether there should be a median and is none yet.
+    async fn look(&self) -> bool {
+        let others = self.others();
+        let asked = others.iter().map(|node| async move {
+            let report = member_calls::report(&self.dialer, &node.place.peer_address, false);
+            let report = tokio::time::timeout(ANSWER_WAIT_MAX, report).await;
+            let unix_ms = report.ok()?.ok()?.clock_unix_ms;
+            let at = monotonic_now();
+            Some(ClockReading { unix_ms, at })
+        });
+        let answers = join_all(asked).await;
+        let asked = others.iter().zip(&answers);
+        let silent = asked.filter(|(_, answer)| answer.is_none());
+        let silent: BTreeSet<NodeId> = silent.map(|(node, _)| node.id).collect();
+        self.health.set_unheard(silent);
+        if others.len() + 1 < CLOCKS_MIN {
+            return false;
+        }
+        let told = answers.into_iter().flatten();
+        let mut clocks: Vec<ClockReading> = told.filter(|clock| clock.unix_ms > 0).collect();
+        let now = monotonic_now();
+        clocks.push(ClockReading {
+            unix_ms: self.clock.own_now().unix_ms(),
+            at: now,
+        });
+        self.clock.learn(&clocks, now);
+        self.clock.median.read().is_none()
+    }
+}
+
+fn millis(duration: Duration) -> i64 {
+    i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,116 @@
+//! A node that was told to lead nothing: what it leads, and whatever it comes to lead, goes to others
+//! until that is lifted or the node is started again.
+//!
+//! It still takes part in elections. Where it alone has everything that was accepted it leads for a
+//! moment, rather than nobody.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_node::job::{Job, JobSpec, Next, StopStage, next_change};
+use journey_node::local_partitions::LocalPartitions;
+use journey_node::member_calls::DRAINED_WAIT_MAX;
+use journey_proto::internal::DrainLeadersAnswer;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+use crate::bulk_transfer::{BulkTransfer, TransferTargets};
+use crate::leadership_transfer::TRANSFER_GRACE;
+use crate::local_member::LocalMember;
+use crate::parts::MembershipParts;
+
+/// Pause between two looks at what this node leads.
+const LOOK_PAUSE: Duration = Duration::from_millis(50);
+/// Pause after a transfer that did not take everything: nobody else may be there.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Transfers leaderships away while this node is excluded from leadership.
+#[derive(Clone)]
+pub(crate) struct LeadershipDrain {
+    own: Arc<LocalMember>,
+    partitions: Arc<LocalPartitions>,
+    drains: watch::Receiver<bool>,
+}
+
+impl Job for LeadershipDrain {
+    fn spec(&self) -> JobSpec {
+        JobSpec {
+            stop_stage: StopStage::BeforeTransfer,
+            stop_grace: TRANSFER_GRACE,
+            ..JobSpec::new("leadership-drain")
+        }
+    }
+
+    async fn step(&mut self, _: &CancellationToken) -> Next {
+        let own = &self.own;
+        if !*self.drains.borrow_and_update() {
+            return Next::OnChange;
+        }
+        if n_led(own) == 0 {
+            return Next::After(LOOK_PAUSE);
+        }
+        let n_transferred = match BulkTransfer::of(own, &self.partitions) {
+            Some(bulk_transfer) => bulk_transfer.run(TransferTargets::Willing).await,
+            None => 0,
+        };
+        tracing::info!(
+            n_handed_over = n_transferred,
+            "leaderships transferred because this node is excluded from leadership"
+        );
+        Next::After(if n_led(own) > 0 {
+            RETRY_PAUSE
+        } else {
+            LOOK_PAUSE
+        })
+    }
+
+    async fn changed(&mut self) {
+        next_change(&mut self.drains).await;
+    }
+}
+
+impl LeadershipDrain {
+    pub(crate) fn new(parts: &MembershipParts) -> Self {
+        Self {
+            own: Arc::clone(&parts.own),
+            partitions: Arc::clone(&parts.partitions),
+            drains: parts.own.drains_leaders.subscribe(),
+        }
+    }
+}
+
+/// Lets this node lead nothing, or lifts that, and waits until others lead what it led.
+///
+/// # Cancel safety
+/// Safe: it goes on by itself.
+pub(crate) async fn drain_leaders(own: &LocalMember, begins: bool) -> DrainLeadersAnswer {
+    let led = n_led(own);
+    let before = own.drains_leaders.send_replace(begins);
+    if before != begins {
+        tracing::info!(leads_nothing = begins, "leadership exclusion changed");
+    }
+    if begins {
+        let drained = async {
+            while n_led(own) > 0 {
+                sleep(LOOK_PAUSE).await;
+            }
+        };
+        // What is left then is told, and goes by itself.
+        drop(timeout(DRAINED_WAIT_MAX, drained).await);
+    }
+    DrainLeadersAnswer {
+        changed: before != begins,
+        led,
+        leads: n_led(own),
+    }
+}
+
+/// Groups that this node leads, the metadata group among them.
+fn n_led(own: &LocalMember) -> u32 {
+    let groups = own.consensus.groups();
+    let led = groups
+        .iter()
+        .filter(|group| group.leadership().borrow().is_leader);
+    u32::try_from(led.count()).unwrap_or(u32::MAX)
+}

@@ -1,0 +1,91 @@
+//! Lets another replica lead a partition, so that nobody who sends something notices.
+//!
+//! ```text
+//!   new commands wait ─► those under way are answered ─► the other replica is elected ─► the routes name it ─► they go there
+//! ```
+
+use std::time::Duration;
+
+use journey_consensus::{ConsensusError, GroupId, MetadataState, ReplicaId};
+use journey_node::local_partitions::{LocalPartition, LocalPartitions};
+use journey_node::member_calls;
+use journey_partition::PartitionHandle;
+use journey_transport::Dialer;
+use tokio::time::timeout;
+
+/// How long what is under way may take to end; the leadership goes all the same then, and its
+/// callers hear that the outcome is unknown.
+const REST_MAX: Duration = Duration::from_secs(2);
+/// How long this node may take to see who leads instead.
+const SEEN_MAX: Duration = Duration::from_secs(1);
+
+/// How long a shutdown waits for a job's transfer. A transfer usually takes milliseconds.
+pub(crate) const TRANSFER_GRACE: Duration = Duration::from_secs(2);
+
+/// Resumes a partition that has stepped down, unless the guard is disarmed.
+struct ResumeOnDrop<'a>(Option<&'a PartitionHandle>);
+
+impl Drop for ResumeOnDrop<'_> {
+    fn drop(&mut self) {
+        if let Some(handle) = self.0 {
+            handle.lead_on();
+        }
+    }
+}
+
+/// Hands the leadership over and returns when the other replica leads.
+///
+/// # Errors
+/// As [`journey_consensus::GroupHandle::transfer_leadership`]: then this replica leads on, unless a
+/// third one does.
+///
+/// # Cancel safety
+/// Safe: the partition resumes unless another replica takes over.
+pub(crate) async fn transfer(
+    partitions: &LocalPartitions,
+    local: &LocalPartition,
+    to: ReplicaId,
+) -> Result<(), ConsensusError> {
+    let partition_id = local.id().get();
+    let _waits = partitions
+        .hosted()
+        .leadership_transfers()
+        .begin(local.id())
+        .await;
+    let mut resume = ResumeOnDrop(Some(&local.handle));
+    if timeout(REST_MAX, local.handle.step_down()).await.is_err() {
+        tracing::debug!(
+            partition_id,
+            "transferring leadership with commands still in flight"
+        );
+    }
+    local.group.transfer_leadership(to).await?;
+    resume.0.take();
+    if timeout(SEEN_MAX, partitions.led_elsewhere(local.id()))
+        .await
+        .is_err()
+    {
+        tracing::debug!(partition_id, "the new leader is not known here yet");
+    }
+    Ok(())
+}
+
+/// Whether the node of a replica may be given something to lead, or why not: not while it starts or
+/// stops, nor when it is to lead nothing.
+pub(crate) async fn may_lead(
+    dialer: &Dialer,
+    metadata: &MetadataState,
+    (group, replica): (GroupId, ReplicaId),
+) -> Result<(), String> {
+    let node = metadata.node_of_replica(group, replica);
+    let node = node.ok_or_else(|| "its node is no longer a member".to_owned())?;
+    let report = member_calls::report(dialer, &node.place.peer_address, false).await;
+    match report {
+        Ok(report) if report.drains_leaders => Err(format!(
+            "node {0} is excluded from leadership until `journeyctl node undrain {0}` or its next start",
+            node.id
+        )),
+        Ok(report) if report.serving => Ok(()),
+        Ok(_) | Err(_) => Err("its node is not serving".to_owned()),
+    }
+}

@@ -1,0 +1,322 @@
+//! This node's place in the cluster: it founds one on an empty data directory, joins one, or comes
+//! back to the one it is in.
+//!
+//! ```text
+//!   empty folder ─┬─ no --join ──► founds: node 1, replica 1 of everything
+//!                 └─ --join ─────► somebody is in a cluster: Members.Join there ─► node id, replica of group 0 ─► its copy
+//!                                  nobody is, and this one is the first of the list: founds
+//!   folder of a member ──────────► resumes, finds the others (`discovery.rs`), and tells the metadata where it is now
+//! ```
+
+mod announcement;
+mod joining;
+mod majority_loss;
+mod releases;
+mod seeds;
+mod wait;
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_consensus::{
+    ClusterIdentity, GroupId, GroupStart, KnownNode, LogStorage, MetadataHandle, MetadataState,
+    NewNode, NodeIdentity, NodeMembership, NodePlace, PeerAddress, ReplicaId,
+};
+use journey_node::clock::{SystemClock, monotonic_now};
+use journey_node::node_error::NodeError;
+use journey_node::supervisor::Supervisor;
+use journey_partition::Clock as _;
+use journey_storage::{Engine, StorageError};
+use journey_types::{ClusterKey, EffectOrigin, Incarnation};
+use rand::Rng as _;
+
+use self::announcement::{Announcement, tell_place};
+use self::seeds::Seeds;
+use self::wait::Wait;
+use crate::discovery::Discovery;
+use crate::local_member::LocalMember;
+
+/// Pause between two rounds of asking.
+const ASK_INTERVAL: Duration = Duration::from_millis(500);
+/// How long a node with peers waits for what is newest before it goes on with the copy that it has.
+const NEWEST_WAIT: Duration = Duration::from_secs(10);
+/// How long a node tries to found a cluster before it gives up.
+const FOUND_WAIT: Duration = Duration::from_secs(60);
+
+/// What a node comes to its cluster with.
+pub struct ClusterJoin<'a> {
+    /// Runs the jobs that outlive the join.
+    pub supervisor: &'a Supervisor,
+    /// The peer addresses of `--join`.
+    pub seeds: Vec<String>,
+    /// The configured cluster id, if any.
+    pub cluster_id: Option<u64>,
+    /// The number of partitions, if this node creates the cluster.
+    pub n_partitions: u32,
+    pub state: Arc<dyn Engine>,
+    pub log: LogStorage,
+    pub local_member: Arc<LocalMember>,
+    pub place: NodePlace,
+    pub own: NodeIdentity,
+}
+
+/// Who this node is: read from its data directory, or drawn and written there.
+pub fn own_identity(state: &Arc<dyn Engine>) -> Result<NodeIdentity, StorageError> {
+    if let Some(identity) = NodeIdentity::read(state)? {
+        return Ok(identity);
+    }
+    let identity = NodeIdentity {
+        join_key: rand::rng().random(),
+        member: None,
+    };
+    identity.write(state)?;
+    Ok(identity)
+}
+
+impl fmt::Debug for ClusterJoin<'_> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("ClusterJoin")
+    }
+}
+
+impl ClusterJoin<'_> {
+    /// Takes up what the data directory says of this node and of others. Before any of them is
+    /// answered: who asks hears at once whose node this is.
+    pub fn recall(&self) -> Result<(), NodeError> {
+        let Some(member) = self.own.member else {
+            return Ok(());
+        };
+        self.check_cluster(member.cluster_id)?;
+        self.introduce(member);
+        let directory = &self.local_member.directory;
+        directory.suppose(KnownNode::read_all(&self.state)?);
+        Ok(())
+    }
+
+    /// How this node comes to the metadata group; asks to join where that is to be done.
+    pub async fn enter(&mut self) -> Result<(ReplicaId, GroupStart), NodeError> {
+        let seeds = self.seeds.iter().map(String::as_str);
+        releases::check(seeds, &self.local_member).await?;
+        if let Some(member) = self.own.member {
+            let seeds = self.ask_seeds().await;
+            seeds.check_cluster(member.cluster_id)?;
+            let is_founder = member.metadata_replica == ReplicaId::FIRST;
+            // The founder's log was there before its membership was written; another node may have
+            // been stopped while it waited for its first entry.
+            let start = if is_founder {
+                GroupStart::Resume
+            } else {
+                GroupStart::Join
+            };
+            return Ok((member.metadata_replica, start));
+        }
+        // Whoever has a log of the metadata and no membership was stopped while it founded: others
+        // may have joined it.
+        let has_begun = self.log.holds(GroupId::METADATA)?;
+        if has_begun || self.seeds.is_empty() {
+            return Ok((ReplicaId::FIRST, GroupStart::Found));
+        }
+        self.join_or_found().await
+    }
+
+    /// Founds the cluster where this node does, waits until its copy of the metadata knows this
+    /// node, and remembers what it is.
+    pub async fn settle(
+        mut self,
+        metadata: &MetadataHandle,
+        start: GroupStart,
+    ) -> Result<(ClusterIdentity, NodeMembership), NodeError> {
+        if start == GroupStart::Found {
+            self.found(metadata).await?;
+        }
+        let state = self.newest(metadata).await?;
+        let Some(identity) = state.identity().copied() else {
+            let cluster_id = 0;
+            return Err(NodeError::NotAMember { cluster_id });
+        };
+        let cluster_id = identity.origin.cluster_id;
+        self.check_cluster(cluster_id)?;
+        let (active_format, newest) = (state.stored_format(), self.local_member.newest_format);
+        if active_format > newest {
+            return Err(NodeError::ActiveFormatTooNew {
+                active_format,
+                newest,
+            });
+        }
+        let member = state
+            .node_by_key(&self.own.join_key)
+            .map(|node| NodeMembership {
+                cluster_id,
+                node: node.id,
+                metadata_replica: node.metadata_replica,
+            });
+        let is_it = |member: &NodeMembership| self.own.member.is_none_or(|known| known == *member);
+        let Some(member) = member.filter(is_it) else {
+            return Err(NodeError::NotAMember { cluster_id });
+        };
+        if state
+            .node(member.node)
+            .is_some_and(|node| !node.is_member())
+        {
+            let node = member.node;
+            return Err(NodeError::Removed { node, cluster_id });
+        }
+        self.remember(member)?;
+        let told = (&self.state, self.local_member.as_ref());
+        majority_loss::tell(metadata, told, member.node).await?;
+        if start == GroupStart::Found || is_alone(&state) {
+            // Nobody else can tell it, and nobody else waits for it.
+            tell_place(metadata, member.node, &self.place).await?;
+        } else {
+            let announcement = Announcement {
+                metadata: metadata.clone(),
+                directory: Arc::clone(&self.local_member.directory),
+                member,
+                node: self.new_node(),
+                seeds: self.seeds.clone(),
+            };
+            self.supervisor.spawn(announcement);
+        }
+        Ok((identity, member))
+    }
+
+    /// Finds the other members, and goes on finding them wherever they come back.
+    pub async fn find_others(&self, metadata: &MetadataHandle) -> Result<(), NodeError> {
+        let directory = &self.local_member.directory;
+        // The log may know better than the rows, though seldom: a node tells others where it is
+        // before it tells the log.
+        let known = directory.others();
+        directory.suppose(metadata.nodes_in_log().await?);
+        directory.suppose(known);
+        let others = directory.others();
+        let addresses = others.iter().map(|node| node.peer_address.as_str());
+        releases::check(addresses, &self.local_member).await?;
+        if !self.place.peer_address.is_empty() {
+            let (state, seeds) = (Arc::clone(&self.state), self.seeds.clone());
+            self.supervisor
+                .spawn(Discovery::new(&self.local_member, state, seeds));
+        }
+        Ok(())
+    }
+
+    /// Founds the cluster. A machine that is busy may need more than one attempt until the only
+    /// voter leads.
+    async fn found(&self, metadata: &MetadataHandle) -> Result<(), NodeError> {
+        let began = monotonic_now();
+        loop {
+            let identity = new_identity(self.cluster_id, self.n_partitions);
+            let founded = metadata.bootstrap_if_empty(identity, self.new_node());
+            let founded = match founded.await {
+                Ok(_) => {
+                    let newest = self.local_member.newest_format;
+                    metadata.finalize_format(newest).await
+                }
+                Err(error) => Err(error),
+            };
+            match founded {
+                Ok(()) => return Ok(()),
+                Err(error) if error.is_retryable() && monotonic_now() - began < FOUND_WAIT => {
+                    tracing::debug!(%error, "not created yet");
+                }
+                Err(error) => return Err(error.into()),
+            }
+        }
+    }
+
+    /// What is committed by now; of a node with peers that nobody can prove it to, the copy that it
+    /// has.
+    async fn newest(&self, metadata: &MetadataHandle) -> Result<Arc<MetadataState>, NodeError> {
+        let began = monotonic_now();
+        let mut wait = Wait::default();
+        loop {
+            let current = metadata.current();
+            let knows_itself = current.node_by_key(&self.own.join_key).is_some();
+            let refused = match metadata.latest().await {
+                // What is committed by now says for good whether this node is in it.
+                Ok(state) => return Ok(state),
+                Err(error) => error.to_string(),
+            };
+            if let Some(reason) = &metadata.group().leadership().borrow().stopped {
+                return Err(NodeError::GroupStopped {
+                    group: "the metadata group".to_owned(),
+                    partition: None,
+                    reason: reason.to_string(),
+                });
+            }
+            if knows_itself && !is_alone(&current) && monotonic_now() - began > NEWEST_WAIT {
+                tracing::warn!(
+                    reason = refused,
+                    "starting with the local copy of the metadata"
+                );
+                return Ok(current);
+            }
+            let missing = &self.local_member.directory;
+            let reason = format!("waiting for its cluster: {refused}; {missing}");
+            wait.goes_on(&self.local_member, reason);
+            tokio::time::sleep(ASK_INTERVAL).await;
+        }
+    }
+
+    async fn ask_seeds(&self) -> Seeds {
+        let seeds = &self.seeds;
+        Seeds::ask(seeds, &self.place.peer_address, &self.local_member).await
+    }
+
+    fn remember(&mut self, member: NodeMembership) -> Result<(), NodeError> {
+        if self.own.member != Some(member) {
+            self.own.member = Some(member);
+            self.own.write(&self.state)?;
+        }
+        self.introduce(member);
+        Ok(())
+    }
+
+    /// Lets others know who this node is.
+    fn introduce(&self, member: NodeMembership) {
+        let directory = &self.local_member.directory;
+        directory.set_cluster(member.cluster_id);
+        directory.set_own(KnownNode {
+            node: member.node,
+            metadata_replica: member.metadata_replica,
+            peer_address: PeerAddress::new(self.place.peer_address.as_str()),
+        });
+    }
+
+    /// Where the configuration names a cluster it must be this one.
+    fn check_cluster(&self, found: u64) -> Result<(), NodeError> {
+        match self.cluster_id {
+            Some(wanted) if wanted != found => Err(NodeError::OtherCluster { found, wanted }),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    fn new_node(&self) -> NewNode {
+        NewNode {
+            join_key: self.own.join_key,
+            place: self.place.clone(),
+        }
+    }
+}
+
+/// Whether no other node is a member.
+fn is_alone(state: &MetadataState) -> bool {
+    state.nodes().filter(|node| node.is_member()).count() <= 1
+}
+
+/// What a cluster is founded with.
+fn new_identity(cluster_id: Option<u64>, n_partitions: u32) -> ClusterIdentity {
+    let mut rng = rand::rng();
+    ClusterIdentity {
+        origin: EffectOrigin {
+            cluster_id: cluster_id.unwrap_or_else(|| rng.random()),
+            incarnation: Incarnation::new(1),
+        },
+        key: ClusterKey::new(rng.random()),
+        n_partitions,
+        founded_at_ms: SystemClock.now().unix_ms(),
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,276 @@
+//! Makes what this node runs match the partition table, and brings the groups that it leads there.
+//!
+//! ```text
+//!   table ─► here: opens replicas that it names, erases those that it names no more
+//!         └► where this node leads: learner ─► caught up ─► votes ─► the leaving one goes ─► table (compare-and-set)
+//! ```
+//!
+//! Nothing is remembered between two rounds: each step follows from the table and the group's
+//! membership, is safe to repeat, and whoever leads after a crash goes on.
+
+mod step;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use journey_consensus::{
+    ConsensusError, GroupStart, MetadataError, MetadataHandle, MetadataState, PlacedReplica,
+    PlacementChange, ReplicaId,
+};
+use journey_node::archive::is_secured;
+use journey_node::clock::monotonic_now;
+use journey_node::job::{Job, JobSpec, Next, StopStage, next_change};
+use journey_node::local_partitions::{LocalPartition, LocalPartitions};
+use journey_node::node_error::NodeError;
+use journey_transport::Dialer;
+use journey_types::{NodeId, PartitionId};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use self::step::{Step, View};
+use crate::leadership_transfer::{TRANSFER_GRACE, may_lead, transfer};
+use crate::parts::MembershipParts;
+
+/// Pause between two rounds while nothing changes: what a learner lacks is looked at so often.
+const ROUND_INTERVAL: Duration = Duration::from_millis(250);
+/// After a step that failed its partition is left alone for so long.
+const FAILED_PAUSE: Duration = Duration::from_secs(2);
+/// After the leadership could not be transferred, or was, it stays where it is for so long.
+const TRANSFER_PAUSE: Duration = Duration::from_secs(10);
+
+/// What the reconciler works on.
+#[derive(Clone)]
+pub(crate) struct Reconciler {
+    changes: watch::Receiver<Arc<MetadataState>>,
+    leaders: watch::Receiver<u64>,
+    dialer: Dialer,
+    node: NodeId,
+    partitions: Arc<LocalPartitions>,
+    metadata: MetadataHandle,
+    /// Partitions that are left alone until then.
+    paused: BTreeMap<PartitionId, Instant>,
+    transfer_pauses: TransferPauses,
+}
+
+/// When leaderships may be transferred: while one is nobody decides, so it happens seldom, and
+/// never in a time in which leaders come and go.
+#[derive(Debug, Clone, Default)]
+struct TransferPauses {
+    /// Leaderships that stay where they are until then.
+    settled: BTreeMap<PartitionId, Instant>,
+    /// In which term this node leads which partition.
+    led: BTreeMap<PartitionId, u64>,
+}
+
+impl TransferPauses {
+    /// Takes note of who is led here: a leadership that has just come stays for a while.
+    fn lead(&mut self, partition: PartitionId, term: u64, now: Instant) {
+        let before = self.led.insert(partition, term);
+        if before.is_some_and(|before| before != term) {
+            self.settled.insert(partition, now + TRANSFER_PAUSE);
+        }
+    }
+
+    /// At most one attempt in a while.
+    fn may_begin(&mut self, partition: PartitionId, now: Instant) -> bool {
+        self.settled.retain(|_, until| *until > now);
+        let may = !self.settled.contains_key(&partition);
+        if may {
+            self.settled.insert(partition, now + TRANSFER_PAUSE);
+        }
+        may
+    }
+}
+
+impl Job for Reconciler {
+    fn spec(&self) -> JobSpec {
+        JobSpec {
+            stop_stage: StopStage::BeforeTransfer,
+            stop_grace: TRANSFER_GRACE,
+            ..JobSpec::new("reconciler")
+        }
+    }
+
+    async fn step(&mut self, _: &CancellationToken) -> Next {
+        let metadata = Arc::clone(&self.changes.borrow_and_update());
+        self.leaders.borrow_and_update();
+        self.match_replicas(&metadata).await;
+        self.lead_on(&metadata).await;
+        Next::After(ROUND_INTERVAL)
+    }
+
+    async fn changed(&mut self) {
+        tokio::select! {
+            () = next_change(&mut self.changes) => {}
+            () = next_change(&mut self.leaders) => {}
+        }
+    }
+}
+
+impl Reconciler {
+    pub(crate) fn new(parts: &MembershipParts) -> Self {
+        Self {
+            changes: parts.metadata.watch(),
+            leaders: parts.partitions.watch_leaders(),
+            dialer: parts.own.directory.dialer(),
+            node: parts.node,
+            partitions: Arc::clone(&parts.partitions),
+            metadata: parts.metadata.clone(),
+            paused: BTreeMap::new(),
+            transfer_pauses: TransferPauses::default(),
+        }
+    }
+
+    /// Opens what the table places here, and erases what it does not.
+    async fn match_replicas(&mut self, metadata: &MetadataState) {
+        let placed: BTreeMap<PartitionId, PlacedReplica> =
+            metadata.table().replicas_of(self.node).collect();
+        let running = self.partitions.all();
+        let known_through = ReplicaId::new(metadata.table().version);
+        for (partition, local) in running.iter() {
+            let own = local.group.replica();
+            let is_named = placed
+                .get(partition)
+                .is_some_and(|placed| placed.replica == own);
+            // A replica that is younger than the table was opened by a later one.
+            if is_named || own > known_through || self.is_paused(*partition) {
+                continue;
+            }
+            let erased = self.partitions.erase(*partition).await;
+            self.note(*partition, "erasing a replica", erased);
+        }
+        for (partition, placed) in placed {
+            let runs = self.partitions.all().contains_key(&partition);
+            if runs || self.is_paused(partition) {
+                continue;
+            }
+            let opened = self.open(partition, placed.replica).await;
+            self.note(partition, "opening a replica", opened);
+        }
+    }
+
+    /// Opens a replica; what an older one of its group has left here is erased first.
+    async fn open(&self, partition: PartitionId, replica: ReplicaId) -> Result<(), NodeError> {
+        let start = start_of(replica);
+        match self.partitions.open(partition, replica, start).await {
+            Err(NodeError::Consensus(ConsensusError::ForeignLog { found, .. }))
+                if found < replica =>
+            {
+                // Ids only rise: the table has let go of that one, and this node was stopped before
+                // it had erased it.
+                self.partitions.erase(partition).await?;
+                self.partitions.open(partition, replica, start).await
+            }
+            opened => opened,
+        }
+    }
+
+    /// Takes the next step of each partition that this node leads.
+    async fn lead_on(&mut self, metadata: &MetadataState) {
+        for (partition, local) in self.partitions.all().iter() {
+            let leadership = local.group.leadership().borrow().clone();
+            if !leadership.is_leader {
+                continue;
+            }
+            let now = monotonic_now();
+            self.transfer_pauses.lead(*partition, leadership.term, now);
+            if self.is_paused(*partition) {
+                continue;
+            }
+            let Some(step) = next_step(local, metadata) else {
+                continue;
+            };
+            if matches!(step, Step::Transfer(_)) && !self.transfer_pauses.may_begin(*partition, now)
+            {
+                continue;
+            }
+            tracing::debug!(
+                partition_id = partition.get(),
+                ?step,
+                "next placement step of a partition"
+            );
+            let taken = self.take(local, metadata, step).await;
+            self.note(*partition, "taking a placement step", taken);
+        }
+    }
+
+    async fn take(
+        &self,
+        local: &LocalPartition,
+        metadata: &MetadataState,
+        step: Step,
+    ) -> Result<(), NodeError> {
+        let partition = local.id();
+        match step {
+            Step::AddLearner(replica) => local.group.add_learner(replica).await?,
+            Step::SetVoters(voters) => local.group.change_voters(voters).await?,
+            Step::RemoveLearner(replica) => local.group.remove_learner(replica).await?,
+            Step::Transfer(replica) => {
+                // One that starts or stops is left alone: it comes back to it by itself.
+                let target = (local.group.group(), replica);
+                if may_lead(&self.dialer, metadata, target).await.is_ok() {
+                    transfer(&self.partitions, local, replica).await?;
+                }
+            }
+            Step::Table(change) => {
+                if matches!(change, PlacementChange::Retired(_))
+                    && !is_secured(self.partitions.archives(), partition).await
+                {
+                    return Ok(());
+                }
+                let Some(row) = metadata.placement(partition) else {
+                    return Ok(());
+                };
+                let changed = self
+                    .metadata
+                    .change_placement(partition, row.version, change)
+                    .await;
+                match changed {
+                    // Somebody else came first: the next round sees it.
+                    Ok(_) | Err(MetadataError::Conflict { .. }) => {}
+                    Err(error) => return Err(error.into()),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn is_paused(&mut self, partition: PartitionId) -> bool {
+        let now = monotonic_now();
+        self.paused.retain(|_, until| *until > now);
+        self.paused.contains_key(&partition)
+    }
+
+    fn note(&mut self, partition: PartitionId, attempt: &str, outcome: Result<(), NodeError>) {
+        if let Err(error) = outcome {
+            let partition_id = partition.get();
+            tracing::warn!(partition_id, attempt, %error, "reconciliation failed; retrying");
+            self.paused
+                .insert(partition, monotonic_now() + FAILED_PAUSE);
+        }
+    }
+}
+
+/// How a replica comes to its group: only the founder's founds it.
+pub fn start_of(replica: ReplicaId) -> GroupStart {
+    if replica == ReplicaId::FIRST {
+        GroupStart::Found
+    } else {
+        GroupStart::Join
+    }
+}
+
+fn next_step(local: &LocalPartition, metadata: &MetadataState) -> Option<Step> {
+    let membership = local.group.membership();
+    let view = View {
+        own: local.group.replica(),
+        row: metadata.placement(local.id())?,
+        known_through: ReplicaId::new(metadata.table().version),
+        membership: &membership,
+    };
+    step::next(&view, |replica| local.group.lag_of(replica))
+}
+
+#[cfg(test)]
+mod tests;

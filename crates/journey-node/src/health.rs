@@ -1,0 +1,347 @@
+//! What the node says of itself: whether it is alive, whether it can serve, and if not, why.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, AtomicU8, Ordering};
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use journey_partition::ClockHeld;
+use journey_types::{NodeId, PartitionId};
+use parking_lot::Mutex;
+use tokio::sync::watch;
+
+use crate::disk::{DiskLevel, Space};
+use crate::followers::Follower;
+use crate::job_status::JobStatuses;
+use crate::limits::CLOCK_SKEW_MAX;
+use crate::node_error::NodeError;
+use crate::progress::Stall;
+
+/// Where the node is in its life.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Phase {
+    /// Opens its data, replays its log.
+    Starting,
+    /// Serves.
+    Serving,
+    /// Was told to stop.
+    Draining,
+}
+
+/// The disk as it was last seen.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct DiskReport {
+    pub level: DiskLevel,
+    pub space: Space,
+}
+
+/// Nodes that were asked and said nothing.
+#[derive(Debug, Default)]
+struct Unheard {
+    last_time: BTreeSet<NodeId>,
+    /// Nor the time before: one answer may come late.
+    twice: BTreeSet<NodeId>,
+}
+
+/// One thing that keeps the node from serving.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Problem {
+    /// The check that it fails.
+    pub check: &'static str,
+    /// The partition that has the problem, if any.
+    pub partition: Option<PartitionId>,
+    /// Why.
+    pub reason: String,
+}
+
+/// The checks, in the order of reports.
+const CHECKS: [&str; 4] = ["phase", "partitions", "progress", "disk"];
+
+/// Everything that health is judged by, written by those who watch, read by those who are asked.
+#[derive(Debug)]
+pub struct Health {
+    phase: AtomicU8,
+    /// What a start waits for.
+    awaited: ArcSwap<String>,
+    disk: Mutex<DiskReport>,
+    stalls: ArcSwap<Vec<Stall>>,
+    stopped: ArcSwap<Vec<(PartitionId, String)>>,
+    /// Replicas that groups led here wait for in vain.
+    standing_still: ArcSwap<BTreeSet<Follower>>,
+    /// Nodes that did not answer this one.
+    unheard: Mutex<Unheard>,
+    /// Milliseconds that this machine's clock is ahead of the median of the nodes.
+    clock_skew_ms: AtomicI64,
+    /// A step of the clock after which timers wait to be told that it is right.
+    clock_held: Mutex<Option<ClockHeld>>,
+    failure: watch::Receiver<Option<Arc<NodeError>>>,
+    serving: watch::Sender<bool>,
+    jobs: JobStatuses,
+}
+
+impl Health {
+    pub fn new(failure: watch::Receiver<Option<Arc<NodeError>>>) -> Self {
+        let disk = DiskReport {
+            level: DiskLevel::Ok,
+            space: Space::default(),
+        };
+        Self {
+            phase: AtomicU8::new(0),
+            awaited: ArcSwap::from_pointee("opening the data directory".to_owned()),
+            disk: Mutex::new(disk),
+            stalls: ArcSwap::default(),
+            stopped: ArcSwap::default(),
+            standing_still: ArcSwap::default(),
+            unheard: Mutex::default(),
+            clock_skew_ms: AtomicI64::new(0),
+            clock_held: Mutex::default(),
+            failure,
+            serving: watch::channel(false).0,
+            jobs: JobStatuses::default(),
+        }
+    }
+
+    /// The status of the background jobs.
+    pub const fn jobs(&self) -> &JobStatuses {
+        &self.jobs
+    }
+
+    /// What `grpc.health.v1` answers, now and at each change.
+    pub fn serving(&self) -> watch::Receiver<bool> {
+        self.serving.subscribe()
+    }
+
+    pub fn set_phase(&self, phase: Phase) {
+        let number = match phase {
+            Phase::Starting => 0,
+            Phase::Serving => 1,
+            Phase::Draining => 2,
+        };
+        self.phase.store(number, Ordering::Release);
+        self.tell();
+    }
+
+    /// Says what the start waits for from now on.
+    pub fn awaits(&self, what: String) {
+        if **self.awaited.load() != what {
+            self.awaited.store(Arc::new(what));
+        }
+    }
+
+    fn phase(&self) -> Phase {
+        match self.phase.load(Ordering::Acquire) {
+            0 => Phase::Starting,
+            1 => Phase::Serving,
+            _ => Phase::Draining,
+        }
+    }
+
+    pub fn set_disk(&self, report: DiskReport) {
+        *self.disk.lock() = report;
+        self.tell();
+    }
+
+    pub fn disk(&self) -> DiskReport {
+        *self.disk.lock()
+    }
+
+    /// Takes what was found in one round of looks; logs what is new and what is over.
+    pub fn set_progress(&self, stalls: Vec<Stall>, stopped: Vec<(PartitionId, String)>) {
+        let before = self.stalls.swap(Arc::new(stalls));
+        let now = self.stalls.load();
+        let is_in =
+            |stalls: &[Stall], one: &Stall| stalls.iter().any(|stall| stall.subject == one.subject);
+        for stall in now.iter().filter(|stall| !is_in(&before, stall)) {
+            tracing::error!(subject = stall.subject, reason = stall.reason, "wedged");
+        }
+        for stall in before.iter().filter(|stall| !is_in(&now, stall)) {
+            tracing::info!(subject = stall.subject, "component recovered");
+        }
+        self.stopped.store(Arc::new(stopped));
+        self.tell();
+    }
+
+    /// Takes what the clocks of the nodes say of this one's; logs when it is too far from them, and
+    /// when it is not any more.
+    pub fn set_clock_skew(&self, skew_ms: Option<i64>) {
+        let skew_ms = skew_ms.unwrap_or(0);
+        let before_ms = self.clock_skew_ms.swap(skew_ms, Ordering::Relaxed);
+        match (clock_fault(before_ms), clock_fault(skew_ms)) {
+            (None, Some(fault)) => {
+                tracing::warn!(skew_ms, reason = %fault, "clock is out of sync with most nodes");
+            }
+            (Some(_), None) => {
+                tracing::info!(skew_ms, "clock is back in sync with most nodes")
+            }
+            (None, None) | (Some(_), Some(_)) => {}
+        }
+    }
+
+    /// Takes what partitions say of the clock; logs when timers begin to wait, and when they go on.
+    pub fn set_clock_held(&self, held: Option<ClockHeld>) {
+        let before = std::mem::replace(&mut *self.clock_held.lock(), held);
+        match (before, held) {
+            (None, Some(held)) => tracing::warn!("{}", held_text(held)),
+            (Some(_), None) => tracing::info!("timers resumed"),
+            (None, None) | (Some(_), Some(_)) => {}
+        }
+    }
+
+    /// Whether no timer fires until an operator has said that the clock is right.
+    pub fn holds_timers(&self) -> bool {
+        self.clock_held.lock().is_some()
+    }
+
+    /// Takes which nodes did not answer when all of them were asked.
+    pub fn set_unheard(&self, now: BTreeSet<NodeId>) {
+        let mut unheard = self.unheard.lock();
+        unheard.twice = unheard.last_time.intersection(&now).copied().collect();
+        unheard.last_time = now;
+    }
+
+    /// Nodes that did not answer twice in a row.
+    pub fn silent_nodes(&self) -> BTreeSet<NodeId> {
+        self.unheard.lock().twice.clone()
+    }
+
+    pub fn clock_skew_ms(&self) -> i64 {
+        self.clock_skew_ms.load(Ordering::Relaxed)
+    }
+
+    pub fn set_standing_still(&self, followers: BTreeSet<Follower>) {
+        self.standing_still.store(Arc::new(followers));
+    }
+
+    /// Replicas that lack entries of groups led here and take none.
+    pub fn standing_still(&self) -> Arc<BTreeSet<Follower>> {
+        self.standing_still.load_full()
+    }
+
+    /// Replicas of this node that have stopped for good.
+    pub fn n_stopped(&self) -> usize {
+        self.stopped.load().len()
+    }
+
+    pub fn n_wedges(&self) -> usize {
+        self.stalls.load().len()
+    }
+
+    /// Why the node cannot serve; empty when it can. Not every replica must be perfect for that.
+    pub fn problems(&self) -> Vec<Problem> {
+        let mut problems = Vec::new();
+        let mut add = |check, partition, reason| {
+            problems.push(Problem {
+                check,
+                partition,
+                reason,
+            })
+        };
+        match self.phase() {
+            Phase::Starting => add(
+                "phase",
+                None,
+                format!("the node is starting: {}", self.awaited.load()),
+            ),
+            Phase::Draining => add(
+                "phase",
+                None,
+                "the node is draining: a shutdown was requested".to_owned(),
+            ),
+            Phase::Serving => {}
+        }
+        if let Some(failure) = &*self.failure.borrow() {
+            add(
+                "partitions",
+                failure.stopped_partition(),
+                failure.to_string(),
+            );
+        }
+        for (partition, reason) in self.stopped.load().iter() {
+            add("partitions", Some(*partition), reason.clone());
+        }
+        for stall in self.stalls.load().iter() {
+            add(
+                "progress",
+                stall.partition,
+                format!("{}: {}", stall.subject, stall.reason),
+            );
+        }
+        let disk = self.disk();
+        if disk.level == DiskLevel::Critical {
+            let free_mib = disk.space.free_bytes >> 20;
+            let reason = format!(
+                "DISK_LOW: {free_mib} MiB are left, below the critical threshold; writes are blocked until space is freed"
+            );
+            add("disk", None, reason);
+        }
+        problems
+    }
+
+    /// One line per check, and what is worth knowing though it keeps nobody from serving.
+    pub fn verbose(&self, problems: &[Problem]) -> String {
+        let mut text = String::new();
+        let mut line = |arguments: std::fmt::Arguments<'_>| {
+            text.write_fmt(arguments)
+                .expect("writing to a string does not fail");
+        };
+        for check in CHECKS {
+            let mut is_ok = true;
+            for problem in problems.iter().filter(|problem| problem.check == check) {
+                line(format_args!("[-] {check}: {}\n", problem.reason));
+                is_ok = false;
+            }
+            if is_ok {
+                line(format_args!("[+] {check}: ok\n"));
+            }
+        }
+        let disk = self.disk();
+        let (free_mib, level) = (disk.space.free_bytes >> 20, disk.level.word());
+        line(format_args!("disk is {level}: {free_mib} MiB are left\n"));
+        if let Some(fault) = clock_fault(self.clock_skew_ms()) {
+            line(format_args!("{fault}\n"));
+        }
+        if let Some(held) = *self.clock_held.lock() {
+            line(format_args!("{}\n", held_text(held)));
+        }
+        for (name, job) in self.jobs.all().iter().filter(|(_, job)| !job.is_healthy()) {
+            let n_restarts = job.n_restarts;
+            line(format_args!(
+                "job {name} panicked recently; restarts: {n_restarts}\n"
+            ));
+        }
+        text
+    }
+
+    fn tell(&self) {
+        let serves = self.problems().is_empty();
+        self.serving.send_if_modified(|serving| {
+            let is_new = *serving != serves;
+            *serving = serves;
+            is_new
+        });
+    }
+}
+
+/// What an operator is to know and do.
+fn held_text(held: ClockHeld) -> String {
+    let ClockHeld { from, to } = held;
+    format!(
+        "timers are held: this machine's clock jumped from {from} to {to}, or the node was down for that long; if the time is correct, run `journeyctl node clock accept`"
+    )
+}
+
+/// What is wrong with a clock that is so far ahead of the median.
+fn clock_fault(skew_ms: i64) -> Option<String> {
+    let skew = Duration::from_millis(skew_ms.unsigned_abs());
+    let side = if skew_ms > 0 { "ahead of" } else { "behind" };
+    (skew > CLOCK_SKEW_MAX).then(|| {
+        format!(
+            "this machine's clock is {skew:?} {side} most nodes: the cluster uses their time until the clock is corrected"
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,391 @@
+//! The partitions that this node runs, as a set that changes: opened and retired while everything
+//! else goes on.
+//!
+//! ```text
+//!   open(partition, replica) ─► Replica ─► group ─► PartitionHandle ─┬─► HostedPartitions (API, connectors)
+//!   retire(partition)  ◄── the table names another node              └─► all(): checkpointing, observer, metrics
+//! ```
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, OnceLock};
+
+use arc_swap::ArcSwap;
+use journey_archive::Archives;
+use journey_consensus::{Consensus, GroupHandle, GroupId, GroupOptions, GroupStart, ReplicaId};
+use journey_model::Catalog;
+use journey_partition::{
+    Applier, Clock, Decide, DeliverySettings, MemoryBounds, PartitionHandle, PartitionOptions,
+    Replica, ReplicaOptions, SharedReplica, partition_tree, remove_partition,
+};
+use journey_storage::Engine;
+use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
+use journey_types::{ClusterKey, Histogram, PartitionId, TimeSpan};
+use parking_lot::Mutex;
+use rand::Rng as _;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use crate::cores::n_cores;
+use crate::hosted::HostedPartitions;
+use crate::journal::GroupJournal;
+use crate::machine::PartitionMachine;
+use crate::metric_names::PARTITION_METRICS;
+use crate::node_error::NodeError;
+use crate::probe::PartitionProbe;
+use crate::routes::RouteTable;
+use crate::work_budget::WorkBudget;
+
+/// Customers hosted by one partition's actor; most share their state with the replica's cache.
+const HOSTED_CUSTOMERS_MAX: usize = 8_192;
+/// Of the memory for customers, one part in so many is for those with work in hand or just done
+/// with it.
+const HOSTED_PART_OF_CUSTOMERS: usize = 16;
+/// Customers read from disk in a second for each core, all partitions together: a read takes about
+/// 10 µs where rows come in order, as in a storm, and more where they do not. After a restart clients,
+/// timers and offers want everybody at once.
+const COLD_LOADS_PER_CORE_SECOND_MAX: u32 = 40_000;
+/// A larger forward jump of the clock holds the timers until an operator accepts it, because a
+/// wrong clock would fire them all at once.
+const CLOCK_STEP_MAX: TimeSpan = TimeSpan::from_hours(24);
+
+/// One partition of this node.
+#[derive(Debug)]
+pub struct LocalPartition {
+    pub handle: PartitionHandle,
+    pub replica: SharedReplica,
+    pub group: GroupHandle,
+    pub probe: PartitionProbe,
+    retired: CancellationToken,
+}
+
+impl LocalPartition {
+    pub fn id(&self) -> PartitionId {
+        self.handle.partition()
+    }
+
+    /// Whether this replica alone decides in its group.
+    pub fn is_only_voter(&self) -> bool {
+        let voters = self.group.membership().voters;
+        voters.len() == 1 && voters.contains(&self.group.replica())
+    }
+
+    /// From now on its end is no fault.
+    pub fn let_end(&self) {
+        self.retired.cancel();
+    }
+
+    /// Whether it was taken out of the set, or its node stops.
+    pub fn is_retired(&self) -> bool {
+        self.retired.is_cancelled()
+    }
+}
+
+/// The partitions of this node at one moment, by id.
+pub type Locals = Arc<BTreeMap<PartitionId, Arc<LocalPartition>>>;
+
+/// The changing set.
+pub struct LocalPartitions {
+    opening: Opening,
+    hosted: HostedPartitions,
+    current: ArcSwap<BTreeMap<PartitionId, Arc<LocalPartition>>>,
+    /// One change at a time.
+    changing: tokio::sync::Mutex<()>,
+    /// Counters of partitions that were retired: what is exported never goes back.
+    retired_metrics: Mutex<[u64; PARTITION_METRICS.len()]>,
+    /// Raised each time a partition is opened or retired, or has another leader.
+    leaders: watch::Sender<u64>,
+    /// Who leads what, as the API sees it.
+    routes: OnceLock<watch::Receiver<Arc<RouteTable>>>,
+}
+
+impl fmt::Debug for LocalPartitions {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "LocalPartitions({})", self.current.load().len())
+    }
+}
+
+/// What all partitions of a node are opened with.
+pub struct LocalPartitionOptions {
+    pub consensus: Arc<Consensus>,
+    pub archives: Arc<Archives>,
+    pub engine: Arc<dyn Engine>,
+    pub cluster_key: ClusterKey,
+    /// Of the whole cluster.
+    pub n_partitions: u32,
+    /// The newest one when the node starts.
+    pub catalog: Arc<Catalog>,
+    pub proposal_us: Arc<Histogram>,
+    pub clock: Arc<dyn Clock>,
+    pub decide: Decide,
+    /// The memory for customers, for all partitions together.
+    pub customer_cache_bytes: u64,
+    /// The requests that may wait for one partition.
+    pub requests_max: usize,
+    /// The retry budgets of channels and connectors.
+    pub delivery: DeliverySettings,
+    /// The budget for background work.
+    pub work_budget: WorkBudget,
+}
+
+impl fmt::Debug for LocalPartitionOptions {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("LocalPartitionOptions")
+    }
+}
+
+/// The options with each partition's share of the memory.
+struct Opening {
+    options: LocalPartitionOptions,
+    memory: MemoryShare,
+}
+
+impl LocalPartitions {
+    /// An empty set.
+    pub fn new(options: LocalPartitionOptions) -> Self {
+        let catalog = Arc::clone(&options.catalog);
+        let opening = Opening {
+            memory: MemoryShare::of(options.customer_cache_bytes, options.n_partitions),
+            options,
+        };
+        Self {
+            opening,
+            hosted: HostedPartitions::new(catalog),
+            current: ArcSwap::default(),
+            changing: tokio::sync::Mutex::new(()),
+            retired_metrics: Mutex::new([0; PARTITION_METRICS.len()]),
+            leaders: watch::Sender::new(0),
+            routes: OnceLock::new(),
+        }
+    }
+
+    /// The same set as the API sees it.
+    pub const fn hosted(&self) -> &HostedPartitions {
+        &self.hosted
+    }
+
+    /// The archives of their events.
+    pub const fn archives(&self) -> &Arc<Archives> {
+        &self.opening.options.archives
+    }
+
+    /// Changes each time the set or the leader of a partition does.
+    pub fn watch_leaders(&self) -> watch::Receiver<u64> {
+        self.leaders.subscribe()
+    }
+
+    /// Wakes the receivers of [`Self::watch_leaders`].
+    pub fn notify_leader_change(&self) {
+        self.leaders.send_modify(|n_changes| *n_changes += 1);
+    }
+
+    /// The budget for background work.
+    pub const fn work_budget(&self) -> &WorkBudget {
+        &self.opening.options.work_budget
+    }
+
+    /// Takes note of where the API sends what is led elsewhere.
+    pub fn set_routes(&self, routes: watch::Receiver<Arc<RouteTable>>) {
+        self.routes.get_or_init(|| routes);
+    }
+
+    /// Waits until the API knows another node that leads a partition.
+    pub async fn led_elsewhere(&self, partition: PartitionId) {
+        let Some(mut routes) = self.routes.get().cloned() else {
+            return;
+        };
+        let is_elsewhere = |table: &Arc<RouteTable>| {
+            let leader = table.leaders.get(&partition);
+            leader.is_some_and(|leader| table.own != Some(*leader))
+        };
+        // Without routes nobody asks any more.
+        drop(routes.wait_for(is_elsewhere).await);
+    }
+
+    /// All of them.
+    pub fn all(&self) -> Locals {
+        self.current.load_full()
+    }
+
+    /// The replicas of all of them.
+    pub fn replicas(&self) -> Vec<SharedReplica> {
+        let all = self.current.load();
+        all.values()
+            .map(|local| Arc::clone(&local.replica))
+            .collect()
+    }
+
+    /// The partitions' counters, each summed over all that run and ever ran here.
+    pub fn metrics(&self) -> [u64; PARTITION_METRICS.len()] {
+        let mut sums = *self.retired_metrics.lock();
+        for local in self.current.load().values() {
+            add_metrics(&mut sums, local.probe.metrics());
+        }
+        sums
+    }
+
+    /// Starts this node's replica of a partition: rows, group and actor. Does nothing if the
+    /// replica is already running.
+    pub async fn open(
+        &self,
+        partition: PartitionId,
+        replica: ReplicaId,
+        start: GroupStart,
+    ) -> Result<(), NodeError> {
+        let _changing = self.changing.lock().await;
+        if self.current.load().contains_key(&partition) {
+            return Ok(());
+        }
+        let local = Arc::new(self.opening.start(partition, replica, start).await?);
+
+        self.change(|all| {
+            all.insert(partition, Arc::clone(&local));
+        });
+        self.hosted.add(local.handle.clone());
+        Ok(())
+    }
+
+    /// Stops this node's replica of a partition, if one runs, and deletes archive, rows and log: for
+    /// a replica that its group and the table have let go of. Safe to repeat; a crash half way
+    /// leaves a log that says whose it was.
+    pub async fn erase(&self, partition: PartitionId) -> Result<(), NodeError> {
+        let _changing = self.changing.lock().await;
+        if let Some(local) = self.all().get(&partition).cloned() {
+            self.retire(partition, &local).await;
+        }
+        let consensus = &self.opening.options.consensus;
+        consensus.stop_group(GroupId::of_partition(partition)).await;
+        // Rows before the log: state without its log would not be told from a log that was lost.
+        let engine = Arc::clone(&self.opening.options.engine);
+        let archives = Arc::clone(self.archives());
+        let removed = tokio::task::spawn_blocking(move || {
+            archives.remove(partition)?;
+            Ok::<_, NodeError>(remove_partition(engine.as_ref(), partition)?)
+        });
+        removed
+            .await
+            .map_err(|error| NodeError::Task(error.to_string()))??;
+        consensus
+            .erase_group(GroupId::of_partition(partition))
+            .await?;
+        tracing::info!(partition_id = partition.get(), "partition replica erased");
+        Ok(())
+    }
+
+    async fn retire(&self, partition: PartitionId, local: &LocalPartition) {
+        local.let_end();
+        self.hosted.remove(partition);
+        self.change(|all| {
+            all.remove(&partition);
+        });
+        add_metrics(&mut self.retired_metrics.lock(), local.probe.metrics());
+        local.handle.stop().await;
+        local.replica.lock().cancel_snapshots();
+    }
+
+    fn change(&self, change: impl FnOnce(&mut BTreeMap<PartitionId, Arc<LocalPartition>>)) {
+        let mut all = BTreeMap::clone(&self.current.load());
+        change(&mut all);
+        self.current.store(Arc::new(all));
+        self.notify_leader_change();
+    }
+}
+
+fn add_metrics(sums: &mut [u64; PARTITION_METRICS.len()], metrics: [u64; PARTITION_METRICS.len()]) {
+    for (sum, metric) in sums.iter_mut().zip(metrics) {
+        *sum += metric;
+    }
+}
+
+impl Opening {
+    async fn start(
+        &self,
+        partition: PartitionId,
+        replica_id: ReplicaId,
+        start: GroupStart,
+    ) -> Result<LocalPartition, NodeError> {
+        let replica = self.open_replica(partition)?;
+        let (applier, applied) = Applier::new(Arc::clone(&replica));
+        let machine = Box::new(PartitionMachine::new(applier));
+        let group = GroupId::of_partition(partition);
+        let options = GroupOptions {
+            start,
+            ..GroupOptions::default()
+        };
+        let group = self
+            .options
+            .consensus
+            .start_group_with(group, replica_id, options, machine)
+            .await?;
+        let opener_seed = rand::rng().random();
+        let journal = GroupJournal::new(group.clone(), Arc::clone(&self.options.proposal_us));
+        let handle = PartitionHandle::start(PartitionOptions {
+            partition,
+            cluster_key: self.options.cluster_key,
+            journal: Arc::new(journal),
+            replica: Arc::clone(&replica),
+            applied,
+            clock: Arc::clone(&self.options.clock),
+            runtime: tokio::runtime::Handle::current(),
+            hosted_customers_max: HOSTED_CUSTOMERS_MAX,
+            memory: MemoryBounds {
+                hosted_size_bytes_max: self.memory.hosted_size_bytes,
+                cold_loads_per_second_max: Some(self.memory.cold_loads_per_second),
+            },
+            requests_max: self.options.requests_max,
+            opener_seed,
+            clock_step_max: Some(CLOCK_STEP_MAX),
+            delivery: self.options.delivery.clone(),
+            n_partitions: self.options.n_partitions,
+            decide: self.options.decide,
+        })
+        .await?;
+        Ok(LocalPartition {
+            handle,
+            replica,
+            group,
+            probe: PartitionProbe::default(),
+            retired: CancellationToken::new(),
+        })
+    }
+
+    fn open_replica(&self, partition: PartitionId) -> Result<SharedReplica, NodeError> {
+        let engine = Arc::clone(&self.options.engine);
+        let tree = partition_tree(engine.as_ref(), partition)?;
+        let mut replica = Replica::open(ReplicaOptions {
+            partition,
+            cluster_key: self.options.cluster_key,
+            engine,
+            tree,
+            row_size_bytes_max: STATE_VALUE_SIZE_BYTES_MAX,
+            customers_size_bytes_max: self.memory.replica_size_bytes,
+        })?;
+        if let Some(archive) = self.options.archives.open(partition, replica.position())? {
+            replica.archive_to(archive);
+        }
+        Ok(Arc::new(Mutex::new(replica)))
+    }
+}
+
+/// What one partition may take of the node's memory for customers.
+struct MemoryShare {
+    /// Customers of the leader's side; most of them are the replica's own copies.
+    hosted_size_bytes: usize,
+    replica_size_bytes: usize,
+    cold_loads_per_second: u32,
+}
+
+impl MemoryShare {
+    fn of(customer_cache_bytes: u64, n_partitions: u32) -> Self {
+        let share = customer_cache_bytes / u64::from(n_partitions);
+        let share = usize::try_from(share).unwrap_or(usize::MAX);
+        let hosted_size_bytes = share / HOSTED_PART_OF_CUSTOMERS;
+        let n_cores = u32::try_from(n_cores()).unwrap_or(u32::MAX);
+        let cold_loads_per_second = COLD_LOADS_PER_CORE_SECOND_MAX.saturating_mul(n_cores);
+        Self {
+            hosted_size_bytes,
+            replica_size_bytes: share - hosted_size_bytes,
+            cold_loads_per_second: (cold_loads_per_second / n_partitions).max(1),
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! A partition as of a backup's mark, read here or at the node that leads it, in both cases as fast
+//! as somebody writes it down.
+
+use bytes::Bytes;
+use journey_proto::internal as wire;
+use journey_types::{BackupMark, PartitionId, Timestamp};
+use tokio::sync::mpsc;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Response, Status};
+
+use crate::local_partitions::LocalPartitions;
+use crate::work_budget::WorkKind;
+
+/// Chunks that wait for whoever writes them: one is read while another is written.
+const CHUNKS_MAX: usize = 2;
+
+/// The bytes of a partition's snapshot, or why there are no more.
+pub type Chunks = mpsc::Receiver<Result<Bytes, String>>;
+
+/// Journals the mark in a partition that this node leads; what comes is the partition as of there,
+/// or its customers that had a turn since a stamp.
+pub async fn open(
+    partitions: &LocalPartitions,
+    partition: PartitionId,
+    (mark, changed_since): (BackupMark, Option<Timestamp>),
+) -> Result<Chunks, String> {
+    let local = partitions.all().get(&partition).cloned();
+    let local = local.ok_or_else(|| format!("partition {partition} is not on this node"))?;
+    let marked = local.handle.snapshot_at_mark(mark, changed_since).await;
+    let mut sender = marked.map_err(|reason| format!("partition {partition}: {reason}"))?;
+    let (chunks, receiver) = mpsc::channel(CHUNKS_MAX);
+    let budget = partitions.work_budget().clone();
+    tokio::task::spawn_blocking(move || {
+        loop {
+            let work = budget.begin(WorkKind::Backup);
+            let chunk = match sender.next_chunk() {
+                Ok(Some(chunk)) => Ok(chunk.bytes),
+                Ok(None) => return,
+                Err(error) => Err(error.to_string()),
+            };
+            work.rest_blocking();
+            let has_failed = chunk.is_err();
+            // Nobody reads any more: the backup was given up.
+            if chunks.blocking_send(chunk).is_err() || has_failed {
+                return;
+            }
+        }
+    });
+    Ok(receiver)
+}
+
+/// The same for another node: first a part without bytes.
+pub fn to_wire(mut chunks: Chunks) -> Response<ReceiverStream<Result<wire::BackupPart, Status>>> {
+    let (parts, receiver) = mpsc::channel(CHUNKS_MAX);
+    tokio::spawn(async move {
+        if parts.send(Ok(wire::BackupPart::default())).await.is_err() {
+            return;
+        }
+        while let Some(chunk) = chunks.recv().await {
+            let part = chunk.map(|bytes| wire::BackupPart { bytes });
+            if parts.send(part.map_err(Status::aborted)).await.is_err() {
+                return;
+            }
+        }
+    });
+    Response::new(ReceiverStream::new(receiver))
+}

@@ -1,0 +1,200 @@
+//! Calls on other nodes about membership and health: rare, each on a connection of its own and with
+//! a deadline.
+
+use std::time::Duration;
+
+use journey_consensus::{GroupId, NewNode};
+use journey_proto::internal as wire;
+use journey_proto::internal::members_client::MembersClient;
+use journey_transport::{CallChannel, Dialer};
+use journey_types::StoredFormat;
+use tonic::transport::Endpoint;
+use tonic::{Code, Request, Status, Streaming};
+
+/// A node that does not accept in that time counts as one that does not answer.
+const CONNECT_WAIT_MAX: Duration = Duration::from_secs(1);
+/// A join is two changes of the metadata, each of which may wait for an election.
+const JOIN_WAIT_MAX: Duration = Duration::from_secs(15);
+/// Who a node is, is read from memory; nodes that start wait for it.
+const IDENTIFY_WAIT_MAX: Duration = Duration::from_secs(2);
+/// A mark is one entry of a partition's journal; what is under way when it comes goes first.
+const MARK_WAIT_MAX: Duration = Duration::from_secs(10);
+/// A node that gives away what it leads answers after [`DRAINED_WAIT_MAX`] at the latest.
+const DRAIN_LEADERS_WAIT_MAX: Duration = Duration::from_secs(12);
+/// A report is read from memory.
+const REPORT_WAIT_MAX: Duration = Duration::from_secs(2);
+/// A page ends with a whole entry of up to 2 MiB, whose events each name their customer here.
+const ARCHIVE_PAGE_SIZE_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+const _: () = assert!(
+    DRAINED_WAIT_MAX.as_millis() < DRAIN_LEADERS_WAIT_MAX.as_millis(),
+    "whoever gives leaderships away says how far it came"
+);
+
+/// Asks the node at that address to let this one in.
+pub async fn join(
+    dialer: &Dialer,
+    address: &str,
+    node: &NewNode,
+    cluster: u64,
+) -> Result<wire::JoinAnswer, Status> {
+    let mut client = connect(dialer, address).await?;
+    let mut request = Request::new(wire::JoinRequest {
+        cluster,
+        join_key: node.join_key.to_vec().into(),
+        api_address: node.place.api_address.clone(),
+        peer_address: node.place.peer_address.clone(),
+        zone: node.place.zone.clone(),
+        weight: node.place.weight,
+        newest_format: StoredFormat::NEWEST.get(),
+    });
+    request.set_timeout(JOIN_WAIT_MAX);
+    Ok(client.join(request).await?.into_inner())
+}
+
+/// Asks the node at that address who it is, and tells it who this one is.
+pub async fn identify(
+    dialer: &Dialer,
+    address: &str,
+    own: wire::IdentifyRequest,
+) -> Result<wire::IdentifyAnswer, Status> {
+    let asked = async {
+        let mut client = connect(dialer, address).await?;
+        match client.identify(own).await {
+            Ok(answer) => Ok(answer.into_inner()),
+            // A release before this call: its report says which member it is.
+            Err(refused) if refused.code() == Code::Unimplemented => {
+                let with_replicas = true;
+                let report = client.report(wire::ReportRequest { with_replicas }).await?;
+                Ok(identity_in_report(address, &report.into_inner()))
+            }
+            Err(refused) => Err(refused),
+        }
+    };
+    // The whole of it, since a name that nobody resolves takes long as well.
+    let answer = tokio::time::timeout(IDENTIFY_WAIT_MAX, asked).await;
+    answer.unwrap_or_else(|_| {
+        let waited = IDENTIFY_WAIT_MAX.as_secs();
+        Err(Status::unavailable(format!("no answer in {waited} s")))
+    })
+}
+
+fn identity_in_report(address: &str, report: &wire::NodeReport) -> wire::IdentifyAnswer {
+    let mut replicas = report.replicas.iter();
+    let of_metadata = replicas.find(|replica| replica.group == GroupId::METADATA.get());
+    wire::IdentifyAnswer {
+        cluster: report.cluster,
+        node: of_metadata.map(|replica| wire::KnownNode {
+            node: report.node,
+            metadata_replica: replica.replica,
+            peer_address: address.to_owned(),
+        }),
+        ..wire::IdentifyAnswer::default()
+    }
+}
+
+/// Asks the node at that address who it is and how it is.
+pub async fn report(
+    dialer: &Dialer,
+    address: &str,
+    with_replicas: bool,
+) -> Result<wire::NodeReport, Status> {
+    let mut client = connect(dialer, address).await?;
+    let mut request = Request::new(wire::ReportRequest { with_replicas });
+    request.set_timeout(REPORT_WAIT_MAX);
+    Ok(client.report(request).await?.into_inner())
+}
+
+/// Has the node at that address journal the place of a backup in a partition that it leads. Returns
+/// once it stands there; the partition follows as fast as it is read.
+pub async fn back_up_partition(
+    dialer: &Dialer,
+    address: &str,
+    request: wire::BackUpPartitionRequest,
+) -> Result<Streaming<wire::BackupPart>, Status> {
+    let marked = async {
+        let mut client = connect(dialer, address).await?;
+        let mut parts = client.back_up_partition(request).await?.into_inner();
+        let first = parts.message().await?;
+        first.ok_or_else(|| Status::unavailable("the node sent nothing"))?;
+        Ok(parts)
+    };
+    within_mark_wait(marked).await
+}
+
+/// Asks the node at that address for what its archive has of a partition.
+pub async fn fetch_archive(
+    dialer: &Dialer,
+    address: &str,
+    request: wire::FetchArchiveRequest,
+) -> Result<Streaming<wire::ArchivePage>, Status> {
+    let asked = async {
+        let client = connect(dialer, address).await?;
+        let mut client = client.max_decoding_message_size(ARCHIVE_PAGE_SIZE_BYTES_MAX);
+        Ok(client.fetch_archive(request).await?.into_inner())
+    };
+    within_mark_wait(asked).await
+}
+
+async fn within_mark_wait<T>(
+    answered: impl Future<Output = Result<T, Status>>,
+) -> Result<T, Status> {
+    let answered = tokio::time::timeout(MARK_WAIT_MAX, answered).await;
+    answered.unwrap_or_else(|_| {
+        let waited = MARK_WAIT_MAX.as_secs();
+        Err(Status::unavailable(format!("no answer in {waited} s")))
+    })
+}
+
+/// Has the node at that address wait for a mark; the hash of its replica as of there follows.
+pub async fn hash_at_mark(
+    dialer: &Dialer,
+    address: &str,
+    request: wire::HashAtMarkRequest,
+) -> Result<Streaming<wire::StateHash>, Status> {
+    let awaited = async {
+        let mut client = connect(dialer, address).await?;
+        let mut hashes = client.hash_at_mark(request).await?.into_inner();
+        let first = hashes.message().await?;
+        first.ok_or_else(|| Status::unavailable("the node sent nothing"))?;
+        Ok(hashes)
+    };
+    within_mark_wait(awaited).await
+}
+
+/// Lets the node at that address lead nothing, or lifts that.
+pub async fn drain_leaders(
+    dialer: &Dialer,
+    address: &str,
+    ends: bool,
+) -> Result<wire::DrainLeadersAnswer, Status> {
+    let mut client = connect(dialer, address).await?;
+    let mut request = Request::new(wire::DrainLeadersRequest { ends });
+    request.set_timeout(DRAIN_LEADERS_WAIT_MAX);
+    Ok(client.drain_leaders(request).await?.into_inner())
+}
+
+async fn connect(dialer: &Dialer, address: &str) -> Result<MembersClient<CallChannel>, Status> {
+    let endpoint = Endpoint::from_shared(format!("http://{address}"));
+    let endpoint = endpoint.map_err(|error| {
+        Status::invalid_argument(format!("`{address}` is not an address: {error}"))
+    })?;
+    let endpoint = endpoint.connect_timeout(CONNECT_WAIT_MAX).tcp_nodelay(true);
+    let channel = dialer.connect(&endpoint).await;
+    let channel = channel.map_err(|error| {
+        Status::unavailable(format!("no connection to {address}: {}", cause(&error)))
+    })?;
+    Ok(MembersClient::new(channel))
+}
+
+/// What an error comes from at last: the outer ones only say that a connection failed.
+fn cause(error: &dyn std::error::Error) -> String {
+    let mut error = error;
+    while let Some(source) = error.source() {
+        error = source;
+    }
+    error.to_string()
+}
+
+/// How long whoever asks for it is let wait until others lead everything.
+pub const DRAINED_WAIT_MAX: Duration = Duration::from_secs(10);

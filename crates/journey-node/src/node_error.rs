@@ -1,0 +1,229 @@
+//! Why a node did not start or does not go on.
+
+use std::error::Error;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_archive::ArchiveError;
+use journey_consensus::{ConsensusError, MetadataError};
+use journey_partition::PartitionError;
+use journey_storage::StorageError;
+use journey_transport::TlsError;
+use journey_types::{Lsn, PartitionId, StoredFormat};
+use tokio::sync::watch;
+
+use crate::error::ServerError;
+
+/// A failure that ends the node, told once.
+pub type Failed = watch::Sender<Option<Arc<NodeError>>>;
+
+/// What failed.
+#[derive(Debug, thiserror::Error)]
+pub enum NodeError {
+    /// The data directory.
+    #[error(transparent)]
+    Storage(#[from] StorageError),
+    /// The event archive.
+    #[error(transparent)]
+    Archive(#[from] ArchiveError),
+    /// Who this node is does not read from its data directory, or was not written there.
+    #[error(
+        "the identity of this node in {} cannot be loaded: {fault}; restore KEYS, log/ and state/ \
+         together from a backup, or start with an empty directory, as a new node", directory.display()
+    )]
+    Identity {
+        /// The state database.
+        directory: PathBuf,
+        /// Why.
+        fault: StorageError,
+    },
+    /// A file that the configuration names.
+    #[error(transparent)]
+    Config(Box<dyn Error + Send + Sync>),
+    /// The certificates.
+    #[error(transparent)]
+    Tls(#[from] TlsError),
+    /// The log or a group.
+    #[error(transparent)]
+    Consensus(#[from] ConsensusError),
+    /// The metadata group.
+    #[error("the metadata group: {0}")]
+    Metadata(#[from] MetadataError),
+    /// A partition.
+    #[error(transparent)]
+    Partition(#[from] PartitionError),
+    /// The published documents.
+    #[error(transparent)]
+    Catalog(#[from] ServerError),
+    /// The API.
+    #[error(transparent)]
+    Serve(Box<dyn Error + Send + Sync>),
+    /// The system does not tell which address was bound.
+    #[error("cannot determine the bound address: {0}")]
+    LocalAddress(#[source] std::io::Error),
+    /// A part of the node failed while others were starting.
+    #[error(transparent)]
+    Part(Arc<Self>),
+    /// A group of this node stopped for good.
+    #[error("{group} stopped: {reason}")]
+    GroupStopped {
+        /// `partition 3`, `the metadata group`.
+        group: String,
+        /// The partition, or `None` for the metadata group.
+        partition: Option<PartitionId>,
+        /// Why.
+        reason: String,
+    },
+    /// A partition did not become able to decide.
+    #[error("partition {partition} cannot process commands {} s after the start: {reason}", waited.as_secs())]
+    NoLeader {
+        /// Which.
+        partition: PartitionId,
+        /// How long was waited.
+        waited: Duration,
+        /// What it last said.
+        reason: String,
+    },
+    /// The log ends before what the state holds: durable entries are gone.
+    #[error(
+        "the state of partition {partition} reflects journal entry {rows_through}, but its log ends at {applied}: durable entries are lost; restore the data directory as a whole, KEYS, log/ and state/ together"
+    )]
+    StateAheadOfLog {
+        /// Which.
+        partition: PartitionId,
+        /// The last entry that rows may reflect.
+        rows_through: Lsn,
+        /// The last entry of the log.
+        applied: Lsn,
+    },
+    /// Sources of the configuration cannot be used.
+    #[error("{0}")]
+    Sources(String),
+    /// A connector of the configuration cannot be used.
+    #[error("connector {name}: {reason}")]
+    Connector {
+        /// Its name.
+        name: String,
+        /// Why.
+        reason: String,
+    },
+    /// The data directory belongs to somebody that the cluster does not know.
+    #[error(
+        "this data directory has the metadata of cluster {cluster_id:016x} but is not a member of \
+         it; restore KEYS, log/ and state/ together, or start with an empty directory"
+    )]
+    NotAMember {
+        /// Which cluster.
+        cluster_id: u64,
+    },
+    /// The configuration names another cluster than the one this node is in.
+    #[error(
+        "this is cluster {found:016x}, and cluster.id names cluster {wanted:016x}; a node cannot change its cluster, so use another data directory or another seed"
+    )]
+    OtherCluster {
+        /// The one it is in, or was led to.
+        found: u64,
+        /// The one of the configuration.
+        wanted: u64,
+    },
+    /// A node of `--join` belongs to another cluster than the data directory.
+    #[error(
+        "{seed} of --join belongs to cluster {theirs:016x}, and this data directory to cluster {own:016x}: to join {seed}, start with an empty data directory; to stay, remove {seed} from --join"
+    )]
+    SeedOfOtherCluster {
+        /// Who was asked.
+        seed: String,
+        /// Its cluster.
+        theirs: u64,
+        /// The directory's.
+        own: u64,
+    },
+    /// The cluster does not let this node in.
+    #[error("{seed} rejected this node's join request: {reason}")]
+    JoinRefused {
+        /// Who was asked.
+        seed: String,
+        /// Why.
+        reason: String,
+    },
+    /// A member runs release `a50e71b`.
+    #[error(
+        "the node at {address} runs release a50e71b (0.1.0), which cannot share a cluster with this release; stop all nodes of the cluster, then start all of them with this release: it migrates their data"
+    )]
+    FirstRelease {
+        /// Where.
+        address: String,
+    },
+    /// What the cluster stores came with a later release.
+    #[error(
+        "the cluster stores format {active_format}, and this release reads up to {newest}; start the node with the release of the others"
+    )]
+    ActiveFormatTooNew {
+        /// What is stored.
+        active_format: StoredFormat,
+        /// What this release reads.
+        newest: StoredFormat,
+    },
+    /// A recovery of its directory was cut off.
+    #[error(
+        "a recovery of this data directory was interrupted: run `journeyd recover` with the same nodes again, then start the node"
+    )]
+    HalfRecovered,
+    /// This node is no member any more.
+    #[error(
+        "node {node} was removed from cluster {cluster_id:016x}; start it with an empty data directory to join as a new node"
+    )]
+    Removed {
+        /// Which.
+        node: journey_types::NodeId,
+        /// From where.
+        cluster_id: u64,
+    },
+    /// The address for other nodes is taken or not ours.
+    #[error(
+        "cannot listen on {address} for other nodes: {reason}; choose another address with --peer-listen"
+    )]
+    BindPeers {
+        /// The address.
+        address: std::net::SocketAddr,
+        /// Why; not also behind the error, where it would be told a second time.
+        reason: std::io::Error,
+    },
+    /// The HTTP address is taken or not ours.
+    #[error(
+        "cannot listen on {address} for health and metrics: {reason}; choose another address with --http-listen, or none with --http-listen ''"
+    )]
+    BindHttp {
+        /// The address.
+        address: std::net::SocketAddr,
+        /// Why; not also behind the error, where it would be told a second time.
+        reason: std::io::Error,
+    },
+    /// A task of the node panicked.
+    #[error("a task of the node failed: {0}")]
+    Task(String),
+}
+
+impl NodeError {
+    /// The partition that has stopped, if that is the error.
+    pub(crate) fn stopped_partition(&self) -> Option<PartitionId> {
+        if let Self::GroupStopped { partition, .. } = self {
+            *partition
+        } else if let Self::Partition(PartitionError::Stopped { partition, .. }) = self {
+            Some(*partition)
+        } else {
+            None
+        }
+    }
+}
+
+/// Completes when something has failed.
+pub async fn failure_of(failure: &watch::Receiver<Option<Arc<NodeError>>>) -> Arc<NodeError> {
+    let mut failure = failure.clone();
+    let failed = failure.wait_for(Option::is_some).await;
+    match failed.ok().and_then(|failed| failed.clone()) {
+        Some(failed) => failed,
+        None => std::future::pending().await,
+    }
+}

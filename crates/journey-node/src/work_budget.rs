@@ -1,0 +1,158 @@
+//! One budget for the background work of a node.
+//!
+//! After each piece of work, a job rests in proportion to the time that the piece took. Each kind of
+//! work has a share of a core, which its workers divide. When the active shares add up to more than
+//! the limit, all of them shrink by the same factor. The limit is halved while the node is
+//! ingesting. Workers never wait for each other, so a long piece delays no other job.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+/// The part of all cores that background work may use while the node is not ingesting.
+const IDLE_PART: f64 = 0.5;
+/// The part of all cores that background work may use while the node is ingesting.
+const INGESTING_PART: f64 = 0.25;
+/// The node counts as ingesting for this long after a command, which bridges gaps between batches.
+const INGESTING_SPAN: Duration = Duration::from_secs(1);
+
+/// A kind of background work.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum WorkKind {
+    /// Checkpoints without memory pressure. The rests also let a busy customer change again before
+    /// it is written.
+    Checkpoint,
+    /// Reads of the event archive, and backfills from it.
+    Archive,
+    /// Scans that must finish within minutes, such as erasure from files.
+    Maintenance,
+    /// Scans that repeat continuously to follow values that change slowly.
+    Recount,
+    /// Reads for a backup. They never rest on an idle node, because a partition must keep every row
+    /// that changes until the backup has read it.
+    Backup,
+}
+
+impl WorkKind {
+    const ALL: [Self; 5] = [
+        Self::Checkpoint,
+        Self::Archive,
+        Self::Maintenance,
+        Self::Recount,
+        Self::Backup,
+    ];
+
+    /// The cores that this kind uses while it is the only active one.
+    fn share(self, limit: f64) -> f64 {
+        match self {
+            Self::Checkpoint => 1.0 / 3.0,
+            Self::Archive => 0.5,
+            Self::Maintenance => 0.2,
+            Self::Recount => 0.02,
+            Self::Backup => limit,
+        }
+    }
+}
+
+/// The budget of one node. Clones share it.
+#[derive(Debug, Clone)]
+pub struct WorkBudget(Arc<Mutex<Load>>);
+
+#[derive(Debug)]
+struct Load {
+    n_cores: f64,
+    /// The workers of each kind that are working or resting.
+    n_workers: [u32; WorkKind::ALL.len()],
+    ingested_at: Option<Instant>,
+}
+
+impl Load {
+    /// The ratio of rest to work for a worker of this kind.
+    fn rest_per_work(&self, kind: WorkKind) -> f64 {
+        let is_ingesting = self
+            .ingested_at
+            .is_some_and(|at| at.elapsed() < INGESTING_SPAN);
+        if kind == WorkKind::Backup && !is_ingesting {
+            return 0.0;
+        }
+        let part = if is_ingesting {
+            INGESTING_PART
+        } else {
+            IDLE_PART
+        };
+        let limit = self.n_cores * part;
+        let active = WorkKind::ALL.into_iter();
+        let active = active.filter(|kind| self.n_workers[*kind as usize] > 0);
+        let wanted: f64 = active.map(|kind| kind.share(limit)).sum();
+        let granted = kind.share(limit) * (limit / wanted).min(1.0);
+        (f64::from(self.n_workers[kind as usize]) / granted - 1.0).max(0.0)
+    }
+}
+
+impl WorkBudget {
+    /// The budget of a machine with this many cores.
+    #[must_use]
+    pub fn new(n_cores: usize) -> Self {
+        Self(Arc::new(Mutex::new(Load {
+            n_cores: u32::try_from(n_cores).unwrap_or(u32::MAX).into(),
+            n_workers: Default::default(),
+            ingested_at: None,
+        })))
+    }
+
+    /// Records that the node has just submitted commands.
+    pub(crate) fn note_ingest(&self) {
+        let now = Instant::now();
+        self.0.lock().ingested_at = Some(now);
+    }
+
+    /// Starts to time a piece of work. Call [`Work::rest`] when the piece is done.
+    pub fn begin(&self, kind: WorkKind) -> Work {
+        self.0.lock().n_workers[kind as usize] += 1;
+        Work {
+            budget: self.clone(),
+            kind,
+            began: Instant::now(),
+        }
+    }
+}
+
+/// A piece of background work. Dropping it skips the rest.
+#[derive(Debug)]
+#[must_use = "the piece is paid for by resting"]
+pub struct Work {
+    budget: WorkBudget,
+    kind: WorkKind,
+    began: Instant,
+}
+
+impl Work {
+    /// Rests for as long as the budget requires.
+    ///
+    /// # Cancel safety
+    /// Safe.
+    pub async fn rest(self) {
+        tokio::time::sleep(self.rest_time()).await;
+    }
+
+    /// Rests on a thread that may block.
+    pub fn rest_blocking(self) {
+        std::thread::sleep(self.rest_time());
+    }
+
+    fn rest_time(&self) -> Duration {
+        let ratio = self.budget.0.lock().rest_per_work(self.kind);
+        self.began.elapsed().mul_f64(ratio)
+    }
+}
+
+impl Drop for Work {
+    fn drop(&mut self) {
+        self.budget.0.lock().n_workers[self.kind as usize] -= 1;
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,52 @@
+//! The share of two cores that workers get, in virtual time.
+
+use std::time::Duration;
+
+use futures::future::{join, join_all};
+use tokio::time::{Instant, sleep};
+
+use super::WorkKind::{Archive, Backup, Checkpoint, Maintenance};
+use super::{WorkBudget, WorkKind};
+
+/// Runs one worker for each entry, and returns the percentage of a core that they used together.
+async fn percent_used(workers: &[WorkKind], is_ingesting: bool) -> u32 {
+    let budget = &WorkBudget::new(2);
+    let end = Instant::now() + Duration::from_secs(1_000);
+    let work = |kind| async move {
+        let mut n_pieces = 0;
+        while Instant::now() < end {
+            let work = budget.begin(kind);
+            sleep(Duration::from_millis(100)).await;
+            n_pieces += 1;
+            work.rest().await;
+        }
+        n_pieces
+    };
+    let ingest = async {
+        while is_ingesting && Instant::now() < end {
+            budget.note_ingest();
+            sleep(Duration::from_millis(500)).await;
+        }
+    };
+    let ((), pieces) = join(ingest, join_all(workers.iter().copied().map(work))).await;
+    (pieces.iter().sum::<u32>() + 50) / 100
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_workers_of_one_kind_divide_its_share() {
+    assert_eq!(percent_used(&[Maintenance], false).await, 20);
+    assert_eq!(percent_used(&[Maintenance; 4], false).await, 20);
+}
+
+#[tokio::test(start_paused = true)]
+async fn all_work_together_stays_within_a_limit_that_ingest_halves() {
+    let all = [Checkpoint, Archive, Maintenance, Maintenance];
+    assert_eq!(percent_used(&all, false).await, 100);
+    assert_eq!(percent_used(&all, true).await, 50);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_backup_yields_only_to_ingest() {
+    assert_eq!(percent_used(&[Backup; 2], false).await, 200);
+    assert_eq!(percent_used(&[Backup; 2], true).await, 50);
+}
