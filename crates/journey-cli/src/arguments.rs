@@ -36,7 +36,8 @@ use journey_types::TimeSpan;
 pub(crate) use self::audit::{AuditCommand, KnownEntry};
 pub(crate) use self::backup::BackupCommand;
 pub(crate) use self::cluster::{
-    ClockCommand, ClusterCommand, NodeChoice, NodeCommand, PartitionCommand, UpgradeCommand,
+    ClockCommand, ClusterCommand, JobCommand, NodeChoice, NodeCommand, PartitionCommand,
+    UpgradeCommand,
 };
 pub(crate) use self::config::ConfigCommand;
 pub(crate) use self::context::ContextCommand;
@@ -266,6 +267,11 @@ pub enum Command {
   journeyctl partition list --unhealthy
   journeyctl partition describe 0")]
     Partition(PartitionCommand),
+    /// Inspect the background jobs of the nodes.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl job list")]
+    Job(JobCommand),
     /// Show live throughput, latency, nodes and the busiest partitions.
     #[command(after_help = "Examples:
   journeyctl top

@@ -32,6 +32,7 @@ mod event;
 mod event_files;
 mod export_file;
 mod ingest;
+mod job;
 mod journey;
 mod journey_status;
 mod log_level;

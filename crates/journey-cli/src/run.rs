@@ -11,7 +11,7 @@ use crate::output::{Output, remark};
 use crate::target::Target;
 use crate::{
     atlas, audit, backup, cluster, config, console, context, customer, deadletter, debug, decision,
-    discover, document, event, ingest, journey, log_level, mail, node, operation, partition,
+    discover, document, event, ingest, job, journey, log_level, mail, node, operation, partition,
     quarantine, queue, schema, segment, simulate, source, suppression, token, top, upgrade, worker,
     workspace,
 };
@@ -81,6 +81,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Cluster(command) => cluster::run(command, nodes, &output).await,
         Command::Node(command) => node::run(command, nodes, &output).await,
         Command::Upgrade(command) => upgrade::run(command, nodes, &output).await,
+        Command::Job(command) => job::run(command, nodes, output).await,
         Command::Partition(command) => partition::run(command, nodes, &output).await,
         Command::Deadletter(command) => deadletter::run(command, nodes, workspace, &output).await,
         Command::Quarantine(command) => quarantine::run(command, nodes, workspace, &output).await,

@@ -1,4 +1,4 @@
-//! `journeyctl cluster`, `node`, `upgrade` and `partition`.
+//! `journeyctl cluster`, `node`, `upgrade`, `job` and `partition`.
 
 use std::time::Duration;
 
@@ -169,6 +169,28 @@ pub enum UpgradeCommand {
     #[command(after_help = "Examples:
   journeyctl upgrade finalize")]
     Finalize,
+}
+
+/// `journeyctl job …`
+#[derive(Debug, Subcommand)]
+pub enum JobCommand {
+    /// List the background jobs with their state and restarts.
+    ///
+    /// A job that panics restarts automatically, and is unhealthy for five minutes.
+    #[command(after_help = "Examples:
+  journeyctl job list --node 1
+  journeyctl job list --unhealthy")]
+    List {
+        /// Only the jobs of this node.
+        #[arg(long, value_parser = node_id)]
+        node: Option<u64>,
+        /// Only unhealthy jobs.
+        #[arg(long)]
+        unhealthy: bool,
+        /// The refresh options.
+        #[command(flatten)]
+        watch: WatchArguments,
+    },
 }
 
 /// `journeyctl partition …`

@@ -26,7 +26,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Analytics commands", &["atlas", "discover", "decision"]),
     (
         "Cluster commands",
-        &["cluster", "node", "partition", "backup", "upgrade"],
+        &["cluster", "node", "partition", "job", "backup", "upgrade"],
     ),
     (
         "Troubleshooting commands",
