@@ -67,7 +67,7 @@ async fn page(
     let relations = Relations::of(&estate);
     let journeys = estate.journeys();
     let mut later = journeys.filter(|(plan, _)| plan.journey.as_str() > after.as_str());
-    let is_whole = later.all(|journey| page.push(line(&estate, &relations, journey)));
+    let is_whole = later.all(|(plan, counts)| page.push(line(&estate, &relations, plan, counts)));
     if let Some(last) = page.last().filter(|_| !is_whole) {
         atlas.next_page_token = token_text(0, &last.id);
     }
@@ -83,7 +83,8 @@ async fn page(
 fn line(
     estate: &Estate,
     relations: &Relations<'_>,
-    (plan, counts): (&Plan, &wire::JourneyCounts),
+    plan: &Plan,
+    counts: &wire::JourneyCounts,
 ) -> wire::AtlasJourney {
     let goal = plan.goals.first().map(|goal| goal.id.clone());
     let goal = goal.unwrap_or_default();

@@ -62,7 +62,7 @@ impl ClusterApi {
         audit(&self.node, change.call(), &request).await?;
         let id = NodeId::new(request.into_inner().node);
         let poll = self.status_poll().await;
-        let changed = node_state::change(&self.node, &poll, (id, change)).await?;
+        let changed = node_state::change(&self.node, &poll, id, change).await?;
         Ok(Response::new(changed))
     }
 }
@@ -139,8 +139,7 @@ impl ClusterService for ClusterApi {
     ) -> Result<Response<wire::TransferLeaderResponse>, Status> {
         audit(&self.node, "TransferLeader", &request).await?;
         let scope = RequestScope::of(request.metadata())?;
-        let parts = (self.node.as_ref(), self.node.status_source());
-        let answer = transfer::transfer(parts, &scope, request.into_inner()).await?;
+        let answer = transfer::transfer(&self.node, &scope, request.into_inner()).await?;
         Ok(Response::new(answer))
     }
 
@@ -158,7 +157,7 @@ impl ClusterService for ClusterApi {
         audit(&self.node, "UndrainNode", &request).await?;
         let id = NodeId::new(request.into_inner().node);
         let poll = self.status_poll().await;
-        let mut answer = node_state::change(&self.node, &poll, (id, NodeChange::Undrain)).await?;
+        let mut answer = node_state::change(&self.node, &poll, id, NodeChange::Undrain).await?;
         answer.changed |= leadership_drain::end(&self.node, &poll, id).await?;
         Ok(Response::new(answer))
     }

@@ -40,7 +40,8 @@ use crate::operations::make_room;
 /// reached.
 pub(crate) async fn instruct(
     node: &Node,
-    (journey, workspaces): (&str, &Workspaces),
+    journey: &str,
+    workspaces: &Workspaces,
     verb: Verb,
     asker: Asker<'_>,
 ) -> Result<wire::ControlJourneyResponse, Status> {

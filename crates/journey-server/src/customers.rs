@@ -41,6 +41,13 @@ pub struct CustomerApi {
     node: Arc<Node>,
 }
 
+/// The position at which a listing continues.
+struct ScanStart {
+    partition: PartitionId,
+    /// `None` starts at the first customer of the partition.
+    after: Option<CustomerId>,
+}
+
 impl CustomerApi {
     /// The service of a node.
     #[must_use]
@@ -48,14 +55,15 @@ impl CustomerApi {
         Self { node }
     }
 
-    /// Looks at customers of one partition, from one on, and puts those that are meant on the page.
+    /// Scans one partition and adds the matching customers to the page.
     async fn fill(
         &self,
         scope: &RequestScope,
-        (partition, after): (PartitionId, Option<CustomerId>),
+        start: ScanStart,
         wanted: &Wanted,
         listing: &mut Listing,
     ) -> Result<(), Status> {
+        let ScanStart { partition, after } = start;
         let handle = match self.node.reader_of(scope, partition).await? {
             Target::Here(handle) => handle,
             Target::There(leader) => {
@@ -146,8 +154,9 @@ impl CustomerApi {
         let mut listing = Listing::new(n_max);
         let partitions = self.node.partition_ids();
         for partition in partitions.filter(|of| *of >= first && scope.means(*of)) {
-            let from = (partition, after.take());
-            self.fill(scope, from, &wanted, &mut listing).await?;
+            let after = after.take();
+            let start = ScanStart { partition, after };
+            self.fill(scope, start, &wanted, &mut listing).await?;
             if listing.page.is_full() {
                 break;
             }

@@ -49,7 +49,7 @@ pub(crate) async fn enroll(
     }
     let mut results = vec![wire::EnrollResult::default(); n_customers];
     let (workspace, text) = (&request.workspace, &request.journey);
-    let shares = sort(node, (workspace, &journey), request.customers, &mut results);
+    let shares = sort(node, workspace, &journey, request.customers, &mut results);
     let pass = node.pass(|| shares.partitions().collect()).await;
     node.must_lead(scope, shares.partitions())?;
     let under_way = shares.submit((node, scope), |partition, leader, customers| {
@@ -81,7 +81,8 @@ pub(crate) async fn enroll(
 /// Puts each customer to its partition; whoever cannot be one has a result.
 fn sort(
     node: &Node,
-    (workspace, journey): (&str, &JourneyId),
+    workspace: &str,
+    journey: &JourneyId,
     customers: Vec<wire::Enrollment>,
     results: &mut [wire::EnrollResult],
 ) -> Shares<wire::Enrollment> {

@@ -64,7 +64,7 @@ impl IngestService for IngestApi {
         );
         let node = Arc::clone(&self.node);
         let requests = request.into_inner();
-        tokio::spawn(submit_batches((node, lanes), requests, submitted));
+        tokio::spawn(submit_batches(node, lanes, requests, submitted));
         let node = Arc::clone(&self.node);
         tokio::spawn(answer_batches(node, queue, answers));
         Ok(Response::new(ReceiverStream::new(stream)))
@@ -77,13 +77,14 @@ type InFlight = Result<(u64, Batch), Status>;
 /// Reads batches and submits them in order; waits when too many are unanswered, which is the
 /// stream's flow control.
 async fn submit_batches(
-    (node, mut lanes): (Arc<Node>, StreamLanes),
+    node: Arc<Node>,
+    mut lanes: StreamLanes,
     mut requests: Streaming<wire::IngestStreamRequest>,
     submitted: mpsc::Sender<InFlight>,
 ) {
     while let Some(request) = next_request(&node, &mut requests, lanes.is_forwarded()).await {
         let batch = match request {
-            Ok(request) => submit_in_order((&node, &mut lanes), request).await,
+            Ok(request) => submit_in_order(&node, &mut lanes, request).await,
             Err(status) => Err(readable(status)),
         };
         let ends = batch.is_err();
@@ -116,7 +117,8 @@ async fn next_request(
 }
 
 async fn submit_in_order(
-    (node, lanes): (&Arc<Node>, &mut StreamLanes),
+    node: &Arc<Node>,
+    lanes: &mut StreamLanes,
     request: wire::IngestStreamRequest,
 ) -> InFlight {
     let mode = mode_of(request.mode)?;

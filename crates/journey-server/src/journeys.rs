@@ -275,7 +275,7 @@ impl JourneyService for JourneyApi {
         let wire::ControlJourneyRequest { id, by, reason } = request.get_ref();
         let asker = Asker { by, reason, id: "" };
         let verb = Verb::Pause { timers_run: false };
-        let paused = control::instruct(&self.node, (id, &workspaces), verb, asker).await?;
+        let paused = control::instruct(&self.node, id, &workspaces, verb, asker).await?;
         Ok(Response::new(paused))
     }
 
@@ -288,7 +288,7 @@ impl JourneyService for JourneyApi {
         let wire::ControlJourneyRequest { id, by, reason } = request.get_ref();
         let asker = Asker { by, reason, id: "" };
         let verb = Verb::Resume;
-        let resumed = control::instruct(&self.node, (id, &workspaces), verb, asker).await?;
+        let resumed = control::instruct(&self.node, id, &workspaces, verb, asker).await?;
         Ok(Response::new(resumed))
     }
 
@@ -308,7 +308,7 @@ impl JourneyService for JourneyApi {
         let verb = Verb::Stop {
             ends_running: *end_running,
         };
-        let stopped = control::instruct(&self.node, (id, &workspaces), verb, asker).await?;
+        let stopped = control::instruct(&self.node, id, &workspaces, verb, asker).await?;
         Ok(Response::new(stopped))
     }
 

@@ -110,7 +110,7 @@ impl OperationService for OperationApi {
         audit(&self.node, "PublishEdit", &request).await?;
         let (scope, caller) = (RequestScope::of(request.metadata())?, caller_of(&request));
         let published =
-            edit::publish_edit(&self.node, (&caller, &scope.workspaces), request.get_ref());
+            edit::publish_edit(&self.node, &caller, &scope.workspaces, request.get_ref());
         Ok(Response::new(published.await?))
     }
 }

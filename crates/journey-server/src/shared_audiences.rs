@@ -28,7 +28,7 @@ pub(crate) async fn warn(
         return;
     };
     let published = node.catalog();
-    let rivals = |journey| rivals_of(journey, (&checked, &published));
+    let rivals = |journey| rivals_of(journey, &checked, &published);
     if checked
         .journeys
         .keys()
@@ -72,7 +72,8 @@ pub(crate) async fn warn(
 /// first.
 fn rivals_of<'p>(
     journey: &JourneyId,
-    (checked, published): (&Catalog, &'p Catalog),
+    checked: &Catalog,
+    published: &'p Catalog,
 ) -> Vec<(&'p JourneyId, Channel)> {
     let Some(plan) = checked.newest_plan(journey) else {
         return Vec::new();

@@ -100,7 +100,7 @@ impl WorkerService for WorkerApi {
         let node = Arc::clone(&self.node);
         let requests = request.into_inner();
         tokio::spawn(async move {
-            if let Err(status) = serve_worker((node, scope), requests, answers.clone()).await {
+            if let Err(status) = serve_worker(node, scope, requests, answers.clone()).await {
                 // The worker may be gone already; then nobody needs the reason.
                 drop(
                     answers
@@ -139,7 +139,8 @@ impl WorkerService for WorkerApi {
 /// Serves one stream from its subscription to its end. What was not written by then is offered
 /// again at once, what was written and is unanswered when its claim expires.
 async fn serve_worker(
-    (node, scope): (Arc<Node>, RequestScope),
+    node: Arc<Node>,
+    scope: RequestScope,
     mut requests: Streaming<wire::WorkRequest>,
     answers: Answers,
 ) -> Result<(), Status> {
@@ -155,7 +156,7 @@ async fn serve_worker(
     };
     // Room for all the credit a worker may have, so that no dispatch is dropped.
     let (dispatches, effects) = mpsc::channel(WORKER_CREDIT_MAX as usize);
-    let stream = WorkerStream::open((node, scope), subscribe, dispatches, &answers).await?;
+    let stream = WorkerStream::open(node, scope, subscribe, dispatches, &answers).await?;
     stream.run(requests, effects, answers).await
 }
 
@@ -171,7 +172,8 @@ struct WorkerStream {
 
 impl WorkerStream {
     async fn open(
-        (node, scope): (Arc<Node>, RequestScope),
+        node: Arc<Node>,
+        scope: RequestScope,
         subscribe: wire::Subscribe,
         dispatches: mpsc::Sender<Dispatch>,
         answers: &Answers,
@@ -265,7 +267,7 @@ impl WorkerStream {
                     let Some(dispatch) = effect else { return Ok(()) };
                     let write_by = dispatch.dispatch_by;
                     let Some((effect, unsent)) = self.begin(dispatch) else { continue };
-                    if !dispatch_to(answers, (effect, unsent), write_by).await {
+                    if !dispatch_to(answers, effect, unsent, write_by).await {
                         return Ok(());
                     }
                 }
@@ -399,7 +401,7 @@ impl WorkerStream {
                 let left = until.map_or(TimeSpan::ZERO, |until| until.since(self.node.now()));
                 let left = Duration::from_millis(u64::try_from(left.ms()).unwrap_or(0));
                 let write_by = self.node.monotonic_now() + left;
-                dispatch_to(answers, (*effect, unsent), write_by).await
+                dispatch_to(answers, *effect, unsent, write_by).await
             }
             RemoteEvent::Results(results, other_ways) => {
                 if !results.is_empty() {
@@ -444,7 +446,8 @@ async fn answer(answers: &Answers, response: WorkAnswer) -> bool {
 /// still there.
 async fn dispatch_to(
     answers: &Answers,
-    (effect, unsent): (wire::Effect, Unsent),
+    effect: wire::Effect,
+    unsent: Unsent,
     write_by: Instant,
 ) -> bool {
     let response = Some(WorkAnswer::Effect(effect));

@@ -42,7 +42,7 @@ pub(super) fn accelerate(estate: &Estate) -> Vec<AtlasAdvice> {
             reason += &format!("; {n_reached} of {n_entered} who entered reached `{goal}`");
         }
         let flags = format!(" --step {} --by 50%", step.id);
-        Some(advice(("accelerate", &flags), plan, n_waiting, reason))
+        Some(advice("accelerate", &flags, plan, n_waiting, reason))
     }))
 }
 
@@ -63,7 +63,7 @@ pub(super) fn launch(estate: &Estate) -> Vec<AtlasAdvice> {
 fn harmful(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
     let comparison = estate.harmful.get(&plan.journey)?;
     let reason = format!("does worse than its holdout: {comparison}");
-    Some(advice(("pause", ""), plan, counts.people, reason))
+    Some(advice("pause", "", plan, counts.people, reason))
 }
 
 fn failing(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
@@ -82,7 +82,7 @@ fn failing(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
         n_came(met),
         met.text
     );
-    Some(advice(("pause", ""), plan, met.today, reason))
+    Some(advice("pause", "", plan, met.today, reason))
 }
 
 fn halted(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
@@ -97,7 +97,7 @@ fn halted(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Option<AtlasA
     );
     let n_people = n_held + n_refused;
     let is_missed = n_people > 0 && !estate.harmful.contains_key(&plan.journey);
-    is_missed.then(|| advice(("resume", ""), plan, n_people, reason))
+    is_missed.then(|| advice("resume", "", plan, n_people, reason))
 }
 
 /// A filter that is forgotten holds people for ever. How many it holds only its operation has counted.
@@ -111,7 +111,7 @@ fn halted_in_part(estate: &Estate, plan: &Plan, counts: &JourneyCounts) -> Optio
         numbers.join(", ")
     );
     let is_missed = !numbers.is_empty() && !estate.harmful.contains_key(&plan.journey);
-    is_missed.then(|| advice(("resume", ""), plan, n_refused, reason))
+    is_missed.then(|| advice("resume", "", plan, n_refused, reason))
 }
 
 fn parked(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
@@ -121,7 +121,7 @@ fn parked(plan: &Plan, counts: &JourneyCounts) -> Option<AtlasAdvice> {
         let text = journey_customer::words_of_cause(&met.code, &met.detail, &met.text);
         reason += &format!(", most often at `{}`: {text}", met.name);
     }
-    (counts.parked > 0).then(|| advice(("retry", ""), plan, counts.parked, reason))
+    (counts.parked > 0).then(|| advice("retry", "", plan, counts.parked, reason))
 }
 
 /// How long a step takes, in words. Waits for a date are left alone: nobody is to be reminded of an
@@ -154,13 +154,13 @@ fn ready(estate: &Estate, plan: &Plan) -> AtlasAdvice {
     let reason = "ready for a launch, and nobody has entered yet";
     let Some(Segment { id, members, .. }) = segments.max_by_key(|it| it.members) else {
         let reason = format!("{reason}; the dry run counts the matching customers");
-        return advice(("launch", " --all"), plan, 0, reason);
+        return advice("launch", " --all", plan, 0, reason);
     };
     let reason = format!("{reason}; its trigger requires segment `{id}`, which has {members}");
     let flags = format!(" --segment {id}");
     AtlasAdvice {
         segment: id.clone(),
-        ..advice(("launch", &flags), plan, *members, reason)
+        ..advice("launch", &flags, plan, *members, reason)
     }
 }
 
@@ -200,7 +200,7 @@ fn unserved(estate: &Estate, segment: &Segment) -> Option<AtlasAdvice> {
     })
 }
 
-fn advice((verb, flags): (&str, &str), plan: &Plan, concerns: u64, reason: String) -> AtlasAdvice {
+fn advice(verb: &str, flags: &str, plan: &Plan, concerns: u64, reason: String) -> AtlasAdvice {
     let journey = plan.journey.to_string();
     AtlasAdvice {
         action: verb.to_owned(),

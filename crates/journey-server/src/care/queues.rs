@@ -63,7 +63,7 @@ pub(super) async fn list(
     }
     let scatter = node.scatter(scope).await?;
     for handle in &scatter.here {
-        look_through((node, handle), (&workspace, &request.queue), &mut all).await?;
+        look_through(node, handle, &workspace, &request.queue, &mut all).await?;
     }
     let call =
         |channel, request| async { CareServiceClient::new(channel).list_queues(request).await };
@@ -80,8 +80,10 @@ pub(super) async fn list(
 }
 
 async fn look_through(
-    (node, handle): (&Node, &PartitionHandle),
-    (workspace, wanted): (&WorkspaceId, &str),
+    node: &Node,
+    handle: &PartitionHandle,
+    workspace: &WorkspaceId,
+    wanted: &str,
     all: &mut wire::ListQueuesResponse,
 ) -> Result<(), ServerError> {
     let mut after = None;

@@ -44,11 +44,12 @@ enum Judgement {
     Write(NodeState),
 }
 
-/// Writes it, unless it is so already or cannot be.
+/// Writes the node's new state, unless the node already has it or the change is not allowed.
 pub(super) async fn change(
     node: &Node,
     poll: &Arc<StatusPoll>,
-    (id, change): (NodeId, NodeChange),
+    id: NodeId,
+    change: NodeChange,
 ) -> Result<wire::ChangeNodeResponse, ServerError> {
     let metadata = node.metadata();
     for _ in 0..WRITE_ATTEMPTS_MAX {
@@ -58,7 +59,7 @@ pub(super) async fn change(
         };
         let n_replicas = current.table().replicas_of(id).count();
         let answers = poll.nodes.get(&id).is_some_and(|node| node.report.is_ok());
-        let state = match judge(record, change, (n_replicas, answers), &current)? {
+        let state = match judge(record, change, n_replicas, answers, &current)? {
             Judgement::Done => return Ok(answer(false, record.state, n_replicas)),
             Judgement::Write(state) => state,
         };
@@ -95,19 +96,21 @@ pub(super) fn no_node(id: NodeId) -> ServerError {
 fn judge(
     record: &NodeRecord,
     change: NodeChange,
-    (n_replicas, answers): (usize, bool),
+    n_replicas: usize,
+    answers: bool,
     metadata: &MetadataState,
 ) -> Result<Judgement, ServerError> {
     let others = metadata.nodes().filter(|other| other.id != record.id);
     let others = others.filter(|other| other.state == NodeState::Active);
-    may(record, change, (n_replicas, answers), others.count())
+    may(record, change, n_replicas, answers, others.count())
 }
 
-/// Whether a node may take that turn, beside so many other active ones.
+/// Checks whether a change is allowed. `n_others` is the number of other active nodes.
 fn may(
     record: &NodeRecord,
     change: NodeChange,
-    (n_replicas, answers): (usize, bool),
+    n_replicas: usize,
+    answers: bool,
     n_others: usize,
 ) -> Result<Judgement, ServerError> {
     let id = record.id;

@@ -10,7 +10,6 @@ use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_node::router::scope::{RequestScope, peer_request};
 use journey_node::routes::Target;
-use journey_node::status_source::StatusSource;
 use journey_proto::v1 as wire;
 use journey_proto::v1::cluster_service_client::ClusterServiceClient;
 use journey_types::{NodeId, PartitionId};
@@ -20,7 +19,7 @@ use crate::limits::{TRANSFER_SEEN_MAX, WRITE_ATTEMPTS_MAX};
 
 /// Carries the request out where the partition is led.
 pub(super) async fn transfer(
-    (node, source): (&Node, &dyn StatusSource),
+    node: &Node,
     scope: &RequestScope,
     request: wire::TransferLeaderRequest,
 ) -> Result<wire::TransferLeaderResponse, Status> {
@@ -42,8 +41,8 @@ pub(super) async fn transfer(
             let row = metadata.placement(partition);
             if row.is_some_and(|row| row.preferred != target.replica) {
                 let nodes: Vec<NodeRecord> = metadata.nodes().cloned().collect();
-                let known = (&*nodes, metadata.table().as_ref());
-                if let Some((other, replica)) = exchange(known, partition, target)? {
+                let table = metadata.table().as_ref();
+                if let Some((other, replica)) = exchange(&nodes, table, partition, target)? {
                     prefer(node, other, replica).await?;
                 }
                 prefer(node, partition, target.replica).await?;
@@ -51,7 +50,10 @@ pub(super) async fn transfer(
             if from == Some(to) {
                 return Ok(unchanged(to));
             }
-            let transferred = source.transfer(partition, target.replica).await;
+            let transferred = node
+                .status_source()
+                .transfer(partition, target.replica)
+                .await;
             if let Err(reason) = transferred
                 && !is_led_by(node, partition, to).await
             {
@@ -125,7 +127,8 @@ fn transfer_target(
 /// The replica that would lead a partition instead, once the planner has seen that these should
 /// lead theirs.
 fn taken_back(
-    (nodes, table): (&[NodeRecord], &PartitionTable),
+    nodes: &[NodeRecord],
+    table: &PartitionTable,
     preferred: &[(PartitionId, ReplicaId)],
     partition: PartitionId,
 ) -> Option<ReplicaId> {
@@ -150,13 +153,13 @@ fn taken_back(
 /// Leaders are kept even: where the planner would take the partition back, another one that the
 /// node leads goes the other way.
 fn exchange(
-    known: (&[NodeRecord], &PartitionTable),
+    nodes: &[NodeRecord],
+    table: &PartitionTable,
     partition: PartitionId,
     target: PlacedReplica,
 ) -> Result<Option<(PartitionId, ReplicaId)>, ServerError> {
-    let (_, table) = known;
     let wanted = (partition, target.replica);
-    if taken_back(known, &[wanted], partition).is_none() {
+    if taken_back(nodes, table, &[wanted], partition).is_none() {
         return Ok(None);
     }
     let is_led = |row: &PartitionPlacement| {
@@ -172,7 +175,8 @@ fn exchange(
         let elsewhere = voters.filter(|placed| placed.node != target.node);
         elsewhere.map(move |placed| (other, placed.replica))
     });
-    let found = other_ways.find(|goes| taken_back(known, &[wanted, *goes], partition).is_none());
+    let found =
+        other_ways.find(|goes| taken_back(nodes, table, &[wanted, *goes], partition).is_none());
     found.map(Some).ok_or_else(|| ServerError::Precondition {
         reason: format!(
             "leaders are balanced across the nodes: partition {partition} would move \

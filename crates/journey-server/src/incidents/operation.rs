@@ -33,8 +33,12 @@ pub(crate) enum IncidentOperation {
     DiscardQuarantined,
 }
 
-/// The ids that are meant; the flag: there are more.
-type Meant = (Vec<String>, bool);
+/// The incidents that one call operates on.
+struct Selection {
+    ids: Vec<String>,
+    /// Whether the filter matches more incidents than one call handles.
+    more: bool,
+}
 
 impl IncidentOperation {
     fn command(self, id: &EffectId) -> Command {
@@ -122,23 +126,23 @@ pub(crate) async fn carry_out(
     // that.
     drop(node.pass(concerned).await);
     node.must_lead(&scope, concerned())?;
-    let meant = || meant(node, &scope, operation, asked.clone());
-    let meant = node.read(&scope, meant).await?;
+    let attempt = || select(node, &scope, operation, asked.clone());
+    let selection = node.read(&scope, attempt).await?;
     let report = if is_dry {
-        dry_run(meant)
+        dry_run(selection)
     } else {
-        do_to(node, &scope, operation, meant).await
+        do_to(node, &scope, operation, selection).await
     };
     Ok(Response::new(report))
 }
 
-/// The ids that are meant: those given, or with a filter those that every partition finds.
-async fn meant(
+/// Selects the IDs in the request, or the IDs that match its filter in any partition.
+async fn select(
     node: &Node,
     scope: &RequestScope,
     operation: IncidentOperation,
     asked: wire::SetAsideRequest,
-) -> Result<Meant, Status> {
+) -> Result<Selection, Status> {
     if asked.ids.is_empty() == asked.filter.is_none() {
         let text =
             "specify either ids or a filter (an empty filter selects everything in the workspace)";
@@ -152,7 +156,10 @@ async fn meant(
         return Err(ServerError::invalid("ids", text).into());
     }
     if !asked.ids.is_empty() {
-        return Ok((asked.ids, false));
+        return Ok(Selection {
+            ids: asked.ids,
+            more: false,
+        });
     }
     let filter = Filter::of(scope, asked.filter.clone())?;
     let mut ids = Vec::new();
@@ -175,10 +182,13 @@ async fn meant(
         }
         if ids.len() > INCIDENTS_PER_CALL_MAX {
             ids.truncate(INCIDENTS_PER_CALL_MAX);
-            return Ok((ids, true));
+            return Ok(Selection { ids, more: true });
         }
     }
-    Ok((ids, has_more))
+    Ok(Selection {
+        ids,
+        more: has_more,
+    })
 }
 
 /// What one partition finds, up to one more than a call takes.
@@ -204,8 +214,9 @@ async fn do_to(
     node: &Node,
     scope: &RequestScope,
     operation: IncidentOperation,
-    (ids, more): Meant,
+    selection: Selection,
 ) -> wire::SetAsideReport {
+    let Selection { ids, more } = selection;
     let mut results: Vec<wire::SetAsideResult> = Vec::with_capacity(ids.len());
     let mut shares = Shares::default();
     for (position, text) in ids.into_iter().enumerate() {
@@ -253,8 +264,9 @@ async fn do_to(
     }
 }
 
-/// What would be done.
-fn dry_run((ids, more): Meant) -> wire::SetAsideReport {
+/// Reports the selected incidents without changing them.
+fn dry_run(selection: Selection) -> wire::SetAsideReport {
+    let Selection { ids, more } = selection;
     let results = ids.into_iter().map(|id| wire::SetAsideResult {
         id,
         ..Default::default()

@@ -19,7 +19,8 @@ use crate::control;
 /// Adds what a caller asks of the journeys that they may know of.
 pub(super) fn add_directives(
     draft: &mut OperationDraft<'_>,
-    (catalog, workspaces): (&Catalog, &Workspaces),
+    catalog: &Catalog,
+    workspaces: &Workspaces,
     directives: &[wire::Directive],
 ) -> Result<(), ServerError> {
     let n_directives = directives.len();
@@ -124,7 +125,7 @@ fn directive_of(catalog: &Catalog, text: DirectiveText) -> Result<Directive, Ser
     let step = text.step.map(|id| step_of("step", &id)).transpose()?;
     let condition = text
         .condition
-        .map(|it| condition_of(catalog, (&journey, &verb), &it))
+        .map(|it| condition_of(catalog, &journey, &verb, &it))
         .transpose()?;
     Ok(Directive {
         journey,
@@ -136,7 +137,8 @@ fn directive_of(catalog: &Catalog, text: DirectiveText) -> Result<Directive, Ser
 
 fn condition_of(
     catalog: &Catalog,
-    (journey, verb): (&JourneyId, &Verb),
+    journey: &JourneyId,
+    verb: &Verb,
     text: &str,
 ) -> Result<Expression, ServerError> {
     let journeys: BTreeSet<_> = catalog.journeys.keys().cloned().collect();

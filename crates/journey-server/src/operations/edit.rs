@@ -20,7 +20,7 @@ use journey_proto::v1::operation_service_client::OperationServiceClient;
 use journey_types::limits::DELAY_MAX;
 use journey_types::{JourneyId, TimeSpan};
 use sha2::{Digest as _, Sha256};
-use tonic::Status;
+use tonic::{Request, Status};
 
 use super::preview;
 use super::start::make_room;
@@ -169,14 +169,14 @@ pub(super) async fn plan(
         page_token,
         files: request.files.clone(),
     };
-    let call = |channel, request| async move {
+    let call = |channel, token: Request<String>| async move {
+        let request = token.map(with_token);
         let answer = OperationServiceClient::new(channel)
             .plan_edit(request)
             .await?;
         Ok(answer.map(|it| it.effect.unwrap_or_default()))
     };
-    let effect =
-        preview::page((node, scope), &draft, &request.page_token, with_token, call).await?;
+    let effect = preview::page(node, scope, &draft, &request.page_token, call).await?;
     Ok(wire::PlanEditResponse {
         plan_id: edit.id(),
         documents: edit.changed.iter().map(|it| edit.described(it)).collect(),
@@ -187,7 +187,8 @@ pub(super) async fn plan(
 /// Publishes the files and their operation in one entry.
 pub(super) async fn publish_edit(
     node: &Node,
-    (caller, workspaces): (&Arc<Grant>, &Workspaces),
+    caller: &Arc<Grant>,
+    workspaces: &Workspaces,
     request: &wire::PublishEditRequest,
 ) -> Result<wire::PublishEditResponse, ServerError> {
     let canary = canary_of(request)?;

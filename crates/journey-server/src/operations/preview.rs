@@ -34,11 +34,7 @@ pub(super) async fn preview(
 ) -> Result<wire::OperationEffect, Status> {
     let (_, catalog) = catalogs::current(node).await?;
     let mut draft = Asker::default().draft(node, &catalog)?;
-    add_directives(
-        &mut draft,
-        (&catalog, &scope.workspaces),
-        &request.directives,
-    )?;
+    add_directives(&mut draft, &catalog, &scope.workspaces, &request.directives)?;
     if !request.customers.is_empty() {
         return node
             .read(scope, || of_list(node, scope, &draft, request))
@@ -48,14 +44,8 @@ pub(super) async fn preview(
         page_token,
         ..request.clone()
     };
-    page(
-        (node, scope),
-        &draft,
-        &request.page_token,
-        with_token,
-        ask_elsewhere,
-    )
-    .await
+    let call = |channel, token: Request<String>| ask_elsewhere(channel, token.map(with_token));
+    page(node, scope, &draft, &request.page_token, call).await
 }
 
 async fn ask_elsewhere(
@@ -67,14 +57,14 @@ async fn ask_elsewhere(
         .await
 }
 
-/// One page: as many customers as are looked at in [`RETRY_PAGE_MAX`]. Partitions that are led elsewhere
-/// are asked by `call`, with the request for a token.
-pub(super) async fn page<M, F>(
-    (node, scope): (&Node, &RequestScope),
+/// Previews as many customers as can be scanned in [`RETRY_PAGE_MAX`]. For a partition that another
+/// node leads, `call` turns a request that holds only the page token into the forwarded call.
+pub(super) async fn page<F>(
+    node: &Node,
+    scope: &RequestScope,
     draft: &OperationDraft<'_>,
     token: &str,
-    with_token: impl Fn(String) -> M,
-    call: impl Fn(CallChannel, Request<M>) -> F,
+    call: impl Fn(CallChannel, Request<String>) -> F,
 ) -> Result<wire::OperationEffect, Status>
 where
     F: Future<Output = Result<Response<wire::OperationEffect>, Status>>,
@@ -103,8 +93,8 @@ where
             }
             Target::There(leader) => {
                 let call = |channel| {
-                    let request = with_token(token_text(partition.get(), &after));
-                    let mut request = peer_request(request, &[partition]);
+                    let token = token_text(partition.get(), &after);
+                    let mut request = peer_request(token, &[partition]);
                     scope.workspaces.mark(&mut request);
                     call(channel, request)
                 };

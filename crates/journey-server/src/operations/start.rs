@@ -47,7 +47,7 @@ pub(super) async fn start(
             return Ok(Vec::new());
         }
         let mut draft = Asker { by, reason, id }.draft(node, catalog)?;
-        add_directives(&mut draft, (catalog, workspaces), directives)?;
+        add_directives(&mut draft, catalog, workspaces, directives)?;
         number.store(draft.operation.number, Ordering::Relaxed);
         documents_of(&draft, metadata)
     });

@@ -136,9 +136,11 @@ impl RemoteStreams {
             ..self.subscribe.clone()
         };
         let opened = ForwardedStream::open(
-            (&self.node, leader),
+            &self.node,
+            leader,
             subscribe,
-            (self.n_opened, self.sender.clone()),
+            self.n_opened,
+            self.sender.clone(),
         );
         self.credit.opened(leader.node, opened);
     }

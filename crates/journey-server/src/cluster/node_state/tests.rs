@@ -14,18 +14,13 @@ fn record(state: NodeState, drains: bool) -> NodeRecord {
 }
 
 fn judged(
-    state: NodeState,
-    drains: bool,
+    record: &NodeRecord,
     change: NodeChange,
-    facts: (usize, bool, usize),
+    n_replicas: usize,
+    answers: bool,
+    n_others: usize,
 ) -> String {
-    let (n_replicas, answers, n_others) = facts;
-    let judged: Result<Judgement, _> = may(
-        &record(state, drains),
-        change,
-        (n_replicas, answers),
-        n_others,
-    );
+    let judged: Result<Judgement, _> = may(record, change, n_replicas, answers, n_others);
     judged.map_or_else(
         |refusal| refusal.to_string(),
         |judgement| format!("{judgement:?}"),
@@ -34,8 +29,9 @@ fn judged(
 
 #[test]
 fn a_node_drains_while_another_can_take_its_replicas() {
-    let drain =
-        |state, drains, n_others| judged(state, drains, NodeChange::Drain, (4, true, n_others));
+    let drain = |state, drains, n_others| {
+        judged(&record(state, drains), NodeChange::Drain, 4, true, n_others)
+    };
     assert_eq!(
         drain(NodeState::Active, false, 1),
         format!("{:?}", Write(NodeState::Draining))
@@ -49,7 +45,7 @@ fn a_node_drains_while_another_can_take_its_replicas() {
 
 #[test]
 fn a_node_takes_replicas_again_when_it_drained() {
-    let undrain = |state, drains| judged(state, drains, NodeChange::Undrain, (4, true, 2));
+    let undrain = |state, drains| judged(&record(state, drains), NodeChange::Undrain, 4, true, 2);
     assert_eq!(
         undrain(NodeState::Draining, true),
         format!("{:?}", Write(NodeState::Active))
@@ -62,15 +58,22 @@ fn a_node_takes_replicas_again_when_it_drained() {
 fn a_node_is_removed_when_it_has_nothing_and_is_stopped() {
     let remove = |n_replicas, answers| {
         judged(
-            NodeState::Draining,
-            true,
+            &record(NodeState::Draining, true),
             NodeChange::Remove,
-            (n_replicas, answers, 2),
+            n_replicas,
+            answers,
+            2,
         )
     };
     assert!(remove(3, true).contains("still has 3 replicas"));
     assert!(remove(0, true).contains("still running"));
     assert_eq!(remove(0, false), format!("{:?}", Write(NodeState::Removed)));
-    let again = judged(NodeState::Removed, false, NodeChange::Remove, (0, false, 2));
+    let again = judged(
+        &record(NodeState::Removed, false),
+        NodeChange::Remove,
+        0,
+        false,
+        2,
+    );
     assert_eq!(again, format!("{Done:?}"));
 }

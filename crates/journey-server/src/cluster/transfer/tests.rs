@@ -55,7 +55,7 @@ fn whatever_partition_goes_to_whatever_node_stays_there() {
             for (to, partition) in pairs(n_nodes, n_partitions) {
                 let target = table.partition(partition).unwrap().on_node(to);
                 let target = *target.unwrap();
-                let other = exchange((&nodes, &table), partition, target).unwrap();
+                let other = exchange(&nodes, &table, partition, target).unwrap();
                 for (of, replica) in other.into_iter().chain([(partition, target.replica)]) {
                     prefer(&mut table, of, PlacementChange::Prefer(replica));
                 }

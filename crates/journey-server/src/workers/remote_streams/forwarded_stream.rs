@@ -66,11 +66,13 @@ pub(super) struct ForwardedStream {
 }
 
 impl ForwardedStream {
-    /// Opens it with credit; what comes of it comes over the channel.
+    /// Opens a stream with the subscription's credit. Incoming messages go to `sender`.
     pub(super) fn open(
-        (node, leader): (&Arc<Node>, &Leader),
+        node: &Arc<Node>,
+        leader: &Leader,
         subscribe: wire::Subscribe,
-        (generation, sender): (u64, mpsc::Sender<ReceivedMessage>),
+        generation: u64,
+        sender: mpsc::Sender<ReceivedMessage>,
     ) -> Self {
         let (requests, queue) = mpsc::channel(WORKER_MESSAGES_QUEUED_MAX);
         let lent = subscribe.credit;
@@ -90,13 +92,15 @@ impl ForwardedStream {
         let channel = node.channels().of(leader).ok();
         tokio::spawn(reader.run(channel, queue));
         let address = leader.address.clone();
-        Self::new((generation, address), (lent, requests), end.drop_guard())
+        Self::new(generation, address, lent, requests, end.drop_guard())
     }
 
-    /// A stream against which nothing is held yet.
+    /// Creates a stream that has no attempts in progress.
     pub(super) fn new(
-        (generation, address): (u64, String),
-        (lent, requests): (u32, mpsc::Sender<wire::WorkRequest>),
+        generation: u64,
+        address: String,
+        lent: u32,
+        requests: mpsc::Sender<wire::WorkRequest>,
         ends: DropGuard,
     ) -> Self {
         Self {

@@ -40,7 +40,7 @@ fn open(remote: &mut RemoteCredit, node: u64, generation: u64, credit: u32) -> R
     let (requests, queue) = mpsc::channel(16);
     let Leader { node, address } = leader(node);
     let ends = CancellationToken::new().drop_guard();
-    let stream = ForwardedStream::new((generation, address), (credit, requests), ends);
+    let stream = ForwardedStream::new(generation, address, credit, requests, ends);
     remote.opened(node, stream);
     queue
 }
