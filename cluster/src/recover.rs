@@ -68,7 +68,8 @@ enum Claim {
 /// Who goes on with a group: the first of the voters that are left, and where there is none the
 /// first of those that have a whole copy; `None` where it has its majority.
 fn claim(
-    (own, voters): (ReplicaId, &[BTreeSet<ReplicaId>]),
+    own: ReplicaId,
+    voters: &[BTreeSet<ReplicaId>],
     copies: &[ReplicaId],
     is_lost: impl Fn(ReplicaId) -> bool,
 ) -> Option<Claim> {
@@ -207,7 +208,7 @@ impl StoppedNode {
                 None => self.metadata.replicas_of(group),
                 Some(_) => Vec::new(),
             };
-            if let Some(claim) = claim((own, &voters), &copies, is_lost) {
+            if let Some(claim) = claim(own, &voters, &copies, is_lost) {
                 groups.push(LostGroup {
                     group,
                     replica: own,
@@ -339,7 +340,7 @@ mod tests {
             let voters: Vec<_> = voters.iter().map(|ids| set(ids)).collect();
             let copies: Vec<_> = copies.iter().copied().map(replica).collect();
             let is_lost = |it: ReplicaId| lost.contains(&it.get());
-            claim((replica(own), &voters), &copies, is_lost)
+            claim(replica(own), &voters, &copies, is_lost)
         };
         assert_eq!(judge(1, &[&[1, 2, 3]], &[], &[3]), None);
         assert_eq!(judge(1, &[&[1, 2, 3]], &[], &[2, 3]), Some(Claim::Here));

@@ -53,7 +53,8 @@ impl Api {
         let stopped = Box::pin(async move { drop(stop.await) });
         let served = served(
             Arc::clone(&node),
-            (listener, Arc::clone(&connections)),
+            listener,
+            Arc::clone(&connections),
             serving,
             stopped,
         );
@@ -96,7 +97,8 @@ impl Drop for Api {
 
 async fn served(
     node: Arc<Node>,
-    (listener, connections): (std::net::TcpListener, Arc<Connections>),
+    listener: std::net::TcpListener,
+    connections: Arc<Connections>,
     serving: watch::Receiver<bool>,
     stopped: BoxFuture<'static, ()>,
 ) -> Result<(), ServeError> {

@@ -32,7 +32,7 @@ use journey_node::routes::RouteTable;
 use journey_partition::{Clock as _, ErasedCustomer};
 use journey_proto::v1 as wire;
 use journey_transport::Dialer;
-use journey_types::{PartitionId, StoredFormat, Timestamp, with_sources};
+use journey_types::{ClusterKey, PartitionId, StoredFormat, Timestamp, with_sources};
 use tokio::sync::{mpsc, watch};
 
 use self::base::Base;
@@ -103,7 +103,7 @@ impl Backups {
             return Err(ServerError::Conflict { reason });
         };
         let began_at = SystemClock.now();
-        let taken = self.write(&place, (began_at, request.incremental), progress);
+        let taken = self.write(&place, began_at, request.incremental, progress);
         let taken = taken.await;
         match &taken {
             Ok(manifest) => {
@@ -129,7 +129,8 @@ impl Backups {
     async fn write(
         &self,
         place: &BackupPlace,
-        (began_at, is_incremental): (Timestamp, bool),
+        began_at: Timestamp,
+        is_incremental: bool,
         progress: mpsc::Sender<wire::BackupProgress>,
     ) -> Result<Manifest, ServerError> {
         let known = self.metadata.current();
@@ -149,8 +150,9 @@ impl Backups {
         let written = async {
             let writer = BackupWriter::begin(place.store.clone(), name.clone(), &place.key).await?;
             let records = metadata::of(&metadata);
-            let keyed = (&writer, journey_types::ClusterKey::new(records.state.key));
-            let (partitions, mut files) = writing::write(keyed, partitions, progress).await?;
+            let cluster_key = ClusterKey::new(records.state.key);
+            let (partitions, mut files) =
+                writing::write(&writer, cluster_key, partitions, progress).await?;
             files.push(writer.write_cluster(&records).await?);
             let state = &records.state;
             let manifest = Manifest {

@@ -75,7 +75,8 @@ pub(crate) async fn transfer(
 pub(crate) async fn may_lead(
     dialer: &Dialer,
     metadata: &MetadataState,
-    (group, replica): (GroupId, ReplicaId),
+    group: GroupId,
+    replica: ReplicaId,
 ) -> Result<(), String> {
     let node = metadata.node_of_replica(group, replica);
     let node = node.ok_or_else(|| "its node is no longer a member".to_owned())?;

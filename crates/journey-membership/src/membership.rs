@@ -163,8 +163,7 @@ impl ClusterJoin<'_> {
             return Err(NodeError::Removed { node, cluster_id });
         }
         self.remember(member)?;
-        let told = (&self.state, self.local_member.as_ref());
-        majority_loss::tell(metadata, told, member.node).await?;
+        majority_loss::tell(metadata, &self.state, &self.local_member, member.node).await?;
         if start == GroupStart::Found || is_alone(&state) {
             // Nobody else can tell it, and nobody else waits for it.
             tell_place(metadata, member.node, &self.place).await?;

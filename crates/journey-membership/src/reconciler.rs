@@ -208,8 +208,11 @@ impl Reconciler {
             Step::RemoveLearner(replica) => local.group.remove_learner(replica).await?,
             Step::Transfer(replica) => {
                 // One that starts or stops is left alone: it comes back to it by itself.
-                let target = (local.group.group(), replica);
-                if may_lead(&self.dialer, metadata, target).await.is_ok() {
+                let group = local.group.group();
+                if may_lead(&self.dialer, metadata, group, replica)
+                    .await
+                    .is_ok()
+                {
                     transfer(&self.partitions, local, replica).await?;
                 }
             }

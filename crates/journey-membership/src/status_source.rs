@@ -70,7 +70,7 @@ impl StatusSource for LocalMember {
             let (Some(partitions), Some(local), Some(known)) = (&partitions, local, known) else {
                 return Err("this node no longer has a replica of it".to_owned());
             };
-            may_lead(&dialer, &known, (local.group.group(), to)).await?;
+            may_lead(&dialer, &known, local.group.group(), to).await?;
             let transferred = transfer(partitions, &local, to).await;
             transferred.map_err(|error| error.to_string())
         }

@@ -15,10 +15,11 @@ impl SourceConfig {
         self.password.is_some() || self.password_file.is_some()
     }
 
-    /// With the port of servers that name none, and whether a user needs a password.
+    /// Converts the connection settings. With `needs_password`, a `user` requires a password.
     pub(super) fn connection(
         &self,
-        (port, needs_password): (u16, bool),
+        default_port: u16,
+        needs_password: bool,
         problems: &mut Vec<String>,
     ) -> Option<Connection> {
         let password = match (&self.password_file, &self.password) {
@@ -38,7 +39,7 @@ impl SourceConfig {
         };
         let servers: Option<Vec<_>> = servers
             .iter()
-            .map(|it| server_of(it.trim(), port))
+            .map(|it| server_of(it.trim(), default_port))
             .collect();
         // Not quoted: what is wrong is most often a URL, with its password.
         let form = "must be a list of `host` or `host:port`, without scheme, user and password";

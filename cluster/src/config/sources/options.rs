@@ -90,7 +90,7 @@ impl SourceConfig {
             problems.push("user: is required when a password or `sasl` is set".to_owned());
         }
         Some(SourceKind::Kafka {
-            connection: self.connection((9_092, true), problems)?,
+            connection: self.connection(9_092, true, problems)?,
             topic: topic?,
             sasl: match self.sasl {
                 Some(Sasl::Plain) | None => journey_sources::Sasl::Plain,
@@ -120,7 +120,7 @@ impl SourceConfig {
             }
         }
         Some(SourceKind::Nats {
-            connection: self.connection((4_222, true), problems)?,
+            connection: self.connection(4_222, true, problems)?,
             stream: stream?,
             subjects,
         })
@@ -142,7 +142,7 @@ impl SourceConfig {
             problems.push(format!("table: {form}"));
         }
         Some(SourceKind::Postgres {
-            connection: self.connection((5_432, false), problems)?,
+            connection: self.connection(5_432, false, problems)?,
             database: database?,
             table: table?,
         })

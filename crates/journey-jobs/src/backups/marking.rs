@@ -56,8 +56,7 @@ impl Backups {
         let mark = BackupMark::new(self.metadata.allocate_id().await.map_err(text)?);
         let marked = partition_ids(identity.n_partitions).map(|partition| async move {
             let changed_since = base.and_then(|base| base.changed_since(partition));
-            let wanted = (mark, changed_since);
-            let chunks = self.mark_partition(partition, wanted).await?;
+            let chunks = self.mark_partition(partition, mark, changed_since).await?;
             Ok::<_, String>((partition, chunks))
         });
         let partitions = try_join_all(marked).await?;
@@ -77,20 +76,24 @@ impl Backups {
     async fn mark_partition(
         &self,
         partition: PartitionId,
-        wanted: (BackupMark, Option<Timestamp>),
+        mark: BackupMark,
+        changed_since: Option<Timestamp>,
     ) -> Result<Chunks, String> {
         let partitions = self.partitions.upgrade();
         let partitions = partitions.ok_or("this node is stopping")?;
         let routes = Arc::clone(&self.routes.borrow());
         let leader = routes.leaders.get(&partition).copied();
         if leader.is_some() && leader == routes.own {
-            return marked_partition::open(&partitions, partition, wanted).await;
+            return marked_partition::open(&partitions, partition, mark, changed_since).await;
         }
         let witnesses = routes.witnesses.get(&partition);
         let others = leader.iter().chain(witnesses.into_iter().flatten());
         let mut refused = format!("partition {partition} has no leader");
         for node in others {
-            match self.mark_elsewhere(*node, partition, wanted).await {
+            match self
+                .mark_elsewhere(*node, partition, mark, changed_since)
+                .await
+            {
                 Ok(chunks) => return Ok(chunks),
                 Err(reason) => refused = format!("node {node}: {reason}"),
             }
@@ -102,13 +105,13 @@ impl Backups {
         &self,
         node: NodeId,
         partition: PartitionId,
-        wanted: (BackupMark, Option<Timestamp>),
+        mark: BackupMark,
+        changed_since: Option<Timestamp>,
     ) -> Result<Chunks, String> {
         let known = self.metadata.current();
         let address = known.node(node).map(|node| node.place.peer_address.clone());
         let address = address.ok_or("it is no longer a member")?;
         let cluster = known.identity().map(|it| it.origin.cluster_id);
-        let (mark, changed_since) = wanted;
         let request = wire::BackUpPartitionRequest {
             cluster: cluster.unwrap_or(0),
             partition: partition.get(),

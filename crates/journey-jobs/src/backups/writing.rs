@@ -27,13 +27,15 @@ pub(super) enum WriteFault {
 
 /// Writes the partitions and tells of each.
 pub(super) async fn write(
-    writer: (&BackupWriter, ClusterKey),
+    writer: &BackupWriter,
+    cluster_key: ClusterKey,
     partitions: Vec<(PartitionId, Chunks)>,
     progress: mpsc::Sender<wire::BackupProgress>,
 ) -> Result<(Vec<MarkedPartition>, Vec<BackupFile>), WriteFault> {
     let n_partitions = u32::try_from(partitions.len()).unwrap_or(u32::MAX);
     let writes = partitions.into_iter();
-    let writes = writes.map(|(partition, chunks)| write_one(writer, partition, chunks));
+    let writes =
+        writes.map(|(partition, chunks)| write_one(writer, cluster_key, partition, chunks));
     let mut writes: FuturesUnordered<_> = writes.collect();
     let (mut files, mut marked) = (Vec::new(), Vec::new());
     while let Some(written) = writes.next().await {
@@ -53,7 +55,8 @@ pub(super) async fn write(
 }
 
 async fn write_one(
-    (writer, cluster_key): (&BackupWriter, ClusterKey),
+    writer: &BackupWriter,
+    cluster_key: ClusterKey,
     partition: PartitionId,
     mut chunks: Chunks,
 ) -> Result<(BackupFile, MarkedPartition), WriteFault> {

@@ -70,7 +70,7 @@ pub(super) async fn carry_out(
             message_token: delivery.message_token,
             ..ReportedMessage::from(&effect)
         };
-        if !tell(&node, (message, &bounce), until).await {
+        if !tell(&node, message, &bounce, until).await {
             return unsettled;
         }
     }

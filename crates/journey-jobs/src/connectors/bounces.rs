@@ -17,7 +17,8 @@ use crate::limits::SETTLE_BACKOFF;
 /// or the claim has run out: then the effect comes again. Returns whether it was answered.
 pub(super) async fn tell(
     node: &Arc<Node>,
-    (message, report): (ReportedMessage, &MailReport),
+    message: ReportedMessage,
+    report: &MailReport,
     until: Timestamp,
 ) -> bool {
     let event = match report.event(message, node.now()) {
@@ -28,7 +29,6 @@ pub(super) async fn tell(
             return true;
         }
     };
-
     let mut backoff = SETTLE_BACKOFF;
     loop {
         let request = wire::IngestRequest {

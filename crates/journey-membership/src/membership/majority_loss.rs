@@ -24,7 +24,8 @@ const INCARNATION_BEGINS_AFTER: TimeSpan = TimeSpan::from_ms(2_000);
 /// Returns when the cluster knows it; at once where there is nothing to tell.
 pub(super) async fn tell(
     metadata: &MetadataHandle,
-    (state, local_member): (&Arc<dyn Engine>, &LocalMember),
+    state: &Arc<dyn Engine>,
+    local_member: &LocalMember,
     own: NodeId,
 ) -> Result<(), NodeError> {
     let Some(loss) = MajorityLoss::read(state)? else {
