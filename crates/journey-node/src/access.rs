@@ -65,13 +65,14 @@ pub struct Access {
 }
 
 impl Access {
-    pub fn new(rules: AccessRules, metadata: MetadataHandle) -> Self {
+    pub(crate) fn new(rules: AccessRules, metadata: MetadataHandle) -> Self {
         Self {
             rules,
             tokens: Tokens::new(metadata),
         }
     }
 
+    /// Whether authentication is disabled.
     pub const fn is_open(&self) -> bool {
         matches!(self.rules.mode, AccessMode::Open)
     }
@@ -81,6 +82,7 @@ impl Access {
         self.rules.wants_approval
     }
 
+    /// The API tokens stored in the cluster.
     pub const fn tokens(&self) -> &Tokens {
         &self.tokens
     }

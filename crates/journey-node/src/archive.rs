@@ -13,8 +13,11 @@ use journey_types::{Lsn, PartitionId, with_sources};
 use crate::error::ServerError;
 use crate::node::Node;
 
-/// The archive of a partition that is led here, once it reaches that entry or all that was
-/// acknowledged.
+/// Returns the archive of a partition that this node leads. The archive contains the entry
+/// `through`, or else every acknowledged entry.
+///
+/// # Errors
+/// When the archive is disabled or still being fetched, or this node is not the leader.
 pub async fn archive_of(
     node: &Node,
     handle: &PartitionHandle,
@@ -53,7 +56,10 @@ pub async fn is_secured(archives: &Archives, partition: PartitionId) -> bool {
     !archive.is_fetching() && blocking(move || archive.sync()).await.is_ok()
 }
 
-/// Works on files off the runtime.
+/// Runs file I/O on a blocking thread.
+///
+/// # Errors
+/// When the work fails or panics.
 pub async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ArchiveError> + Send + 'static,
 ) -> Result<T, String> {

@@ -6,7 +6,10 @@ use crate::error::ServerError;
 use crate::node::{Node, within};
 
 impl Node {
-    /// Adds an entry to the chain.
+    /// Appends an entry to the audit log.
+    ///
+    /// # Errors
+    /// [`ServerError::Unavailable`] when the metadata group does not confirm the entry.
     pub async fn record(&self, note: AuditNote) -> Result<(), ServerError> {
         let recorded = within(self.answer_max(), self.metadata().audit(note)).await;
         match recorded {

@@ -26,7 +26,10 @@ pub fn compile(metadata: &MetadataState) -> Result<Catalog, ServerError> {
     build(metadata, Vec::new())
 }
 
-/// The same with documents that are not published yet, off the runtime: a catalog may take a while.
+/// Compiles the catalog with additional unpublished documents, on a blocking thread.
+///
+/// # Errors
+/// [`ServerError::Internal`] when a document does not compile.
 pub async fn compile_with(
     metadata: Arc<MetadataState>,
     more: Vec<PublishedDocument>,
@@ -70,13 +73,20 @@ fn build(metadata: &MetadataState, more: Vec<PublishedDocument>) -> Result<Catal
     })
 }
 
+/// Compiles the catalog of `state` and offers it to this node's partitions.
+///
+/// # Errors
+/// As [`compile`].
 pub async fn offer(node: &Node, state: Arc<MetadataState>) -> Result<Arc<Catalog>, ServerError> {
     let catalog = Arc::new(compile_with(state, Vec::new()).await?);
     node.hosted().offer_catalog(Arc::clone(&catalog));
     Ok(catalog)
 }
 
-/// This node's copy of the metadata, with the catalog of exactly its documents.
+/// Returns this node's copy of the metadata, with the catalog of the same revision.
+///
+/// # Errors
+/// As [`compile`].
 pub async fn current(node: &Node) -> Result<(Arc<MetadataState>, Arc<Catalog>), ServerError> {
     let (metadata, mut catalog) = (node.metadata().current(), node.catalog());
     if catalog.revision.get() != metadata.revision() {

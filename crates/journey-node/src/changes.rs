@@ -6,20 +6,29 @@ use journey_discovery::{Alerts, ChangeKind};
 use journey_proto::v1 as wire;
 use journey_types::Timestamp;
 
-/// What a node has found at its last look.
+/// The results of this node's latest change detection run.
 #[derive(Debug, Default)]
 pub struct Watching {
+    /// Whether change detection is disabled.
     pub is_off: bool,
+    /// The evidence from this node's partitions.
     pub own: wire::GetEvidenceResponse,
+    /// The time of the latest run.
     pub looked_at: Option<Timestamp>,
+    /// The number of partitions that the run covered.
     pub n_partitions_seen: usize,
+    /// The results by workspace.
     pub workspaces: BTreeMap<String, Watched>,
 }
 
+/// The change detection state of one workspace.
 #[derive(Debug, Default)]
 pub struct Watched {
+    /// The detected changes.
     pub alerts: Alerts,
+    /// The start of the baseline period.
     pub usual_since: Option<Timestamp>,
+    /// Whether the baseline is long enough to detect changes.
     pub has_learned: bool,
 }
 

@@ -2,10 +2,13 @@
 
 pub mod write;
 
+pub use self::write::write;
+
 use journey_consensus::NewDocument;
 use journey_model::{DocumentKind, JourneyControl};
 use journey_types::JourneyId;
 
+/// Builds the document that stores a journey's control state.
 pub fn document_of(journey: &JourneyId, control: &JourneyControl) -> NewDocument {
     said(
         DocumentKind::Control,
@@ -13,8 +16,6 @@ pub fn document_of(journey: &JourneyId, control: &JourneyControl) -> NewDocument
         control.to_document(),
     )
 }
-
-pub use self::write::write;
 
 /// A document that comes from no file of an author.
 pub fn said(kind: DocumentKind, id: String, (source, hash): (String, String)) -> NewDocument {

@@ -1,4 +1,4 @@
-//! Everything a call can be refused with, before it becomes a gRPC status.
+//! The errors of API calls, before they are mapped to a gRPC status.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use journey_types::PartitionId;
 use crate::limits::VIOLATIONS_SIZE_BYTES_MAX;
 use crate::routes::Leader;
 
-/// A refused or failed call. [`crate::status`] maps it to a status with `google.rpc` details.
+/// A rejected or failed call. It converts to a gRPC status with `google.rpc` details.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ServerError {
     /// Fields of the request do not fit.
@@ -118,6 +118,7 @@ pub struct Violation {
 }
 
 impl ServerError {
+    /// The error for an unknown customer.
     pub fn no_customer(key: &journey_types::CustomerKey) -> Self {
         Self::NotFound {
             kind: "customer",
@@ -204,6 +205,7 @@ impl From<MetadataError> for ServerError {
     }
 }
 
+/// Wraps an error as [`ServerError::Internal`].
 pub fn internal(error: impl std::fmt::Display) -> ServerError {
     ServerError::Internal {
         reason: error.to_string(),

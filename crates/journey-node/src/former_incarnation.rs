@@ -1,5 +1,5 @@
-//! Effects that were emitted before the cluster was restored from a backup: they keep their ids, so
-//! that workers know them again.
+//! Validates the IDs of effects that were emitted before a restore. These effects keep their IDs,
+//! so that workers can deduplicate them.
 
 use journey_types::EffectId;
 
@@ -9,7 +9,10 @@ use crate::node::Node;
 const ELSEWHERE: &str =
     "the effect belongs to another cluster, or to this cluster before a restore";
 
-/// Whether an id may name something of this cluster.
+/// Checks that an effect ID can belong to this cluster.
+///
+/// # Errors
+/// When the ID is from another cluster or a later incarnation.
 pub fn check_origin(node: &Node, id: &EffectId) -> Result<(), String> {
     let own = node.origin();
     let is_here = id.origin.cluster_id == own.cluster_id;

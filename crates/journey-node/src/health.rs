@@ -1,4 +1,4 @@
-//! What the node says of itself: whether it is alive, whether it can serve, and if not, why.
+//! The liveness and readiness of the node, with the reasons why it cannot serve.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -33,7 +33,9 @@ pub enum Phase {
 /// The disk as it was last seen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DiskReport {
+    /// The severity of the disk usage.
     pub level: DiskLevel,
+    /// The measured disk space.
     pub space: Space,
 }
 
@@ -82,6 +84,7 @@ pub struct Health {
 }
 
 impl Health {
+    /// The health of a starting node. `failure` reports a fatal error.
     pub fn new(failure: watch::Receiver<Option<Arc<NodeError>>>) -> Self {
         let disk = DiskReport {
             level: DiskLevel::Ok,
@@ -113,6 +116,7 @@ impl Health {
         self.serving.subscribe()
     }
 
+    /// Sets the lifecycle phase and updates the serving status.
     pub fn set_phase(&self, phase: Phase) {
         let number = match phase {
             Phase::Starting => 0,
@@ -138,11 +142,13 @@ impl Health {
         }
     }
 
+    /// Records the disk usage and updates the serving status.
     pub fn set_disk(&self, report: DiskReport) {
         *self.disk.lock() = report;
         self.tell();
     }
 
+    /// The latest disk report.
     pub fn disk(&self) -> DiskReport {
         *self.disk.lock()
     }
@@ -206,10 +212,12 @@ impl Health {
         self.unheard.lock().twice.clone()
     }
 
+    /// The milliseconds by which this node's clock is ahead of the median of all nodes.
     pub fn clock_skew_ms(&self) -> i64 {
         self.clock_skew_ms.load(Ordering::Relaxed)
     }
 
+    /// Records the followers that lag and make no progress.
     pub fn set_standing_still(&self, followers: BTreeSet<Follower>) {
         self.standing_still.store(Arc::new(followers));
     }
@@ -224,6 +232,7 @@ impl Health {
         self.stopped.load().len()
     }
 
+    /// The number of stalled components.
     pub fn n_wedges(&self) -> usize {
         self.stalls.load().len()
     }

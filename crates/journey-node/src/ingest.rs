@@ -29,8 +29,10 @@ pub fn partitions_of(node: &Node, events: &[wire::CustomerEvent]) -> BTreeSet<Pa
         .collect()
 }
 
-/// A mode that this node does not know is refused: taken as another, events would send what they
-/// must not.
+/// Converts an ingest mode from the API.
+///
+/// # Errors
+/// When the mode is unknown. A fallback to another mode could send unwanted messages.
 pub fn mode_of(mode: i32) -> Result<IngestMode, ServerError> {
     match wire::IngestMode::try_from(mode) {
         Ok(wire::IngestMode::History) => Ok(IngestMode::History),

@@ -1,5 +1,4 @@
-//! What ingest calls may hold at once: events and bytes of the whole node, and each workspace's
-//! share of them.
+//! Limits the events and bytes of ingest calls in flight, per node and per workspace.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -46,13 +45,22 @@ struct AdmittedLoad {
 pub enum Overload {
     /// The node holds as much as it may.
     #[error("{n_events} events in {size_bytes} bytes are queued on this node, which is the limit")]
-    Node { n_events: usize, size_bytes: usize },
+    Node {
+        /// The events in flight.
+        n_events: usize,
+        /// Their size as received.
+        size_bytes: usize,
+    },
     /// A workspace holds its share.
     #[error("{n_events} events of this workspace are queued, which is the limit per workspace")]
-    Workspace { n_events: usize },
+    Workspace {
+        /// The workspace's events in flight.
+        n_events: usize,
+    },
 }
 
 impl Overload {
+    /// The reason code for the API.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Node { .. } => "NODE_BUSY",
@@ -71,6 +79,7 @@ pub struct AdmissionPermit {
 }
 
 impl Budget {
+    /// A budget with no calls in flight.
     pub fn new(limits: IngestLimits) -> Self {
         Self {
             limits,
@@ -78,8 +87,11 @@ impl Budget {
         }
     }
 
-    /// Lets a call in while there is room left at all: one that is larger than what is left goes
-    /// beyond it, so that any call gets in when its time has come.
+    /// Admits a call if any capacity is left. The call may exceed the limit, so that large calls do
+    /// not starve.
+    ///
+    /// # Errors
+    /// When the node or the workspace has reached its limit.
     pub fn admit(
         &self,
         workspace: &str,
@@ -101,7 +113,10 @@ impl Budget {
         })
     }
 
-    /// Whether a call would be let in now.
+    /// Checks whether a call would be admitted now.
+    ///
+    /// # Errors
+    /// As [`Self::admit`].
     pub fn room(&self, workspace: &str) -> Result<(), Overload> {
         self.room_in(&self.holding.lock(), workspace)
     }

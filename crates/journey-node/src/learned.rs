@@ -12,6 +12,10 @@ use crate::internal_client::InternalClient;
 use crate::node::Node;
 use crate::router::scope::RequestScope;
 
+/// Sums the learned models of all partitions.
+///
+/// # Errors
+/// When a leader is unavailable, or its response cannot be decoded.
 pub async fn gather(node: &Node) -> Result<Learned, Status> {
     let scatter = node.scatter(&RequestScope::default()).await?;
     let mut parts: Vec<_> = scatter

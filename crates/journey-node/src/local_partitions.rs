@@ -52,14 +52,19 @@ const CLOCK_STEP_MAX: TimeSpan = TimeSpan::from_hours(24);
 /// One partition of this node.
 #[derive(Debug)]
 pub struct LocalPartition {
+    /// The handle of the partition's actor.
     pub handle: PartitionHandle,
+    /// The applied state.
     pub replica: SharedReplica,
+    /// The Raft group.
     pub group: GroupHandle,
+    /// The latest status and metrics.
     pub probe: PartitionProbe,
     retired: CancellationToken,
 }
 
 impl LocalPartition {
+    /// The partition's ID.
     pub fn id(&self) -> PartitionId {
         self.handle.partition()
     }
@@ -107,16 +112,23 @@ impl fmt::Debug for LocalPartitions {
 
 /// What all partitions of a node are opened with.
 pub struct LocalPartitionOptions {
+    /// The node's Raft groups.
     pub consensus: Arc<Consensus>,
+    /// The event archives.
     pub archives: Arc<Archives>,
+    /// The storage engine for the replicas' rows.
     pub engine: Arc<dyn Engine>,
+    /// The key for hashing customers.
     pub cluster_key: ClusterKey,
     /// Of the whole cluster.
     pub n_partitions: u32,
     /// The newest one when the node starts.
     pub catalog: Arc<Catalog>,
+    /// Records the latency of proposals, in microseconds.
     pub proposal_us: Arc<Histogram>,
+    /// The clock for timestamps and timers.
     pub clock: Arc<dyn Clock>,
+    /// The function that decides a customer's commands.
     pub decide: Decide,
     /// The memory for customers, for all partitions together.
     pub customer_cache_bytes: u64,
@@ -226,6 +238,9 @@ impl LocalPartitions {
 
     /// Starts this node's replica of a partition: rows, group and actor. Does nothing if the
     /// replica is already running.
+    ///
+    /// # Errors
+    /// When the storage, the Raft group or the actor fails to start.
     pub async fn open(
         &self,
         partition: PartitionId,
@@ -245,9 +260,11 @@ impl LocalPartitions {
         Ok(())
     }
 
-    /// Stops this node's replica of a partition, if one runs, and deletes archive, rows and log: for
-    /// a replica that its group and the table have let go of. Safe to repeat; a crash half way
-    /// leaves a log that says whose it was.
+    /// Stops this node's replica of a partition and deletes its archive, rows and log. The replica
+    /// must have left its group and the partition table. Safe to repeat after a crash.
+    ///
+    /// # Errors
+    /// When the data cannot be deleted.
     pub async fn erase(&self, partition: PartitionId) -> Result<(), NodeError> {
         let _changing = self.changing.lock().await;
         if let Some(local) = self.all().get(&partition).cloned() {

@@ -1,5 +1,4 @@
-//! A partition as of a backup's mark, read here or at the node that leads it, in both cases as fast
-//! as somebody writes it down.
+//! Streams a partition's snapshot at a backup's mark, with backpressure from the backup writer.
 
 use bytes::Bytes;
 use journey_proto::internal as wire;
@@ -17,8 +16,11 @@ const CHUNKS_MAX: usize = 2;
 /// The bytes of a partition's snapshot, or why there are no more.
 pub type Chunks = mpsc::Receiver<Result<Bytes, String>>;
 
-/// Journals the mark in a partition that this node leads; what comes is the partition as of there,
-/// or its customers that had a turn since a stamp.
+/// Journals the mark in a partition that this node leads, and streams the snapshot at that mark.
+/// With `changed_since`, the snapshot has only the customers that had a turn since then.
+///
+/// # Errors
+/// When the partition is not on this node, or the mark cannot be journaled.
 pub async fn open(
     partitions: &LocalPartitions,
     partition: PartitionId,

@@ -1,5 +1,4 @@
-//! Calls on other nodes about membership and health: rare, each on a connection of its own and with
-//! a deadline.
+//! Membership and health calls to other nodes. They are rare, so each has its own connection.
 
 use std::time::Duration;
 
@@ -31,7 +30,10 @@ const _: () = assert!(
     "whoever gives leaderships away says how far it came"
 );
 
-/// Asks the node at that address to let this one in.
+/// Asks the node at `address` to admit this node to its cluster.
+///
+/// # Errors
+/// When the node is unreachable, times out or rejects the call.
 pub async fn join(
     dialer: &Dialer,
     address: &str,
@@ -52,7 +54,10 @@ pub async fn join(
     Ok(client.join(request).await?.into_inner())
 }
 
-/// Asks the node at that address who it is, and tells it who this one is.
+/// Exchanges identities with the node at `address`.
+///
+/// # Errors
+/// When the node is unreachable, times out or rejects the call.
 pub async fn identify(
     dialer: &Dialer,
     address: &str,
@@ -93,7 +98,10 @@ fn identity_in_report(address: &str, report: &wire::NodeReport) -> wire::Identif
     }
 }
 
-/// Asks the node at that address who it is and how it is.
+/// Fetches the status report of the node at `address`.
+///
+/// # Errors
+/// When the node is unreachable, times out or rejects the call.
 pub async fn report(
     dialer: &Dialer,
     address: &str,
@@ -105,8 +113,10 @@ pub async fn report(
     Ok(client.report(request).await?.into_inner())
 }
 
-/// Has the node at that address journal the place of a backup in a partition that it leads. Returns
-/// once it stands there; the partition follows as fast as it is read.
+/// Asks a partition's leader to journal a backup's mark, and returns the snapshot stream.
+///
+/// # Errors
+/// When the node is unreachable, times out or cannot journal the mark.
 pub async fn back_up_partition(
     dialer: &Dialer,
     address: &str,
@@ -122,7 +132,10 @@ pub async fn back_up_partition(
     within_mark_wait(marked).await
 }
 
-/// Asks the node at that address for what its archive has of a partition.
+/// Streams a partition's event archive from the node at `address`.
+///
+/// # Errors
+/// When the node is unreachable, times out or rejects the call.
 pub async fn fetch_archive(
     dialer: &Dialer,
     address: &str,
@@ -146,7 +159,11 @@ async fn within_mark_wait<T>(
     })
 }
 
-/// Has the node at that address wait for a mark; the hash of its replica as of there follows.
+/// Asks the node at `address` to wait for a mark. The stream returns its replica's hash at the
+/// mark.
+///
+/// # Errors
+/// When the node is unreachable, times out or has no such replica.
 pub async fn hash_at_mark(
     dialer: &Dialer,
     address: &str,
@@ -162,7 +179,10 @@ pub async fn hash_at_mark(
     within_mark_wait(awaited).await
 }
 
-/// Lets the node at that address lead nothing, or lifts that.
+/// Asks the node at `address` to transfer all its leaderships. With `ends`, cancels the drain.
+///
+/// # Errors
+/// When the node is unreachable, times out or rejects the call.
 pub async fn drain_leaders(
     dialer: &Dialer,
     address: &str,

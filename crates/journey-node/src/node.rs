@@ -1,4 +1,4 @@
-//! The node as its services see it: partitions, documents, clock.
+//! The state that the API and the background jobs share: partitions, catalog, routes and clock.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -65,7 +65,6 @@ pub struct NodeParts {
     pub surroundings: Surroundings,
     /// The channels that SMTP connectors serve, by workspace.
     pub smtp_channels: BTreeSet<(WorkspaceId, Channel)>,
-
     /// What each workspace may send.
     pub rates: WorkspaceRates,
     /// What `Ingest` calls may hold at once.
@@ -94,7 +93,7 @@ impl fmt::Debug for NodeParts {
     }
 }
 
-/// The node as its services see it.
+/// The runtime of one node, shared by the API and the background jobs.
 pub struct Node {
     parts: NodeParts,
     n_workers: AtomicU64,
@@ -105,7 +104,9 @@ pub struct Node {
     channels: ForwardChannels,
     access: Access,
     stopping: CancellationToken,
+    /// Reads event archives within the work budget.
     pub archive_reader: PacedReader,
+    /// The latest results of change detection.
     pub watching: parking_lot::Mutex<Watching>,
     /// One publish at a time on this node; others are refused by the compare-and-set on the
     /// revision.
@@ -135,7 +136,6 @@ impl Node {
             access,
             parts,
             stopping: CancellationToken::new(),
-
             watching: parking_lot::Mutex::default(),
             publishing: tokio::sync::Mutex::new(()),
         }
@@ -146,7 +146,10 @@ impl Node {
         &self.access
     }
 
-    /// Refuses what nodes of an earlier release could not read, until the upgrade is ended.
+    /// Checks that the cluster may store data in `format`.
+    ///
+    /// # Errors
+    /// [`ServerError::Precondition`] until the upgrade to that format is finalized.
     pub fn must_store(&self, format: StoredFormat) -> Result<(), ServerError> {
         if self.metadata().current().stored_format() >= format {
             return Ok(());
@@ -304,6 +307,7 @@ impl Node {
         self.partition_of_slot(slot_of(&self.parts.cluster_key, customer))
     }
 
+    /// The partition that owns a slot.
     pub fn partition_of_slot(&self, slot: journey_types::Slot) -> PartitionId {
         let slot = u32::from(slot.get());
         PartitionId::new(slot * self.parts.n_partitions / u32::from(N_SLOTS))
@@ -356,7 +360,10 @@ impl Node {
         &self.metrics
     }
 
-    /// Refuses what would write documents while the disk is nearly full.
+    /// Checks that there is enough disk space to write documents.
+    ///
+    /// # Errors
+    /// [`ServerError::Overloaded`] while the disk is nearly full.
     pub fn admit_documents(&self) -> Result<(), ServerError> {
         let is_open = |partition: &PartitionHandle| partition.intake() == Intake::Open;
         if self.partitions().values().all(is_open) {

@@ -9,16 +9,22 @@ use crate::error::ServerError;
 use crate::limits::{OPERATION_ID_SIZE_BYTES_MAX, OPERATION_REASON_SIZE_BYTES_MAX};
 use crate::node::Node;
 
-/// Who asks, why, and under which id.
+/// The origin of an operation.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Asker<'a> {
+    /// The name of the operator.
     pub by: &'a str,
+    /// The reason that the operator gave.
     pub reason: &'a str,
+    /// The operation ID that the caller chose.
     pub id: &'a str,
 }
 
 impl Asker<'_> {
-    /// The next operation, which asks nothing yet.
+    /// Starts an empty draft of the next operation.
+    ///
+    /// # Errors
+    /// When the ID or the reason is too long.
     pub fn draft<'c>(
         self,
         node: &Node,
@@ -40,8 +46,11 @@ impl Asker<'_> {
     }
 }
 
-/// What is written for a draft. Until the cluster stores operations, a journey is paused and stopped by
-/// its control alone.
+/// Builds the documents that store a draft. Until the cluster's stored format supports operations,
+/// only the journey controls are stored.
+///
+/// # Errors
+/// When the draft republishes a retired version.
 pub fn documents_of(
     draft: &OperationDraft<'_>,
     metadata: &MetadataState,
@@ -76,6 +85,7 @@ pub fn documents_of(
     Ok(documents)
 }
 
+/// Builds the document that stores an operation.
 pub fn document_of(operation: &Operation) -> NewDocument {
     control::said(
         DocumentKind::Operations,

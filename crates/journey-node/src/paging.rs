@@ -1,4 +1,4 @@
-//! Pages: sizes with bounds, and tokens that name where the next page begins.
+//! Pagination: page sizes and page tokens.
 
 use journey_types::{CustomerId, CustomerKey, WorkspaceId};
 use prost::Message;
@@ -17,6 +17,7 @@ pub struct Page<T> {
 }
 
 impl<T: Message> Page<T> {
+    /// An empty page for at most `n_max` items.
     pub const fn new(n_max: usize) -> Self {
         Self {
             items: Vec::new(),
@@ -46,18 +47,22 @@ impl<T: Message> Page<T> {
         self.is_full = true;
     }
 
+    /// Whether the page accepts no more items.
     pub const fn is_full(&self) -> bool {
         self.is_full
     }
 
+    /// The number of items until the page reaches its count limit.
     pub const fn n_left(&self) -> usize {
         self.n_max.saturating_sub(self.items.len())
     }
 
+    /// The last item, from which the next page token is built.
     pub fn last(&self) -> Option<&T> {
         self.items.last()
     }
 
+    /// Returns the items in the order in which they were added.
     pub fn into_items(self) -> Vec<T> {
         self.items
     }
@@ -109,7 +114,10 @@ pub fn token_of_customer(customer: &CustomerKey) -> String {
     format!("{}|{workspace}{}", workspace.len(), customer.customer)
 }
 
-/// Reads [`token_of_customer`]; nothing stands for the first.
+/// Parses the output of [`token_of_customer`]. An empty text means the first page.
+///
+/// # Errors
+/// [`ServerError::Invalid`] when the token is malformed.
 pub fn customer_of_token(text: &str) -> Result<Option<CustomerKey>, ServerError> {
     if text.is_empty() {
         return Ok(None);

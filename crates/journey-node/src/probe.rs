@@ -1,5 +1,4 @@
-//! What one partition was asked and said: questions never wait, so that one that is stuck holds
-//! nobody up.
+//! Caches a partition's latest status, so that a stalled partition blocks no reader.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,6 +13,7 @@ use crate::metric_names::PARTITION_METRICS;
 /// The last that was heard of a partition.
 #[derive(Debug, Default)]
 pub struct PartitionProbe {
+    /// The latest measurements of the delivery backlog.
     pub backlog: Backlog,
     is_asked: AtomicBool,
     said: Mutex<Answers>,
@@ -59,6 +59,7 @@ impl PartitionProbe {
         self.said.lock().replica
     }
 
+    /// Records the replica's metrics.
     pub fn set_replica(&self, stats: ReplicaStats) {
         self.said.lock().replica = Some(stats);
     }
@@ -68,6 +69,7 @@ impl PartitionProbe {
         self.said.lock().instances.clone()
     }
 
+    /// Records the instance metrics of each journey.
     pub fn set_instances(&self, instances: BTreeMap<JourneyId, InstanceMetrics>) {
         self.said.lock().instances = instances;
     }
@@ -77,6 +79,7 @@ impl PartitionProbe {
         self.said.lock().oldest_dead_letter
     }
 
+    /// Records the time of the oldest dead letter.
     pub fn set_oldest_dead_letter(&self, since: Option<Timestamp>) {
         self.said.lock().oldest_dead_letter = since;
     }

@@ -20,7 +20,10 @@ use crate::router::scope::RequestScope;
 /// The partition that keeps the records which producers have rejected.
 const KEEPER: PartitionId = PartitionId::new(0);
 
-/// Has every partition that is meant write the watermarks down.
+/// Stores the watermarks in every partition of the scope.
+///
+/// # Errors
+/// When the request is invalid, or a partition rejects it or is unavailable.
 pub async fn advance(
     node: &Node,
     scope: &RequestScope,
@@ -69,8 +72,11 @@ async fn advance_at_once(
     there.map(drop)
 }
 
-/// The producer of that name or, without one, all: each with the lowest watermarks of the
-/// partitions that are meant.
+/// Lists the named producer, or all producers if `name` is empty. Each has the lowest watermarks
+/// among the partitions of the scope.
+///
+/// # Errors
+/// When a leader is unavailable.
 pub async fn list(
     node: &Node,
     scope: &RequestScope,

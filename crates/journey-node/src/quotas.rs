@@ -1,4 +1,4 @@
-//! What each workspace may take: kept in the metadata, and read from there once for each change.
+//! Workspace quotas. They are stored in the metadata, and cached until it changes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,12 +11,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::ServerError;
 
-/// What a workspace may take; `None` where nothing is said. The durable form of a setting's value.
+/// The limits of a workspace, as stored in a setting. `None` means unlimited.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Quota {
+    /// The maximum number of customers.
     pub customers: Option<u64>,
+    /// The maximum size of the customers' data.
     pub size_bytes: Option<u64>,
+    /// The maximum ingest rate on each node.
     pub events_per_second: Option<u64>,
 }
 
@@ -63,7 +66,7 @@ impl ReadQuotas {
 }
 
 impl Quotas {
-    pub fn new(metadata: MetadataHandle) -> Self {
+    pub(crate) fn new(metadata: MetadataHandle) -> Self {
         Self {
             metadata,
             read: ArcSwap::default(),
@@ -128,6 +131,7 @@ impl Quotas {
         self.taken.load().get(workspace).copied()
     }
 
+    /// Records the latest usage of the workspaces that have a quota.
     pub fn note_taken(&self, taken: Usages) {
         self.taken.store(Arc::new(taken));
     }

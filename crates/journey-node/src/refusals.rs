@@ -1,4 +1,4 @@
-//! What refusals mean to whoever sent something: a code, and whether and when it may be sent again.
+//! Maps rejections to reason codes and retry advice.
 
 use std::time::Duration;
 
@@ -99,13 +99,18 @@ pub fn retry_after(refusal: &Refusal) -> Duration {
 /// Why a call to another node failed, for each of the items that were in it.
 #[derive(Debug)]
 pub struct CallFailure {
+    /// The machine-readable reason code.
     pub reason: String,
+    /// The error message.
     pub message: String,
+    /// Whether a retry may succeed.
     pub is_retryable: bool,
+    /// The retry delay that the other node suggested.
     pub retry_after: Option<Duration>,
 }
 
 impl CallFailure {
+    /// Classifies the status of a failed call.
     pub fn of(status: &Status) -> Self {
         let is_retryable = matches!(
             status.code(),

@@ -31,7 +31,10 @@ const MICROS: f64 = 1e6;
 /// Sums of arms by the id of the step and the phase.
 type Sums = BTreeMap<(String, u32), BTreeMap<String, wire::ArmResults>>;
 
-/// The results of a journey in every partition that is meant.
+/// Returns a journey's experiment results, summed over the partitions of the scope.
+///
+/// # Errors
+/// When a leader is unavailable.
 pub async fn answer(
     node: &Node,
     scope: &RequestScope,

@@ -63,6 +63,7 @@ impl<T> Shares<T> {
         share.items.push(item);
     }
 
+    /// The partitions that have items.
     pub fn partitions(&self) -> impl Iterator<Item = PartitionId> {
         self.0.keys().copied()
     }
@@ -130,6 +131,7 @@ impl<R> fmt::Debug for SharesUnderWay<'_, R> {
 }
 
 impl<'a, R> SharesUnderWay<'a, R> {
+    /// Starts a request without shares. Its deadline counts from now.
     pub fn begin() -> Self {
         Self {
             begun: Instant::now(),
@@ -138,6 +140,7 @@ impl<'a, R> SharesUnderWay<'a, R> {
         }
     }
 
+    /// The time at which the request started.
     pub const fn begun(&self) -> Instant {
         self.begun
     }

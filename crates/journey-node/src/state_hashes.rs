@@ -1,5 +1,4 @@
-//! What the replicas of this node say of their whole state, so that somebody outside can hold them
-//! against others.
+//! Hashes the state of this node's replicas, to compare it with other replicas.
 
 use journey_codec::HASH_VERSION;
 use journey_partition::SnapshotSender;
@@ -36,15 +35,21 @@ pub fn state_hashes(partitions: &LocalPartitions) -> Vec<wire::StateHash> {
     hashes
 }
 
-/// Reads everything, and returns the hash of it.
+/// Reads a snapshot on a blocking thread, and returns its state hash.
+///
+/// # Errors
+/// When the snapshot cannot be read.
 pub async fn hash_of(sender: SnapshotSender) -> Result<u128, String> {
     let read = tokio::task::spawn_blocking(|| sender.into_state_hash()).await;
     let hash = read.map_err(|error| error.to_string())?;
     hash.map_err(|error| error.to_string())
 }
 
-/// Waits for a mark with this node's replica: first comes a message without a hash, and the hash once
-/// the state as of the mark is read.
+/// Waits for a mark in this node's replica. The stream returns an empty message at once, and then
+/// the hash of the state at the mark.
+///
+/// # Errors
+/// When the replica is not on this node, or cannot wait for the mark.
 pub fn hash_at_mark(
     partitions: &LocalPartitions,
     request: &wire::HashAtMarkRequest,

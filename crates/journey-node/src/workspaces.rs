@@ -13,7 +13,10 @@ use crate::paging::{Page, page_size, token_parts, token_text};
 use crate::quotas::Quota;
 use crate::router::scope::RequestScope;
 
-/// One page of them, added up over the partitions that are meant.
+/// Returns one page of workspaces, with their usage summed over the partitions of the scope.
+///
+/// # Errors
+/// When the page size or token is invalid, or a leader is unavailable.
 pub async fn list(
     node: &Node,
     scope: &RequestScope,
@@ -86,6 +89,7 @@ pub async fn list(
     })
 }
 
+/// Converts a quota for the API.
 pub const fn quota_to_wire(quota: Quota) -> wire::Quota {
     wire::Quota {
         customers: quota.customers,

@@ -1,4 +1,4 @@
-//! What a caller may do.
+//! The roles and workspaces that a caller is authorized for.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, LazyLock};
@@ -22,7 +22,9 @@ pub struct Grant {
     pub id: String,
     /// The name of its token.
     pub name: String,
+    /// The caller's roles.
     pub roles: BTreeSet<Role>,
+    /// The workspaces that the caller may access.
     pub workspaces: Workspaces,
 }
 
@@ -76,7 +78,10 @@ impl From<BTreeSet<WorkspaceId>> for Workspaces {
 }
 
 impl Workspaces {
-    /// Reads a request's metadata.
+    /// Reads the workspaces from a request's metadata.
+    ///
+    /// # Errors
+    /// When the header is not a list of valid workspace names.
     pub fn of(metadata: &MetadataMap) -> Result<Self, ServerError> {
         let Some(named) = metadata.get(WORKSPACES) else {
             return Ok(Self::All);
@@ -111,7 +116,10 @@ impl Workspaces {
         }
     }
 
-    /// Refuses what lies in another one.
+    /// Checks that the call may access a workspace.
+    ///
+    /// # Errors
+    /// [`ServerError::Forbidden`] when it may not.
     pub fn admit(&self, workspace: &WorkspaceId) -> Result<(), ServerError> {
         match self {
             Self::Only(only) if !only.contains(workspace) => Err(ServerError::Forbidden {

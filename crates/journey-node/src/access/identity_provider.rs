@@ -1,4 +1,4 @@
-//! Callers that an identity provider knows: their tokens are JWTs that it has signed.
+//! Authenticates callers by the JWTs that an identity provider has signed.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -105,7 +105,10 @@ impl IdentityProvider {
         self.lacks_key.notified().await;
     }
 
-    /// What the owner of a token may do.
+    /// Verifies a JWT and returns its owner's permissions.
+    ///
+    /// # Errors
+    /// When the token is invalid or expired, or a required claim names no workspace.
     pub fn grant(&self, token: &str, now: Timestamp) -> Result<Arc<Grant>, ServerError> {
         let digest = Sha256::digest(token.as_bytes()).into();
         let checked = self.checked.lock().get(&digest).cloned();

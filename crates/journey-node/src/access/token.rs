@@ -1,4 +1,4 @@
-//! A token: its text, which only its owner has, and what the cluster keeps of it.
+//! An API token: its secret text, and the record that the cluster stores.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -27,6 +27,7 @@ pub fn split(text: &str) -> Option<(&str, &str)> {
 /// A token that the cluster knows.
 #[derive(Debug, Clone)]
 pub struct Token {
+    /// The public ID, which is part of the token's text.
     pub id: String,
     digest: SecretDigest,
     created_at: Timestamp,
@@ -81,6 +82,7 @@ impl Token {
         self.expires_at.is_some_and(|at| now >= at)
     }
 
+    /// The permissions of the token's owner.
     pub fn grant(&self) -> Arc<Grant> {
         Arc::clone(&self.grant)
     }
@@ -123,6 +125,7 @@ impl Token {
         })
     }
 
+    /// Describes the token for the API, without its secret.
     pub fn to_wire(&self) -> wire::Token {
         wire::Token {
             id: self.id.clone(),

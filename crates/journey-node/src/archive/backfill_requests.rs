@@ -16,8 +16,11 @@ use crate::node::Node;
 /// Aggregates that came with one publish.
 #[derive(Debug, Clone)]
 pub struct BackfillRequest {
+    /// The name of the metadata record.
     pub name: String,
+    /// The revision that added the aggregates.
     pub revision: u64,
+    /// The aggregates to backfill.
     pub aggregates: BTreeSet<AggregateId>,
     done: BTreeSet<u64>,
 }
@@ -39,10 +42,15 @@ impl BackfillRequest {
         })
     }
 
+    /// Whether a partition has finished the backfill.
     pub fn is_done_in(&self, partition: PartitionId) -> bool {
         self.done.contains(&partition.get().into())
     }
 
+    /// Records that a partition has finished. The last partition removes the record.
+    ///
+    /// # Errors
+    /// When the metadata group cannot be read or written.
     pub async fn note_done(
         &self,
         node: &Node,
@@ -75,6 +83,7 @@ fn numbers(text: &str) -> impl Iterator<Item = u64> {
     text.split(' ').filter_map(|number| number.parse().ok())
 }
 
+/// Formats numbers as the name or the value of a record.
 pub fn text(numbers: impl IntoIterator<Item = u64>) -> String {
     let numbers: Vec<String> = numbers.into_iter().map(|it| it.to_string()).collect();
     numbers.join(" ")

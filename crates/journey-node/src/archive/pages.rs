@@ -1,4 +1,4 @@
-//! A stretch of an archive on its way to another replica.
+//! Streams a range of an archive to another replica.
 
 use std::sync::Arc;
 
@@ -46,6 +46,7 @@ fn page_to_wire(page: Page) -> wire::ArchivePage {
     }
 }
 
+/// Converts a page that another replica has sent.
 pub fn page_from_wire(page: wire::ArchivePage) -> Page {
     let position = |index, stamp_ms| JournalPosition {
         lsn: Lsn::new(index),

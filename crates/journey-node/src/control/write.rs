@@ -1,4 +1,4 @@
-//! Writes what an operator says into the metadata group, beside the documents of authors.
+//! Writes operators' instructions to the metadata group.
 
 use std::sync::Arc;
 
@@ -11,9 +11,11 @@ use crate::limits::{CONTROL_ATTEMPTS_MAX, STATUS_POLL_ANSWER_MAX};
 use crate::node::{Node, within};
 use crate::{catalogs, retirement};
 
-/// Writes the documents that `say` makes of what was said so far, none where there is nothing to
-/// say; answers the revision to wait for, and whether anything was written. Publishes that come
-/// between are no reason to refuse it.
+/// Publishes the documents that `say` builds from the current state, and retries after a concurrent
+/// publish. Returns the revision to wait for, and whether anything was written.
+///
+/// # Errors
+/// When `say` fails, an older node cannot read the documents, or the write fails.
 pub async fn write(
     node: &Node,
     say: impl Fn(&MetadataState, &Catalog) -> Result<Vec<NewDocument>, ServerError>,

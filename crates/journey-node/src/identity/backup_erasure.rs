@@ -10,6 +10,10 @@ use crate::limits::PAGE_SIZE_MAX;
 use crate::node::Node;
 use crate::router::scope::RequestScope;
 
+/// Removes all erased customers from the backups in `place`, or in the default location.
+///
+/// # Errors
+/// When a partition cannot be read, or the backups cannot be rewritten.
 pub async fn erase_from_place(node: &Node, place: Option<String>) -> Result<(), Status> {
     if node.must_store(StoredFormat::IDENTITIES).is_err() {
         return Ok(());

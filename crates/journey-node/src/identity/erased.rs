@@ -8,6 +8,10 @@ use journey_proto::v1 as wire;
 use crate::error::{ServerError, internal};
 use crate::limits::PAGE_SIZE_MAX;
 
+/// Returns a partition's erasures. Reads on a blocking thread.
+///
+/// # Errors
+/// When the replica cannot be read.
 pub async fn found_in(handle: PartitionHandle) -> Result<Arc<Erasures>, ServerError> {
     let found = tokio::task::spawn_blocking(move || handle.erasures()).await;
     found.map_err(internal)?.map_err(internal)

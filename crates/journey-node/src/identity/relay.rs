@@ -1,4 +1,4 @@
-//! Any customer from any node: read, asked, or given relay messages.
+//! Reads any customer and delivers relay messages to it, from any node.
 
 use std::sync::Arc;
 
@@ -35,7 +35,10 @@ pub struct Arrival {
     pub answer: Option<RelayMessage>,
 }
 
-/// Looks until customers have done what they were asked.
+/// Polls until `look` returns a value. `what` names the awaited operation in the error.
+///
+/// # Errors
+/// When `look` fails, or `UNAVAILABLE` after a timeout.
 pub async fn until<T, F: Future<Output = Result<Option<T>, Status>>>(
     what: &str,
     look: impl Fn() -> F,
@@ -56,7 +59,10 @@ pub async fn until<T, F: Future<Output = Result<Option<T>, Status>>>(
 }
 
 impl Node {
-    /// A customer as its leader has it, be it merged or erased.
+    /// Reads an identifier's state from its leader, even if it was merged or erased.
+    ///
+    /// # Errors
+    /// When the identifier is unknown, or its leader is unavailable.
     pub async fn identifier(&self, key: &CustomerKey) -> Result<Remembered, Status> {
         let rows = self
             .relay(&RequestScope::default(), &about(key))
@@ -76,7 +82,10 @@ impl Node {
         })
     }
 
-    /// Where the links of an identifier end, once all has arrived that was on its way along them.
+    /// Follows an identifier's merges to the last one, and waits for relay messages in flight.
+    ///
+    /// # Errors
+    /// When an identifier is unknown, a leader is unavailable, or the wait times out.
     pub async fn end_of_links(&self, key: &CustomerKey) -> Result<Remembered, Status> {
         let mut found = self.identifier(key).await?;
         // Ends: every link leads to a stronger identifier.
@@ -87,7 +96,10 @@ impl Node {
         Ok(found)
     }
 
-    /// The person that an identifier names.
+    /// Returns the customer that an identifier resolves to.
+    ///
+    /// # Errors
+    /// As [`Self::end_of_links`], and `NOT_FOUND` when the customer was erased.
     pub async fn person(&self, key: &CustomerKey) -> Result<Remembered, Status> {
         let found = self.end_of_links(key).await?;
         match found.state.is_person() {
@@ -101,7 +113,10 @@ impl Node {
         }
     }
 
-    /// Returns when the relay messages have arrived that a customer has on their way now.
+    /// Waits until a customer's pending relay messages have arrived.
+    ///
+    /// # Errors
+    /// When the customer cannot be read, or the wait times out.
     pub async fn await_relayed(&self, sender: &CustomerState) -> Result<(), Status> {
         let Some(last) = sender.identity.outgoing.back() else {
             return Ok(());
@@ -121,7 +136,10 @@ impl Node {
         .await
     }
 
-    /// Asks something of a customer.
+    /// Sends one request to a customer.
+    ///
+    /// # Errors
+    /// As [`Self::deliver`].
     pub async fn ask(&self, key: &CustomerKey, body: RelayBody) -> Result<(), Status> {
         let message = RelayMessage::request(&key.customer, body);
         self.deliver(key, &[message], BackupMark::default())
@@ -130,6 +148,9 @@ impl Node {
     }
 
     /// Delivers relay messages to a customer, once its partition has passed a backup's mark.
+    ///
+    /// # Errors
+    /// When the first message is rejected, or the leader is unavailable.
     pub async fn deliver(
         &self,
         key: &CustomerKey,

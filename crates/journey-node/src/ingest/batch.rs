@@ -1,5 +1,4 @@
-//! One batch of events: taken apart by partition, each share decided here or sent on to its leader,
-//! put together again.
+//! Splits a batch of events by partition, submits or forwards each share, and collects the results.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -37,7 +36,9 @@ const NOT_MERGED_YET: &str = "not_merged_yet";
 pub enum Routing<'w> {
     /// Each by itself; in order after failures, where that is asked for.
     Single {
+        /// The scope of the request.
         scope: &'w RequestScope,
+        /// Whether a temporary failure also rejects the later events of the same partition.
         in_order: bool,
     },
     /// In the order of a stream.
@@ -79,7 +80,10 @@ impl fmt::Debug for Batch {
 }
 
 impl Batch {
-    /// Checks the events and submits them, by partition, in order. Returns without waiting.
+    /// Validates the events and submits them in order, by partition. Returns without waiting.
+    ///
+    /// # Errors
+    /// When the batch is empty or too large.
     #[tracing::instrument(level = "debug", name = "ingest", skip_all, fields(n_events = events.len()))]
     pub fn submit(
         node: &Arc<Node>,
@@ -132,10 +136,12 @@ impl Batch {
         self.under_way.refused_as_a_whole(self.results.len())
     }
 
+    /// The number of events in the batch.
     pub const fn n_events(&self) -> usize {
         self.results.len()
     }
 
+    /// The time at which the batch was submitted.
     pub const fn begun(&self) -> Instant {
         self.under_way.begun()
     }
@@ -280,7 +286,10 @@ fn is_left_apart(event: &CustomerEvent, catalog: &Catalog) -> bool {
         && (catalog.stored_format < StoredFormat::IDENTITIES || by_rules())
 }
 
-/// An event as it is taken in; else the code and the words of its refusal.
+/// Validates an event, applies its schema and scores its sentiment.
+///
+/// # Errors
+/// Returns the reason code and the message when the event is invalid.
 pub fn checked(
     event: wire::CustomerEvent,
     received_at: Timestamp,

@@ -146,6 +146,7 @@ impl fmt::Debug for StreamLanes {
 }
 
 impl StreamLanes {
+    /// The routing state of a new stream.
     pub fn new(node: Arc<Node>, scope: RequestScope) -> Self {
         Self {
             node,

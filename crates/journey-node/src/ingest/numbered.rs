@@ -1,4 +1,4 @@
-//! Events that their producer numbers: checked as all others, and submitted with their positions.
+//! Validates the events that a producer has numbered, and submits them with their positions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +33,10 @@ struct Sorted {
     there: BTreeMap<Leader, ShareThere>,
 }
 
-/// One result for each event. Without `retry` it is final, or says `PRODUCER_REFUSED`.
+/// Returns one result for each event. A result without `retry` is final, or `PRODUCER_REFUSED`.
+///
+/// # Errors
+/// When the request is invalid, or the cluster's stored format does not support producers.
 pub async fn produce(
     node: &Node,
     scope: &RequestScope,

@@ -1,4 +1,4 @@
-//! Watermarks and what goes with them, in the wire form and back.
+//! Converts producers and watermarks to and from API messages.
 
 use journey_proto::v1 as wire;
 use journey_types::limits::{
@@ -44,6 +44,7 @@ pub(crate) fn watermark_from_wire(watermark: wire::Watermark) -> Watermark {
     }
 }
 
+/// Converts a watermark for the API.
 pub fn watermark_to_wire(watermark: Watermark) -> wire::Watermark {
     wire::Watermark {
         track: watermark.source_partition,

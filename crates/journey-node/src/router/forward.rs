@@ -1,4 +1,4 @@
-//! What a request that came from another node says of itself, and how one is sent.
+//! Finds the leader of a partition and forwards requests to it.
 
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -56,7 +56,10 @@ impl Node {
         }
     }
 
-    /// The same for a request that may have come over another node: then it ends here.
+    /// Like [`Self::target`], but never forwards a request that was already forwarded.
+    ///
+    /// # Errors
+    /// [`ServerError::NotLeader`] when the request can be neither handled nor forwarded.
     pub fn target_for(
         &self,
         scope: &RequestScope,
@@ -70,8 +73,10 @@ impl Node {
         }
     }
 
-    /// Refuses as a whole what another node has sent on and is not led here: so that node learns
-    /// who leads.
+    /// Checks that this node leads all partitions of a forwarded request.
+    ///
+    /// # Errors
+    /// [`ServerError::NotLeader`], from which the forwarding node learns the leader.
     pub fn must_lead(
         &self,
         scope: &RequestScope,
@@ -96,8 +101,10 @@ impl Node {
         }
     }
 
-    /// Calls the leader of a partition, and where it cannot be reached or says that another node
-    /// leads, that one.
+    /// Calls the leader of a partition. Retries at the new leader if leadership has moved.
+    ///
+    /// # Errors
+    /// Returns the status of the last attempt.
     pub async fn forward<R, F>(
         &self,
         partition: PartitionId,
@@ -162,7 +169,10 @@ impl Node {
         named(leader, status)
     }
 
-    /// Calls the node that leads these partitions.
+    /// Calls the leader of these partitions once.
+    ///
+    /// # Errors
+    /// When the leader is unreachable, is replaced, times out or rejects the call.
     pub async fn try_forward<R, F>(
         &self,
         leader: &Leader,

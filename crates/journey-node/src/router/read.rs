@@ -54,9 +54,11 @@ impl Node {
         }
     }
 
-    /// Who answers a read of a partition: its leader, whatever a follower may hold. One that no
-    /// quorum has answered for an election timeout proves first that it still leads: others may by
-    /// then.
+    /// Finds the leader that serves a read. A leader whose lease has expired first confirms its
+    /// leadership with a quorum.
+    ///
+    /// # Errors
+    /// [`ServerError::NotLeader`] when the read can be neither served nor forwarded.
     pub async fn reader_of(
         &self,
         scope: &RequestScope,

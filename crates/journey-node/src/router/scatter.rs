@@ -1,4 +1,4 @@
-//! A request about every partition, divided by who leads them.
+//! Scatter-gather: splits a request for all partitions by leader.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -18,7 +18,9 @@ use crate::routes::{Leader, Target};
 /// The partitions that are meant, by where they are led.
 #[derive(Debug, Default)]
 pub struct Scatter {
+    /// The partitions that this node leads.
     pub here: Vec<PartitionHandle>,
+    /// The other partitions, by leader.
     pub there: BTreeMap<Leader, Vec<PartitionId>>,
     /// What the caller may touch; others are asked for no more.
     pub workspaces: Workspaces,
@@ -51,7 +53,10 @@ impl Node {
 }
 
 impl Scatter {
-    /// Asks every other node at once for what it leads.
+    /// Calls all other leaders concurrently, each for its own partitions.
+    ///
+    /// # Errors
+    /// Returns the first failure.
     pub async fn ask<M, R, F>(
         &self,
         node: &Node,

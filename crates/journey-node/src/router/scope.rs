@@ -37,7 +37,10 @@ pub struct RequestScope {
 }
 
 impl RequestScope {
-    /// Reads a request's metadata.
+    /// Reads the scope from a request's metadata.
+    ///
+    /// # Errors
+    /// When the list of workspaces or partitions is malformed.
     pub fn of(metadata: &MetadataMap) -> Result<Self, ServerError> {
         let workspaces = Workspaces::of(metadata)?;
         let scope = metadata.get(FORWARDED);

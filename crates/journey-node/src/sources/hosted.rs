@@ -11,6 +11,7 @@ pub struct HostedSource {
     pub options: Arc<SourceOptions>,
     /// How it is doing here.
     pub progress: SharedProgress,
+    /// A hash of the options, to detect nodes with different configurations.
     pub digest: String,
 }
 
@@ -36,6 +37,7 @@ impl HostedSources {
         &self.0
     }
 
+    /// Finds a source by name.
     pub fn get(&self, name: &str) -> Option<&HostedSource> {
         self.0.iter().find(|it| it.options.name.as_str() == name)
     }

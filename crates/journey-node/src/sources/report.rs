@@ -1,4 +1,4 @@
-//! What nodes and partitions know of sources, put together.
+//! Combines the status of sources from all nodes and partitions.
 
 use std::collections::BTreeMap;
 
@@ -27,6 +27,7 @@ const TELLING: [SourceState; 5] = [
     SourceState::Standby,
 ];
 
+/// This node's ID, or 0 if it is not known yet.
 pub fn own_id(node: &Node) -> u64 {
     let only = || {
         node.metadata()
@@ -88,7 +89,10 @@ pub async fn of_others(node: &Node, name: &str) -> (Vec<wire::Source>, Vec<Strin
     (sources, gaps)
 }
 
-/// The same of the whole cluster.
+/// Lists the named source, or all sources if `name` is empty, across the cluster.
+///
+/// # Errors
+/// [`ServerError::NotFound`] when the named source is unknown.
 pub async fn of_cluster(node: &Node, name: &str) -> Result<wire::ListSourcesResponse, ServerError> {
     let scope = RequestScope::default();
     let producers = timeout(SOURCE_ANSWER_MAX, producers::list(node, &scope, name));
@@ -116,7 +120,10 @@ pub async fn of_cluster(node: &Node, name: &str) -> Result<wire::ListSourcesResp
     })
 }
 
-/// One source of the cluster, and what could not be asked.
+/// Returns one source, and a message for each node or partition that did not respond.
+///
+/// # Errors
+/// [`ServerError::NotFound`] when the source is unknown.
 pub async fn one(node: &Node, name: &str) -> Result<(wire::Source, Vec<String>), ServerError> {
     let listed = of_cluster(node, name).await?;
     let source = listed.sources.into_iter().find(|it| it.name == name);

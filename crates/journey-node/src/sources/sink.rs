@@ -1,4 +1,4 @@
-//! The cluster as a source sees it: the calls of a producer, without the way over the network.
+//! Connects a source to the cluster through in-process producer calls.
 
 use std::time::Duration;
 
@@ -17,6 +17,7 @@ use crate::producers::convert::{
 use crate::producers::{advance, list};
 use crate::router::scope::RequestScope;
 
+/// Ingests the events of one source, as a producer with the source's name.
 #[derive(Debug)]
 pub struct ClusterSink<'s> {
     node: &'s Node,
@@ -25,6 +26,7 @@ pub struct ClusterSink<'s> {
 }
 
 impl<'s> ClusterSink<'s> {
+    /// A sink for `source` on this node.
     pub fn new(node: &'s Node, source: &'s SourceOptions) -> Self {
         let scope = RequestScope::default();
         Self {

@@ -7,13 +7,18 @@ use journey_types::{CustomerKey, EffectKey, Generation};
 /// One attempt of one effect.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Attempt {
+    /// The customer that emitted the effect.
     pub customer: CustomerKey,
+    /// The customer's generation.
     pub generation: Generation,
+    /// The effect's key within the customer.
     pub effect: EffectKey,
+    /// The number of the attempt.
     pub attempt: u32,
 }
 
 impl Attempt {
+    /// The attempt that a dispatch starts.
     pub fn of(dispatch: &Dispatch) -> Self {
         let OutboxRow {
             generation,

@@ -1,5 +1,4 @@
-//! Outcomes of effects: each recorded in the partition of its customer, here or one hop away, and
-//! answered.
+//! Records the outcomes of effects in their customers' partitions.
 
 use std::collections::BTreeSet;
 
@@ -35,7 +34,10 @@ pub struct Settled {
     pub answered: Vec<Attempt>,
 }
 
-/// Records outcomes, each on the partition of its customer, and answers them in their order.
+/// Records outcomes, and returns the results in the same order.
+///
+/// # Errors
+/// When there are too many outcomes, or a forwarded request did not reach the leader.
 pub async fn settle(
     node: &Node,
     scope: &RequestScope,
@@ -53,7 +55,10 @@ pub async fn settle(
     Ok(settle_each(node, scope, outcomes).await)
 }
 
-/// Refuses a message that holds more outcomes than it may.
+/// Checks the number of outcomes in one message.
+///
+/// # Errors
+/// [`ServerError::Invalid`] above the limit.
 pub fn check_number(outcomes: &[wire::Outcome]) -> Result<(), ServerError> {
     if outcomes.len() > OUTCOMES_PER_MESSAGE_MAX {
         let text = format!(
@@ -153,6 +158,7 @@ async fn settle_there(
     Ok(answered.results)
 }
 
+/// A worker service client for forwarded requests.
 pub fn service(channel: CallChannel) -> WorkerServiceClient<CallChannel> {
     WorkerServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
 }
@@ -282,7 +288,10 @@ fn span_until(node: &Node, at: Timestamp) -> pbjson_types::Duration {
     }
 }
 
-/// The effect that an id of this cluster names.
+/// Parses an effect ID.
+///
+/// # Errors
+/// When the ID is malformed, or does not belong to this cluster.
 pub fn effect_of(node: &Node, text: &str) -> Result<EffectId, String> {
     let effect: EffectId = text
         .parse()
