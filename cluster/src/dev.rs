@@ -31,10 +31,10 @@ use crate::arguments::DevArguments;
 use crate::demo;
 use crate::signals::StopSignals;
 
-/// Pause between two looks at nodes that start.
-const LOOK_INTERVAL: Duration = Duration::from_millis(200);
-/// How long one look may take.
-const LOOK_MAX: Duration = Duration::from_secs(5);
+/// Interval between status polls of starting nodes.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// Timeout of one status poll.
+const POLL_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the nodes may take to be one healthy cluster: a replay of much data included.
 const READY_MAX: Duration = Duration::from_secs(300);
 /// How often it is said what is waited for.
@@ -158,7 +158,7 @@ impl DevCluster {
         let deadline = monotonic_now() + READY_MAX;
         loop {
             let look = async { Client::connect(&address).await?.is_serving().await };
-            if matches!(tokio::time::timeout(LOOK_MAX, look).await, Ok(Ok(true))) {
+            if matches!(tokio::time::timeout(POLL_TIMEOUT, look).await, Ok(Ok(true))) {
                 return Ok(());
             }
             let name = &self.nodes[at].plan.name;
@@ -181,7 +181,7 @@ impl DevCluster {
                 let client = Client::connect(&address).await?;
                 client.get_status(wire::GetStatusRequest::default()).await
             };
-            let waits_for = match tokio::time::timeout(LOOK_MAX, look).await {
+            let waits_for = match tokio::time::timeout(POLL_TIMEOUT, look).await {
                 Ok(Ok(status)) => {
                     let is_healthy = status.health() == ClusterHealth::Healthy;
                     let (n_there, n_wanted) = (status.nodes.len(), self.nodes.len());
@@ -212,7 +212,7 @@ impl DevCluster {
 
     /// Waits a moment; a node that ends meanwhile will not be there.
     async fn pause(&mut self) -> anyhow::Result<()> {
-        let ended = tokio::time::timeout(LOOK_INTERVAL, self.ended.recv()).await;
+        let ended = tokio::time::timeout(POLL_INTERVAL, self.ended.recv()).await;
         let Ok(Some(ended)) = ended else {
             return Ok(());
         };

@@ -1,7 +1,7 @@
 //! The `journeyd` program: assembles and runs a node, the demo, and a local development cluster.
 //!
-//! This crate never makes journey decisions. It connects storage, consensus, partitions and the
-//! server, and owns the clock and the configuration.
+//! This crate never makes journey decisions. It owns the configuration, and connects storage,
+//! consensus, partitions, background jobs and the server.
 //!
 //! ```text
 //!   flags, env, file ──► Config ──► RunningNode { storage ─ consensus ─ partitions ─ gRPC }
@@ -21,7 +21,7 @@ mod log_targets;
 mod logging;
 mod mail_catcher;
 mod metric_names;
-pub mod node;
+mod node;
 mod recent_lines;
 mod recover;
 mod restore;

@@ -8,9 +8,9 @@
 //! ```
 
 mod api;
-pub mod archiving;
+mod archiving;
 mod assembly;
-pub mod connectors;
+mod connectors;
 mod console;
 mod context;
 mod diagnostics;

@@ -9,8 +9,8 @@ use journey_storage::{DataDirectory, StorageError};
 use super::disk::DirectoryProbe;
 use crate::config::Config;
 
-/// The archives of a data directory, as the configuration bounds them.
-pub fn archives(
+/// Opens the archives of a data directory with the configured retention.
+pub(super) fn archives(
     config: &Config,
     data_directory: &DataDirectory,
     n_partitions: u32,

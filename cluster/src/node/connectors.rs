@@ -64,8 +64,8 @@ fn open_one(name: &str, config: &ConnectorConfig) -> Result<Connector, String> {
     })
 }
 
-/// Where the effects of a connector are bound for: its channels, and the calls that name a webhook.
-pub fn destinations(name: &str, config: &ConnectorConfig) -> Result<Vec<Destination>, InvalidId> {
+/// The destinations that a connector serves: its channels and, for a webhook, the calls to it.
+fn destinations(name: &str, config: &ConnectorConfig) -> Result<Vec<Destination>, InvalidId> {
     let mut destinations = Vec::new();
     if takes_calls(config) {
         destinations.push(Destination::Connector(ConnectorId::new(name)?));
@@ -100,8 +100,7 @@ pub(crate) fn surroundings(configs: &ConnectorConfigs) -> Result<Surroundings, N
     })
 }
 
-/// The channels that SMTP connectors serve, by workspace. [`open`] rejects invalid
-/// names.
+/// The channels that SMTP connectors serve, by workspace. [`open`] rejects invalid names.
 pub(crate) fn smtp_channels(configs: &ConnectorConfigs) -> BTreeSet<(WorkspaceId, Channel)> {
     let mut served = BTreeSet::new();
     for config in configs.values() {

@@ -18,7 +18,7 @@ const READ_PAUSE_MIN: Duration = Duration::from_secs(60);
 /// The first pause while there are none.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 
-/// The job. A token with an unknown key makes it read the keys early.
+/// Reloads the keys periodically, and early after a token with an unknown key.
 #[derive(Clone)]
 pub(crate) struct IdentityKeys {
     pub(super) config: JwtConfig,

@@ -139,7 +139,7 @@ impl Drop for Observer {
     }
 }
 
-/// The rounds of looks.
+/// Checks disk space, progress and leaders periodically, and updates the health.
 #[derive(Clone)]
 struct Rounds {
     observed: Arc<ObserverState>,
@@ -152,8 +152,8 @@ struct Rounds {
     n_looks: u64,
 }
 
-/// Every so many looks are thorough: once in two seconds.
-const LOOKS_PER_THOROUGH_ONE: u64 = 4;
+/// Every fourth check is thorough, which is one every two seconds.
+const CHECKS_PER_THOROUGH_CHECK: u64 = 4;
 
 impl Job for Rounds {
     fn spec(&self) -> JobSpec {
@@ -202,7 +202,7 @@ impl Rounds {
     }
 
     fn look_at_progress(&mut self, watched: &ObservedNode) {
-        let is_thorough = self.n_looks.is_multiple_of(LOOKS_PER_THOROUGH_ONE);
+        let is_thorough = self.n_looks.is_multiple_of(CHECKS_PER_THOROUGH_CHECK);
         self.n_looks += 1;
         let mut samples = vec![
             log_sample(&watched.log),

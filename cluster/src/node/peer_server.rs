@@ -13,6 +13,8 @@ use tokio_util::sync::CancellationToken;
 
 /// How long a silent connection is kept before it is probed.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(5);
+/// Delay before the server starts again after an error.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Binds the address where other nodes reach this one.
 pub(crate) fn bind(address: SocketAddr) -> Result<TcpListener, NodeError> {
@@ -24,10 +26,7 @@ pub(crate) fn bind(address: SocketAddr) -> Result<TcpListener, NodeError> {
     bind().map_err(|reason| NodeError::BindPeers { address, reason })
 }
 
-/// Delay before the server starts again after an error.
-const RETRY_DELAY: Duration = Duration::from_secs(1);
-
-/// The server. It belongs on the runtime of consensus, so that other work delays no heartbeat.
+/// Serves the peer port. Run it on the consensus runtime, so that other work delays no heartbeat.
 #[derive(Clone)]
 pub(crate) struct PeerServer {
     pub(crate) own: Arc<LocalMember>,

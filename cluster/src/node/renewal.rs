@@ -1,4 +1,4 @@
-//! Takes new certificates over while the node runs.
+//! Loads renewed certificates while the node runs.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,11 +7,10 @@ use journey_node::job::{Job, JobSpec, Next};
 use journey_transport::NodeTls;
 use tokio_util::sync::CancellationToken;
 
-/// How often the files are read: they are small, and a new certificate is there days before the old
-/// one ends.
-const LOOK_INTERVAL: Duration = Duration::from_secs(60);
+/// Interval between reloads. The files are small, and are renewed days before they expire.
+const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The job. It logs an error in the files once, and keeps the old certificate.
+/// Reloads the certificate files. If they are invalid, it logs once and keeps the old certificate.
 #[derive(Clone)]
 pub(crate) struct CertificateReload {
     pub(super) tls: Arc<NodeTls>,
@@ -21,7 +20,7 @@ pub(crate) struct CertificateReload {
 impl Job for CertificateReload {
     fn spec(&self) -> JobSpec {
         JobSpec {
-            start_delay: LOOK_INTERVAL,
+            start_delay: RELOAD_INTERVAL,
             ..JobSpec::new("certificate-reload")
         }
     }
@@ -44,6 +43,6 @@ impl Job for CertificateReload {
                 self.last_error = Some(error);
             }
         }
-        Next::After(LOOK_INTERVAL)
+        Next::After(RELOAD_INTERVAL)
     }
 }

@@ -15,8 +15,8 @@ use super::context::NodeContext;
 
 /// How long the start waits for all partitions to lead: a long replay after a crash included.
 const LEADERS_WAIT_MAX: Duration = Duration::from_secs(300);
-/// Pause between two looks.
-const LEADER_LOOK_INTERVAL: Duration = Duration::from_millis(5);
+/// Interval between polls for a partition leader.
+const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Opens the partitions, and returns when each that is here alone can decide.
 pub(crate) async fn open_partitions(
@@ -96,7 +96,7 @@ async fn wait_for_leader(
                 reason: refusal.to_string(),
             });
         }
-        tokio::time::sleep(LEADER_LOOK_INTERVAL).await;
+        tokio::time::sleep(LEADER_POLL_INTERVAL).await;
     }
     Ok(())
 }

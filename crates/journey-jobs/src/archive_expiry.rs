@@ -8,10 +8,10 @@ use journey_node::job::{Job, JobSpec, Next, StopStage};
 use journey_node::node::Node;
 use tokio_util::sync::CancellationToken;
 
-/// An archive exceeds its size by at most what comes in so long.
+/// An archive exceeds its size limit by at most the events that arrive in this interval.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The job.
+/// Enforces the retention limits of the archives.
 #[derive(Clone)]
 pub(crate) struct ArchiveExpiry(pub(crate) Arc<Node>);
 

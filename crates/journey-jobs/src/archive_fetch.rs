@@ -22,8 +22,8 @@ use tonic::{Code, Status};
 
 use crate::parts::JobParts;
 
-/// Pause between two looks for gaps.
-const LOOK_INTERVAL: Duration = Duration::from_millis(250);
+/// Interval between checks for gaps.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long readers of an archive wait for a replica that does not answer.
 const PATIENCE: Duration = Duration::from_secs(3);
 /// The same for one that leaves a node which is not down: it may have the only copy, and is erased
@@ -34,7 +34,7 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 /// A page is read in milliseconds.
 const PAGE_WAIT_MAX: Duration = Duration::from_secs(10);
 
-/// The job.
+/// Fills the gaps in this node's archives from other replicas.
 #[derive(Clone)]
 pub(crate) struct Fetcher {
     node: Arc<Node>,
@@ -64,7 +64,7 @@ impl Job for Fetcher {
                 self.fill_gaps(partition, &archive).await;
             }
         }
-        Next::After(LOOK_INTERVAL)
+        Next::After(POLL_INTERVAL)
     }
 }
 

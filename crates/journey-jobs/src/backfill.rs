@@ -25,8 +25,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-/// How soon work is taken up where a leadership came here, or an attempt broke off.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// Interval between checks for pending backfills, such as after a leader change or a failure.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// An archive that cannot be read waits for an operator, and every attempt is an error in the log.
 const UNREADABLE_PAUSE: Duration = Duration::from_secs(60);
 /// Customers of one submission: live events wait behind it.
@@ -79,7 +79,7 @@ impl Job for AggregateBackfill {
                 }
             }
         }
-        Next::After(LOOK_INTERVAL)
+        Next::After(POLL_INTERVAL)
     }
 
     async fn changed(&mut self) {

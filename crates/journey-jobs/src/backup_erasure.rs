@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::limits::BACKUP_ERASURE_INTERVAL;
 
-/// The job.
+/// Applies recent erasures to the stored backups at a fixed interval.
 #[derive(Clone)]
 pub(crate) struct BackupErasure(pub(crate) Arc<Node>);
 

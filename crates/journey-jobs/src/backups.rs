@@ -41,7 +41,7 @@ use self::metrics::BackupMetrics;
 use self::options::BackupOptions;
 use self::place::BackupPlace;
 
-/// What takes backups on a node.
+/// Coordinates the backups that this node takes.
 pub struct Backups {
     config: BackupOptions,
     dialer: Dialer,
@@ -60,6 +60,7 @@ impl fmt::Debug for Backups {
 }
 
 impl Backups {
+    /// Creates the backup coordinator. `dialer` connects to the peer ports of other nodes.
     pub fn new(
         config: BackupOptions,
         dialer: Dialer,
@@ -78,7 +79,7 @@ impl Backups {
         }
     }
 
-    /// What was counted.
+    /// Returns the backup metrics.
     pub const fn metrics(&self) -> &BackupMetrics {
         &self.metrics
     }
@@ -195,7 +196,7 @@ fn partition_ids(n_partitions: u32) -> impl Iterator<Item = PartitionId> {
     (0..n_partitions).map(PartitionId::new)
 }
 
-/// What the services ask.
+/// The [`BackupSource`] that the API and the erasure job call.
 #[derive(Debug, Clone)]
 pub struct SharedBackups(pub Arc<Backups>);
 

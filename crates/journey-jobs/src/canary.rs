@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use self::guards::{Judgement, judge};
-use crate::limits::CANARY_LOOK_INTERVAL;
+use crate::limits::CANARY_CHECK_INTERVAL;
 
 /// Who has asked, where the cluster acts by itself.
 const GUARD: &str = "canary guard";
@@ -32,7 +32,7 @@ impl Job for CanaryGuard {
     fn spec(&self) -> JobSpec {
         JobSpec {
             scope: Scope::Leader,
-            start_delay: CANARY_LOOK_INTERVAL,
+            start_delay: CANARY_CHECK_INTERVAL,
             ..JobSpec::new("canary-guard")
         }
     }
@@ -49,7 +49,7 @@ impl Job for CanaryGuard {
                 }
             }
         }
-        Next::After(CANARY_LOOK_INTERVAL)
+        Next::After(CANARY_CHECK_INTERVAL)
     }
 }
 

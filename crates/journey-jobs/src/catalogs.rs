@@ -10,7 +10,7 @@ use journey_types::CatalogRevision;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// The job.
+/// Keeps this node's catalog at the latest published revision.
 #[derive(Clone)]
 pub(crate) struct CatalogUpdates {
     node: Arc<Node>,

@@ -27,7 +27,7 @@ use tonic::Response;
 use self::following::Following;
 use crate::limits::CHANGES_KEPT_FOR;
 
-/// The job.
+/// Periodically collects evidence from all leaders and updates the alerts.
 #[derive(Clone)]
 pub(crate) struct ChangeDetection {
     node: Arc<Node>,

@@ -1,4 +1,4 @@
-//! What goes on behind the traffic: checkpoints of every replica, purges of every log.
+//! Writes checkpoints of every replica in the background, and purges the Raft logs.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -22,8 +22,8 @@ use crate::parts::JobParts;
 /// Pause between two rounds over all partitions: a customer that changes all the time is written
 /// once a round, not once an event, and a restart replays about this much of the log.
 const ROUND_PAUSE: Duration = Duration::from_secs(5);
-/// How often a pause looks whether memory presses.
-const PRESSURE_LOOK: Duration = Duration::from_millis(100);
+/// Interval between checks for memory pressure during that pause.
+const PRESSURE_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Partitions that are written at a time while memory presses: one writer alone is slower than what
 /// changes them, and whoever proposes waits for it.
@@ -37,12 +37,12 @@ const ROUND_PAUSE_LOW: Duration = Duration::from_secs(1);
 /// While the disk is low a log is purged at this part of its size.
 const LOW_PURGE_DIVISOR: u64 = 8;
 
-/// What the checkpoints of a node tell of their progress.
+/// The progress of a node's checkpoints, for metrics and health checks.
 #[derive(Debug)]
 pub struct CheckpointingActivity {
-    /// Steps done.
+    /// The number of completed steps.
     pub n_steps: AtomicU64,
-    /// Whether one is under way.
+    /// Whether a step is in progress.
     pub is_busy: AtomicBool,
     /// How long rounds took.
     pub round_us: Histogram,
@@ -62,7 +62,7 @@ impl Default for CheckpointingActivity {
 }
 
 impl CheckpointingActivity {
-    /// How old the state is that lies in rows.
+    /// Returns the age of the last complete checkpoint.
     pub fn age(&self) -> Duration {
         monotonic_now().saturating_duration_since(*self.written_at.lock())
     }
@@ -104,7 +104,7 @@ impl Job for Checkpoints {
             (ROUND_PAUSE, 1)
         };
         if !presses(&self.partitions) && self.rested_since.elapsed() < rest {
-            return Next::After(PRESSURE_LOOK);
+            return Next::After(PRESSURE_POLL_INTERVAL);
         }
         if let Err(error) = round(self, self.log_bytes_max / divisor, &self.activity).await {
             tracing::error!(%error, "checkpoint or purge failed");
@@ -204,8 +204,11 @@ fn presses(partitions: &LocalPartitions) -> bool {
     partitions.all().values().any(presses)
 }
 
-/// Writes everything, so that the next start has nothing to replay; several partitions at a time,
-/// since whoever stops a node waits for it.
+/// Writes complete checkpoints, so that the next start has nothing to replay. It writes several
+/// partitions at a time, because the shutdown waits for it.
+///
+/// # Errors
+/// When a checkpoint cannot be written.
 pub fn checkpoint_all(replicas: &[SharedReplica]) -> Result<(), NodeError> {
     let next = AtomicUsize::new(0);
     let write = || {

@@ -1,5 +1,5 @@
-//! Encrypts, behind the traffic, what earlier formats stored in this node's directory, and takes
-//! its customers' ids out of the keys of rows.
+//! Encrypts, in the background, the rows that earlier releases stored in the data directory, and
+//! hashes the customer ids in their keys.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,7 +11,7 @@ use journey_node::work_budget::{WorkBudget, WorkKind};
 use journey_storage::EncryptionPass;
 use tokio_util::sync::CancellationToken;
 
-/// The job, for a data directory that still has unencrypted rows.
+/// Runs an [`EncryptionPass`] until no unencrypted row is left.
 #[derive(Debug, Clone)]
 pub struct Encryption {
     /// The remaining work.

@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::limits::LEARNED_SHARED_EVERY;
 
-/// The job. While a partition is unreachable, the previous models stay in effect.
+/// Aggregates the models. While a partition is unreachable, the previous models stay in effect.
 #[derive(Clone)]
 pub(crate) struct LearnedModels(pub(crate) Arc<Node>);
 

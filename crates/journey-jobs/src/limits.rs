@@ -10,11 +10,11 @@ pub(crate) const SETTLE_BACKOFF: Backoff =
 
 /// Interval between checks of workspace quotas. A workspace that has reached its quota can accept
 /// new customers for this long.
-pub(crate) const QUOTA_LOOK_INTERVAL: Duration = Duration::from_secs(2);
+pub(crate) const QUOTA_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Interval between evaluations of a canary. A longer interval lets a harmful version do more
 /// damage, and each evaluation aggregates over all partitions.
-pub(crate) const CANARY_LOOK_INTERVAL: Duration = Duration::from_secs(1);
+pub(crate) const CANARY_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Minimum number of customers who must enter the new version before a canary stage ends. This many
 /// are enough to detect a version that fails for half of them.
@@ -47,7 +47,7 @@ pub(crate) const LEARNED_SHARED_EVERY: Duration = Duration::from_secs(1);
 
 /// Interval between checks of which sources the other nodes read. After a node fails, its sources
 /// stall for this interval plus the timeout for that node.
-pub(crate) const SOURCE_LOOK_INTERVAL: Duration = Duration::from_secs(1);
+pub(crate) const SOURCE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Total bytes of its archives that a node reads to learn the baseline for anomaly detection:
 /// minutes of work, and tens of millions of events. Older events are not read.

@@ -13,7 +13,7 @@ use journey_types::NodeId;
 /// The inputs of [`crate::spawn_all`].
 #[derive(Debug)]
 pub struct JobParts {
-    /// The node.
+    /// The routing, catalog and metadata that jobs share with the API.
     pub node: Arc<Node>,
     /// The id of this node.
     pub own: NodeId,

@@ -17,7 +17,7 @@ use tonic::Status;
 
 use crate::limits::{RECEIVERS_AT_ONCE, RELAY_POLL_INTERVAL, SENDERS_AT_ONCE};
 
-/// The job. Its only step runs until the node stops.
+/// Runs all relay lanes. Its only step runs until the node stops.
 #[derive(Clone)]
 pub(crate) struct Relay(pub(crate) Arc<Node>);
 

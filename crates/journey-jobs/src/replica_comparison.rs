@@ -35,7 +35,7 @@ const FIRST_AFTER_MAX: Duration = Duration::from_secs(3_600);
 /// How long the others may read: a million customers take seconds.
 const HASH_WAIT_MAX: Duration = Duration::from_secs(600);
 
-/// What was found of the partitions that this node leads.
+/// The comparison results for the partitions that this node leads.
 #[derive(Debug, Default)]
 pub struct Comparisons {
     /// The nodes whose replicas had another state than the leader's.
@@ -69,7 +69,7 @@ impl Comparisons {
     }
 }
 
-/// What compares.
+/// Compares the replicas of the partitions that this node leads, one partition at a time.
 #[derive(Clone)]
 pub(crate) struct ReplicaComparison {
     every: Duration,

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 /// Interval between checks for the compiled catalog, which usually takes milliseconds.
 const CATALOG_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The job.
+/// Scans the partitions that this node leads after each change of the metadata.
 #[derive(Clone)]
 pub(crate) struct VersionRetirement {
     node: Arc<Node>,

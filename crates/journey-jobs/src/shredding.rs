@@ -11,10 +11,11 @@ use journey_node::work_budget::WorkKind;
 use journey_partition::Shredding;
 use tokio_util::sync::CancellationToken;
 
-/// How often replicas are asked; followers have an erasure by then, and need no snapshot for its purge.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// Interval between checks for new erasures. Followers have replicated an erasure by then, so the
+/// purge of the log forces no snapshot.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The job.
+/// Removes erased customers from the files of this node's replicas.
 #[derive(Clone)]
 pub(crate) struct Shredder(pub(crate) Arc<LocalPartitions>);
 
@@ -38,7 +39,7 @@ impl Job for Shredder {
             }
         }
         work.rest().await;
-        Next::After(LOOK_INTERVAL)
+        Next::After(POLL_INTERVAL)
     }
 }
 

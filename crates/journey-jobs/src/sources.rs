@@ -18,7 +18,7 @@ use journey_sources::{State, run};
 use sha2::{Digest as _, Sha256};
 use tokio_util::sync::CancellationToken;
 
-use crate::limits::SOURCE_LOOK_INTERVAL;
+use crate::limits::SOURCE_POLL_INTERVAL;
 
 /// How long a shutdown waits for a source to store its position. Without it, records are read
 /// again and deduplicated.
@@ -48,7 +48,7 @@ impl Job for SourceReader {
             self.read(stop).await;
         }
         self.source().progress.lock().stand_by();
-        Next::After(SOURCE_LOOK_INTERVAL)
+        Next::After(SOURCE_POLL_INTERVAL)
     }
 }
 
@@ -88,7 +88,7 @@ impl SourceReader {
         };
         let releasing = until.run_until_cancelled(async {
             loop {
-                tokio::time::sleep(SOURCE_LOOK_INTERVAL).await;
+                tokio::time::sleep(SOURCE_POLL_INTERVAL).await;
                 if !self.is_assigned().await {
                     break;
                 }

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
-use crate::limits::{CUSTOMERS_COUNTED_AT_ONCE, QUOTA_LOOK_INTERVAL, UNBOUNDED_COUNT_INTERVAL};
+use crate::limits::{CUSTOMERS_COUNTED_AT_ONCE, QUOTA_CHECK_INTERVAL, UNBOUNDED_COUNT_INTERVAL};
 
 /// Counts the customers of the partitions that this node leads, and enforces quotas.
 #[derive(Clone)]
@@ -46,7 +46,7 @@ impl Job for UsageCount {
         }
         if self
             .checked_at
-            .is_none_or(|at| at.elapsed() >= QUOTA_LOOK_INTERVAL)
+            .is_none_or(|at| at.elapsed() >= QUOTA_CHECK_INTERVAL)
         {
             // While a partition has no leader, the previous result stays in effect.
             if let Err(error) = look_at_limited(node).await {
@@ -61,7 +61,7 @@ impl Job for UsageCount {
         Next::After(if has_more {
             Duration::ZERO
         } else {
-            QUOTA_LOOK_INTERVAL
+            QUOTA_CHECK_INTERVAL
         })
     }
 }

@@ -18,8 +18,8 @@ use crate::local_member::LocalMember;
 
 /// Partitions that are transferred at once: their commands wait meanwhile.
 const AT_ONCE_MAX: usize = 2;
-/// Pause between two looks whether the others know who leads.
-const LOOK_PAUSE: Duration = Duration::from_millis(20);
+/// Interval between checks of whether the other nodes know the new leaders.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long they may take to know it; then they learn it from a refusal.
 const KNOWN_MAX: Duration = Duration::from_secs(3);
 
@@ -160,7 +160,7 @@ impl<'a> BulkTransfer<'a> {
                 if !replicas.any(|replica| own.contains(&(replica.group, replica.leader))) {
                     return;
                 }
-                sleep(LOOK_PAUSE).await;
+                sleep(POLL_INTERVAL).await;
             }
         });
         join_all(known).await;

@@ -30,14 +30,13 @@ use crate::parts::MembershipParts;
 
 /// How far a clock may be from the median.
 pub(crate) const SKEW_MAX: Duration = CLOCK_SKEW_MAX;
-/// Pause between two looks at the clocks of others: clocks drift by less than a millisecond in that
-/// time.
-const LOOK_INTERVAL: Duration = Duration::from_secs(5);
-/// The same while there is no median yet, and there could be one.
-const FIRST_LOOK_INTERVAL: Duration = Duration::from_millis(250);
+/// Interval between polls of the other clocks. Clocks drift by less than a millisecond in it.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// The interval until the first median is known.
+const FIRST_POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a start waits for the first median: a stamp by a clock that runs ahead can never be
 /// taken back.
-const FIRST_LOOK_MAX: Duration = Duration::from_secs(1);
+const FIRST_MEDIAN_WAIT_MAX: Duration = Duration::from_secs(1);
 /// An answer that took longer says too little about its clock.
 const ANSWER_WAIT_MAX: Duration = Duration::from_millis(500);
 /// Clocks that it takes, this node's among them, to tell which one is wrong.
@@ -86,7 +85,7 @@ impl Clock for ClusterClock {
 }
 
 impl ClusterClock {
-    /// Over the machine's clock, set so far ahead.
+    /// Creates a clock that runs `ahead_ms` ahead of the system clock. Only tests set an offset.
     pub fn new(ahead_ms: i64) -> Self {
         Self {
             ahead_ms,
@@ -95,7 +94,7 @@ impl ClusterClock {
         }
     }
 
-    /// Goes on behind the last stamp of a former incarnation of the cluster.
+    /// Keeps the clock later than the last timestamp of the cluster's previous incarnation.
     pub fn go_on_behind(&self, former_incarnation: Timestamp) {
         self.former_incarnation.get_or_init(|| former_incarnation);
     }
@@ -138,15 +137,15 @@ impl ClusterClock {
     }
 }
 
-/// What the clocks of a cluster are looked at with.
+/// Polls the clocks of the other nodes and updates the median.
 #[derive(Debug, Clone)]
 pub struct Clocks {
-    pub dialer: Dialer,
-    pub clock: Arc<ClusterClock>,
-    pub metadata: MetadataHandle,
-    pub own: NodeId,
-    /// Hears of the skew, and of nodes that say nothing.
-    pub health: Arc<Health>,
+    dialer: Dialer,
+    clock: Arc<ClusterClock>,
+    metadata: MetadataHandle,
+    own: NodeId,
+    /// Receives the clock skew and the nodes that do not respond.
+    health: Arc<Health>,
 }
 
 impl Job for Clocks {
@@ -158,9 +157,9 @@ impl Job for Clocks {
         let lacks_median = self.look().await;
         self.health.set_clock_skew(self.clock.skew_ms());
         Next::After(if lacks_median {
-            FIRST_LOOK_INTERVAL
+            FIRST_POLL_INTERVAL
         } else {
-            LOOK_INTERVAL
+            POLL_INTERVAL
         })
     }
 }
@@ -183,9 +182,9 @@ impl Clocks {
         let began = monotonic_now();
         while self.others().len() + 1 >= CLOCKS_MIN
             && self.look().await
-            && monotonic_now() - began < FIRST_LOOK_MAX
+            && monotonic_now() - began < FIRST_MEDIAN_WAIT_MAX
         {
-            tokio::time::sleep(FIRST_LOOK_INTERVAL).await;
+            tokio::time::sleep(FIRST_POLL_INTERVAL).await;
         }
     }
 

@@ -15,7 +15,7 @@ use journey_types::NodeId;
 use parking_lot::RwLock;
 use tokio::sync::watch;
 
-/// Answers from memory, and never waits for anybody.
+/// The peer addresses of the other nodes. Lookups are in memory and never wait for the network.
 #[derive(Debug, Default)]
 pub struct NodeDirectory {
     dialer: Dialer,
@@ -38,7 +38,7 @@ struct PeerAddresses {
 const SUPPOSED_MAX: usize = 4;
 
 impl NodeDirectory {
-    /// Of nodes that this one reaches so.
+    /// Creates an empty directory whose nodes are reached through `dialer`.
     pub fn new(dialer: Dialer) -> Self {
         Self {
             dialer,
@@ -46,7 +46,7 @@ impl NodeDirectory {
         }
     }
 
-    /// What opens connections to them.
+    /// Returns the dialer for the peer ports of other nodes.
     pub fn dialer(&self) -> Dialer {
         self.dialer.clone()
     }
@@ -63,11 +63,11 @@ impl NodeDirectory {
         assert_eq!(*set, own, "a node is one member, at one address");
     }
 
-    pub fn own(&self) -> Option<&KnownNode> {
+    pub(crate) fn own(&self) -> Option<&KnownNode> {
         self.own.get()
     }
 
-    /// Answers from that copy of the metadata from now on, too.
+    /// Adds the local copy of the metadata as a source of addresses.
     pub fn follow(&self, metadata: watch::Receiver<Arc<MetadataState>>) {
         if self.metadata.set(metadata).is_err() {
             tracing::debug!("the directory follows the metadata already");

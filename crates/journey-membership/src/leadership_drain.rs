@@ -20,8 +20,8 @@ use crate::leadership_transfer::TRANSFER_GRACE;
 use crate::local_member::LocalMember;
 use crate::parts::MembershipParts;
 
-/// Pause between two looks at what this node leads.
-const LOOK_PAUSE: Duration = Duration::from_millis(50);
+/// Interval between checks of which partitions this node leads.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Pause after a transfer that did not take everything: nobody else may be there.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
@@ -48,7 +48,7 @@ impl Job for LeadershipDrain {
             return Next::OnChange;
         }
         if n_led(own) == 0 {
-            return Next::After(LOOK_PAUSE);
+            return Next::After(POLL_INTERVAL);
         }
         let n_transferred = match BulkTransfer::of(own, &self.partitions) {
             Some(bulk_transfer) => bulk_transfer.run(TransferTargets::Willing).await,
@@ -61,7 +61,7 @@ impl Job for LeadershipDrain {
         Next::After(if n_led(own) > 0 {
             RETRY_PAUSE
         } else {
-            LOOK_PAUSE
+            POLL_INTERVAL
         })
     }
 
@@ -93,7 +93,7 @@ pub(crate) async fn drain_leaders(own: &LocalMember, begins: bool) -> DrainLeade
     if begins {
         let drained = async {
             while n_led(own) > 0 {
-                sleep(LOOK_PAUSE).await;
+                sleep(POLL_INTERVAL).await;
             }
         };
         // What is left then is told, and goes by itself.

@@ -13,26 +13,33 @@ use tokio::sync::watch;
 use crate::cluster_clock::ClusterClock;
 use crate::directory::NodeDirectory;
 
-/// What this node knows of itself, as soon as it knows it.
+/// The state of this node as a member. The `OnceLock` fields are set while the node starts.
 #[derive(Debug)]
 pub struct LocalMember {
-    /// Drawn for its data directory.
+    /// The random key that identifies the data directory.
     pub join_key: JoinKey,
-    /// Whether it is in no cluster, founds none, and asks to be let into one.
+    /// Whether this node is in no cluster yet and is waiting to join one.
     pub waits_to_join: AtomicBool,
+    /// The health of this node.
     pub health: Arc<Health>,
+    /// The peer addresses of the other nodes.
     pub directory: Arc<NodeDirectory>,
+    /// The runtime of all Raft groups on this node.
     pub consensus: Arc<Consensus>,
+    /// The metadata group, once it has started.
     pub metadata: OnceLock<MetadataHandle>,
+    /// The id of this node, once it is a member.
     pub node: OnceLock<NodeId>,
+    /// The partitions of this node, once they can be opened.
     pub partitions: OnceLock<Weak<LocalPartitions>>,
+    /// The clock that timestamps journal entries.
     pub clock: Arc<ClusterClock>,
     /// The newest stored format that this release reads.
     pub newest_format: StoredFormat,
     /// Whether rows are left that an earlier release did not encrypt.
     pub holds_unencrypted: Arc<AtomicBool>,
-    /// Whether it was told to lead nothing: see `leadership_drain.rs`.
+    /// Whether this node is excluded from leadership: see `leadership_drain.rs`.
     pub drains_leaders: watch::Sender<bool>,
-    /// When this process began.
+    /// When this process started.
     pub started: Instant,
 }

@@ -44,7 +44,7 @@ const NEWEST_WAIT: Duration = Duration::from_secs(10);
 /// How long a node tries to found a cluster before it gives up.
 const FOUND_WAIT: Duration = Duration::from_secs(60);
 
-/// What a node comes to its cluster with.
+/// The steps by which a starting node creates, joins or rejoins its cluster.
 pub struct ClusterJoin<'a> {
     /// Runs the jobs that outlive the join.
     pub supervisor: &'a Supervisor,
@@ -54,14 +54,22 @@ pub struct ClusterJoin<'a> {
     pub cluster_id: Option<u64>,
     /// The number of partitions, if this node creates the cluster.
     pub n_partitions: u32,
+    /// The state database.
     pub state: Arc<dyn Engine>,
+    /// The Raft log of all groups.
     pub log: LogStorage,
+    /// This node as a member.
     pub local_member: Arc<LocalMember>,
+    /// The addresses, zone and weight of this node.
     pub place: NodePlace,
+    /// The identity that is stored in the data directory.
     pub own: NodeIdentity,
 }
 
-/// Who this node is: read from its data directory, or drawn and written there.
+/// Reads this node's identity from the state database, or generates and stores a new one.
+///
+/// # Errors
+/// When the identity cannot be read or written.
 pub fn own_identity(state: &Arc<dyn Engine>) -> Result<NodeIdentity, StorageError> {
     if let Some(identity) = NodeIdentity::read(state)? {
         return Ok(identity);
@@ -81,8 +89,11 @@ impl fmt::Debug for ClusterJoin<'_> {
 }
 
 impl ClusterJoin<'_> {
-    /// Takes up what the data directory says of this node and of others. Before any of them is
-    /// answered: who asks hears at once whose node this is.
+    /// Loads the stored membership and peer addresses. Call it before the peer server starts, so
+    /// that its first response already names the cluster.
+    ///
+    /// # Errors
+    /// When the data directory cannot be read, or belongs to a cluster with another id.
     pub fn recall(&self) -> Result<(), NodeError> {
         let Some(member) = self.own.member else {
             return Ok(());
@@ -94,7 +105,10 @@ impl ClusterJoin<'_> {
         Ok(())
     }
 
-    /// How this node comes to the metadata group; asks to join where that is to be done.
+    /// Returns this node's metadata replica and how to start it. A new node with seeds joins first.
+    ///
+    /// # Errors
+    /// When a seed is incompatible or in another cluster, the join is rejected, or storage fails.
     pub async fn enter(&mut self) -> Result<(ReplicaId, GroupStart), NodeError> {
         let seeds = self.seeds.iter().map(String::as_str);
         releases::check(seeds, &self.local_member).await?;
@@ -120,8 +134,11 @@ impl ClusterJoin<'_> {
         self.join_or_found().await
     }
 
-    /// Founds the cluster where this node does, waits until its copy of the metadata knows this
-    /// node, and remembers what it is.
+    /// Creates the cluster if this node is its founder, waits until the metadata lists this node,
+    /// and stores the membership.
+    ///
+    /// # Errors
+    /// When this node is not a member, cannot read the active format, or the metadata group fails.
     pub async fn settle(
         mut self,
         metadata: &MetadataHandle,
@@ -180,7 +197,10 @@ impl ClusterJoin<'_> {
         Ok((identity, member))
     }
 
-    /// Finds the other members, and goes on finding them wherever they come back.
+    /// Loads the addresses of the other members from the log, and starts peer discovery.
+    ///
+    /// # Errors
+    /// When the log cannot be read, or a member runs an incompatible release.
     pub async fn find_others(&self, metadata: &MetadataHandle) -> Result<(), NodeError> {
         let directory = &self.local_member.directory;
         // The log may know better than the rows, though seldom: a node tells others where it is

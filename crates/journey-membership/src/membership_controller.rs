@@ -38,7 +38,7 @@ const LAG_MAX: u64 = 64;
 /// A node that has not answered for so long gets no new replicas.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 
-/// The rounds of one node; they do something only while it leads the metadata group.
+/// Tracks node states and plans placement. It is active on the leader of the metadata group.
 #[derive(Clone)]
 pub(crate) struct MembershipController {
     changes: watch::Receiver<Arc<MetadataState>>,

@@ -9,8 +9,8 @@ use journey_node::local_partitions::{LocalPartition, LocalPartitions, Locals};
 use journey_node::node_error::{Failed, NodeError};
 use tokio_util::sync::CancellationToken;
 
-/// Tells the partition each time its replica begins or ceases to lead; a group of one voter that
-/// stops for good ends the node, visibly, rather than leave a partition that nobody serves.
+/// Notifies the partition whenever its replica gains or loses leadership. If a group with one voter
+/// stops permanently, the node fails, because no other node could serve the partition.
 async fn follow_leadership(
     local: Arc<LocalPartition>,
     partitions: &LocalPartitions,

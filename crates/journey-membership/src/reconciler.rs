@@ -39,7 +39,7 @@ const FAILED_PAUSE: Duration = Duration::from_secs(2);
 /// After the leadership could not be transferred, or was, it stays where it is for so long.
 const TRANSFER_PAUSE: Duration = Duration::from_secs(10);
 
-/// What the reconciler works on.
+/// Makes the replicas and leaderships of this node match the partition table.
 #[derive(Clone)]
 pub(crate) struct Reconciler {
     changes: watch::Receiver<Arc<MetadataState>>,
@@ -255,7 +255,7 @@ impl Reconciler {
     }
 }
 
-/// How a replica comes to its group: only the founder's founds it.
+/// Returns how a replica starts: the first one creates its group, and the others join it.
 pub fn start_of(replica: ReplicaId) -> GroupStart {
     if replica == ReplicaId::FIRST {
         GroupStart::Found

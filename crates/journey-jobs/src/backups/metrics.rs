@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 #[derive(Debug, Default)]
 pub struct BackupMetrics(Mutex<Metrics>);
 
-/// The same at one moment.
+/// A snapshot of [`BackupMetrics`].
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Metrics {
     /// When the last one that succeeded began; `None` before the first.
@@ -17,6 +17,7 @@ pub struct Metrics {
     pub last_duration_ms: u64,
     /// How much it wrote.
     pub last_size_bytes: u64,
+    /// The number of failed backups.
     pub n_failures: u64,
 }
 
@@ -28,10 +29,11 @@ impl BackupMetrics {
         metrics.last_size_bytes = manifest.size_bytes();
     }
 
-    pub fn failed(&self) {
+    pub(super) fn failed(&self) {
         self.0.lock().n_failures += 1;
     }
 
+    /// Returns the current values.
     pub fn now(&self) -> Metrics {
         *self.0.lock()
     }

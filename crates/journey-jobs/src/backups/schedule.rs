@@ -18,12 +18,12 @@ use tokio_util::sync::CancellationToken;
 use super::Backups;
 use super::place::BackupPlace;
 
-/// Pause between two looks whether one is due.
-const LOOK_INTERVAL: Duration = Duration::from_secs(60);
+/// Interval between checks for a due backup.
+const POLL_INTERVAL: Duration = Duration::from_secs(60);
 /// Pause after one that was not taken: what was in the way may be gone.
 const RETRY_PAUSE: Duration = Duration::from_secs(300);
 
-/// The job. A backup that a shutdown interrupts has no manifest, and is ignored.
+/// Takes scheduled backups. A backup that a shutdown interrupts has no manifest, and is ignored.
 #[derive(Clone)]
 pub(crate) struct BackupSchedule(Arc<Backups>);
 
@@ -43,7 +43,7 @@ impl Job for BackupSchedule {
         };
         let n_failures = backups.metrics.now().n_failures;
         let Err(reason) = Box::pin(backups.keep_up(every)).await else {
-            return Next::After(LOOK_INTERVAL.min(every));
+            return Next::After(POLL_INTERVAL.min(every));
         };
         // A backup that had started has already counted its failure.
         if backups.metrics.now().n_failures == n_failures {

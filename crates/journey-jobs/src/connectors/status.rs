@@ -1,4 +1,4 @@
-//! What a connector counts.
+//! The metrics of a connector.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,11 +29,13 @@ pub struct ConnectorStatus {
     pub n_unsettled: u64,
 }
 
-/// Shared by the worker that writes and those who read.
+/// A connector's metrics. Its worker updates them, and clones share them.
 #[derive(Debug, Clone)]
 pub struct SharedStatus(Arc<Mutex<ConnectorStatus>>);
 
 impl SharedStatus {
+    /// Creates the metrics of the named connector, with all counters at zero.
+    #[must_use]
     pub fn new(name: &str) -> Self {
         Self(Arc::new(Mutex::new(ConnectorStatus {
             name: name.to_owned(),
@@ -47,6 +49,8 @@ impl SharedStatus {
         })))
     }
 
+    /// Returns the current values.
+    #[must_use]
     pub fn read(&self) -> ConnectorStatus {
         self.0.lock().clone()
     }

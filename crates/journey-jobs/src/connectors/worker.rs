@@ -23,6 +23,9 @@ use super::status::SharedStatus;
 /// After so long without any sign, credit that lies neither here nor there is taken for lost with a
 /// partition's actor that failed.
 const CREDIT_LOST_AFTER: Duration = Duration::from_secs(60);
+/// How long a shutdown waits for deliveries in flight. The rest are cancelled, and their effects
+/// are dispatched again with the same ids.
+pub(super) const DRAIN_MAX: Duration = Duration::from_secs(2);
 
 /// One connector at work.
 pub(super) struct ConnectorWorker {
@@ -254,7 +257,3 @@ async fn follow(subscription: &mut Option<NodeSubscription>) {
 async fn sleep_until(instant: Instant) {
     tokio::time::sleep_until(instant.into()).await;
 }
-
-/// How long deliveries under way may go on after a stop was asked for; then they are cut, and their
-/// effects come again with the same ids.
-pub(super) const DRAIN_MAX: Duration = Duration::from_secs(2);

@@ -14,7 +14,7 @@ use tonic::Code;
 use super::ASK_INTERVAL;
 use crate::directory::NodeDirectory;
 
-/// What is told, and to whom.
+/// Reports this node's current addresses until the metadata contains them.
 #[derive(Clone)]
 pub(super) struct Announcement {
     pub(super) metadata: MetadataHandle,
