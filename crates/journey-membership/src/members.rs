@@ -125,8 +125,8 @@ impl Members for MemberApi {
         let partition = PartitionId::new(request.partition);
         let changed_since = Some(request.changed_since_ms).filter(|ms| *ms > 0);
         let changed_since = changed_since.map(Timestamp::from_unix_ms);
-        let wanted = (BackupMark::new(request.mark), changed_since);
-        let opened = marked_partition::open(&partitions, partition, wanted);
+        let mark = BackupMark::new(request.mark);
+        let opened = marked_partition::open(&partitions, partition, mark, changed_since);
         let parts = opened.await.map_err(Status::unavailable)?;
         Ok(marked_partition::to_wire(parts))
     }
