@@ -10,15 +10,12 @@ use journey_types::JourneyId;
 
 /// Builds the document that stores a journey's control state.
 pub fn document_of(journey: &JourneyId, control: &JourneyControl) -> NewDocument {
-    said(
-        DocumentKind::Control,
-        journey.to_string(),
-        control.to_document(),
-    )
+    let (source, hash) = control.to_document();
+    said(DocumentKind::Control, journey.to_string(), source, hash)
 }
 
-/// A document that comes from no file of an author.
-pub fn said(kind: DocumentKind, id: String, (source, hash): (String, String)) -> NewDocument {
+/// Builds a document for an operator's instruction, which has no source file.
+pub fn said(kind: DocumentKind, id: String, source: String, hash: String) -> NewDocument {
     NewDocument {
         kind: kind.to_string(),
         id,

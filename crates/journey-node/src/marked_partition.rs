@@ -24,7 +24,8 @@ pub type Chunks = mpsc::Receiver<Result<Bytes, String>>;
 pub async fn open(
     partitions: &LocalPartitions,
     partition: PartitionId,
-    (mark, changed_since): (BackupMark, Option<Timestamp>),
+    mark: BackupMark,
+    changed_since: Option<Timestamp>,
 ) -> Result<Chunks, String> {
     let local = partitions.all().get(&partition).cloned();
     let local = local.ok_or_else(|| format!("partition {partition} is not on this node"))?;

@@ -422,7 +422,7 @@ impl Node {
             let quota = quotas.get(workspace);
             let per_second = quota.and_then(|quota| quota.events_per_second);
             self.rate_limit
-                .admit((workspace, per_second), n_events, now)
+                .admit(workspace, per_second, n_events, now)
                 .map_err(|over| Refusal::WorkspaceRate {
                     per_second: over.per_second,
                     retry_after_ms: u64::try_from(over.retry_after.as_millis()).unwrap_or(u64::MAX),

@@ -87,9 +87,11 @@ pub fn documents_of(
 
 /// Builds the document that stores an operation.
 pub fn document_of(operation: &Operation) -> NewDocument {
+    let (source, hash) = operation.to_document();
     control::said(
         DocumentKind::Operations,
         operation.document_id(),
-        operation.to_document(),
+        source,
+        hash,
     )
 }

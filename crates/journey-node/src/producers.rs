@@ -89,7 +89,7 @@ pub async fn list(
             let own: Vec<wire::Producer> = partition.read_producers(|all| {
                 let meant = all.0.iter();
                 let meant = meant.filter(|(id, _)| name.is_empty() || id.as_str() == name);
-                meant.map(producer_to_wire).collect()
+                meant.map(|(id, it)| producer_to_wire(id, it)).collect()
             });
             own.into_iter().for_each(|it| merge(&mut found, it));
         }

@@ -67,7 +67,8 @@ impl RateLimit {
     /// rates here.
     pub(crate) fn admit(
         &self,
-        (workspace, quota): (&WorkspaceId, Option<u64>),
+        workspace: &WorkspaceId,
+        quota: Option<u64>,
         n_events: usize,
         now: Instant,
     ) -> Result<(), OverRate> {

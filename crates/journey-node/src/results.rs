@@ -28,8 +28,10 @@ const CONTROL: &str = "control";
 /// Millionths, as values are summed.
 const MICROS: f64 = 1e6;
 
-/// Sums of arms by the id of the step and the phase.
-type Sums = BTreeMap<(String, u32), BTreeMap<String, wire::ArmResults>>;
+/// The ID of an experiment's step, and its phase.
+type PhaseKey = (String, u32);
+/// The sums of each arm, by phase.
+type Sums = BTreeMap<PhaseKey, BTreeMap<String, wire::ArmResults>>;
 
 /// Returns a journey's experiment results, summed over the partitions of the scope.
 ///
@@ -131,12 +133,12 @@ fn arranged(mut sums: Sums, plan: &Plan, catalog: &Catalog) -> Vec<wire::Experim
         if let StepKind::Experiment(experiment) = &step.kind {
             let key = (step.id.to_string(), experiment.phase);
             let arms = sums.remove(&key).unwrap_or_default();
-            found.push(of_experiment(key, arms, (experiment, plan)));
+            found.push(of_experiment(key, arms, experiment, plan));
         }
     }
     let over = sums.into_iter().map(|(key, arms)| {
         if key.0 == Canary::EXPERIMENT {
-            return of_canary(key, arms, (plan, catalog));
+            return of_canary(key, arms, plan, catalog);
         }
         let results = if key.0.is_empty() {
             of_holdout(key, arms, plan)
@@ -154,16 +156,18 @@ fn arranged(mut sums: Sums, plan: &Plan, catalog: &Catalog) -> Vec<wire::Experim
 
 /// A goal that only one of the two versions has says nothing of which is better.
 fn of_canary(
-    key: (String, u32),
+    key: PhaseKey,
     arms: BTreeMap<String, wire::ArmResults>,
-    (plan, catalog): (&Plan, &Catalog),
+    plan: &Plan,
+    catalog: &Catalog,
 ) -> wire::ExperimentResults {
     let canary = catalog.canary(&plan.journey);
     let baseline = canary.and_then(|it| catalog.plan(&plan.journey, it.baseline));
     let mut results = results_of(
         key,
         in_order(arms, [Canary::NEW, Canary::CONTROL]),
-        (Canary::CONTROL, plan),
+        Canary::CONTROL,
+        plan,
     );
     results.is_over = canary.is_none_or(|it| it.phase() != results.phase);
     results.comparisons.retain(|it| {
@@ -174,27 +178,28 @@ fn of_canary(
 }
 
 fn of_holdout(
-    key: (String, u32),
+    key: PhaseKey,
     arms: BTreeMap<String, wire::ArmResults>,
     plan: &Plan,
 ) -> wire::ExperimentResults {
     let names = [ArmRef::TREATED, ArmRef::HELD_OUT];
-    results_of(key, in_order(arms, names), (ArmRef::HELD_OUT, plan))
+    results_of(key, in_order(arms, names), ArmRef::HELD_OUT, plan)
 }
 
 fn of_experiment(
-    key: (String, u32),
+    key: PhaseKey,
     arms: BTreeMap<String, wire::ArmResults>,
-    (experiment, plan): (&Experiment, &Plan),
+    experiment: &Experiment,
+    plan: &Plan,
 ) -> wire::ExperimentResults {
     let names = experiment.all_arms().map(|arm| arm.name.as_str());
     let baseline = &experiment.baseline().name;
-    results_of(key, in_order(arms, names), (baseline, plan))
+    results_of(key, in_order(arms, names), baseline, plan)
 }
 
 /// No version says any more in which order its arms were listed.
 fn of_ended_experiment(
-    key: (String, u32),
+    key: PhaseKey,
     arms: BTreeMap<String, wire::ArmResults>,
     plan: &Plan,
 ) -> wire::ExperimentResults {
@@ -206,7 +211,7 @@ fn of_ended_experiment(
         Some(&CONTROL) => CONTROL,
         _ => names.first().copied().unwrap_or_default(),
     };
-    results_of(key, in_order(arms, names.iter().copied()), (baseline, plan))
+    results_of(key, in_order(arms, names.iter().copied()), baseline, plan)
 }
 
 /// Arms in that order, also those that nobody was drawn into.
@@ -225,9 +230,10 @@ fn in_order<'n>(
 }
 
 fn results_of(
-    (step, phase): (String, u32),
+    (step, phase): PhaseKey,
     mut arms: Vec<wire::ArmResults>,
-    (baseline, plan): (&str, &Plan),
+    baseline: &str,
+    plan: &Plan,
 ) -> wire::ExperimentResults {
     let reached = arms.iter().flat_map(|arm| arm.goals.keys().cloned());
     let listed = plan.goals.iter().map(|goal| goal.id.clone());

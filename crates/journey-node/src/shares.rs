@@ -46,12 +46,7 @@ impl<T> Default for Shares<T> {
 
 impl<T> Shares<T> {
     /// Adds the item at that position of the request, with the command that it is here.
-    pub fn add(
-        &mut self,
-        (node, position): (&Node, usize),
-        command: (CustomerKey, Command),
-        item: T,
-    ) {
+    pub fn add(&mut self, node: &Node, position: usize, command: (CustomerKey, Command), item: T) {
         let share = self.0.entry(node.partition_of(&command.0));
         let share = share.or_insert_with(|| Share {
             positions: Vec::new(),
@@ -77,7 +72,8 @@ impl<T> Shares<T> {
     /// Submits what is led here and has the rest sent on by `call`. Returns without waiting.
     pub fn submit<'a, R, F>(
         self,
-        (node, scope): (&Node, &RequestScope),
+        node: &Node,
+        scope: &RequestScope,
         call: impl Fn(PartitionId, Leader, Vec<T>) -> F,
     ) -> SharesUnderWay<'a, R>
     where
@@ -89,7 +85,7 @@ impl<T> Shares<T> {
             let refusal = match node.target_for(scope, partition) {
                 Ok(Target::Here(_)) => {
                     let submitted = node.submit(partition, share.commands, None);
-                    under_way.submitted((partition, share.positions), submitted, None);
+                    under_way.submitted(partition, share.positions, submitted, None);
                     continue;
                 }
                 Ok(Target::There(leader)) => {
@@ -148,7 +144,8 @@ impl<'a, R> SharesUnderWay<'a, R> {
     /// Adds what a partition of this node decides.
     pub(crate) fn submitted(
         &mut self,
-        (partition, positions): (PartitionId, Vec<usize>),
+        partition: PartitionId,
+        positions: Vec<usize>,
         submitted: Submitted,
         guard: Option<ShareGuard>,
     ) {

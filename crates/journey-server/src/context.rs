@@ -49,11 +49,8 @@ pub(crate) async fn set(
     };
     let written = write(node, |_, _| {
         let id = Context::id_of_saying(name, workspace.as_ref());
-        Ok(vec![said(
-            DocumentKind::ContextValue,
-            id,
-            value.to_document(),
-        )])
+        let (source, hash) = value.to_document();
+        Ok(vec![said(DocumentKind::ContextValue, id, source, hash)])
     });
     let (revision, _) = written.await?;
     catalogs::adopt(node, revision).await?;

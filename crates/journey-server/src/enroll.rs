@@ -52,7 +52,7 @@ pub(crate) async fn enroll(
     let shares = sort(node, workspace, &journey, request.customers, &mut results);
     let pass = node.pass(|| shares.partitions().collect()).await;
     node.must_lead(scope, shares.partitions())?;
-    let under_way = shares.submit((node, scope), |partition, leader, customers| {
+    let under_way = shares.submit(node, scope, |partition, leader, customers| {
         let request = wire::EnrollRequest {
             workspace: workspace.clone(),
             journey: text.clone(),
@@ -91,7 +91,7 @@ fn sort(
         match read(workspace, journey, &one) {
             Ok((customer, enrollment)) => {
                 let command = Command::Enroll(Arc::new(enrollment));
-                shares.add((node, position), (customer, command), one);
+                shares.add(node, position, (customer, command), one);
             }
             Err((code, message)) => results[position] = rejected(code, message),
         }

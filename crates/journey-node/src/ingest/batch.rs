@@ -98,7 +98,7 @@ impl Batch {
             return Err(ServerError::invalid("events", text));
         }
         let mut results = vec![wire::EventResult::default(); events.len()];
-        let sorted = sort(node, events, mode, (&mut routing, &mut results));
+        let sorted = sort(node, events, mode, &mut routing, &mut results);
         let mut under_way = SharesUnderWay::begin();
         for (partition, (positions, commands)) in sorted.here {
             let (order, guard) = match &mut routing {
@@ -114,14 +114,14 @@ impl Batch {
             let (partition_id, n_events) = (partition.get(), commands.len());
             tracing::debug!(partition_id, n_events, "events submitted");
             let submitted = node.submit(partition, commands, order);
-            under_way.submitted((partition, positions), submitted, guard);
+            under_way.submitted(partition, positions, submitted, guard);
         }
         for (leader, (positions, forwarded)) in sorted.there {
             let (node_id, n_events) = (leader.node.get(), positions.len());
             tracing::debug!(to = node_id, n_events, "events forwarded");
             let answers = match &mut routing {
                 Routing::Single { in_order, .. } => {
-                    forward(Arc::clone(node), leader, forwarded, (mode, *in_order)).boxed()
+                    forward(Arc::clone(node), leader, forwarded, mode, *in_order).boxed()
                 }
                 Routing::Stream(lanes) => lanes.submitted_there(leader, forwarded, mode),
             };
@@ -158,7 +158,7 @@ impl Batch {
         let is_one_call = under_way.is_one_call(results.len());
         let mut failure = None;
         let answered = |result: &mut wire::EventResult, partition, answer| {
-            answer_event(node, result, (partition, answer));
+            answer_event(node, result, partition, answer);
         };
         let failed = |result: &mut wire::EventResult, status: &Status| {
             *result = failed_as(status);
@@ -178,7 +178,8 @@ impl Batch {
 pub(super) fn answer_event(
     node: &Node,
     result: &mut wire::EventResult,
-    (partition, answer): (PartitionId, Answer),
+    partition: PartitionId,
+    answer: Answer,
 ) {
     let mut leader = None;
     if let Answer::Refused(refusal) = &answer {
@@ -207,7 +208,8 @@ fn sort(
     node: &Node,
     events: Vec<wire::CustomerEvent>,
     mode: IngestMode,
-    (routing, results): (&mut Routing<'_>, &mut [wire::EventResult]),
+    routing: &mut Routing<'_>,
+    results: &mut [wire::EventResult],
 ) -> Sorted {
     let received_at = node.now();
     let catalog = node.catalog();

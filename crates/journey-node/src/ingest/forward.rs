@@ -10,13 +10,13 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::ingest_service_client::IngestServiceClient;
 use journey_transport::CallChannel;
 use journey_types::PartitionId;
-use tokio::time::Instant;
 use tonic::Status;
 use tonic::metadata::MetadataValue;
 
 use super::results::failed_as;
 use crate::limits::{FORWARD_ATTEMPTS_MAX, FORWARD_REPLACED_GRACE, REQUEST_SIZE_BYTES_MAX};
 use crate::node::Node;
+use crate::router::forward::ForwardWait;
 use crate::router::scope::peer_request;
 use crate::routes::Leader;
 
@@ -69,10 +69,11 @@ pub(super) async fn forward(
     node: Arc<Node>,
     leader: Leader,
     forwarded: ForwardedEvents,
-    how: (IngestMode, bool),
+    mode: IngestMode,
+    in_order: bool,
 ) -> Result<Vec<wire::EventResult>, Status> {
     let n_events = forwarded.events.len();
-    let answered = forward_once(&node, &leader, forwarded.clone(), how).await;
+    let answered = forward_once(&node, &leader, forwarded.clone(), mode, in_order).await;
     let (mut results, mut refused) = match answered {
         Ok(results) => (results, None),
         Err(status) => (vec![failed_as(&status); n_events], Some(status)),
@@ -87,7 +88,7 @@ pub(super) async fn forward(
         let sent = again.into_iter().map(|(next, (positions, share))| {
             let node = &node;
             async move {
-                let answered = forward_once(node, &next, share, how).await;
+                let answered = forward_once(node, &next, share, mode, in_order).await;
                 (next, positions, answered)
             }
         });
@@ -119,7 +120,7 @@ fn led_elsewhere(
             "RETRY_IN_ORDER" => instead.get(partition).cloned().flatten(),
             reason => {
                 let hint = || node.routes().at(&result.leader_address);
-                let next = || node.leader_instead(*partition, &asked[position], (reason, hint()));
+                let next = || node.leader_instead(*partition, &asked[position], reason, hint());
                 instead.entry(*partition).or_insert_with(next).clone()
             }
         };
@@ -136,7 +137,8 @@ async fn forward_once(
     node: &Node,
     leader: &Leader,
     forwarded: ForwardedEvents,
-    (mode, in_order): (IngestMode, bool),
+    mode: IngestMode,
+    in_order: bool,
 ) -> Result<Vec<wire::EventResult>, Status> {
     let partitions = forwarded.distinct();
     let request = wire::IngestRequest {
@@ -154,9 +156,9 @@ async fn forward_once(
         let answered = service.ingest(request).await?;
         Ok(answered.into_inner().results)
     };
-    let sent = (Instant::now(), FORWARD_REPLACED_GRACE);
+    let wait = ForwardWait::start(FORWARD_REPLACED_GRACE);
     let answered: Result<_, Status> = node
-        .until_replaced(leader, &partitions, sent, called)
+        .until_replaced(leader, &partitions, wait, called)
         .await?;
     answered.map_err(|status| node.forward_failed(leader, &partitions, status))
 }

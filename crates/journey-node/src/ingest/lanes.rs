@@ -19,7 +19,7 @@ use journey_transport::CallChannel;
 use journey_types::{CustomerKey, NodeId, PartitionId, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
@@ -31,7 +31,7 @@ use crate::convert::event_from_wire;
 use crate::error::ServerError;
 use crate::limits::{FORWARD_ANSWER_MAX, LANE_BATCHES_MAX, LANE_REPLACED_GRACE, LEADERLESS_PAUSE};
 use crate::node::Node;
-use crate::router::forward::no_answer;
+use crate::router::forward::{ForwardWait, no_answer};
 use crate::router::scope::RequestScope;
 use crate::routes::{Leader, RouteTable};
 use crate::shares::ShareGuard;
@@ -249,13 +249,13 @@ impl StreamLanes {
             Ok((answers, lane.closed.clone()))
         });
         let node = Arc::clone(&self.node);
-        let sent_at = (Instant::now(), LANE_REPLACED_GRACE);
+        let wait = ForwardWait::start(LANE_REPLACED_GRACE);
         async move {
             let answered = match sent {
                 Err(error) => Err(Status::from(error)),
                 Ok((answers, closed)) => {
                     let answered = node
-                        .until_replaced(&leader, &partitions, sent_at, answers)
+                        .until_replaced(&leader, &partitions, wait, answers)
                         .await;
                     match answered {
                         Ok(Ok(results)) => Ok(results),
@@ -345,7 +345,7 @@ impl Lane {
             tokio::select! {
                 biased;
                 () = given_up.cancelled() => {}
-                () = run_lane((channel, scope), queue) => {}
+                () = run_lane(channel, scope, queue) => {}
             }
         });
         Self {
@@ -381,7 +381,8 @@ fn ended(leader: &Leader) -> ServerError {
 /// Carries shares there and results back until the client's stream is gone and all is answered, or
 /// the connection is gone: then what is unanswered is dropped, and its outcome is unknown.
 async fn run_lane(
-    (channel, scope): (CallChannel, RequestScope),
+    channel: CallChannel,
+    scope: RequestScope,
     mut shares: mpsc::Receiver<LaneShare>,
 ) {
     let (requests, queue) = mpsc::channel(LANE_BATCHES_MAX);

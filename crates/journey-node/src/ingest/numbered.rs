@@ -62,7 +62,7 @@ pub async fn produce(
     for (partition, (positions, commands, numbers)) in sorted.here {
         let order = SubmissionOrder::numbered(numbers.into());
         let submitted = node.submit(partition, commands, Some(order));
-        under_way.submitted((partition, positions), submitted, None);
+        under_way.submitted(partition, positions, submitted, None);
     }
     drop(pass);
     for (leader, (positions, partitions, events)) in sorted.there {
@@ -83,7 +83,7 @@ pub async fn produce(
     }
     let answered = |result: &mut wire::EventResult, partition, answer: Answer| {
         let may_pass = may_pass(&answer);
-        answer_event(node, result, (partition, answer));
+        answer_event(node, result, partition, answer);
         result.retry = may_pass.unwrap_or(result.retry);
     };
     // What is wrong with a call says nothing of its events.

@@ -63,7 +63,7 @@ pub(crate) fn rejected_to_wire(record: &RejectedRecord) -> wire::SetAsideRecord 
     }
 }
 
-pub(super) fn producer_to_wire((name, producer): (&ProducerId, &Producer)) -> wire::Producer {
+pub(super) fn producer_to_wire(name: &ProducerId, producer: &Producer) -> wire::Producer {
     let watermarks = producer
         .source_partitions
         .iter()

@@ -20,18 +20,18 @@ fn a_workspace_gets_its_rate_and_others_theirs() {
     };
     let limit = RateLimit::new(rates);
     let start = Instant::now();
-    limit.admit((&workspace("small"), None), 60, start).unwrap();
-    limit.admit((&workspace("small"), None), 60, start).unwrap();
+    limit.admit(&workspace("small"), None, 60, start).unwrap();
+    limit.admit(&workspace("small"), None, 60, start).unwrap();
     let over = limit
-        .admit((&workspace("small"), None), 1, start)
+        .admit(&workspace("small"), None, 1, start)
         .unwrap_err();
     assert_eq!(over.per_second, 100);
     assert!(over.retry_after > Duration::from_millis(150), "{over:?}");
-    limit.admit((&workspace("other"), None), 60, start).unwrap();
-    limit.admit((&workspace("big"), None), 900, start).unwrap();
-    limit.admit((&workspace("big"), None), 100, start).unwrap();
+    limit.admit(&workspace("other"), None, 60, start).unwrap();
+    limit.admit(&workspace("big"), None, 900, start).unwrap();
+    limit.admit(&workspace("big"), None, 100, start).unwrap();
     let later = start + over.retry_after + Duration::from_millis(1);
-    limit.admit((&workspace("small"), None), 1, later).unwrap();
+    limit.admit(&workspace("small"), None, 1, later).unwrap();
 }
 
 #[test]
@@ -41,7 +41,7 @@ fn without_a_rate_everything_is_admitted() {
     for _ in 0..10 {
         let now = Instant::now();
         limit
-            .admit((&workspace("any"), None), 1_000_000, now)
+            .admit(&workspace("any"), None, 1_000_000, now)
             .unwrap();
     }
 }
@@ -55,15 +55,13 @@ fn buckets_are_bounded_and_come_free() {
     let start = Instant::now();
     for n in 0..WORKSPACE_BUCKETS_MAX {
         limit
-            .admit((&workspace(&format!("w{n}")), None), 1, start)
+            .admit(&workspace(&format!("w{n}")), None, 1, start)
             .unwrap();
     }
     limit
-        .admit((&workspace("one-more"), None), 1, start)
+        .admit(&workspace("one-more"), None, 1, start)
         .unwrap_err();
     let later = start + Duration::from_secs(2);
-    limit
-        .admit((&workspace("one-more"), None), 1, later)
-        .unwrap();
+    limit.admit(&workspace("one-more"), None, 1, later).unwrap();
     assert_eq!(limit.buckets.lock().len(), 1);
 }

@@ -39,6 +39,22 @@ pub(crate) fn hint_of(status: &Status) -> Option<Leader> {
     Some(Leader { node, address })
 }
 
+/// How long to wait for the response to a forwarded request.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ForwardWait {
+    deadline: Instant,
+    /// The time that is left once another node leads one of the partitions.
+    grace: Duration,
+}
+
+impl ForwardWait {
+    /// The wait for a request that is sent now.
+    pub(crate) fn start(grace: Duration) -> Self {
+        let deadline = Instant::now() + FORWARD_ANSWER_MAX;
+        Self { deadline, grace }
+    }
+}
+
 impl Node {
     /// Where a partition's commands go now.
     pub fn target(&self, partition: PartitionId) -> Target {
@@ -122,7 +138,7 @@ impl Node {
                 answered => return answered,
             };
             let reason = reason_of(&status).unwrap_or_default();
-            match self.leader_instead(partition, &asked, (&reason, hint_of(&status))) {
+            match self.leader_instead(partition, &asked, &reason, hint_of(&status)) {
                 Some(next) => asked = next,
                 None => return Err(status),
             }
@@ -136,7 +152,8 @@ impl Node {
         &self,
         partition: PartitionId,
         asked: &Leader,
-        (reason, hint): (&str, Option<Leader>),
+        reason: &str,
+        hint: Option<Leader>,
     ) -> Option<Leader> {
         match (reason, hint) {
             (NOT_LEADER, Some(hint)) => {
@@ -183,29 +200,28 @@ impl Node {
         F: Future<Output = Result<Response<R>, Status>>,
     {
         let channel = self.channels().of(leader)?;
-        let sent = (Instant::now(), FORWARD_REPLACED_GRACE);
+        let wait = ForwardWait::start(FORWARD_REPLACED_GRACE);
         let called = self
-            .until_replaced(leader, partitions, sent, call(channel))
+            .until_replaced(leader, partitions, wait, call(channel))
             .await?;
         called
             .map(Response::into_inner)
             .map_err(|status| self.forward_failed(leader, partitions, status))
     }
 
-    /// Waits for another node's answer to what was sent then, up to a deadline, or for so long after
-    /// another one leads one of the partitions.
+    /// Waits for another node's response, until a deadline or until its leadership is replaced.
     pub(crate) async fn until_replaced<A>(
         &self,
         leader: &Leader,
         partitions: &BTreeSet<PartitionId>,
-        (sent_at, grace): (Instant, Duration),
+        wait: ForwardWait,
         answer: impl Future<Output = A>,
     ) -> Result<A, Status> {
         tokio::select! {
             biased;
             answered = answer => Ok(answered),
-            () = self.replaced(leader, partitions, grace) => Err(no_answer(leader).into()),
-            () = tokio::time::sleep_until(sent_at + FORWARD_ANSWER_MAX) => Err(no_answer(leader).into()),
+            () = self.replaced(leader, partitions, wait.grace) => Err(no_answer(leader).into()),
+            () = tokio::time::sleep_until(wait.deadline) => Err(no_answer(leader).into()),
         }
     }
 

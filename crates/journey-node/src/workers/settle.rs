@@ -103,7 +103,7 @@ pub async fn settle_each(
             Ok((attempt, command)) => {
                 let customer = attempt.customer.clone();
                 attempts[position] = Some(attempt);
-                shares.add((node, position), (customer, command), outcome);
+                shares.add(node, position, (customer, command), outcome);
             }
             Err(Unusable { cause, reason }) => {
                 refuse(&mut results[position], reason, false);
@@ -111,8 +111,8 @@ pub async fn settle_each(
             }
         }
     }
-    let under_way = shares.submit((node, scope), |partition, leader, outcomes| {
-        settle_there(node, (partition, leader), outcomes)
+    let under_way = shares.submit(node, scope, |partition, leader, outcomes| {
+        settle_there(node, partition, leader, outcomes)
     });
     drop(pass);
     let answered = |result: &mut wire::OutcomeResult, _, answer| {
@@ -142,7 +142,8 @@ pub async fn settle_each(
 
 async fn settle_there(
     node: &Node,
-    (partition, leader): (PartitionId, Leader),
+    partition: PartitionId,
+    leader: Leader,
     outcomes: Vec<wire::Outcome>,
 ) -> Result<Vec<wire::OutcomeResult>, Status> {
     let request = wire::SettleRequest { outcomes };
@@ -222,7 +223,7 @@ impl Node {
         let Some(outcome) = outcome_to_wire(self, customer, &command) else {
             return SettledOne::Refused { retry: false };
         };
-        match settle_there(self, (partition, leader), vec![outcome]).await {
+        match settle_there(self, partition, leader, vec![outcome]).await {
             Ok(mut results) => match results.pop() {
                 Some(result) if result.status() != OutcomeStatus::Rejected => SettledOne::Recorded,
                 Some(result) if !result.retry => SettledOne::Rejected(result.reason),

@@ -231,7 +231,7 @@ async fn do_to(
             }
             Ok(id) => {
                 let command = operation.command(&id);
-                shares.add((node, position), (id.customer, command), text);
+                shares.add(node, position, (id.customer, command), text);
             }
         }
         results.push(result);
@@ -249,7 +249,7 @@ async fn do_to(
     // One partition after the other, a mailbox at a time: what an operator does need not crowd
     // ingest out.
     for share in shares.one_by_one() {
-        let under_way = share.submit((node, scope), send_on);
+        let under_way = share.submit(node, scope, send_on);
         let answered = |result: &mut _, _, answer| put_answer(result, answer);
         under_way
             .finish(node.answer_max(), &mut results, answered, failed)

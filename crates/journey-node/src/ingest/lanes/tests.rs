@@ -3,6 +3,7 @@
 use journey_proto::v1::event_result::Status as EventStatus;
 use journey_proto::v1::ingest_service_server::{IngestService, IngestServiceServer};
 use tokio::net::TcpListener;
+use tokio::time::Instant;
 use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::Endpoint;
