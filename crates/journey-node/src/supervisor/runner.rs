@@ -8,7 +8,7 @@ use journey_proto::v1::job::State;
 use tokio::runtime::Handle;
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
-use tokio_util::sync::CancellationToken;
+use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::Instrument as _;
 
 use crate::job::{Job, JobSpec, Next, Scope};
@@ -63,12 +63,15 @@ pub(super) struct Runner {
     pub(super) control: Arc<JobControl>,
     pub(super) runtime: Handle,
     steps: Box<dyn Fn() -> BoxFuture<'static, ()> + Send + Sync>,
+    /// The last field, so that the job has released its resources before a stop returns.
+    _ended: DropGuard,
 }
 
 impl Runner {
     pub(super) fn new(job: impl Job, control: Arc<JobControl>, runtime: Handle) -> Self {
         let shared = Arc::clone(&control);
         Self {
+            _ended: control.ended.clone().drop_guard(),
             control,
             runtime,
             steps: Box::new(move || Box::pin(run_steps(job.clone(), Arc::clone(&shared)))),
@@ -106,7 +109,6 @@ impl Runner {
 impl Drop for Runner {
     fn drop(&mut self) {
         self.control.set_state(State::Finished);
-        self.control.ended.cancel();
     }
 }
 
