@@ -49,6 +49,8 @@ pub enum Next {
 }
 
 /// The nodes on which a job is active. On other nodes, it is on standby.
+///
+/// The scope is checked before each step. Leaving it interrupts neither a step nor a wait.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Scope {
     /// Every node.

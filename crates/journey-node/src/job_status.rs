@@ -70,7 +70,7 @@ impl JobStatuses {
         self.all().into_iter().map(to_wire).collect()
     }
 
-    pub fn add(&self, name: &str, scope: Scope) {
+    pub(crate) fn add(&self, name: &str, scope: Scope) {
         let status = JobStatus {
             scope,
             state: State::Idle,

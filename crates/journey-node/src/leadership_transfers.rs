@@ -46,8 +46,8 @@ impl LeadershipTransfers {
         }
     }
 
-    /// Changes the routes while nobody holds a pass: who has found a leader for each partition still
-    /// finds it when the commands are sent.
+    /// Changes the routes while no request holds a pass, so that a request's leaders stay the same
+    /// until its commands are sent.
     ///
     /// # Cancel safety
     /// Safe: nothing has changed.

@@ -175,7 +175,7 @@ pub const OPERATION_REASON_SIZE_BYTES_MAX: usize = 1_024;
 pub const IDENTITY_WAIT_MAX: Duration = Duration::from_secs(15);
 
 /// Polling interval during that wait: about the latency of a cross-partition message.
-pub const IDENTITY_LOOK_INTERVAL: Duration = Duration::from_millis(20);
+pub const IDENTITY_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Size of cross-partition messages at which a relay request is closed. The request still has room
 /// for a last message of the maximum size. The rest follow later.

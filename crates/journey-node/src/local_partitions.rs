@@ -2,8 +2,8 @@
 //! else goes on.
 //!
 //! ```text
-//!   open(partition, replica) ─► Replica ─► group ─► PartitionHandle ─┬─► HostedPartitions (API, connectors)
-//!   retire(partition)  ◄── the table names another node              └─► all(): checkpointing, observer, metrics
+//!   open(partition) ─► Replica ─► group ─► PartitionHandle ─┬─► HostedPartitions: API, connectors
+//!   erase(partition) ◄── the table names another node       └─► all(): checkpoints, health
 //! ```
 
 use std::collections::BTreeMap;
@@ -41,9 +41,9 @@ const HOSTED_CUSTOMERS_MAX: usize = 8_192;
 /// Of the memory for customers, one part in so many is for those with work in hand or just done
 /// with it.
 const HOSTED_PART_OF_CUSTOMERS: usize = 16;
-/// Customers read from disk in a second for each core, all partitions together: a read takes about
-/// 10 µs where rows come in order, as in a storm, and more where they do not. After a restart clients,
-/// timers and offers want everybody at once.
+/// Customers read from disk per second and core, across all partitions. A sequential read takes
+/// about 10 µs, and a random read more. After a restart, clients, timers and effects would
+/// otherwise load all customers at once.
 const COLD_LOADS_PER_CORE_SECOND_MAX: u32 = 40_000;
 /// A larger forward jump of the clock holds the timers until an operator accepts it, because a
 /// wrong clock would fire them all at once.

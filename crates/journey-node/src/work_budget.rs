@@ -1,8 +1,8 @@
 //! One budget for the background work of a node.
 //!
-//! After each piece of work, a job rests in proportion to the time that the piece took. Each kind of
-//! work has a share of a core, which its workers divide. When the active shares add up to more than
-//! the limit, all of them shrink by the same factor. The limit is halved while the node is
+//! After each piece of work, a job rests in proportion to the time that the piece took. Each kind
+//! of work has a share of a core, which its workers divide. When the active shares add up to more
+//! than the limit, all of them shrink by the same factor. The limit is halved while the node is
 //! ingesting. Workers never wait for each other, so a long piece delays no other job.
 
 use std::sync::Arc;

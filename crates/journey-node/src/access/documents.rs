@@ -19,8 +19,8 @@ impl Workspaces {
         }
     }
 
-    /// Refuses documents that are for others too, whatever else is wrong with them: what is said of that
-    /// may name what others have.
+    /// Rejects documents that also apply to other workspaces. This check comes first, because other
+    /// diagnostics could reveal those workspaces' contents.
     ///
     /// # Errors
     /// [`ServerError::Forbidden`] with what to write.

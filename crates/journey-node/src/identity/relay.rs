@@ -18,7 +18,7 @@ use super::erased;
 use crate::convert::requested_customer;
 use crate::error::{ServerError, internal};
 use crate::internal_client::InternalClient;
-use crate::limits::{IDENTITY_LOOK_INTERVAL, IDENTITY_WAIT_MAX, RELAY_SIZE_BYTES_AT_ONCE};
+use crate::limits::{IDENTITY_POLL_INTERVAL, IDENTITY_WAIT_MAX, RELAY_SIZE_BYTES_AT_ONCE};
 use crate::node::Node;
 use crate::refusals::rejection_code;
 use crate::router::scope::{RequestScope, peer_request};
@@ -54,7 +54,7 @@ pub async fn until<T, F: Future<Output = Result<Option<T>, Status>>>(
             );
             return Err(ServerError::Unavailable { reason }.into());
         }
-        sleep(IDENTITY_LOOK_INTERVAL).await;
+        sleep(IDENTITY_POLL_INTERVAL).await;
     }
 }
 

@@ -6,8 +6,8 @@ use journey_types::draw;
 
 use super::*;
 
-/// Looks at an experiment after every 100 customers; tells how often a difference was found, and how
-/// often the true one lay outside the bounds at some look.
+/// Evaluates an experiment after every 100 customers. Returns how often a difference was found, and
+/// how often the true difference was outside the bounds in any evaluation.
 fn looked_at_often(rates: [f64; 2], share: f64) -> (f64, f64) {
     const EXPERIMENTS: u32 = 200;
     const CUSTOMERS: u32 = 20_000;
