@@ -119,8 +119,6 @@ impl ReplicaComparison {
             .retain(|partition, _| all.get(partition).is_some_and(|it| it.handle.leads()));
         for local in all.values().filter(|local| local.handle.leads()) {
             let partition_id = local.id().get();
-            // The followers read at the same time, so the rest paces them too.
-            let work = self.partitions.work_budget().begin(WorkKind::Maintenance);
             match self.compare(local).await {
                 Ok(found) => {
                     for (node, _) in found.iter().filter(|(_, differs)| *differs == Some(true)) {
@@ -136,7 +134,6 @@ impl ReplicaComparison {
                     tracing::debug!(partition_id, reason, "replica consistency check skipped");
                 }
             }
-            work.rest().await;
         }
     }
 
@@ -173,7 +170,11 @@ impl ReplicaComparison {
         let own = local
             .handle
             .snapshot_at_mark(BackupMark::new(mark), only_hashed);
-        let own = hash_of(own.await?).await?;
+        let snapshot = own.await?;
+        // The followers read at the same time, so this rest paces them too.
+        let work = self.partitions.work_budget().begin(WorkKind::Maintenance);
+        let own = hash_of(snapshot).await?;
+        work.rest().await;
         let answers = awaiting.into_iter().map(|(node, mut hashes)| async move {
             let hash = timeout(HASH_WAIT_MAX, hashes.message()).await;
             (node, hash)
