@@ -241,3 +241,6 @@ impl RunningNode {
         written.map_err(|error| NodeError::Task(error.to_string()))?
     }
 }
+
+#[cfg(test)]
+mod tests;

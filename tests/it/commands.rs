@@ -675,6 +675,14 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "sre::any_node_tells_of_the_whole_cluster_and_what_is_wrong_with_it",
     ),
     (
+        "journeyctl job list",
+        "jobs::one_controller_is_active_and_another_takes_over_after_a_kill",
+    ),
+    (
+        "ClusterService/ListJobs",
+        "jobs::one_controller_is_active_and_another_takes_over_after_a_kill",
+    ),
+    (
         "journeyd dev",
         "dev::one_command_runs_three_nodes_and_leaves_none_behind",
     ),

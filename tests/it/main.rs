@@ -53,6 +53,7 @@ mod generated_docs;
 mod health;
 mod identities;
 mod ingest;
+mod jobs;
 mod join;
 mod kill;
 mod leadership_drain;

@@ -3,6 +3,7 @@
 mod audit;
 mod changeover;
 mod identity;
+mod internal;
 mod roles;
 mod suppressions;
 mod tenants;
