@@ -161,8 +161,11 @@ async fn round(
                     still_unfinished.push(*local);
                 }
             }
-            if !presses(&targets.partitions) {
-                work.rest().await;
+            tokio::select! {
+                // Memory pressure ends a rest, because proposals wait for the checkpoint.
+                biased;
+                () = await_pressure(&targets.partitions) => {}
+                () = work.rest() => {}
             }
         }
         unfinished = still_unfinished;
@@ -192,6 +195,12 @@ async fn step(local: &Arc<LocalPartition>) -> Result<CheckpointProgress, NodeErr
         return Ok(CheckpointProgress::Idle);
     }
     Ok(step?)
+}
+
+async fn await_pressure(partitions: &LocalPartitions) {
+    while !presses(partitions) {
+        tokio::time::sleep(PRESSURE_POLL_INTERVAL).await;
+    }
 }
 
 /// Whether some partition's customers are to be written without rest. One that is busy is asked the
