@@ -286,3 +286,9 @@ groups:
         annotations:
           summary: "Log lines dropped on {{ $labels.instance }} in the last 15 minutes: {{ $value | humanize }}"
           runbook_url: docs/runbooks.md#loglineslost
+      - alert: JobRestarted
+        expr: increase(journey_job_restarts_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Background job {{ $labels.job_name }} on {{ $labels.instance }} was restarted after a panic"
+          runbook_url: docs/runbooks.md#jobrestarted

@@ -56,6 +56,7 @@ tests:
       - { series: 'journey_runtime_delay_seconds_bucket{job="journeyd",instance="n1",le="0.001"}', values: '0+100x90' }
       - { series: 'journey_runtime_delay_seconds_bucket{job="journeyd",instance="n1",le="+Inf"}', values: '0+100x90' }
       - { series: 'journey_log_lines_lost_total{job="journeyd",instance="n1"}', values: '0x90' }
+      - { series: 'journey_job_restarts_total{job="journeyd",instance="n1",job_name="usage"}', values: '1x90' }
       - { series: 'journey_source_state{job="journeyd",instance="n1",source="orders",state="reading"}', values: '1x90' }
       - { series: 'journey_source_state{job="journeyd",instance="n1",source="orders",state="failing"}', values: '0x90' }
       - { series: 'journey_source_set_aside_total{job="journeyd",instance="n1",source="orders"}', values: '2x90' }
@@ -97,6 +98,7 @@ tests:
       - { alertname: CertificateEnds, eval_time: 85m }
       - { alertname: RuntimeOverloaded, eval_time: 85m }
       - { alertname: LogLinesLost, eval_time: 85m }
+      - { alertname: JobRestarted, eval_time: 85m }
   - name: NodeDown
     interval: 1m
     input_series:
@@ -610,3 +612,16 @@ tests:
             exp_annotations:
               summary: "Log lines dropped on n1 in the last 15 minutes: 40"
               runbook_url: docs/runbooks.md#loglineslost
+  - name: JobRestarted
+    interval: 1m
+    input_series:
+      - { series: 'journey_job_restarts_total{job="journeyd",instance="n1",job_name="usage"}', values: '0 0 1x9' }
+      - { series: 'journey_job_restarts_total{job="journeyd",instance="n1",job_name="relay"}', values: '0x11' }
+    alert_rule_test:
+      - alertname: JobRestarted
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { instance: n1, job: journeyd, job_name: usage, severity: warning }
+            exp_annotations:
+              summary: "Background job usage on n1 was restarted after a panic"
+              runbook_url: docs/runbooks.md#jobrestarted
