@@ -29,8 +29,9 @@ use tonic::Status;
 
 pub(crate) use self::journey_status::{instruction_to_wire, journey_status};
 pub(crate) use self::retry::retry;
+use crate::journeys::lookup::published_id;
 use crate::limits::UNANSWERED_LOOK_PAUSE;
-use crate::operations::make_room;
+use crate::operations::retention::make_room;
 
 /// Asks something of a whole journey, as an operation unless it is so already; returns when it is
 /// in effect.
@@ -45,7 +46,7 @@ pub(crate) async fn instruct(
     verb: Verb,
     asker: Asker<'_>,
 ) -> Result<wire::ControlJourneyResponse, Status> {
-    let id = published(&node.catalog_for(workspaces), journey)?;
+    let id = published_id(&node.catalog_for(workspaces), journey)?;
     make_room(node).await?;
     let operation = AtomicU32::new(0);
     let written = write(node, |metadata, catalog| {
@@ -99,16 +100,6 @@ pub(crate) async fn after_dispatches(
         }
         tokio::time::sleep(UNANSWERED_LOOK_PAUSE).await;
     }
-}
-
-/// The id of a journey among the published ones that the caller may know of.
-pub(crate) fn published(catalog: &Catalog, journey: &str) -> Result<JourneyId, ServerError> {
-    let id = JourneyId::new(journey).ok();
-    let id = id.filter(|id| catalog.newest_plan(id).is_some());
-    id.ok_or_else(|| ServerError::NoJourney {
-        name: journey.to_owned(),
-        near: catalog.nearest_journey(journey).map(str::to_owned),
-    })
 }
 
 /// What has every customer visited for what new versions of journeys ask of them. A segment has

@@ -1,5 +1,7 @@
 //! Checks, publishes and lists documents, adds up what the partitions count, and enrolls customers.
 
+pub(crate) mod client;
+pub(crate) mod lookup;
 pub(crate) mod publish;
 mod published;
 
@@ -8,21 +10,17 @@ use std::sync::Arc;
 
 use journey_model::{Verb, check_within};
 use journey_node::access::grant::Workspaces;
-use journey_node::error::ServerError;
-use journey_node::limits::FORWARD_ANSWER_SIZE_BYTES_MAX;
 use journey_node::node::Node;
 use journey_node::operations::Asker;
 use journey_node::router::scope::RequestScope;
 use journey_node::{catalogs, results, retirement};
 use journey_proto::v1 as wire;
-use journey_proto::v1::journey_service_client::JourneyServiceClient;
 use journey_proto::v1::journey_service_server::JourneyService;
-use journey_transport::CallChannel;
 use journey_types::StoredFormat;
 use tonic::{Request, Response, Status};
 
-use self::publish::checked;
-pub(crate) use self::publish::{publish, refuse_canaries, sources_of};
+use self::lookup::published_id;
+use self::publish::{checked, publish, refuse_canaries, sources_of};
 use crate::access::caller_of;
 use crate::audit::audit;
 use crate::check_findings::{diagnostics_to_wire, refuse_errors};
@@ -210,7 +208,7 @@ impl JourneyService for JourneyApi {
     ) -> Result<Response<wire::GetJourneyResultsResponse>, Status> {
         let scope = RequestScope::of(request.metadata())?;
         let catalog = self.node.catalog_for(&scope.workspaces);
-        let id = control::published(&catalog, &request.into_inner().id)?;
+        let id = published_id(&catalog, &request.into_inner().id)?;
         let read = self
             .node
             .read(&scope, || results::answer(&self.node, &scope, &id));
@@ -259,7 +257,7 @@ impl JourneyService for JourneyApi {
     ) -> Result<Response<wire::JourneyControl>, Status> {
         let scope = RequestScope::of(request.metadata())?;
         let catalog = self.node.catalog_for(&scope.workspaces);
-        let id = control::published(&catalog, &request.into_inner().id)?;
+        let id = published_id(&catalog, &request.into_inner().id)?;
         let read = self
             .node
             .read(&scope, || control::journey_status(&self.node, &scope, &id));
@@ -320,17 +318,5 @@ impl JourneyService for JourneyApi {
         let scope = RequestScope::of(request.metadata())?;
         let page = control::retry(&self.node, &scope, request.into_inner()).await?;
         Ok(Response::new(page))
-    }
-}
-
-pub(crate) fn service(channel: CallChannel) -> JourneyServiceClient<CallChannel> {
-    JourneyServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_SIZE_BYTES_MAX)
-}
-
-pub(crate) fn no_journey(name: &str) -> ServerError {
-    ServerError::NotFound {
-        kind: "journey",
-        name: name.to_owned(),
-        hint: "`journeyctl journey list` shows what is published",
     }
 }

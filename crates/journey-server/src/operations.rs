@@ -9,6 +9,7 @@ mod directives;
 mod edit;
 mod list;
 mod preview;
+pub(crate) mod retention;
 mod start;
 
 use std::sync::Arc;
@@ -20,7 +21,6 @@ use journey_proto::v1::operation_service_server::OperationService;
 use journey_types::StoredFormat;
 use tonic::{Request, Response, Status};
 
-pub(crate) use self::start::make_room;
 use crate::access::caller_of;
 use crate::audit::audit;
 

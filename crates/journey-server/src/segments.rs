@@ -10,7 +10,7 @@ use journey_types::{ConditionId, SegmentId};
 use journey_wire::timestamp_to_wire;
 use tonic::Status;
 
-use crate::journeys::service;
+use crate::journeys::client::service;
 
 /// One page of them, added up over the partitions that are meant.
 pub(crate) async fn list(

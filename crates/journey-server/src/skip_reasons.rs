@@ -11,7 +11,7 @@ use journey_proto::v1 as wire;
 use tonic::Status;
 
 use crate::counts::{merge_skip_reasons, skip_reasons_to_wire};
-use crate::journeys::service;
+use crate::journeys::client::service;
 use crate::limits::{SKIP_REASONS_PER_FORWARD_MAX, SKIP_REASONS_SHOWN_MAX};
 
 /// By journey.

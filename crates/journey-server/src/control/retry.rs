@@ -16,8 +16,8 @@ use journey_types::{CustomerKey, PartitionId, StepId};
 use tokio::time::Instant;
 use tonic::Status;
 
-use super::published;
 use crate::counts::sum_here;
+use crate::journeys::lookup::published_id;
 use crate::limits::RETRY_PAGE_MAX;
 use crate::scan::next_batch;
 
@@ -86,7 +86,7 @@ fn parked_instances(
     catalog: &Catalog,
     request: &wire::RetryJourneyRequest,
 ) -> Result<ParkedInstances, ServerError> {
-    let journey = published(catalog, &request.id)?;
+    let journey = published_id(catalog, &request.id)?;
     let step = (!request.step.is_empty()).then(|| StepId::new(&request.step));
     let step = step.transpose();
     let step = step.map_err(|error| ServerError::invalid("step", error.to_string()))?;

@@ -21,7 +21,7 @@ use journey_types::{JourneyId, Timestamp};
 use journey_wire::timestamp_to_wire;
 
 use super::timeline;
-use crate::journeys::no_journey;
+use crate::journeys::lookup::no_journey;
 
 /// Everything that explaining looks at.
 struct Explained<'a> {

@@ -10,8 +10,8 @@ use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_types::{JourneyId, StepId};
 
-use crate::control;
 use crate::counts::sum_here;
+use crate::journeys::lookup::published_id;
 
 /// Where customers can be.
 pub(super) struct Place {
@@ -61,7 +61,7 @@ pub(super) fn place_of(
         let text = "requires a journey: set `journey` to the journey that has this step";
         return Err(ServerError::invalid("step", text));
     }
-    let journey = control::published(catalog, journey)?;
+    let journey = published_id(catalog, journey)?;
     if step.is_empty() {
         return Ok(Some(Place {
             journey,

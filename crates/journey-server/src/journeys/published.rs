@@ -13,7 +13,8 @@ use journey_types::{DefinitionVersion, JourneyId, Timestamp};
 use journey_wire::timestamp_to_wire;
 use tonic::{Code, Response, Status};
 
-use super::{no_journey, service};
+use super::client::service;
+use super::lookup::no_journey;
 use crate::control::instruction_to_wire;
 use crate::counts::{
     add_entries_of, counts_to_wire, goal_values_here, merge_counts, sum_here, total_statuses,

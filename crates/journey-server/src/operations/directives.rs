@@ -14,7 +14,7 @@ use journey_types::{JourneyId, StepId};
 use journey_wire::directive_from_wire;
 
 use super::list::theirs;
-use crate::control;
+use crate::journeys::lookup::published_id;
 
 /// Adds what a caller asks of the journeys that they may know of.
 pub(super) fn add_directives(
@@ -97,7 +97,7 @@ fn refuse_misplaced(text: &DirectiveText, n_directives: usize) -> Result<(), Ser
 }
 
 fn directive_of(catalog: &Catalog, text: DirectiveText) -> Result<Directive, ServerError> {
-    let (journey, verb) = (control::published(catalog, &text.journey)?, text.verb);
+    let (journey, verb) = (published_id(catalog, &text.journey)?, text.verb);
     let newest = catalog.newest_plan(&journey);
     if matches!(verb, Verb::Launch { .. })
         && newest.is_some_and(|it| it.api_entries().next().is_none())

@@ -23,10 +23,10 @@ use sha2::{Digest as _, Sha256};
 use tonic::{Request, Status};
 
 use super::preview;
-use super::start::make_room;
+use super::retention::make_room;
 use crate::approval;
 use crate::check_findings::refuse_errors;
-use crate::journeys::{publish, refuse_canaries, sources_of};
+use crate::journeys::publish::{publish, refuse_canaries, sources_of};
 use crate::limits::CANARY_BAKE_DEFAULT;
 
 /// Sound files on top of what is live.

@@ -2,18 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use journey_customer::OperationCounts;
 use journey_model::{Catalog, DocumentKind, Operation};
 use journey_node::access::grant::Workspaces;
 use journey_node::error::ServerError;
+use journey_node::limits::STATUS_POLL_ANSWER_MAX;
 use journey_node::node::Node;
 use journey_node::router::scope::RequestScope;
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::operation_service_client::OperationServiceClient;
+use journey_types::JourneyId;
 use journey_wire::{add_effect, directive_to_wire, timestamp_to_wire};
 use tonic::Status;
-
-use super::preview::add_counts;
 
 /// The one of that number, or for 0 all of them, in the partitions that are meant.
 pub(super) async fn list(
@@ -63,6 +64,16 @@ pub(super) async fn list(
         listed.iter_mut().for_each(|it| it.customers_left = 0);
     }
     Ok(listed)
+}
+
+/// Returns the progress of an operation, or `None` if a partition does not respond in time.
+pub(super) async fn progress(node: &Node, number: u32) -> Option<wire::Operation> {
+    let listed = tokio::time::timeout(
+        STATUS_POLL_ANSWER_MAX,
+        list(node, &RequestScope::default(), number),
+    )
+    .await;
+    listed.ok()?.ok()?.pop()
 }
 
 /// An operation all of whose journeys the caller may know of.
@@ -123,4 +134,29 @@ fn effect_in(partitions: &[PartitionHandle], operation: &Operation) -> wire::Ope
         }
     }
     effect
+}
+
+/// Adds one journey's counts to the effect.
+pub(super) fn add_counts(
+    effect: &mut wire::OperationEffect,
+    journey: &JourneyId,
+    counts: &OperationCounts,
+) {
+    let changes = counts
+        .instances
+        .iter()
+        .map(|((step, change), n)| wire::ChangedInstances {
+            journey: journey.to_string(),
+            step: step.to_string(),
+            change: change.word().to_owned(),
+            instances: *n,
+        });
+    add_effect(
+        effect,
+        wire::OperationEffect {
+            people: counts.people,
+            changes: changes.collect(),
+            ..Default::default()
+        },
+    );
 }

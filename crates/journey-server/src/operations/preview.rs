@@ -22,6 +22,7 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use super::directives::add_directives;
+use super::list::add_counts;
 use crate::enroll;
 use crate::limits::{ENROLLMENTS_PER_CALL_MAX, RETRY_PAGE_MAX};
 use crate::scan::next_batch;
@@ -235,29 +236,4 @@ impl<'t> Trial<'t> {
         }
         effect
     }
-}
-
-/// Adds what was counted in one journey.
-pub(super) fn add_counts(
-    effect: &mut wire::OperationEffect,
-    journey: &JourneyId,
-    counts: &OperationCounts,
-) {
-    let changes = counts
-        .instances
-        .iter()
-        .map(|((step, change), n)| wire::ChangedInstances {
-            journey: journey.to_string(),
-            step: step.to_string(),
-            change: change.word().to_owned(),
-            instances: *n,
-        });
-    add_effect(
-        effect,
-        wire::OperationEffect {
-            people: counts.people,
-            changes: changes.collect(),
-            ..Default::default()
-        },
-    );
 }

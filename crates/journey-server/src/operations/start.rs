@@ -4,13 +4,11 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use journey_model::limits::OPERATIONS_KEPT_MAX;
 use journey_model::{Instruction, Operation, Verb};
 use journey_node::access::grant::Workspaces;
 use journey_node::catalogs;
 use journey_node::control::write;
 use journey_node::error::ServerError;
-use journey_node::limits::STATUS_POLL_ANSWER_MAX;
 use journey_node::node::Node;
 use journey_node::operations::{Asker, document_of, documents_of};
 use journey_node::router::scope::RequestScope;
@@ -20,7 +18,8 @@ use tokio::time::Instant;
 use tonic::Status;
 
 use super::directives::add_directives;
-use super::list::{list, theirs};
+use super::list::{progress, theirs};
+use super::retention::make_room;
 use crate::control;
 
 /// Begins an operation, unless one of its id is there.
@@ -126,32 +125,4 @@ pub(super) async fn cancel(
         })])
     });
     catalogs::adopt(node, written.await?.0).await.map(drop)
-}
-
-/// Refuses one more where that would let one be forgotten which not everybody has followed. A partition
-/// that cannot be asked keeps nobody from pausing a journey.
-pub(crate) async fn make_room(node: &Node) -> Result<(), ServerError> {
-    let catalog = node.catalog();
-    let is_full = catalog.operations.len() >= OPERATIONS_KEPT_MAX as usize;
-    let Some(oldest) = catalog.operations.keys().next().filter(|_| is_full) else {
-        return Ok(());
-    };
-    let listed = progress(node, *oldest).await;
-    if listed.is_none_or(|it| it.partitions_behind == 0 || it.cancelled_at.is_some()) {
-        return Ok(());
-    }
-    let reason = format!(
-        "operation {oldest} is still running, and only {OPERATIONS_KEPT_MAX} operations are retained: wait for it with `journeyctl op wait {oldest}`"
-    );
-    Err(ServerError::Precondition { reason })
-}
-
-/// How far an operation has come; `None` where some partition does not say so in time.
-async fn progress(node: &Node, number: u32) -> Option<wire::Operation> {
-    let listed = tokio::time::timeout(
-        STATUS_POLL_ANSWER_MAX,
-        list(node, &RequestScope::default(), number),
-    )
-    .await;
-    listed.ok()?.ok()?.pop()
 }
