@@ -1,18 +1,18 @@
-//! Who calls, and what they may do.
+//! Authenticates and authorizes each call.
 //!
 //! ```text
-//!   authorization: Bearer … ─► Access::caller ─► Grant ─► is this call theirs? ─► the service
+//!   authorization: Bearer … ─► Access::caller ─► Grant ─► is the call allowed? ─► the service
 //!                                                           └ no: UNAUTHENTICATED, PERMISSION_DENIED
 //! ```
 //!
-//! Which role may make which call stands in [`calls`], and nowhere else. Where a grant is for some
-//! workspaces only, the services hear of it by [`Workspaces`].
+//! [`calls()`] is the only list of the roles that each call requires. If a grant is limited to some
+//! workspaces, the services receive them as [`journey_node::access::grant::Workspaces`].
 
 mod api;
-pub(crate) mod calls;
+mod calls;
 mod layer;
 mod revocable;
 
-pub use self::api::AccessApi;
+pub(crate) use self::api::AccessApi;
 pub use self::calls::{Call, Reach, calls};
 pub(crate) use self::layer::{Authorize, caller_of, shown_token};

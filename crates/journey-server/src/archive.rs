@@ -24,7 +24,7 @@ use tonic::{Request, Response, Status};
 
 pub(crate) use self::backfill_requests::{backfill_notes, request_backfills};
 
-/// The gRPC service.
+/// Implements `ArchiveService`.
 #[derive(Debug, Clone)]
 pub(crate) struct ArchiveApi(pub(crate) Arc<Node>);
 

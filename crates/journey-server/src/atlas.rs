@@ -24,16 +24,14 @@ use tonic::{Request, Response, Status};
 use self::estate::Estate;
 use self::relations::Relations;
 
-/// The gRPC service.
+/// Implements `AtlasService`.
 #[derive(Debug, Clone)]
-pub struct AtlasApi {
+pub(crate) struct AtlasApi {
     node: Arc<Node>,
 }
 
 impl AtlasApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 }

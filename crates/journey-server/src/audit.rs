@@ -1,4 +1,4 @@
-//! Records who asks for a change before it is made, and tells of it.
+//! The audit log: records who requests each change before it is made, and lists the entries.
 
 pub(crate) mod subjects;
 
@@ -21,8 +21,8 @@ use crate::limits::AUDIT_ENTRIES_PER_PAGE;
 
 use self::subjects::Audited;
 
-/// Records that the caller asks for this change; without that it is not made. What another node
-/// sends on was recorded there.
+/// Records a requested change in the audit log. The caller must not make the change if this fails.
+/// A forwarded request is skipped, because the first node has recorded it.
 pub(crate) async fn audit<M: Audited>(
     node: &Node,
     call: &str,
@@ -36,7 +36,7 @@ pub(crate) async fn audit<M: Audited>(
     if is_of_node && RequestScope::of(request.metadata())?.is_forwarded {
         return Ok(());
     }
-    // Nodes of an earlier release could not read it; nor is it needed for the way back to them.
+    // Nodes of an earlier release cannot read audit entries.
     if node.metadata().current().stored_format() < StoredFormat::CALLERS {
         return Ok(());
     }
@@ -49,16 +49,14 @@ pub(crate) async fn audit<M: Audited>(
     node.record(note).await
 }
 
-/// The gRPC service.
+/// Implements `AuditService`.
 #[derive(Debug, Clone)]
-pub struct AuditApi {
+pub(crate) struct AuditApi {
     node: Arc<Node>,
 }
 
 impl AuditApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 }

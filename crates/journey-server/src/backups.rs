@@ -12,16 +12,14 @@ use tonic::{Request, Response, Status};
 use crate::audit::audit;
 use crate::limits::BACKUP_PROGRESS_MAX;
 
-/// The gRPC service.
+/// Implements `BackupService`.
 #[derive(Debug, Clone)]
-pub struct BackupApi {
+pub(crate) struct BackupApi {
     node: Arc<Node>,
 }
 
 impl BackupApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 }

@@ -29,17 +29,15 @@ use self::status_poll::{StatusPoll, StatusPolls};
 use crate::access::shown_token;
 use crate::audit::audit;
 
-/// The gRPC service.
+/// Implements `ClusterService`.
 #[derive(Debug, Clone)]
-pub struct ClusterApi {
+pub(crate) struct ClusterApi {
     node: Arc<Node>,
     polls: Arc<StatusPolls>,
 }
 
 impl ClusterApi {
-    /// The service of a node.
-    #[must_use]
-    pub fn new(node: Arc<Node>) -> Self {
+    pub(crate) fn new(node: Arc<Node>) -> Self {
         Self {
             node,
             polls: Arc::default(),

@@ -20,7 +20,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
-pub use self::calls::CountCalls;
+pub(crate) use self::calls::CountCalls;
 pub use self::incoming::{Connection, Incoming};
 use crate::limits::{CONNECTION_CLOSE_MAX, CONNECTIONS_TOLD_INTERVAL};
 

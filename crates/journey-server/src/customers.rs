@@ -35,9 +35,9 @@ use crate::scan::next_batch;
 use crate::segments;
 use crate::waits_for::{waits, waits_text};
 
-/// The gRPC service.
+/// Implements `CustomerService`.
 #[derive(Debug, Clone)]
-pub struct CustomerApi {
+pub(crate) struct CustomerApi {
     node: Arc<Node>,
 }
 
@@ -49,9 +49,7 @@ struct ScanStart {
 }
 
 impl CustomerApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 

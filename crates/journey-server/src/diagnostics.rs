@@ -18,16 +18,14 @@ use tonic::{Request, Response, Status};
 
 use crate::audit::audit;
 
-/// The gRPC service.
+/// Implements `DiagnosticsService`.
 #[derive(Debug, Clone)]
-pub struct DiagnosticsApi {
+pub(crate) struct DiagnosticsApi {
     node: Arc<Node>,
 }
 
 impl DiagnosticsApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 

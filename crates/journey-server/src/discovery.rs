@@ -12,7 +12,7 @@ use journey_proto::v1::discovery_service_server::DiscoveryService;
 use journey_wire::timestamp_to_wire;
 use tonic::{Request, Response, Status};
 
-/// The gRPC service.
+/// Implements `DiscoveryService`.
 #[derive(Debug, Clone)]
 pub(crate) struct DiscoveryApi(pub(crate) Arc<Node>);
 

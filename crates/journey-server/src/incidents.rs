@@ -26,10 +26,10 @@ use journey_types::{
     WorkspaceId,
 };
 
-pub use self::dead_letters::DeadLetterApi;
+pub(crate) use self::dead_letters::DeadLetterApi;
 use self::list::{Listing, list_page, sums_elsewhere};
 use self::operation::{IncidentOperation, carry_out};
-pub use self::quarantine::QuarantineApi;
+pub(crate) use self::quarantine::QuarantineApi;
 use crate::limits::INCIDENT_CUSTOMERS_AT_ONCE;
 
 /// Which of the incidents are meant.

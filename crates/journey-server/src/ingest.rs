@@ -1,5 +1,4 @@
-//! Takes in events: checks each, sends them to the partitions of their customers, and answers one
-//! by one.
+//! The ingest service: submits batches and streams of events, and returns a result for each event.
 
 use std::sync::Arc;
 
@@ -23,16 +22,14 @@ use tonic::{Code, Request, Response, Status, Streaming};
 use crate::limits::STREAM_QUIET_SPAN;
 use crate::status::readable;
 
-/// The gRPC service.
+/// Implements `IngestService`.
 #[derive(Debug, Clone)]
-pub struct IngestApi {
+pub(crate) struct IngestApi {
     node: Arc<Node>,
 }
 
 impl IngestApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 }

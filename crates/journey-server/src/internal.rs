@@ -14,7 +14,7 @@ use crate::decisions::DecisionApi;
 use crate::discovery::DiscoveryApi;
 use crate::identity::IdentityApi;
 
-/// The gRPC service.
+/// Implements `NodeService`.
 #[derive(Debug, Clone)]
 pub(crate) struct InternalApi(pub(crate) Arc<Node>);
 

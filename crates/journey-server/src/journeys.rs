@@ -29,16 +29,14 @@ use crate::{
     shared_audiences, skip_reasons,
 };
 
-/// The gRPC service.
+/// Implements `JourneyService`.
 #[derive(Debug, Clone)]
-pub struct JourneyApi {
+pub(crate) struct JourneyApi {
     node: Arc<Node>,
 }
 
 impl JourneyApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 }

@@ -6,171 +6,171 @@ use journey_node::limits::EVENTS_PER_BATCH_MAX;
 use journey_types::TimeSpan;
 
 /// Number of latest timeline entries returned when a request has no other criteria: one screen.
-pub const TIMELINE_LATEST: usize = 32;
+pub(crate) const TIMELINE_LATEST: usize = 32;
 /// Maximum number of customers in one enroll call, equal to the limit for events in a batch. A
 /// larger request is rejected.
-pub const ENROLLMENTS_PER_CALL_MAX: usize = EVENTS_PER_BATCH_MAX;
+pub(crate) const ENROLLMENTS_PER_CALL_MAX: usize = EVENTS_PER_BATCH_MAX;
 /// Maximum number of files in one check or publish. A request with more files is rejected.
-pub const FILES_PER_PUBLISH_MAX: usize = 1_000;
+pub(crate) const FILES_PER_PUBLISH_MAX: usize = 1_000;
 /// Maximum total size of the journey graphs in one check response: a few thousand steps, which fit
 /// next to a page of diagnostics. Further graphs are omitted.
-pub const GRAPHS_SIZE_BYTES_MAX: usize = 512 * 1024;
+pub(crate) const GRAPHS_SIZE_BYTES_MAX: usize = 512 * 1024;
 /// Maximum number of skip reasons in one response, across all journeys: more than a user reads.
 /// Only the most frequent are returned.
-pub const SKIP_REASONS_SHOWN_MAX: usize = 1_000;
+pub(crate) const SKIP_REASONS_SHOWN_MAX: usize = 1_000;
 /// The same limit for a response to another node. It is higher because a reason that is rare on
 /// each node can be frequent in total.
-pub const SKIP_REASONS_PER_FORWARD_MAX: usize = 10 * SKIP_REASONS_SHOWN_MAX;
+pub(crate) const SKIP_REASONS_PER_FORWARD_MAX: usize = 10 * SKIP_REASONS_SHOWN_MAX;
 /// Maximum number of stopped queues in one response: a few hundred KiB next to a page of dead
 /// letters. One last item counts the rest.
-pub const STOPPED_QUEUES_SHOWN_MAX: usize = 500;
+pub(crate) const STOPPED_QUEUES_SHOWN_MAX: usize = 500;
 /// Maximum credit of one worker: the number of effects that it can hold without an outcome. The
 /// stream's buffer has room for this many effects. A grant that would exceed the limit is reduced.
-pub const WORKER_CREDIT_MAX: u32 = 10_000;
+pub(crate) const WORKER_CREDIT_MAX: u32 = 10_000;
 /// Credit of a worker whose subscription specifies none.
-pub const WORKER_CREDIT_DEFAULT: u32 = 100;
+pub(crate) const WORKER_CREDIT_DEFAULT: u32 = 100;
 /// Time without a dispatch after which credit that no partition holds is considered lost and is
 /// granted again. It is longer than a claim waits in a mailbox.
-pub const CREDIT_LOST_AFTER: TimeSpan = TimeSpan::from_secs(60);
+pub(crate) const CREDIT_LOST_AFTER: TimeSpan = TimeSpan::from_secs(60);
 /// Maximum number of pending outcomes on one worker stream: one for each effect that the worker can
 /// hold. At the limit, the stream applies backpressure.
-pub const OUTCOMES_HELD_MAX: usize = WORKER_CREDIT_MAX as usize;
+pub(crate) const OUTCOMES_HELD_MAX: usize = WORKER_CREDIT_MAX as usize;
 /// Capacity of the queue of messages to one worker. When it is full, dispatch waits. The worker's
 /// credit bounds the claims that wait behind the queue.
-pub const WORKER_MESSAGES_QUEUED_MAX: usize = 1_024;
+pub(crate) const WORKER_MESSAGES_QUEUED_MAX: usize = 1_024;
 /// Maximum number of dead letters or quarantined commands that one call replays or discards: a few
 /// batches of work, and a response of a few hundred KiB. A longer list of IDs is rejected. A call
 /// with a filter reports that more items remain.
-pub const INCIDENTS_PER_CALL_MAX: usize = 1_000;
+pub(crate) const INCIDENTS_PER_CALL_MAX: usize = 1_000;
 /// Page size for scanning the customers that have dead letters or quarantined commands.
-pub const INCIDENT_CUSTOMERS_AT_ONCE: usize = 64;
+pub(crate) const INCIDENT_CUSTOMERS_AT_ONCE: usize = 64;
 /// Duration of an API worker's claim: the time that it has for an effect before the effect is
 /// offered again. It is longer than any provider call, and short enough that a dead worker's
 /// effects are still relevant when they are redelivered.
-pub const CLAIM_SPAN: TimeSpan = TimeSpan::from_secs(30);
+pub(crate) const CLAIM_SPAN: TimeSpan = TimeSpan::from_secs(30);
 /// Maximum number of concurrent calls (HTTP/2 streams) on one connection. Further calls wait in the
 /// client.
-pub const CONNECTION_STREAMS_MAX: u32 = 1_024;
+pub(crate) const CONNECTION_STREAMS_MAX: u32 = 1_024;
 /// Time budget for counting the effects that workers hold, while an operator waits. After it, the
 /// count is reported as partial.
-pub const UNANSWERED_COUNT_MAX: Duration = Duration::from_secs(1);
+pub(crate) const UNANSWERED_COUNT_MAX: Duration = Duration::from_secs(1);
 /// Interval between such counts while a pause or stop waits until no earlier claim can still be
 /// dispatched.
-pub const UNANSWERED_LOOK_PAUSE: Duration = Duration::from_millis(100);
+pub(crate) const UNANSWERED_LOOK_PAUSE: Duration = Duration::from_millis(100);
 /// Minimum number of sampled customers for reporting an audience overlap between two journeys. With
 /// fewer, the percentage is unreliable.
-pub const SHARED_AUDIENCE_PEOPLE_MIN: usize = 20;
+pub(crate) const SHARED_AUDIENCE_PEOPLE_MIN: usize = 20;
 /// Minimum audience overlap that is reported, in percent. Below it, few customers get messages from
 /// both journeys.
-pub const SHARED_AUDIENCE_PERCENT_MIN: usize = 20;
+pub(crate) const SHARED_AUDIENCE_PERCENT_MIN: usize = 20;
 /// Maximum number of customers scanned for one page of a list: a few tenths of a second when they
 /// are on disk. The page then ends early, with a token to continue.
-pub const CUSTOMERS_LOOKED_AT_PER_PAGE: usize = 10_000;
+pub(crate) const CUSTOMERS_LOOKED_AT_PER_PAGE: usize = 10_000;
 /// Time budget for one page of a retry of parked instances, or of an operation preview: well below
 /// a caller's timeout. The page then ends, with a token to continue.
-pub const RETRY_PAGE_MAX: Duration = Duration::from_secs(2);
+pub(crate) const RETRY_PAGE_MAX: Duration = Duration::from_secs(2);
 /// Interval at which a worker's credit is rebalanced across nodes. A broken stream to another node
 /// is reopened after twice this interval.
-pub const FORWARD_STREAM_PAUSE: Duration = Duration::from_millis(250);
+pub(crate) const FORWARD_STREAM_PAUSE: Duration = Duration::from_millis(250);
 /// How long a stream to another node is drained after its worker has disconnected, so that the node
 /// can record the outcomes that it has received. The stream is then dropped.
-pub const FORWARD_WIND_UP_MAX: Duration = Duration::from_secs(2);
+pub(crate) const FORWARD_WIND_UP_MAX: Duration = Duration::from_secs(2);
 /// Maximum bytes of a request that are read before it is admitted or rejected: enough for one event
 /// with small properties, which starts with its workspace.
-pub const PEEK_SIZE_BYTES_MAX: usize = 4 * 1024;
+pub(crate) const PEEK_SIZE_BYTES_MAX: usize = 4 * 1024;
 /// Maximum number of attempts to write an operator's change to a node or placement record that is
 /// being modified concurrently. After the last attempt, the call fails.
-pub const WRITE_ATTEMPTS_MAX: u32 = 5;
+pub(crate) const WRITE_ATTEMPTS_MAX: u32 = 5;
 /// After a leadership transfer fails, how long to wait for the target to appear as leader anyway,
 /// because a transfer may already have been in progress. After that, the failure is returned.
-pub const TRANSFER_SEEN_MAX: Duration = Duration::from_secs(1);
+pub(crate) const TRANSFER_SEEN_MAX: Duration = Duration::from_secs(1);
 /// How long to wait for an evicted connection to close before the next idle one is evicted. The
 /// connection has no calls in progress, so it should close immediately.
-pub const CONNECTION_CLOSE_MAX: Duration = Duration::from_millis(100);
+pub(crate) const CONNECTION_CLOSE_MAX: Duration = Duration::from_millis(100);
 /// Delay before accepting connections again after the process has run out of file descriptors.
-pub const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+pub(crate) const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// Minimum interval between log messages about connections that are closed to admit new ones.
-pub const CONNECTIONS_TOLD_INTERVAL: Duration = Duration::from_secs(60);
+pub(crate) const CONNECTIONS_TOLD_INTERVAL: Duration = Duration::from_secs(60);
 /// During shutdown, the idle time after which another node's ingest stream is considered drained
 /// and is closed: a few round trips.
-pub const STREAM_QUIET_SPAN: Duration = Duration::from_millis(100);
+pub(crate) const STREAM_QUIET_SPAN: Duration = Duration::from_millis(100);
 /// Maximum number of characters in a token's name, which describes the token's purpose. A longer
 /// name is rejected.
-pub const TOKEN_NAME_CHARS_MAX: usize = 64;
+pub(crate) const TOKEN_NAME_CHARS_MAX: usize = 64;
 /// Page size of the audit log: at most a few hundred KiB.
-pub const AUDIT_ENTRIES_PER_PAGE: usize = 500;
+pub(crate) const AUDIT_ENTRIES_PER_PAGE: usize = 500;
 /// Lifetime of an unused approval. After it, the change must be approved again.
-pub const APPROVAL_HOLDS_MS: i64 = 7 * 24 * 3_600 * 1_000;
+pub(crate) const APPROVAL_HOLDS_MS: i64 = 7 * 24 * 3_600 * 1_000;
 /// Interval at which an open stream revalidates its token. A revocation ends the stream within this
 /// time.
-pub const TOKEN_LOOK_INTERVAL: Duration = Duration::from_secs(1);
+pub(crate) const TOKEN_LOOK_INTERVAL: Duration = Duration::from_secs(1);
 /// Sample size for estimating how many customers lack a trait. It costs about as much as a page of
 /// a list, and gives a margin of error of about 6%.
-pub const SAMPLED_CUSTOMERS_MAX: usize = 256;
+pub(crate) const SAMPLED_CUSTOMERS_MAX: usize = 256;
 /// Capacity of the queue of a backup's progress messages. A backup never waits for a slow client,
 /// so further messages are dropped.
-pub const BACKUP_PROGRESS_MAX: usize = 16;
+pub(crate) const BACKUP_PROGRESS_MAX: usize = 16;
 /// Default duration of a canary stage: long enough to detect steps that fail immediately.
-pub const CANARY_BAKE_DEFAULT: TimeSpan = TimeSpan::from_hours(1);
+pub(crate) const CANARY_BAKE_DEFAULT: TimeSpan = TimeSpan::from_hours(1);
 
 /// Maximum size of the events in a customer's export. Together with the largest customer, the
 /// export still fits in a request. Further events are omitted, and `events_complete` is false.
-pub const EXPORTED_EVENTS_SIZE_BYTES_MAX: usize = 2 * 1024 * 1024;
+pub(crate) const EXPORTED_EVENTS_SIZE_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 /// How long an export reads the archive: less than a client's timeout. After that, the export is
 /// returned with `events_complete` set to false.
-pub const EXPORT_READS_FOR: Duration = Duration::from_secs(20);
+pub(crate) const EXPORT_READS_FOR: Duration = Duration::from_secs(20);
 
 /// Maximum difference between the stamps of two partitions. Each stays within 500 ms of the median
 /// clock.
-pub const CLOCKS_APART_MAX: TimeSpan = TimeSpan::from_secs(1);
+pub(crate) const CLOCKS_APART_MAX: TimeSpan = TimeSpan::from_secs(1);
 
 /// Default lifetime of a privacy page link: about as long as people leave an email unread.
-pub const LINK_VALID_FOR_DEFAULT: TimeSpan = TimeSpan::from_days(7);
+pub(crate) const LINK_VALID_FOR_DEFAULT: TimeSpan = TimeSpan::from_days(7);
 
 /// Maximum lifetime of a privacy page link, because a single link cannot be revoked. A longer
 /// lifetime is rejected.
-pub const LINK_VALID_FOR_MAX: TimeSpan = TimeSpan::from_days(90);
+pub(crate) const LINK_VALID_FOR_MAX: TimeSpan = TimeSpan::from_days(90);
 
 /// Maximum size of a privacy page link, so that browsers and email clients accept the URL. A
 /// request for a longer link is rejected.
-pub const LINK_SIZE_BYTES_MAX: usize = 1_900;
+pub(crate) const LINK_SIZE_BYTES_MAX: usize = 1_900;
 
 /// Maximum number of concurrent privacy page requests per node. These requests need no API token,
 /// so anyone can send them. Further requests are rejected.
-pub const PRIVACY_PAGES_AT_ONCE: usize = 64;
+pub(crate) const PRIVACY_PAGES_AT_ONCE: usize = 64;
 
 /// Maximum number of messages listed on the privacy page. The export contains all retained
 /// messages.
-pub const OWN_MESSAGES_MAX: usize = 50;
+pub(crate) const OWN_MESSAGES_MAX: usize = 50;
 
 /// Maximum size of a value that a customer corrects on the privacy page: enough for a postal
 /// address. A longer value is rejected.
-pub const CORRECTION_SIZE_BYTES_MAX: usize = 512;
+pub(crate) const CORRECTION_SIZE_BYTES_MAX: usize = 512;
 
 /// Maximum number of customers with open effects that are scanned to list task queues, across all
 /// partitions: about a second of work. With more, the list is marked as partial.
-pub const TASK_HOLDERS_LOOKED_AT_MAX: usize = 50_000;
+pub(crate) const TASK_HOLDERS_LOOKED_AT_MAX: usize = 50_000;
 
 /// Maximum number of tasks in a list. Agents work from the top, so only the most urgent tasks are
 /// returned.
-pub const TASKS_LISTED_MAX: usize = 100;
+pub(crate) const TASKS_LISTED_MAX: usize = 100;
 
 /// Maximum number of lines returned for one task, so that a full list stays below the message size
 /// limit. Further lines are omitted.
-pub const TASK_LINES_MAX: usize = 60;
+pub(crate) const TASK_LINES_MAX: usize = 60;
 
 /// Maximum size of each of those lines. A longer line is truncated. See [`TASK_LINES_MAX`].
-pub const TASK_LINE_SIZE_BYTES_MAX: usize = 500;
+pub(crate) const TASK_LINE_SIZE_BYTES_MAX: usize = 500;
 
 /// Duration of the claim on a task that is completed manually. It is short because the outcome
 /// follows immediately.
-pub const TASK_CLAIM_SPAN: TimeSpan = TimeSpan::from_secs(10);
+pub(crate) const TASK_CLAIM_SPAN: TimeSpan = TimeSpan::from_secs(10);
 
 /// Maximum size of a decision's context, which is stored with the customer until the outcome window
 /// closes. A larger context is rejected.
-pub const DECISION_CONTEXT_SIZE_BYTES_MAX: usize = 2 * 1024;
+pub(crate) const DECISION_CONTEXT_SIZE_BYTES_MAX: usize = 2 * 1024;
 
 /// Maximum number of problems reported for one source record, which can hold thousands of events.
 /// Further problems are omitted.
-pub const RECORD_PROBLEMS_MAX: usize = 20;
+pub(crate) const RECORD_PROBLEMS_MAX: usize = 20;

@@ -24,16 +24,14 @@ use tonic::{Request, Response, Status};
 use crate::access::caller_of;
 use crate::audit::audit;
 
-/// The gRPC service.
+/// Implements `OperationService`.
 #[derive(Debug, Clone)]
-pub struct OperationApi {
+pub(crate) struct OperationApi {
     node: Arc<Node>,
 }
 
 impl OperationApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 }

@@ -11,7 +11,7 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::producer_service_server::ProducerService;
 use tonic::{Request, Response, Status};
 
-/// The gRPC service.
+/// Implements `ProducerService`.
 #[derive(Debug, Clone)]
 pub(crate) struct ProducerApi(pub(crate) Arc<Node>);
 

@@ -25,7 +25,7 @@ use tonic::{Request, Response, Status};
 use crate::audit::audit;
 use crate::limits::RECORD_PROBLEMS_MAX;
 
-/// The gRPC service.
+/// Implements `SourceService`.
 #[derive(Debug, Clone)]
 pub(crate) struct SourceApi(pub(crate) Arc<Node>);
 

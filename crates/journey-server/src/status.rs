@@ -1,4 +1,4 @@
-//! The one mapping from refusals to gRPC: code, message, and `google.rpc` details on every one.
+//! Rewords the errors that the transport returns for requests that cannot be decoded.
 
 use journey_node::error::ServerError;
 use journey_node::limits::REQUEST_SIZE_BYTES_MAX;

@@ -39,16 +39,14 @@ use crate::limits::{
 };
 use crate::status::readable;
 
-/// The gRPC service.
+/// Implements `WorkerService`.
 #[derive(Debug, Clone)]
-pub struct WorkerApi {
+pub(crate) struct WorkerApi {
     node: Arc<Node>,
 }
 
 impl WorkerApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 }

@@ -14,16 +14,14 @@ use tonic::{Request, Response, Status};
 
 use crate::audit::audit;
 
-/// The gRPC service.
+/// Implements `WorkspaceService`.
 #[derive(Debug, Clone)]
-pub struct WorkspaceApi {
+pub(crate) struct WorkspaceApi {
     node: Arc<Node>,
 }
 
 impl WorkspaceApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 }

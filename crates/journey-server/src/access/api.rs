@@ -18,16 +18,14 @@ use super::layer::caller_of;
 use crate::audit::audit;
 use crate::limits::TOKEN_NAME_CHARS_MAX;
 
-/// The gRPC service.
+/// Implements `AccessService`.
 #[derive(Debug, Clone)]
-pub struct AccessApi {
+pub(crate) struct AccessApi {
     node: Arc<Node>,
 }
 
 impl AccessApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 }

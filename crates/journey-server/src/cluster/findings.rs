@@ -196,8 +196,18 @@ fn job_finding(node: &PolledNode) -> Option<wire::Finding> {
         .filter(|job| !job.healthy)
         .map(|job| job.name.as_str())
         .collect();
-    (!names.is_empty()).then(|| about_node(node.record.id, ClusterHealth::Degraded, format!("background jobs panicked recently: {}", names.join(", ")),
-"they restart automatically; see `journeyctl job list`, and report the panic in the node's log"))
+    if names.is_empty() {
+        return None;
+    }
+    let text = format!("background jobs panicked recently: {}", names.join(", "));
+    let advice = "they restart automatically; see `journeyctl job list`, and report the panic in \
+                  the node's log";
+    Some(about_node(
+        node.record.id,
+        ClusterHealth::Degraded,
+        text,
+        advice,
+    ))
 }
 
 fn metadata_finding(poll: &StatusPoll) -> Option<wire::Finding> {

@@ -14,9 +14,9 @@ use tower_service::Service;
 use super::ConnectionSlot;
 use super::incoming::CallConnection;
 
-/// The layer: whoever serves [`super::Incoming`] needs it, or calls do not count.
+/// Counts calls per connection. Every server of [`super::Incoming`] needs this layer.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct CountCalls;
+pub(crate) struct CountCalls;
 
 impl<S> Layer<S> for CountCalls {
     type Service = CallCounter<S>;
@@ -26,9 +26,9 @@ impl<S> Layer<S> for CountCalls {
     }
 }
 
-/// A service whose calls count.
+/// The service that [`CountCalls`] creates.
 #[derive(Debug, Clone)]
-pub struct CallCounter<S> {
+pub(crate) struct CallCounter<S> {
     inner: S,
 }
 

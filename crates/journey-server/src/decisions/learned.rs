@@ -1,4 +1,4 @@
-//! What all partitions have learned: for each of them to decide by, and for people.
+//! Reports what the partitions have learned: sums for other nodes, and a summary for users.
 
 use std::collections::BTreeMap;
 

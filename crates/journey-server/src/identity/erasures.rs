@@ -1,4 +1,4 @@
-//! An erasure, and how far the files of all nodes and their backups have followed.
+//! Erases a person, and reports the progress of erasures in the files and backups of all nodes.
 
 use futures::future::join_all;
 use journey_customer::RelayBody;

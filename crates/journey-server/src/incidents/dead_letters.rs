@@ -27,16 +27,14 @@ use super::{
 use crate::audit::audit;
 use crate::limits::STOPPED_QUEUES_SHOWN_MAX;
 
-/// The gRPC service.
+/// Implements `DeadLetterService`.
 #[derive(Debug, Clone)]
-pub struct DeadLetterApi {
+pub(crate) struct DeadLetterApi {
     node: Arc<Node>,
 }
 
 impl DeadLetterApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 

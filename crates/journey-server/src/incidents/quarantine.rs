@@ -27,16 +27,14 @@ use super::{
 
 use crate::audit::audit;
 
-/// The gRPC service.
+/// Implements `QuarantineService`.
 #[derive(Debug, Clone)]
-pub struct QuarantineApi {
+pub(crate) struct QuarantineApi {
     node: Arc<Node>,
 }
 
 impl QuarantineApi {
-    /// The service of a node.
-    #[must_use]
-    pub const fn new(node: Arc<Node>) -> Self {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
         Self { node }
     }
 
