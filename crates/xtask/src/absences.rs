@@ -1,8 +1,6 @@
 //! Searches the source text for violations of the rules A1, A3, A4 and A10 in `ARCHITECTURE.md`.
 
-use std::path::Path;
-
-use crate::shapes::{is_test, rust_files};
+use crate::shapes::{Source, is_test};
 
 struct Absence {
     /// Words that must not stand in the code.
@@ -93,15 +91,9 @@ fn names(code: &str, word: &str) -> bool {
 }
 
 /// Finds forbidden words outside comments.
-pub(crate) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
+pub(crate) fn check(sources: &[Source]) -> Vec<String> {
     let mut findings = Vec::new();
-    for file in rust_files(root)? {
-        let path = file
-            .strip_prefix(root)
-            .unwrap_or(&file)
-            .display()
-            .to_string();
-        let text = std::fs::read_to_string(&file)?;
+    for Source { path, text } in sources {
         for absence in ABSENCES {
             let covered = absence.within.is_empty()
                 || absence
@@ -111,7 +103,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
             let excepted = absence.except.iter().any(|part| path.contains(part));
             // Tests of pure crates may read files (golden data, real input), their benches the
             // clock.
-            let is_outside = is_test(&path) || path.contains("/benches/");
+            let is_outside = is_test(path) || path.contains("/benches/");
             if !covered || excepted || (is_outside && absence.rule.starts_with("A1")) {
                 continue;
             }
@@ -127,5 +119,5 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
             }
         }
     }
-    Ok(findings)
+    findings
 }

@@ -29,18 +29,18 @@ const LAYERS: &[(&str, u8)] = &[
     ("journey-backup", 5),
     ("journey-archive", 5),
     ("journey-node", 6),
+    ("journey-client", 6),
     ("journey-membership", 7),
     ("journey-jobs", 7),
     ("journey-server", 7),
-    ("journey-client", 6),
     ("journey-console", 8),
     ("journey-cli", 8),
     ("journey-sim", 9),
     ("journeyd", 9),
+    ("xtask", 9),
     ("journey-fuzz", 10),
     ("loadtest", 10),
     ("tests", 11),
-    ("xtask", 9),
 ];
 
 /// Directories named otherwise than their package, which is called as the program that

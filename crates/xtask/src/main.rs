@@ -3,7 +3,7 @@
 //! ```text
 //!   ci          formatting, linters, tidy and the README's test command
 //!   lint        the linters for Python, TypeScript and JavaScript
-//!   tidy        crate layers, forbidden dependencies, file layout and the manual's index
+//!   tidy        crate layers, import cycles, forbidden code, file layout and the manual's index
 //!   sim         the deterministic simulator, with one seed or many
 //!   fuzz        one fuzz target, for a given time
 //!   guided      a profile-guided build of the node
@@ -12,7 +12,9 @@
 //! ```
 
 mod absences;
+mod async_traits;
 mod ci;
+mod cycles;
 mod guided;
 mod layers;
 mod lint;
@@ -39,7 +41,7 @@ enum Chore {
     Ci,
     /// Runs the linters for Python, TypeScript and JavaScript, which `.ci/install` installs.
     Lint,
-    /// Checks crate layers, forbidden dependencies, file layout and the manual's index.
+    /// Checks crate layers, import cycles, forbidden code, file layout and the manual's index.
     Tidy,
     /// Runs the deterministic simulator; arguments are passed on, such as `--seed 7` or `--seeds
     /// 200`.
@@ -116,8 +118,11 @@ fn root() -> PathBuf {
 /// Runs every tidy check and reports all findings, not the first.
 fn tidy(root: &Path) -> anyhow::Result<()> {
     let mut findings = layers::check(root)?;
-    findings.extend(absences::check(root)?);
-    findings.extend(shapes::check(root)?);
+    let sources = shapes::rust_sources(root)?;
+    findings.extend(absences::check(&sources));
+    findings.extend(cycles::check(&sources));
+    findings.extend(async_traits::check(&sources));
+    findings.extend(shapes::check(root, &sources));
     findings.extend(manual::check(root)?);
     if findings.is_empty() {
         eprintln!("tidy: fine");

@@ -19,23 +19,24 @@ const TOP_FILES: &[&str] = &[
     "deny.toml",
 ];
 
-/// Finds files of a wrong shape.
-pub(crate) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
+/// A Rust file.
+pub(crate) struct Source {
+    /// The path, relative to the top of the repository.
+    pub(crate) path: String,
+    pub(crate) text: String,
+}
+
+/// Returns the violations.
+pub(crate) fn check(root: &Path, sources: &[Source]) -> Vec<String> {
     let mut findings = Vec::new();
-    for file in rust_files(root)? {
-        let path = file
-            .strip_prefix(root)
-            .unwrap_or(&file)
-            .display()
-            .to_string();
-        let text = std::fs::read_to_string(&file)?;
+    for Source { path, text } in sources {
         if !text.starts_with("//!") {
             findings.push(format!(
                 "{path}: does not open with a `//!` sentence that says what it is for"
             ));
         }
         let n_lines = text.lines().count();
-        if n_lines > LINES_MAX && !is_test(&path) {
+        if n_lines > LINES_MAX && !is_test(path) {
             findings.push(format!(
                 "{path}: {n_lines} lines, at most {LINES_MAX}; one subject a file"
             ));
@@ -56,7 +57,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<Vec<String>> {
             findings.push(format!("folder {name}/ is missing at the top"));
         }
     }
-    Ok(findings)
+    findings
 }
 
 /// Whether a path belongs to tests.
@@ -64,14 +65,21 @@ pub(crate) fn is_test(path: &str) -> bool {
     path.starts_with("tests/") || path.ends_with("/tests.rs") || path.contains("/tests/")
 }
 
-/// All Rust files of the repository, sorted.
-pub(crate) fn rust_files(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
+/// Reads all Rust files of the repository, sorted by path.
+pub(crate) fn rust_sources(root: &Path) -> anyhow::Result<Vec<Source>> {
     let mut files = Vec::new();
     for top in ["crates", "cluster", "loadtest", "tests"] {
         collect(&root.join(top), "rs", &mut files)?;
     }
     files.sort();
-    Ok(files)
+    let mut sources = Vec::new();
+    for file in files {
+        sources.push(Source {
+            path: file.strip_prefix(root)?.display().to_string(),
+            text: std::fs::read_to_string(&file)?,
+        });
+    }
+    Ok(sources)
 }
 
 /// Adds the files with an extension from a directory and its subdirectories.
