@@ -92,7 +92,7 @@ fn a_pause_of_some_is_not_overlooked() {
     let relations = Relations::of(&estate);
     let states = estate
         .journeys()
-        .map(|it| super::line(&estate, &relations, it).state);
+        .map(|(plan, counts)| super::line(&estate, &relations, plan, counts).state);
     assert_eq!(
         Vec::from_iter(states),
         ["running", "running in part", "running"]

@@ -76,6 +76,6 @@ fn any_cycle_through_the_node_or_its_context_is_reported() {
 }
 
 #[test]
-fn test_modules_are_ignored() {
+fn modules_of_tests_are_ignored() {
     assert!(check(&ring("cluster/src/node", &["context", "tests"])).is_empty());
 }

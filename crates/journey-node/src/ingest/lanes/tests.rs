@@ -169,7 +169,7 @@ async fn lane_to(n_answered: usize) -> (mpsc::Sender<LaneShare>, tokio::task::Jo
     let (shares, queue) = mpsc::channel(LANE_BATCHES_MAX);
     (
         shares,
-        tokio::spawn(run_lane((channel.into(), RequestScope::default()), queue)),
+        tokio::spawn(run_lane(channel.into(), RequestScope::default(), queue)),
     )
 }
 
@@ -226,7 +226,7 @@ async fn a_lane_to_a_node_that_says_nothing_is_given_up_before_its_deadline() {
         .of(&leader)
         .unwrap();
     let (shares, queue) = mpsc::channel(LANE_BATCHES_MAX);
-    let lane = tokio::spawn(run_lane((channel, RequestScope::default()), queue));
+    let lane = tokio::spawn(run_lane(channel, RequestScope::default(), queue));
     let begun = Instant::now();
     let answer = send(&shares, "1").await;
     assert!(answer.await.is_err());
