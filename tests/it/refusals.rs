@@ -78,7 +78,7 @@ fn the_index_names_every_table_and_every_reason() -> anyhow::Result<()> {
     for source in [
         "journey-server/src/error.rs",
         "journey-server/src/ingest_admission.rs",
-        "journey-server/src/rate_limit.rs",
+        "journey-node/src/rate_limit.rs",
         "journey-partition/src/core/api.rs",
     ] {
         for reason in reasons_of(&std::fs::read_to_string(crates.join(source))?) {
