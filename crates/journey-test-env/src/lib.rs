@@ -6,6 +6,7 @@
 //! ```text
 //!   missing_tool        CI installs the tool    ──► fails with CI=true, otherwise like `skip`
 //!   skip                CI cannot provide it    ──► a line on stderr and in the skip report
+//!   long_tests_wanted   RUN_LONG_TESTS is off   ──► `skip`; CI always sets it
 //!   slow_tests_wanted   RUN_SLOW_TESTS is off   ──► `skip`
 //!   real_data           the dataset is absent   ──► `skip`
 //! ```
@@ -54,11 +55,26 @@ pub fn missing_tool(tool: &str) {
     skip(&reason);
 }
 
+/// Returns whether to run a test that takes more than about ten seconds, and reports a skip if not.
+/// `.ci/run` sets `RUN_LONG_TESTS=1`, and `RUN_SLOW_TESTS=1` includes these tests.
+#[must_use]
+pub fn long_tests_wanted() -> bool {
+    let is_wanted = is_set("RUN_LONG_TESTS") || is_set("RUN_SLOW_TESTS");
+    if !is_wanted {
+        skip("the long tests need RUN_LONG_TESTS=1");
+    }
+    is_wanted
+}
+
+fn is_set(variable: &str) -> bool {
+    var_os(variable).is_some_and(|value| value == "1")
+}
+
 /// Returns whether `RUN_SLOW_TESTS=1` is set, and reports a skip if it is not. Call it outside
 /// loops.
 #[must_use]
 pub fn slow_tests_wanted() -> bool {
-    let is_wanted = var_os("RUN_SLOW_TESTS").is_some_and(|value| value == "1");
+    let is_wanted = is_set("RUN_SLOW_TESTS");
     if !is_wanted {
         skip("the slow checks need RUN_SLOW_TESTS=1");
     }
