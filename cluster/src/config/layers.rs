@@ -50,7 +50,7 @@ pub(crate) fn load(layers: Layers) -> Result<Config, ConfigError> {
             path: path.clone(),
             source,
         })?;
-        toml::from_str::<Config>(&text).map_err(|error| malformed(&origin, &error))?;
+        toml::from_str::<Config>(&text).map_err(|error| malformed_file(&origin, &text, &error))?;
     }
     for (name, value) in layers.environment {
         // The prefix is ASCII: a name that is no text may still carry it.
@@ -100,8 +100,27 @@ fn parse_told(table: &mut Table, path: &str, text: &str) -> Result<(), toml::de:
 }
 
 fn malformed(origin: &str, error: &toml::de::Error) -> ConfigError {
+    redacted(origin, error, false)
+}
+
+/// In a table of headers, any key can have a secret value.
+fn malformed_file(origin: &str, text: &str, error: &toml::de::Error) -> ConfigError {
+    let before = error.span().and_then(|span| text.get(..span.start));
+    let mut lines = before.unwrap_or_default().lines().map(str::trim);
+    let table = lines.rfind(|line| line.starts_with('['));
+    redacted(
+        origin,
+        error,
+        table.is_some_and(|it| it.contains(".headers")),
+    )
+}
+
+fn redacted(origin: &str, error: &toml::de::Error, hides_all_values: bool) -> ConfigError {
     let told = error.to_string();
-    let lines: Vec<String> = told.trim_end().lines().map(without_secrets).collect();
+    let lines = told.trim_end().lines();
+    let lines: Vec<String> = lines
+        .map(|line| without_secrets(line, hides_all_values))
+        .collect();
     let mut reason = lines.join("\n");
     if let Some(known) = suggestion(error.message()) {
         reason.push_str(&format!("; did you mean `{known}`?"));
@@ -114,13 +133,13 @@ fn malformed(origin: &str, error: &toml::de::Error) -> ConfigError {
 
 /// A line of an error, which may quote the file: the value of what looks like a password, and the
 /// login of a URL, are left out.
-fn without_secrets(line: &str) -> String {
+fn without_secrets(line: &str, hides_all_values: bool) -> String {
     let is_secret = |key: &str| {
         let key = key.to_lowercase();
         SECRET_KEY_PARTS.iter().any(|it| key.contains(it)) && !key.contains("file")
     };
     let quoted = line.split_once(" | ").and_then(|_| line.split_once('='));
-    if let Some((key, _)) = quoted.filter(|(key, _)| is_secret(key)) {
+    if let Some((key, _)) = quoted.filter(|(key, _)| hides_all_values || is_secret(key)) {
         return format!("{key}= …");
     }
     let url = line.split_once("://");
@@ -148,7 +167,7 @@ fn read(path: &Path) -> Result<Table, ConfigError> {
         source,
     })?;
     text.parse()
-        .map_err(|error| malformed(&path.display().to_string(), &error))
+        .map_err(|error| malformed_file(&path.display().to_string(), &text, &error))
 }
 
 /// A value of an environment variable: a boolean or whole number if it reads as one, else text.

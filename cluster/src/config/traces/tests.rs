@@ -47,6 +47,8 @@ fn errors_name_the_key_but_not_the_header_value() {
         ("headers = \"key=s3cret\"", "expected a table of header"),
         ("headers = { key = s3cret }", "line 3"),
         ("[traces.headers]\nauthorization = s3cret", "line 4"),
+        ("[traces.headers]\nx-team = s3cret", "line 4"),
+        ("[traces.headers]\nx-team = \"s3cret", "line 4"),
     ] {
         let error = load_text(&format!("{HTTPS}{line}\n"), &[]).unwrap_err();
         assert!(error.contains(expected), "{line}: {error}");
