@@ -18,6 +18,10 @@ use super::signatures;
 use crate::error::ServerError;
 use crate::limits::{JWT_CLOCK_DIFFERENCE_MS, JWTS_REMEMBERED_MAX};
 
+/// The claims whose string is a space-separated list: `scope` (RFC 8693, section 4.2), and `scp`,
+/// which is its name in Microsoft Entra ID.
+const SPACE_SEPARATED_CLAIMS: [&str; 2] = ["scope", "scp"];
+
 /// What a token of the provider must be, and what it says of its owner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct IdentityRules {
@@ -35,12 +39,22 @@ pub struct IdentityRules {
     pub workspaces_claim: Option<String>,
 }
 
+impl IdentityRules {
+    /// Returns the role that a claim value grants. Without a mapping, the value must be the exact
+    /// name of a role, because a group named `Admin` may belong to any other application.
+    fn role(&self, value: &str) -> Option<Role> {
+        let is_lower_case = value.bytes().all(|byte| byte.is_ascii_lowercase());
+        let mapped = self.roles.get(value).copied();
+        mapped.or_else(|| role_of(value).filter(|_| is_lower_case))
+    }
+}
+
 /// Knows callers by what their provider says of them.
 #[derive(Debug)]
 pub struct IdentityProvider {
     rules: IdentityRules,
     validation: Validation,
-    keys: ArcSwap<HashMap<String, DecodingKey>>,
+    keys: ArcSwap<BTreeMap<String, DecodingKey>>,
     /// Told when a token names a key that is not here.
     lacks_key: Notify,
     /// Tokens whose signature was right, by their digests.
@@ -85,7 +99,7 @@ impl IdentityProvider {
             let decoding = DecodingKey::from_jwk(key).ok()?;
             (decoding.family() == self.rules.algorithm.family()).then_some((id, decoding))
         });
-        let keys: HashMap<String, DecodingKey> = keys.collect();
+        let keys: BTreeMap<String, DecodingKey> = keys.collect();
         if keys.is_empty() {
             let algorithm = self.rules.algorithm;
             return Err(format!("the key set has no key for {algorithm:?}"));
@@ -135,8 +149,12 @@ impl IdentityProvider {
             return refused("the credential is neither a token of this cluster nor a JWT");
         };
         let keys = self.keys.load();
-        let key = header.kid.unwrap_or_default();
-        let Some(key) = keys.get(&key) else {
+        let key = match header.kid {
+            // OpenID Connect Core 10.1 requires a key ID only if the set has several keys.
+            None if keys.len() == 1 => keys.values().next(),
+            id => keys.get(&id.unwrap_or_default()),
+        };
+        let Some(key) = key else {
             self.lacks_key.notify_one();
             return refused(
                 "the token is signed by an unknown key: if the provider has just rotated its keys, try again in a minute",
@@ -165,17 +183,14 @@ impl IdentityProvider {
 
     fn grant_of(&self, claims: &Map<String, Value>) -> Result<Grant, ServerError> {
         let rules = &self.rules;
-        let roles: BTreeSet<Role> = words_of(claims.get(&rules.roles_claim))
+        let roles: BTreeSet<Role> = claim_values(claims, &rules.roles_claim)
             .into_iter()
-            .filter_map(|word| {
-                let known = rules.roles.get(word).copied();
-                known.or_else(|| role_of(word))
-            })
+            .filter_map(|value| rules.role(value))
             .collect();
         let workspaces = match &rules.workspaces_claim {
             None => Workspaces::All,
             Some(claim) => {
-                let named = words_of(claims.get(claim)).into_iter();
+                let named = claim_values(claims, claim).into_iter();
                 let named: BTreeSet<WorkspaceId> = named
                     .filter_map(|name| WorkspaceId::new(name).ok())
                     .collect();
@@ -205,13 +220,27 @@ pub fn role_of(word: &str) -> Option<Role> {
     (role != Role::Unspecified).then_some(role)
 }
 
-/// The values of a claim: a list of texts, or one text with spaces between them.
-fn words_of(claim: Option<&Value>) -> Vec<&str> {
-    match claim {
+/// Returns the values of a claim, which is a list of strings or a single string.
+fn claim_values<'a>(claims: &'a Map<String, Value>, name: &str) -> Vec<&'a str> {
+    match find_claim(claims, name) {
         Some(Value::Array(values)) => values.iter().filter_map(Value::as_str).collect(),
-        Some(Value::String(text)) => text.split_whitespace().collect(),
+        Some(Value::String(text)) if SPACE_SEPARATED_CLAIMS.contains(&name) => {
+            text.split_whitespace().collect()
+        }
+        Some(Value::String(text)) => vec![text.as_str()],
         Some(_) | None => Vec::new(),
     }
+}
+
+/// Finds a claim by its name or by a dotted path. A key can itself contain dots, as a URL does, so
+/// the longest matching key takes precedence at each level.
+fn find_claim<'a>(claims: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
+    claims.get(path).or_else(|| {
+        path.rmatch_indices('.').find_map(|(dot_idx, _)| {
+            let nested = claims.get(&path[..dot_idx])?.as_object()?;
+            find_claim(nested, &path[dot_idx + 1..])
+        })
+    })
 }
 
 fn refused<T>(reason: &str) -> Result<T, ServerError> {

@@ -95,7 +95,7 @@ fn workspaces_come_from_their_claim_and_from_nothing_else() {
     let mut claims = claims();
     let without = provider.sign(&header(), &claims);
     assert!(known.grant(&without, now()).is_err(), "not for all");
-    claims["shops"] = json!("shop north");
+    claims["shops"] = json!(["shop", "north"]);
     let grant = known
         .grant(&provider.sign(&header(), &claims), now())
         .unwrap();
@@ -154,4 +154,88 @@ fn keys_of_another_kind_are_no_keys() {
     });
     assert!(known.set_keys(&Provider::new().keys()).is_err());
     assert!(known.set_keys("<html>").is_err());
+}
+
+/// Checks the roles that `claims` grant if `roles-claim` is `name`.
+#[track_caller]
+fn check_roles(name: &str, claims: &Value, expected: &[Role]) {
+    let mut rules = rules();
+    rules.roles_claim = name.to_owned();
+    let managers = "Campaign Managers".to_owned();
+    rules.roles.insert(managers, Role::Author);
+    let grant = IdentityProvider::new(rules).grant_of(claims.as_object().unwrap());
+    let roles: Vec<Role> = grant.unwrap().roles.into_iter().collect();
+    assert_eq!(roles, expected, "{name} in {claims}");
+}
+
+#[test]
+fn a_claim_value_matches_only_whole_and_in_the_same_case() {
+    for (group, expected) in [
+        ("Printer Admin", None),
+        ("printer admin", None),
+        ("Admin", None),
+        ("campaign managers", None),
+        ("Campaign Managers", Some(Role::Author)),
+        ("admin", Some(Role::Admin)),
+    ] {
+        check_roles("groups", &json!({ "groups": group }), expected.as_slice());
+        check_roles("groups", &json!({ "groups": [group] }), expected.as_slice());
+    }
+}
+
+#[test]
+fn scopes_are_separated_by_spaces() {
+    let claims = json!({ "scope": "openid ingest care", "scp": "openid marketing" });
+    check_roles("scope", &claims, &[Role::Ingest, Role::Care]);
+    check_roles("scp", &claims, &[Role::Author]);
+}
+
+#[test]
+fn a_claim_is_found_by_its_name_or_by_a_path() {
+    let claims = json!({
+        "realm_access": { "roles": ["author"] },
+        "resource_access": { "journeyd.example": { "roles": ["care"] } },
+        "https://example.com/roles": ["worker"],
+        "app.roles": ["ingest"],
+        "app": { "roles": ["admin"] },
+    });
+    for (name, expected) in [
+        ("realm_access.roles", Some(Role::Author)),
+        ("resource_access.journeyd.example.roles", Some(Role::Care)),
+        ("https://example.com/roles", Some(Role::Worker)),
+        ("app.roles", Some(Role::Ingest)),
+        ("realm_access", None),
+        ("realm_access.", None),
+        ("realm_access.roles.author", None),
+        ("roles", None),
+    ] {
+        check_roles(name, &claims, expected.as_slice());
+    }
+}
+
+#[test]
+fn a_nested_workspace_claim_with_a_space_names_one_workspace() {
+    let known = IdentityProvider::new(IdentityRules {
+        workspaces_claim: Some("tenant.name".to_owned()),
+        ..rules()
+    });
+    let claims = json!({ "tenant": { "name": "shop north" } });
+    let grant = known.grant_of(claims.as_object().unwrap()).unwrap();
+    assert_eq!(grant.workspaces.list(), ["shop north"]);
+}
+
+#[test]
+fn a_key_id_is_required_only_with_several_keys() {
+    let provider = Provider::new();
+    let known = IdentityProvider::new(rules());
+    let token = provider.sign(&json!({ "alg": "ES256" }), &claims());
+    known.set_keys(&provider.keys()).unwrap();
+    assert_eq!(known.grant(&token, now()).unwrap().name, "ann");
+
+    let mut set: Value = serde_json::from_str(&provider.keys()).unwrap();
+    let mut second = set["keys"][0].clone();
+    second["kid"] = json!("2");
+    set["keys"].as_array_mut().unwrap().push(second);
+    assert_eq!(known.set_keys(&set.to_string()), Ok(2));
+    assert!(known.grant(&token, now()).is_err());
 }
