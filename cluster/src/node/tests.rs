@@ -22,7 +22,8 @@ use super::RunningNode;
 use crate::config::Config;
 
 /// Every job, sorted by name, except `address-announcement` and `encryption`, which finish.
-const JOBS: [&str; 28] = [
+const JOBS: [&str; 29] = [
+    "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
     "archive-fetch",

@@ -5,6 +5,7 @@
 //!
 //! Entry point: [`spawn_all`].
 
+mod access_expiry;
 mod archive_expiry;
 mod archive_fetch;
 mod backfill;
@@ -53,6 +54,7 @@ pub struct Shared {
 /// Starts the jobs of a node whose partitions are open.
 pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     let node = || Arc::clone(&parts.node);
+    jobs.spawn(access_expiry::AccessExpiry(node()));
     jobs.spawn(archive_expiry::ArchiveExpiry(node()));
     jobs.spawn(archive_fetch::Fetcher::new(parts));
     jobs.spawn(backfill::AggregateBackfill::new(node()));

@@ -1,6 +1,8 @@
 //! Authenticates callers and limits them to their workspaces.
 
+pub mod approval;
 mod documents;
+pub mod expiry;
 pub mod grant;
 pub mod identity_provider;
 pub mod secret;
@@ -124,7 +126,9 @@ impl Access {
                 "the token has expired: an admin can create another one with `journeyctl token create`",
             ),
             Some(token) => Ok(token.grant()),
-            None => refused("the token is unknown: it was revoked, or is for another cluster"),
+            None => refused(
+                "the token is unknown: it was revoked, has expired, or is for another cluster",
+            ),
         }
     }
 }

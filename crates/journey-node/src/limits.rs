@@ -161,6 +161,9 @@ pub const JWTS_REMEMBERED_MAX: usize = 10_000;
 /// validity period is rejected.
 pub const JWT_CLOCK_DIFFERENCE_MS: i64 = 60_000;
 
+/// Lifetime of a publish approval. After it, the change must be approved again.
+pub const APPROVAL_HOLDS_MS: i64 = 7 * 24 * 3_600 * 1_000;
+
 /// Maximum size of the ID that a caller gives an operation: a UUID or a few words. A longer ID is
 /// rejected.
 pub const OPERATION_ID_SIZE_BYTES_MAX: usize = 64;

@@ -6,26 +6,11 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 use journey_consensus::SettingKind;
 use journey_model::CheckReport;
+use journey_node::access::approval::Approval;
 use journey_node::access::grant::Grant;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
-use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
-
-use crate::limits::APPROVAL_HOLDS_MS;
-
-/// Who has approved something, and when. The durable form of a setting's value.
-#[derive(Debug, Serialize, Deserialize)]
-struct Approval {
-    by: String,
-    at_ms: i64,
-}
-
-impl Approval {
-    fn holds(&self, now_ms: i64) -> bool {
-        now_ms - self.at_ms < APPROVAL_HOLDS_MS
-    }
-}
 
 /// Names a set of documents by all that they say.
 fn digest_of(report: &CheckReport) -> String {
@@ -48,12 +33,10 @@ pub(crate) async fn give(
             "approvals require authentication, which is not enabled on this cluster".to_owned();
         return Err(ServerError::Precondition { reason });
     }
-    let now_ms = node.now().unix_ms();
-    remove_old(node, now_ms).await?;
     let name = digest_of(report);
     let approval = Approval {
         by: caller.id.clone(),
-        at_ms: now_ms,
+        at_ms: node.now().unix_ms(),
     };
     let value = serde_json::to_string(&approval).expect("a text and a number are JSON");
     let known = node.metadata().current();
@@ -62,22 +45,6 @@ pub(crate) async fn give(
     let metadata = node.metadata();
     let set = metadata.set_setting(SettingKind::Approval, &name, version, Some(value));
     set.await?;
-    Ok(())
-}
-
-/// Approvals that nobody used make room for others.
-async fn remove_old(node: &Node, now_ms: i64) -> Result<(), ServerError> {
-    let known = node.metadata().current();
-    for (kind, name, setting) in known.settings() {
-        let approval = serde_json::from_str::<Approval>(&setting.value);
-        let is_old = approval.is_ok_and(|approval| !approval.holds(now_ms));
-        if kind == SettingKind::Approval && is_old {
-            let removed = node
-                .metadata()
-                .set_setting(kind, name, setting.version, None);
-            removed.await?;
-        }
-    }
     Ok(())
 }
 

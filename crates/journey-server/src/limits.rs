@@ -99,8 +99,6 @@ pub(crate) const STREAM_QUIET_SPAN: Duration = Duration::from_millis(100);
 pub(crate) const TOKEN_NAME_CHARS_MAX: usize = 64;
 /// Page size of the audit log: at most a few hundred KiB.
 pub(crate) const AUDIT_ENTRIES_PER_PAGE: usize = 500;
-/// Lifetime of an unused approval. After it, the change must be approved again.
-pub(crate) const APPROVAL_HOLDS_MS: i64 = 7 * 24 * 3_600 * 1_000;
 /// Interval at which an open stream revalidates its token. A revocation ends the stream within this
 /// time.
 pub(crate) const TOKEN_LOOK_INTERVAL: Duration = Duration::from_secs(1);

@@ -143,6 +143,30 @@ async fn a_token_ends_when_it_is_revoked_or_its_time_is_up() -> anyhow::Result<(
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_expired_token_is_removed() -> anyhow::Result<()> {
+    let closed = ClosedNode::start().await?;
+    let (_, kept) = closed.caller(&[Role::Ingest], &[]).await?;
+    let request = wire::CreateTokenRequest {
+        name: "hourly job".to_owned(),
+        roles: vec![Role::Ingest.into()],
+        workspaces: Vec::new(),
+        expires_at: Some(pbjson_types::Timestamp {
+            seconds: jiff::Timestamp::now().as_second() + 3,
+            nanos: 0,
+        }),
+    };
+    closed.admin.create_token(request).await?;
+    let admin = &closed.admin;
+    let remaining = wait_until("the expired token to be removed", || async {
+        let listed = admin.list_tokens(wire::ListTokensRequest {}).await.ok()?;
+        (listed.tokens.len() < 2).then_some(listed.tokens)
+    })
+    .await?;
+    assert_eq!(remaining, kept.token.as_slice());
+    Ok(())
+}
+
 fn is_unauthenticated(error: &ClientError) -> bool {
     matches!(error, ClientError::Refused { status } if status.code() == Code::Unauthenticated)
 }
