@@ -59,6 +59,7 @@ pub mod results;
 pub mod retirement;
 pub mod router;
 pub mod routes;
+pub mod settings;
 pub mod shares;
 pub mod sources;
 pub mod state_hashes;

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use journey_consensus::SettingKind;
+
 /// Maximum number of events in one batch. A batch of small events stays near 100 KiB, which keeps
 /// latency even. A larger batch is rejected.
 pub const EVENTS_PER_BATCH_MAX: usize = 1_000;
@@ -160,6 +162,16 @@ pub const JWTS_REMEMBERED_MAX: usize = 10_000;
 /// Tolerated clock skew between an identity provider and a node. A JWT that is further outside its
 /// validity period is rejected.
 pub const JWT_CLOCK_DIFFERENCE_MS: i64 = 60_000;
+
+/// Number of cluster settings that only this kind can use: enough for a typical cluster. The
+/// settings that are not reserved are shared by all kinds.
+pub(crate) const fn reserved_settings(kind: SettingKind) -> usize {
+    match kind {
+        SettingKind::Token | SettingKind::Quota => 128,
+        SettingKind::Approval | SettingKind::Backfill => 32,
+        SettingKind::FeatureGate | SettingKind::Secret => 8,
+    }
+}
 
 /// Lifetime of a publish approval. After it, the change must be approved again.
 pub const APPROVAL_HOLDS_MS: i64 = 7 * 24 * 3_600 * 1_000;

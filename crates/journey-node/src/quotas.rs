@@ -10,6 +10,7 @@ use journey_types::{WorkspaceId, size_text};
 use serde::{Deserialize, Serialize};
 
 use crate::error::ServerError;
+use crate::settings::check_room;
 
 /// The limits of a workspace, as stored in a setting. `None` means unlimited.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,6 +104,7 @@ impl Quotas {
         let before = before.unwrap_or_default();
         let quota = change(before);
         if quota != before {
+            check_room(&known, SettingKind::Quota, name)?;
             let value = serde_json::to_string(&quota).expect("numbers are JSON");
             let value = Some(value).filter(|_| quota != Quota::default());
             let metadata = &self.metadata;

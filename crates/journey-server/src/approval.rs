@@ -10,6 +10,7 @@ use journey_node::access::approval::Approval;
 use journey_node::access::grant::Grant;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
+use journey_node::settings::check_room;
 use sha2::{Digest as _, Sha256};
 
 /// Names a set of documents by all that they say.
@@ -40,6 +41,7 @@ pub(crate) async fn give(
     };
     let value = serde_json::to_string(&approval).expect("a text and a number are JSON");
     let known = node.metadata().current();
+    check_room(&known, SettingKind::Approval, &name)?;
     let version = known.setting(SettingKind::Approval, &name);
     let version = version.map_or(0, |known| known.version);
     let metadata = node.metadata();

@@ -167,6 +167,27 @@ async fn an_expired_token_is_removed() -> anyhow::Result<()> {
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn tokens_leave_room_for_quotas() -> anyhow::Result<()> {
+    let closed = ClosedNode::start().await?;
+    let request = wire::CreateTokenRequest {
+        name: "one of many".to_owned(),
+        roles: vec![Role::Ingest.into()],
+        ..Default::default()
+    };
+    for _ in 0..816 {
+        closed.admin.create_token(request.clone()).await?;
+    }
+    let rejected = closed.admin.create_token(request).await.unwrap_err();
+    assert!(!rejected.is_retryable(), "{rejected}");
+    assert!(rejected.to_string().contains("token revoke"), "{rejected}");
+    let as_admin = programs().with_environment("JOURNEYCTL_TOKEN", ADMIN);
+    let admin = Ctl::new(&as_admin, closed.node.address());
+    let set = admin.run(&["workspace", "quota", "shop", "--customers", "5"])?;
+    assert_eq!(set.code, 0, "{set:?}");
+    Ok(())
+}
+
 fn is_unauthenticated(error: &ClientError) -> bool {
     matches!(error, ClientError::Refused { status } if status.code() == Code::Unauthenticated)
 }

@@ -8,6 +8,7 @@ use journey_consensus::{MetadataError, MetadataHandle, MetadataState, SettingKin
 
 use super::token::Token;
 use crate::error::ServerError;
+use crate::settings::check_room;
 
 /// The tokens by id.
 #[derive(Debug)]
@@ -69,6 +70,7 @@ impl Tokens {
     }
 
     pub async fn add(&self, token: &Token) -> Result<(), ServerError> {
+        check_room(&self.metadata.current(), SettingKind::Token, &token.id)?;
         let record = Some(token.to_record());
         let set = self
             .metadata

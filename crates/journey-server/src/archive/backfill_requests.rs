@@ -9,6 +9,7 @@ use journey_node::archive::backfill_requests::{BackfillRequest, text};
 use journey_node::error::ServerError;
 use journey_node::node::{Node, within};
 use journey_node::router::scope::RequestScope;
+use journey_node::settings::check_room;
 use journey_proto::v1 as wire;
 use journey_types::{AggregateId, StoredFormat, WorkspaceId};
 use journey_wire::timestamp_from_wire;
@@ -38,6 +39,7 @@ pub(crate) async fn request_backfills(
             .setting(SettingKind::Backfill, &name)
             .is_none()
         {
+            check_room(&metadata.current(), SettingKind::Backfill, &name)?;
             let set = metadata.set_setting(SettingKind::Backfill, &name, 0, Some(String::new()));
             let set = within(node.answer_max(), set).await;
             set.unwrap_or(Err(MetadataError::OutcomeUnknown))?;

@@ -5,6 +5,7 @@ use data_encoding::HEXLOWER;
 use journey_consensus::{MetadataState, SettingKind};
 use journey_node::error::{ServerError, internal};
 use journey_node::node::Node;
+use journey_node::settings::check_room;
 use journey_storage::EncryptionKey;
 use ring::signature::Ed25519KeyPair;
 use sha2::Digest as _;
@@ -32,6 +33,7 @@ impl Secret {
         if let Some(found) = Self::find(node).await? {
             return Ok(found);
         }
+        check_room(&node.metadata().current(), SettingKind::Secret, NAME)?;
         let drawn = HEXLOWER.encode(&rand::random::<[u8; 32]>());
         match node
             .metadata()
