@@ -87,7 +87,7 @@ pub(crate) async fn run(
     let old_events = if arguments.history {
         OldEvents::default()
     } else {
-        OldEvents::of(&client).await
+        OldEvents::new(&client)
     };
     let addresses = nodes
         .addresses
@@ -178,7 +178,7 @@ impl Sending {
             };
             for read in events {
                 number += 1;
-                self.old_events.look_at(&read);
+                self.old_events.check(&read).await;
                 let event = read.event.clone();
                 // Before it is sent: its answer may be quick.
                 lock(&self.sent).insert(number, read);

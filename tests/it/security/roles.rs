@@ -13,7 +13,7 @@ use tonic::{Code, Request};
 use tonic_prost::ProstCodec;
 
 use super::{ADMIN, ClosedNode, client};
-use crate::world::{event, programs};
+use crate::world::{event, programs, write_file};
 
 const ROLES: [Role; 6] = [
     Role::Ingest,
@@ -274,6 +274,31 @@ async fn tokens_are_made_and_revoked_at_the_command_line() -> anyhow::Result<()>
     let nobody = Ctl::new(&programs(), closed.node.address());
     let refused = nobody.run(&["journey", "list"])?;
     assert!(refused.stderr.contains("--token-file"), "{refused:?}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_ingest_role_imports_a_file_without_a_permission_error() -> anyhow::Result<()> {
+    let closed = ClosedNode::start().await?;
+    let (_, made) = closed.caller(&[Role::Ingest], &[]).await?;
+    let as_producer = programs().with_environment("JOURNEYCTL_TOKEN", made.text.as_str());
+    let producer = Ctl::new(&as_producer, closed.node.address());
+    for age_days in [0, 4] {
+        let seconds = jiff::Timestamp::now().as_second() - age_days * 86_400;
+        let line = serde_json::json!({
+            "customer_id": "ann", "id": age_days.to_string(), "name": "seen",
+            "occurred_at": jiff::Timestamp::from_second(seconds)?.to_string(),
+        });
+        let path = write_file(
+            closed.directory.path(),
+            "events.jsonl",
+            &format!("{line}\n"),
+        )?;
+        let sent = producer.run(&["ingest", path.as_str()])?;
+        assert_eq!(sent.code, 0, "{sent:?}");
+        assert!(!sent.stderr.contains("PERMISSION_DENIED"), "{sent:?}");
+        assert_eq!(sent.stderr.contains("--history"), age_days > 0, "{sent:?}");
+    }
     Ok(())
 }
 

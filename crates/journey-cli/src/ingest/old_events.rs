@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use journey_client::{Client, wire, wire_to_timestamp};
+use journey_client::{Client, ClientError, wire, wire_to_timestamp};
 use journey_types::{TimeSpan, Timestamp};
+use tonic::Code;
 
 use super::batches::ReadEvent;
 use crate::output::remark;
@@ -20,27 +21,49 @@ const PAGE_SIZE: u32 = 1_000;
 #[derive(Debug, Default)]
 pub(super) struct OldEvents {
     now: Timestamp,
+    /// Set until the first old event, at which the journeys are listed.
+    client: Option<Client>,
     /// A journey by the event that lets customers in, and how old that may be.
     entered_by: BTreeMap<String, (String, TimeSpan)>,
     told: Option<Arc<str>>,
 }
 
 impl OldEvents {
-    /// Asks which journeys take entries by events. Who cannot tell does not keep events out.
-    pub(super) async fn of(client: &Client) -> Self {
-        Self::asked(client).await.unwrap_or_else(|error| {
-            remark(format_args!(
-                "journeyctl: cannot check which journeys old events would trigger: {error}"
-            ));
-            Self::default()
-        })
+    pub(super) fn new(client: &Client) -> Self {
+        Self {
+            now: now(),
+            client: Some(client.clone()),
+            ..Self::default()
+        }
     }
 
-    async fn asked(client: &Client) -> anyhow::Result<Self> {
-        let mut old_events = Self {
-            now: now(),
-            ..Self::default()
-        };
+    /// Warns if an old event may trigger a journey. The journeys are listed only for an old event,
+    /// because the `ingest` role may not list them. A failure does not stop the import.
+    pub(super) async fn check(&mut self, read: &ReadEvent) {
+        let occurred_at = read.event.occurred_at.as_ref().map(wire_to_timestamp);
+        if occurred_at.is_none_or(|at| self.now.since(at) <= OLD_FROM) {
+            return;
+        }
+        if let Some(client) = self.client.take() {
+            match self.load_journeys(&client).await {
+                Ok(()) => {}
+                Err(ClientError::Refused { status }) if status.code() == Code::PermissionDenied => {
+                    remark(format_args!(
+                        "journeyctl: warning: {}:{}: `{}` is an old event and may trigger journeys \
+                         as if it had happened now; import past events with --history, which \
+                         triggers no journeys",
+                        read.file, read.line, read.event.name
+                    ));
+                }
+                Err(error) => remark(format_args!(
+                    "journeyctl: cannot check which journeys old events would trigger: {error}"
+                )),
+            }
+        }
+        self.look_at(read);
+    }
+
+    async fn load_journeys(&mut self, client: &Client) -> Result<(), ClientError> {
         let mut page_token = String::new();
         loop {
             let page_size = PAGE_SIZE;
@@ -50,10 +73,10 @@ impl OldEvents {
             };
             let page = client.list_journeys(request).await?;
             for journey in page.journeys.iter().filter(|it| it.stopped.is_none()) {
-                old_events.add(journey);
+                self.add(journey);
             }
             if page.next_page_token.is_empty() {
-                return Ok(old_events);
+                return Ok(());
             }
             page_token = page.next_page_token;
         }
@@ -74,7 +97,7 @@ impl OldEvents {
     }
 
     /// Says so when the event is the first old one of its file that lets its customer in.
-    pub(super) fn look_at(&mut self, read: &ReadEvent) {
+    fn look_at(&mut self, read: &ReadEvent) {
         if self
             .told
             .as_ref()
