@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use journey_consensus::GroupHandle;
+use journey_consensus::{ConsensusError, GroupHandle, PurgeOutcome};
 use journey_node::clock::monotonic_now;
 use journey_node::disk::DiskLevel;
 use journey_node::health::Health;
@@ -175,11 +175,23 @@ async fn round(
         let purged = local.group.purge_if_above(log_bytes_max).await;
         // Retired meanwhile: nobody needs its log.
         if !local.is_retired() {
-            purged?;
+            check_purge(purged)?;
         }
     }
-    targets.metadata.purge_if_above(log_bytes_max).await?;
-    Ok(())
+    check_purge(targets.metadata.purge_if_above(log_bytes_max).await)
+}
+
+/// Returns an error only if a purge failed permanently. After a timeout, the log is intact and the
+/// next round purges it.
+fn check_purge(purged: Result<PurgeOutcome, ConsensusError>) -> Result<(), NodeError> {
+    match purged {
+        Ok(_) => Ok(()),
+        Err(error) if error.is_retryable() => {
+            tracing::warn!(%error, "log purge postponed to the next round");
+            Ok(())
+        }
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// Writes some customers of one partition.
@@ -237,3 +249,6 @@ pub fn checkpoint_all(replicas: &[SharedReplica]) -> Result<(), NodeError> {
         })
     })
 }
+
+#[cfg(test)]
+mod tests;
