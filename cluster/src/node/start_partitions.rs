@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use journey_membership::reconciler::start_of;
 use journey_node::clock::monotonic_now;
@@ -13,8 +13,8 @@ use tokio::sync::watch;
 
 use super::context::NodeContext;
 
-/// How long the start waits for all partitions to lead: a long replay after a crash included.
-const LEADERS_WAIT_MAX: Duration = Duration::from_secs(300);
+/// A wait for one partition that takes longer than this is logged as a warning.
+const LEADER_WAIT_WARNING: Duration = Duration::from_secs(300);
 /// Interval between polls for a partition leader.
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -41,7 +41,6 @@ pub(crate) async fn open_partitions(
 /// other's pages out of the database's cache.
 async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Result<(), NodeError> {
     let metadata = context.metadata.current();
-    let deadline = monotonic_now() + LEADERS_WAIT_MAX;
     let mut replaying = VecDeque::new();
     for (partition, placed) in metadata.table().replicas_of(context.node) {
         let start = start_of(placed.replica);
@@ -53,11 +52,11 @@ async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Res
         if replaying.len() > n_cores()
             && let Some(first) = replaying.pop_front()
         {
-            wait_for_leader(&first, context, deadline).await?;
+            wait_for_leader(&first, context).await;
         }
     }
     for local in replaying {
-        wait_for_leader(&local, context, deadline).await?;
+        wait_for_leader(&local, context).await;
     }
     Ok(())
 }
@@ -76,12 +75,11 @@ fn sole(partitions: &LocalPartitions, context: &NodeContext) -> Vec<Arc<LocalPar
 /// restart left to replay. Others have a leader elsewhere, or get one while this node serves
 /// already; one that has stopped never leads, says why (its callers hear it, and so does
 /// `/readyz`), and keeps nobody else waiting.
-async fn wait_for_leader(
-    local: &LocalPartition,
-    context: &NodeContext,
-    deadline: Instant,
-) -> Result<(), NodeError> {
+///
+/// The wait has no deadline, because a restart would only repeat a slow replay.
+async fn wait_for_leader(local: &LocalPartition, context: &NodeContext) {
     let partition = local.id();
+    let mut warn_at = monotonic_now() + LEADER_WAIT_WARNING;
     while let Err(refusal) = local.handle.prove_leadership().await {
         if local.handle.stopped().is_some() {
             break;
@@ -89,16 +87,12 @@ async fn wait_for_leader(
         context.local_member.health.awaits(format!(
             "replaying the log of partition {partition} until it has a leader: {refusal}"
         ));
-        if monotonic_now() > deadline {
-            return Err(NodeError::NoLeader {
-                partition,
-                waited: LEADERS_WAIT_MAX,
-                reason: refusal.to_string(),
-            });
+        if monotonic_now() > warn_at {
+            warn_at += LEADER_WAIT_WARNING;
+            tracing::warn!(partition_id = partition.get(), %refusal, "startup is still waiting for a partition");
         }
         tokio::time::sleep(LEADER_POLL_INTERVAL).await;
     }
-    Ok(())
 }
 
 /// Checks that no row reflects an entry that the log does not have: everything in the log is

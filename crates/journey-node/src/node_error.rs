@@ -3,7 +3,6 @@
 use std::error::Error;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use journey_archive::ArchiveError;
 use journey_consensus::{ConsensusError, MetadataError};
@@ -73,16 +72,6 @@ pub enum NodeError {
         /// The partition, or `None` for the metadata group.
         partition: Option<PartitionId>,
         /// Why.
-        reason: String,
-    },
-    /// A partition did not become able to decide.
-    #[error("partition {partition} cannot process commands {} s after the start: {reason}", waited.as_secs())]
-    NoLeader {
-        /// Which.
-        partition: PartitionId,
-        /// How long was waited.
-        waited: Duration,
-        /// What it last said.
         reason: String,
     },
     /// The log ends before what the state holds: durable entries are gone.
