@@ -103,6 +103,9 @@ pub(crate) fn restore(from: &str, key: &str, data_dir: &Path) -> anyhow::Result<
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backup_under_load_is_restored_into_a_cluster_of_another_size() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let directory = tempfile::tempdir()?;
     let (programs, key) = with_key(directory.path())?;
     let place = directory.path().join("backups").display().to_string();

@@ -73,6 +73,9 @@ impl BucketServer {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bucket_holds_backups_as_a_directory_does() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let Some(server) = BucketServer::start().await? else {
         return Ok(());
     };

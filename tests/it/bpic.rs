@@ -427,5 +427,8 @@ fn loan_applications_are_exact() -> anyhow::Result<()> {
 
 #[test]
 fn shuffled_and_doubled_applications_change_nothing() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     expect_exact_when_shuffled(&real_or_generated()?)
 }

@@ -148,6 +148,9 @@ async fn a_stay_is_long_once_enough_others_were_quicker() -> anyhow::Result<()> 
 /// counts as a struggle. The manual quotes these numbers.
 #[tokio::test]
 async fn shop_sessions_with_their_errors_hidden() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let Some(path) = tests::real_data("shop_sessions/sessions.csv.gz") else {
         return Ok(());
     };

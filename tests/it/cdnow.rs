@@ -93,6 +93,9 @@ fn purchases() -> anyhow::Result<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_killed_ingest_sent_again_gives_the_totals_of_the_file() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let mut world = World::with_journeys(JOURNEY).await?;
     let text = purchases()?;
     let expected = totals_of(&text);

@@ -16,6 +16,9 @@ const PARTITIONS: u32 = 4;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn overlapping_faults_lose_nothing_double_nothing_and_leave_replicas_equal()
 -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let seed = test_seed();
     // Milliseconds that a fault lasts. What a fault leaves claimed keeps its customer's later
     // effects waiting for 30 s: in a long run less is sent, so that there is no end to wait for of

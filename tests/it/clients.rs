@@ -6,6 +6,9 @@ use std::process::Command;
 
 #[test]
 fn the_client_libraries_pass_their_shared_cases() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let clients = Path::new(env!("CARGO_MANIFEST_DIR")).join("../proto/clients");
     let pytest = clients.join(".venv/bin/pytest");
     if !pytest.exists() {

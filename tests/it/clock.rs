@@ -19,6 +19,9 @@ steps:
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn timers_of_a_node_whose_clock_is_an_hour_behind_fire_when_they_are_due()
 -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let mut cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
     let client = client_of(&cluster, 1).await?;
     publish(&client, REST).await?;

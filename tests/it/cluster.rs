@@ -109,6 +109,9 @@ async fn three_nodes_hold_every_customer_and_any_node_takes_any_request() -> any
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killing_the_busiest_node_under_load_loses_nothing_and_doubles_nothing()
 -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let mut cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
     publish(&clients(&cluster).await?[0], JOURNEYS).await?;
     let oracle = Shared::default();
@@ -189,6 +192,9 @@ async fn killing_the_busiest_node_under_load_loses_nothing_and_doubles_nothing()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_minority_refuses_and_goes_on_when_it_is_none_any_more() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
     let nodes = ClusterClient::new(cluster.addresses())?;
     send_to_all(&nodes, "before", "seen").await?;
@@ -256,6 +262,9 @@ async fn a_killed_node_comes_back_and_catches_up() -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_fourth_node_takes_its_share_without_a_failed_request() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let mut cluster = ClusterProcess::start(&programs(), 3, 8).await?;
     let addresses = cluster.addresses();
     let stop = Arc::new(AtomicBool::new(false));

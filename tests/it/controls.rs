@@ -228,6 +228,9 @@ where
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_verb_is_exact_though_a_leader_is_killed_in_the_middle_of_it() -> anyhow::Result<()> {
     const N_CUSTOMERS: usize = 40;
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let mut cluster = ClusterProcess::start(&programs(), 3, 4).await?;
     let client = client_of(&cluster, 0).await?;
     publish(&client, JOURNEYS).await?;

@@ -150,6 +150,9 @@ fn numberless(text: &str) -> String {
 
 #[tokio::test]
 async fn damaged_directories_are_refused_and_crashed_ones_mended() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let directories = Directories::make().await?;
     let mut table = Refusals::new(
         "damage",

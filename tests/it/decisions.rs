@@ -191,6 +191,9 @@ properties: { placement: men, arm: '{item_id}', reward: { column: click, type: i
 
 #[test]
 fn the_load_test_asks_both_placements() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let ran = programs()
         .command("loadtest")
         .args([

@@ -39,6 +39,9 @@ fn number(line: &str, word: &str) -> u64 {
 
 #[test]
 fn the_demo_runs_restarts_and_goes_on() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let directory = tempfile::tempdir()?;
     let data_dir = directory.path().join("journeyd-data");
     let (stdout, stderr) = run(&data_dir)?;

@@ -112,6 +112,9 @@ fn loan_applications_follow_one_another_as_counted_by_hand() -> anyhow::Result<(
 
 #[test]
 fn the_draft_of_a_shop_is_short_and_covers_most_who_bought() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let Some(path) = tests::real_data("shop_sessions/sessions.csv.gz") else {
         return Ok(());
     };

@@ -260,6 +260,9 @@ async fn work_at(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_was_frozen_dispatches_nothing_that_the_next_one_did() -> anyhow::Result<()> {
     const N_HELD: usize = 8;
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let rounds = if slow_tests_wanted() { 10 } else { 1 };
     let cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
     publish(&client_of(&cluster, 0).await?, HELLO).await?;

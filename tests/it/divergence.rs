@@ -35,6 +35,9 @@ fn lose_a_customer(data_dir: &Path) -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_with_another_state_is_found() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let programs = programs().with_environment("JOURNEY__CLUSTER__COMPARE_REPLICAS_EVERY", "5s");
     let mut cluster = ClusterProcess::start(&programs, 3, PARTITIONS).await?;
     customers_of(&client_of(&cluster, 0).await?, PARTITIONS).await?;

@@ -206,6 +206,9 @@ fn journals_of_released_binaries_lead_to_the_same_state_for_ever() -> anyhow::Re
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn directories_of_released_binaries_open_whole_and_go_on() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     for release in RELEASES {
         let directory = ReleaseDirectory::of(release);
         let data = directory.unpack()?;
@@ -223,6 +226,9 @@ async fn directories_of_released_binaries_open_whole_and_go_on() -> anyhow::Resu
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn first_start_on_a_released_directory_may_be_killed_at_any_moment() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     for release in RELEASES {
         let directory = ReleaseDirectory::of(release);
         let data = directory.unpack()?;

@@ -16,6 +16,9 @@ fn p99(sorted: &[Duration]) -> Duration {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_joins_under_load_fails_no_request() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let (n_customers, n_before) = if slow_tests_wanted() {
         (250, 20_000)
     } else {

@@ -196,6 +196,9 @@ async fn take_effects(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn kill_9_under_load_loses_nothing_and_doubles_nothing() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let mut world = World::with_journeys(JOURNEYS).await?;
     let oracle = Shared::default();
     let (stop_producing, stop_working) = (

@@ -9,6 +9,9 @@ const N_PARTITIONS: u32 = 6;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_leads_nothing_until_that_is_lifted() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let mut cluster = ClusterProcess::start(&programs(), 3, N_PARTITIONS).await?;
     let own = Ctl::new(&programs(), &cluster.addresses()[2]);
     let drained = own.run(&["node", "drain", "--leaders", "this"])?;

@@ -108,6 +108,9 @@ fn advance_proves_its_sums_against_a_baseline() -> anyhow::Result<()> {
 
 #[test]
 fn events_that_touch_only_the_profile_are_all_in_history() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let report = proven("ingest", &NO_BASELINE)?;
     assert_eq!(report["share_of_floor"], Value::Null);
     Ok(())
@@ -123,6 +126,9 @@ fn single_events_prove_their_sums_against_a_baseline_of_single_events() -> anyho
 
 #[test]
 fn the_shop_accounts_for_every_effect_duplicate_and_bad_event() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let report = proven("mixed", &[&NO_BASELINE[..], &["--batch", "32"]].concat())?;
     assert!(
         report["effects"]["distinct"].as_u64().unwrap() > 0,
@@ -144,6 +150,9 @@ fn a_storm_fires_every_timer_once() -> anyhow::Result<()> {
 
 #[test]
 fn postgres_does_the_same_work_beside_the_node() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let beside = ["--beside", "postgres"];
     let refused = run(&[&["run", "hot"], &beside[..]].concat())?;
     let said = String::from_utf8_lossy(&refused.stderr).into_owned();
@@ -183,6 +192,9 @@ fn a_burst_loses_nothing() -> anyhow::Result<()> {
 
 #[test]
 fn what_gets_through_an_overload_is_accounted_for() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let report = proven("overload", &NO_BASELINE)?;
     let offered = phase(&report, "five times")["offered_per_second"].as_f64();
     let capacity = phase(&report, "capacity")["events_per_second"].as_f64();
@@ -205,6 +217,9 @@ fn restarts_lose_nothing_and_tell_the_time_to_the_first_answer() -> anyhow::Resu
 
 #[test]
 fn restarts_lose_nothing_of_customers_who_are_packed() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     // So little memory is crowded from 20 customers of a partition on.
     let programs = programs().with_environment("JOURNEY__STORAGE__CUSTOMER_CACHE", "8MiB");
     let mut command = programs.command("loadtest");
@@ -215,6 +230,9 @@ fn restarts_lose_nothing_of_customers_who_are_packed() -> anyhow::Result<()> {
 
 #[test]
 fn history_is_counted_in_events() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let report = proven("history", &NO_BASELINE)?;
     assert_eq!(phase(&report, "history")["events"], 1_000);
     Ok(())
@@ -222,6 +240,9 @@ fn history_is_counted_in_events() -> anyhow::Result<()> {
 
 #[test]
 fn a_suite_writes_reports_and_a_table() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let directory = tempfile::tempdir()?;
     let out = directory.path().join("results");
     let out_path = out.display().to_string();
@@ -300,6 +321,9 @@ fn the_baseline_alone_can_be_measured() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn a_node_that_runs_already_is_measured_and_left_running() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let world = crate::world::World::start().await?;
     let at = [
         "--address",
@@ -323,6 +347,9 @@ async fn a_node_that_runs_already_is_measured_and_left_running() -> anyhow::Resu
 
 #[test]
 fn replication_is_measured_against_one_node_in_the_same_run() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     // Few partitions and patient elections: other tests keep the cores busy.
     let calm = [
         ("JOURNEY__PARTITIONS", "3"),
@@ -356,6 +383,9 @@ fn replication_is_measured_against_one_node_in_the_same_run() -> anyhow::Result<
 #[tokio::test]
 async fn effects_of_a_cluster_that_runs_already_are_counted_over_all_its_nodes()
 -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let cluster = tests::ClusterProcess::start(&programs(), 3, 3).await?;
     let mut at = Vec::new();
     for node in cluster.nodes() {
@@ -375,6 +405,9 @@ async fn effects_of_a_cluster_that_runs_already_are_counted_over_all_its_nodes()
 
 #[test]
 fn a_launch_proves_its_sums_though_the_node_is_killed() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let words =
         "launch --customers 600 --appointments 50 --events-per-second 50 --seconds 1 --kill";
     let output = run(&words.split(' ').collect::<Vec<_>>())?;

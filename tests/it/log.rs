@@ -78,6 +78,9 @@ impl Drop for Speaking {
 
 #[tokio::test]
 async fn a_full_log_volume_costs_lines_and_nothing_else() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let directory = tempfile::tempdir()?;
     let full = OpenOptions::new().write(true).open("/dev/full")?;
     let node = Speaking::start(&directory, full)?;
@@ -89,6 +92,9 @@ async fn a_full_log_volume_costs_lines_and_nothing_else() -> anyhow::Result<()> 
 
 #[tokio::test]
 async fn a_log_collector_that_is_gone_costs_lines_and_nothing_else() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let directory = tempfile::tempdir()?;
     let (reader, writer) = std::io::pipe()?;
     let node = Speaking::start(&directory, writer)?;
@@ -102,6 +108,9 @@ async fn a_log_collector_that_is_gone_costs_lines_and_nothing_else() -> anyhow::
 #[tokio::test]
 async fn a_log_collector_that_stands_still_holds_up_neither_work_nor_the_end() -> anyhow::Result<()>
 {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let directory = tempfile::tempdir()?;
     let (reader, writer) = std::io::pipe()?;
     let node = Speaking::start(&directory, writer)?;

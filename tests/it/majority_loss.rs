@@ -42,6 +42,9 @@ fn node_ids(ctl: &Ctl, addresses: &[String]) -> anyhow::Result<Vec<String>> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_directory_goes_on_when_two_nodes_are_lost_with_their_disks() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let mut cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
     let client = client_of(&cluster, 0).await?;
     publish(&client, HELLO).await?;

@@ -297,6 +297,9 @@ fn promtool(arguments: &[&str], directory: &Path) -> anyhow::Result<Option<Outpu
 
 #[test]
 fn each_alert_fires_by_its_metrics_and_none_on_healthy_ones() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     if let Some(tested) = promtool(&["test", "rules", "alerts_test.yaml"], &monitoring())? {
         assert!(
             tested.status.success(),

@@ -63,6 +63,9 @@ async fn expect_subscribed(client: &Client) -> anyhow::Result<(Duration, Vec<u32
 async fn a_node_that_is_cut_off_refuses_with_its_reason_and_nothing_diverges() -> anyhow::Result<()>
 {
     const PARTITIONS: u32 = 4;
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let plan = ClusterPlan {
         with_faults: true,
         ..ClusterPlan::of(3, PARTITIONS)
@@ -152,6 +155,9 @@ async fn a_node_that_is_cut_off_refuses_with_its_reason_and_nothing_diverges() -
 async fn what_others_acknowledged_is_not_missed_by_a_read_at_a_leader_that_is_cut_off()
 -> anyhow::Result<()> {
     const PARTITIONS: u32 = 4;
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let plan = ClusterPlan {
         with_faults: true,
         ..ClusterPlan::of(3, PARTITIONS)
@@ -226,6 +232,9 @@ async fn expect_equal_replicas(cluster: &ClusterProcess) -> anyhow::Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_a_quorum_of_metadata_or_of_a_partition_the_others_go_on() -> anyhow::Result<()> {
     const PARTITIONS: u32 = 8;
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let mut cluster = ClusterProcess::start(&programs(), 4, PARTITIONS).await?;
     let addresses = cluster.addresses();
     let client = Client::connect(&addresses[0]).await?;
@@ -317,6 +326,9 @@ async fn without_a_quorum_of_metadata_or_of_a_partition_the_others_go_on() -> an
 async fn replicas_of_a_node_that_is_lost_with_its_disk_are_rebuilt_and_it_returns_as_a_new_one()
 -> anyhow::Result<()> {
     const PARTITIONS: u32 = 4;
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let programs = programs().with_environment("JOURNEY__CLUSTER__DOWN_AFTER", "5s");
     let mut cluster = ClusterProcess::start(&programs, 4, PARTITIONS).await?;
     let load = LoadPlan {

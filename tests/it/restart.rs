@@ -83,6 +83,9 @@ async fn all_nodes_killed_at_once_come_back() -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn majority_of_nodes_told_to_stop_at_once_serves_without_the_rest() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     comes_back_after(ClusterStop {
         end: End::Told,
         majority_first: true,
@@ -93,6 +96,9 @@ async fn majority_of_nodes_told_to_stop_at_once_serves_without_the_rest() -> any
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_that_all_come_back_elsewhere_find_each_other() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     comes_back_after(ClusterStop {
         end: End::Killed,
         majority_first: true,

@@ -189,6 +189,9 @@ fn roll(cluster: &mut ClusterProcess, to: Option<&PathBuf>) -> anyhow::Result<()
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clients_notice_nothing_when_all_nodes_get_another_release_and_go_back()
 -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let (from, to) = (
         release("JOURNEY_UPGRADE_FROM"),
         release("JOURNEY_UPGRADE_TO"),

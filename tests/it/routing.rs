@@ -176,6 +176,9 @@ async fn reads_during_a_failover_are_answered() -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reads_of_a_minority_say_why_nobody_answers() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
     let mut nodes = vec![0, 1, 2];
     nodes.retain(|at| Some(*at) != cluster.busiest().ok());
@@ -246,6 +249,9 @@ async fn take_in_order(
 async fn a_stream_of_events_goes_on_in_order_while_its_leaders_are_killed_and_frozen()
 -> anyhow::Result<()> {
     const N_CUSTOMERS: u64 = 50;
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let n_events: u64 = if slow_tests_wanted() { 200_000 } else { 20_000 };
     let mut cluster = ClusterProcess::start(&programs(), 3, PARTITIONS).await?;
     // It knows one node, and hears of the others.

@@ -34,6 +34,9 @@ const RUNS_AT_ONCE: usize = 8;
 // Starting and killing a process blocks the thread that does it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 8)]
 async fn scenarios_hold_with_a_kill_at_every_gap_and_every_event_repeated() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let every_gap: BTreeSet<usize> = (0..GAPS).collect();
     run(every_gap, true).await?;
     if !slow_tests_wanted() {

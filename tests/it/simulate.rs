@@ -311,11 +311,17 @@ fn generated_lapses_are_exact() -> anyhow::Result<()> {
 
 #[test]
 fn cdnow_lapses_are_exact() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     expect_exact(&real_or_generated()?)
 }
 
 #[test]
 fn shuffled_and_doubled_lines_change_nothing() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     expect_exact_when_shuffled(&real_or_generated()?)
 }
 

@@ -190,6 +190,9 @@ fn errors_of(node: &NodeProcess) -> Vec<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_of_the_others_notice_nothing_when_each_node_in_turn_is_stopped()
 -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     // The callers leave no core idle, and two nodes must both answer each heartbeat in time.
     // Nothing here waits for an election: leaderships are transferred.
     let patient = programs()

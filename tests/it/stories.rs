@@ -28,6 +28,9 @@ async fn told(story: &str, arguments: &[&str]) -> anyhow::Result<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_week_of_the_energy_supplier_ends_with_its_counts() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let told = told("energy_supplier", &["700"]).await?;
     assert!(told.contains("700 entered, 600 inside"), "{told}");
     Ok(())

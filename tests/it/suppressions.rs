@@ -194,6 +194,9 @@ async fn list_in_pages(client: &Client) -> anyhow::Result<Vec<String>> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_import_is_listed_in_pages_and_its_bounces_are_removed_in_bulk() -> anyhow::Result<()> {
     const BOUNCES: usize = 1_100;
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let cluster = ClusterProcess::start(&programs(), 2, 4).await?;
     let ctl = Ctl::new(&programs(), cluster.nodes()[0].address());
     let mut csv = "Email Address,Reason,Created At\n".to_owned();

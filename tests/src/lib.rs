@@ -52,7 +52,7 @@ pub use free_address::free_address;
 pub use hanging_engine::{HangingEngine, hang_file, held_file};
 pub use history::{History, JOURNEYS, LoadPlan, Nth, Trial, state_hashes};
 pub use http::{HttpAnswer, http_get, http_post};
-pub use journey_test_env::{missing_tool, real_data, skip, slow_tests_wanted};
+pub use journey_test_env::{long_tests_wanted, missing_tool, real_data, skip, slow_tests_wanted};
 pub use mail_server::{MailServer, ReceivedMail};
 pub use node_process::{NodeProcess, Programs};
 pub use node_report::{GroupNodes, groups_at_rest, node_report};

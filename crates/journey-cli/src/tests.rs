@@ -86,6 +86,9 @@ fn write_events(path: &Path, size_bytes: u64) -> u64 {
 
 #[test]
 fn events_are_read_in_bounded_memory() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     reads_within(
         "events_are_read_in_bounded_memory",
         READING_MIB_MAX,
@@ -102,6 +105,9 @@ fn events_are_read_in_bounded_memory() {
 #[test]
 fn tables_are_read_in_bounded_memory() {
     const MAP: &str = "map: pages\nformat: { delimiter: \",\", header: true }\ncustomer_id: { column: customer }\noccurred_at: { column: at }\nname: page_viewed\nid: \"{row}\"\nproperties: { text: { column: text } }\n";
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     reads_within(
         "tables_are_read_in_bounded_memory",
         READING_MIB_MAX,
@@ -137,6 +143,9 @@ fn n_events(path: &Path, map: Option<&Path>) -> u64 {
 
 #[test]
 fn lists_of_customers_are_read_in_bounded_memory() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     reads_within(
         "lists_of_customers_are_read_in_bounded_memory",
         READING_MIB_MAX,
@@ -162,6 +171,9 @@ fn lists_of_customers_are_read_in_bounded_memory() {
 /// of the file's size.
 #[test]
 fn simulations_sort_in_bounded_memory() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     const JOURNEY: &str =
         "journey: hello\nentry: [ { event: signed_up } ]\nsteps: { rest: { delay: 1d } }\n";
     reads_within(

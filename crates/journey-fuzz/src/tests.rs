@@ -75,6 +75,9 @@ fn requests_never_break_the_server() {
 
 #[test]
 fn log_recovery_never_loses_or_makes_up_an_entry() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     survives("log-recovery");
 }
 

@@ -38,6 +38,9 @@ fn run_all_seeds() -> Vec<Summary> {
 
 #[test]
 fn all_seeds_keep_every_promise_and_every_fault_happens() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let mut faults: BTreeMap<&str, u64> = BTreeMap::new();
     let (mut n_accepted, mut n_dispatches, mut n_timers_fired) = (0, 0, 0);
     let (mut n_enrolled, mut n_work_done) = (0, 0);
@@ -106,6 +109,9 @@ fn all_seeds_keep_every_promise_and_every_fault_happens() {
 /// input of the core.
 #[test]
 fn a_session_may_end_at_every_point() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let script = |seed, end| SimOptions {
         n_steps: 60,
         n_customers: 2,
@@ -159,6 +165,9 @@ fn two_runs_of_one_seed_are_identical() {
 /// the gap.
 #[test]
 fn refused_then_accepted_in_one_term() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let faults = Faults {
         refusals: true,
         ..Faults::NONE
@@ -175,6 +184,9 @@ fn refused_then_accepted_in_one_term() {
 /// lost first leaves no duplicate behind.
 #[test]
 fn duplicate_while_speculative() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let faults = Faults {
         losses: true,
         refusals: true,
@@ -193,6 +205,9 @@ fn duplicate_while_speculative() {
 /// agree afterwards, and no state lies ahead of the log.
 #[test]
 fn power_cut_and_no_state_ahead_of_the_log() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let faults = Faults {
         power_cuts: true,
         ..Faults::NONE
@@ -209,6 +224,9 @@ fn power_cut_and_no_state_ahead_of_the_log() {
 /// between.
 #[test]
 fn ordered_events_keep_their_order() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let faults = Faults {
         panics: false,
         ..Faults::ALL
@@ -225,6 +243,9 @@ fn ordered_events_keep_their_order() {
 /// A leader that comes back decides only after everything before its session is applied.
 #[test]
 fn leader_restored_with_a_tail() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let faults = Faults {
         leader_changes: true,
         repeats: true,

@@ -21,6 +21,9 @@ async fn expect_entered(tabs: &[Tab<'_>], n_entered: usize) -> anyhow::Result<()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ten_tabs_go_on_when_nodes_are_killed() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let Some(browser) = Browser::start() else {
         return Ok(());
     };

@@ -108,6 +108,9 @@ async fn plant(client: &journey_client::Client) -> anyhow::Result<Vec<wire::Even
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_erased_person_is_in_no_file_of_any_node_nor_in_a_backup() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let directory = tempfile::tempdir()?;
     let (programs, key) = with_key(directory.path())?;
     let place = directory.path().join("backups").display().to_string();

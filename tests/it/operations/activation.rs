@@ -50,6 +50,9 @@ async fn activate(client: &Client, verb: Verb, condition: &str) -> anyhow::Resul
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nothing_paused_is_dispatched_by_a_leader_that_was_cut_off_frozen_or_killed()
 -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let plan = ClusterPlan {
         with_faults: true,
         ..ClusterPlan::of(3, 3)

@@ -54,6 +54,9 @@ async fn change(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_running_cluster_is_closed_node_by_node() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let directory = tempfile::tempdir()?;
     let certs = directory.path().join("certs");
     let made = programs()

@@ -193,6 +193,9 @@ async fn a_stream_that_was_cut_or_made_anew_says_so_and_waits() -> anyhow::Resul
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn another_node_reads_on_when_one_dies_or_has_another_configuration() -> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
     let Some(mut nats) = Nats::start(false).await? else {
         return Ok(());
     };

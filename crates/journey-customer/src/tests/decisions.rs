@@ -297,6 +297,9 @@ steps:
 fn learners_lose_less_than_a_fifth_of_what_an_even_split_loses() {
     const RATES: [[f64; 3]; 2] = [[0.1, 0.15, 0.3], [0.3, 0.15, 0.1]];
     const DECISIONS: u64 = 4_000;
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     for learn in ["thompson", "linucb"] {
         let world = World::new(&format!(
             "policy: p\nplacements: {{ home: {{ arms: ['0', '1', '2'], learn: {learn} }} }}"

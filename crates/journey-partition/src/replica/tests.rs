@@ -230,6 +230,9 @@ fn what_an_unfinished_pass_has_written_is_not_replayed() {
 
 #[test]
 fn a_pass_that_is_cut_in_the_middle_of_a_slot_loses_nobody() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let in_first_slots = |key: &_| slot_of(&CLUSTER_KEY, key).get() < 8;
     let customers = (N_CUSTOMERS..).map(customer).filter(in_first_slots);
     let customers: Vec<_> = customers.take(3 * CHECKPOINT_CUSTOMERS_MAX).collect();

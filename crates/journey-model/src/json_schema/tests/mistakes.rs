@@ -135,6 +135,9 @@ fn disagreement(editor: &Editor, source: &Source, root: &Node) -> Option<String>
 
 #[test]
 fn editors_and_the_reader_agree_on_every_mistake_in_the_examples() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let editor = Editor::new();
     let source = Source::new("examples.yaml", super::EXAMPLES);
     let mut n_mistakes = 0;

@@ -383,6 +383,9 @@ fn run(seed: u64) -> Chaos {
 
 #[test]
 fn promises_hold_through_random_faults() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let mut seen = (0, 0, 0, 0);
     for seed in 0..N_SEEDS {
         let outcome = std::panic::catch_unwind(|| {

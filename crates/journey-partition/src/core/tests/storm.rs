@@ -58,6 +58,9 @@ fn fired(harness: &CoreHarness) -> Vec<(CustomerKey, Timestamp)> {
 
 #[test]
 fn a_storm_of_timers_lets_events_and_other_workspaces_through() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let mut harness = CoreHarness::leading();
     harness.core.timers = TimerHeap::with_cap(CLUSTER_KEY, 2_000);
     arm(&mut harness, "storm", N_STORM);

@@ -316,6 +316,9 @@ fn report(line: &Line, armed: Duration, weathered: Duration) {
 
 #[test]
 fn a_storm_larger_than_the_heap_is_weathered_over_rows() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     storm(SMALL);
     if journey_test_env::slow_tests_wanted() {
         storm(MILLION);

@@ -342,6 +342,9 @@ impl Simulation {
 
 #[test]
 fn no_event_is_lost_or_doubled_and_no_step_taken_twice() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     for seed in 0..30 {
         let mut world = Simulation::new(seed, true);
         let mut n_seen = 0;

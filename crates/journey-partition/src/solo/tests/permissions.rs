@@ -508,6 +508,9 @@ fn journey_of(request: usize) -> JourneyId {
 
 #[test]
 fn customers_get_exactly_the_messages_that_the_model_allows() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let catalog = shop();
     let mut violations: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     let (mut logs, mut n_digests) = (String::new(), 0);

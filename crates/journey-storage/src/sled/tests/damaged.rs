@@ -79,6 +79,9 @@ pub(super) fn read_and_go_on(path: &Path, acknowledged: u64) -> Result<(), Stora
 
 #[test]
 fn damaged_file_is_refused_or_reads_whole() {
+    if !journey_test_env::long_tests_wanted() {
+        return;
+    }
     let n_cases = if journey_test_env::slow_tests_wanted() {
         2_000
     } else {
