@@ -99,9 +99,9 @@ impl MemoryEngine {
     /// what was flushed and the chosen prefix of what was not.
     #[must_use]
     pub fn crash(&self, point: CrashPoint) -> Self {
-        let survivor = self.survivor(point);
+        // The power goes first: a flush on another thread must not succeed after the copy.
         self.database.lock().power_is_cut = true;
-        survivor
+        self.survivor(point)
     }
 
     /// What [`Self::crash`] would leave, while this engine goes on.

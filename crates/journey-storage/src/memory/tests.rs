@@ -72,6 +72,29 @@ fn handles_from_before_a_power_cut_fail() {
 }
 
 #[test]
+fn flush_that_succeeds_during_a_power_cut_survives() {
+    for _ in 0..200 {
+        let engine = MemoryEngine::new(VALUE_SIZE_BYTES_MAX);
+        let tree = engine.tree("p1").unwrap();
+        let write = |number: &u64| {
+            let put = tree.put_ordered(&[Put::set("n", number.to_be_bytes())]);
+            put.and_then(|()| engine.flush_durable()).is_ok()
+        };
+        assert!(write(&0));
+        let (acknowledged, survivor) = std::thread::scope(|scope| {
+            let writer = scope.spawn(|| (1..).take_while(write).last().unwrap_or(0));
+            while tree.get(b"n").unwrap().unwrap() == [0; 8] {
+                std::thread::yield_now();
+            }
+            let survivor = engine.crash(CrashPoint::Flushed);
+            (writer.join().unwrap(), survivor)
+        });
+        let stored = survivor.tree("p1").unwrap().get(b"n").unwrap().unwrap();
+        assert_eq!(stored, acknowledged.to_be_bytes());
+    }
+}
+
+#[test]
 fn failed_flush_ends_all_writing_and_loses_what_it_covered() {
     let engine = half_flushed();
     engine.inject(Fault::NextFlush);
