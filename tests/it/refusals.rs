@@ -76,7 +76,7 @@ fn the_index_names_every_table_and_every_reason() -> anyhow::Result<()> {
     let crates = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates");
     let mut n_reasons = 0;
     for source in [
-        "journey-server/src/error.rs",
+        "journey-node/src/error.rs",
         "journey-server/src/ingest_admission.rs",
         "journey-node/src/rate_limit.rs",
         "journey-partition/src/core/api.rs",
