@@ -12,7 +12,7 @@ use crate::log_targets::with_moved_targets;
 
 /// The libraries of sources log what they send and receive, logins and records too, at any level
 /// that is asked for. What fails is told by the sources themselves.
-const SILENCED: &str = "async_nats=off,rskafka=off,tokio_postgres=off";
+const SILENCED: &str = "async_nats=off,tokio_postgres=off";
 
 /// The level of the process's log, however many nodes run in it.
 static LEVEL: OnceLock<LogLevel> = OnceLock::new();

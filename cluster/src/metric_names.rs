@@ -334,7 +334,7 @@ pub(crate) const SOURCE_LAG: MetricName = MetricName::gauge(
 );
 pub(crate) const SOURCE_HELD_BACK: MetricName = MetricName::gauge(
     "journey_source_held_back_seconds",
-    "How long an open transaction has blocked reading the rows of an outbox table.",
+    "How long an open transaction has blocked reading an outbox table or a Kafka partition.",
 );
 pub(crate) const SOURCE_ACCEPTED: MetricName = MetricName::counter(
     "journey_source_accepted_total",

@@ -70,6 +70,7 @@ mod overload;
 mod overviews;
 mod personal_data;
 mod policies;
+mod proxy;
 mod publishes;
 mod qualifying;
 mod quotas;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use journey_traces::{Collector, ExporterError};
+use journey_transport::Proxy;
 use serde::{Deserialize, Deserializer, de};
 
 use crate::config::Share;
@@ -70,7 +71,8 @@ impl TracesConfig {
             }
         }
         if problems.is_empty() {
-            Ok(Some(collector))
+            let proxy = Proxy::from_environment(std::env::vars_os());
+            Ok(Some(collector.with_proxy(proxy)))
         } else {
             Err(problems)
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use journey_node::access::identity_provider::IdentityProvider;
 use journey_node::job::{Job, JobSpec, Next};
-use journey_transport::fetch;
+use journey_transport::{Proxy, fetch};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::JwtConfig;
@@ -62,7 +62,8 @@ impl Job for IdentityKeys {
 
 async fn read(config: &JwtConfig) -> Result<String, String> {
     if config.keys.starts_with("https://") {
-        return fetch(&config.keys, config.ca_file.as_deref()).await;
+        let proxy = Proxy::from_environment(std::env::vars_os());
+        return fetch(&config.keys, config.ca_file.as_deref(), &proxy).await;
     }
     let read = tokio::fs::read_to_string(Path::new(&config.keys)).await;
     read.map_err(|error| error.to_string())

@@ -6,6 +6,7 @@ use std::task::{Context, Poll};
 
 use http::Uri;
 use hyper_util::rt::TokioIo;
+use journey_transport::Proxy;
 use tower_service::Service;
 
 use crate::connection::OpenConnection;
@@ -15,18 +16,23 @@ use crate::dialer::{ConnectFault, Dialer};
 #[derive(Debug, Clone)]
 pub(crate) struct GuardedConnector {
     dialer: Dialer,
+    proxy: Proxy,
 }
 
 impl GuardedConnector {
-    pub(crate) const fn new(dialer: Dialer) -> Self {
-        Self { dialer }
+    pub(crate) const fn new(dialer: Dialer, proxy: Proxy) -> Self {
+        Self { dialer, proxy }
     }
 
     async fn connect(self, uri: Uri) -> Result<OpenConnection, ConnectFault> {
         let is_tls = uri.scheme_str() == Some("https");
         let host = host_of(&uri);
         let port = uri.port_u16().unwrap_or(if is_tls { 443 } else { 80 });
-        let stream = self.dialer.connect(host, port).await?;
+        let stream = if is_tls && self.proxy.applies_to(host, port) {
+            self.dialer.tunnel(&self.proxy, host, port).await?
+        } else {
+            self.dialer.connect(host, port).await?
+        };
         if is_tls {
             self.dialer.secure(host, stream).await
         } else {

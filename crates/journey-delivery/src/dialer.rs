@@ -4,6 +4,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
+use journey_transport::Proxy;
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
@@ -12,7 +13,7 @@ use tokio_rustls::rustls::pki_types::ServerName;
 
 use crate::address::AddressGuard;
 use crate::connection::OpenConnection;
-use crate::limits::{ADDRESSES_TRIED_MAX, CONNECT_SPAN_MAX};
+use crate::limits::{ADDRESSES_TRIED_MAX, CONNECT_SPAN_MAX, PROXIED_LOOKUP_SPAN_MAX};
 
 /// Why there is no connection.
 #[derive(Debug, thiserror::Error)]
@@ -26,6 +27,8 @@ pub(crate) enum ConnectFault {
         address: SocketAddr,
         source: io::Error,
     },
+    #[error("{0}")]
+    Proxy(io::Error),
     #[error("TLS with {host}: {source}")]
     Tls { host: String, source: io::Error },
 }
@@ -46,6 +49,24 @@ impl Dialer {
     pub(crate) async fn connect(&self, host: &str, port: u16) -> Result<TcpStream, ConnectFault> {
         let addresses = self.checked_addresses(host, port).await?;
         connect_to_first(&addresses).await
+    }
+
+    /// Opens a tunnel through the proxy, which resolves the name itself and may pick any address.
+    /// Therefore the guard must allow every address that the node can find. A name that does not
+    /// resolve here is left to the proxy, because such networks often have no public DNS.
+    pub(crate) async fn tunnel(
+        &self,
+        proxy: &Proxy,
+        host: &str,
+        port: u16,
+    ) -> Result<TcpStream, ConnectFault> {
+        if let Ok(Ok(mut found)) = timeout(PROXIED_LOOKUP_SPAN_MAX, lookup_host((host, port))).await
+            && let Some(reason) = found.find_map(|address| self.guard.refusal(address.ip()))
+        {
+            let host = host.to_owned();
+            return Err(ConnectFault::AddressRefused { host, reason });
+        }
+        proxy.connect(host, port).await.map_err(ConnectFault::Proxy)
     }
 
     /// Speaks TLS on it from now on, with whom a trusted certificate calls by the host's name.

@@ -1,7 +1,7 @@
 //! Delivers effects by webhook and SMTP. Each call makes one attempt and classifies the response.
 //!
 //! This crate never claims or settles an effect, reads a clock to make a decision, follows a
-//! redirect or connects to an unchecked address.
+//! redirect or connects directly to an unchecked address.
 //!
 //! ```text
 //!   Delivery ─┬─► Webhook: sign ─ resolve ─ check address ─ connect ─ POST ─┬─► Attempt

@@ -19,6 +19,9 @@ pub const ADDRESSES_TRIED_MAX: usize = 4;
 /// Connect timeout for one IP address. An address that drops packets leaves time to try the next
 /// one.
 pub const CONNECT_SPAN_MAX: Duration = Duration::from_secs(3);
+/// Timeout of the DNS lookup that checks a host before a connection through a proxy. Networks
+/// without public DNS may drop the query, and the request must still fit in its own timeout.
+pub const PROXIED_LOOKUP_SPAN_MAX: Duration = Duration::from_secs(2);
 /// Idle time after which a pooled connection is dropped. It is shorter than the idle timeouts of
 /// common receivers and load balancers, which are 60 s or more.
 pub const IDLE_CONNECTION_SPAN_MAX: Duration = Duration::from_secs(30);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use journey_transport::crypto_provider;
+use journey_transport::trusting;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
@@ -18,25 +18,24 @@ pub(crate) fn client_config(
     let mut roots = RootCertStore {
         roots: webpki_roots::TLS_SERVER_ROOTS.to_vec(),
     };
+    let mut pinned = Vec::new();
     if let Some(pem) = extra_roots {
-        let n_before = roots.len();
         for certificate in CertificateDer::pem_slice_iter(pem) {
             let certificate = certificate
                 .map_err(|error| refused(format!("a certificate cannot be read: {error}")))?;
+            pinned.push(certificate.clone());
             roots
                 .add(certificate)
                 .map_err(|error| refused(format!("a certificate cannot be trusted: {error}")))?;
         }
-        if roots.len() == n_before {
+        if pinned.is_empty() {
             return Err(refused(
                 "the certificate file contains no PEM certificate".to_owned(),
             ));
         }
     }
-    let mut config = ClientConfig::builder_with_provider(crypto_provider())
-        .with_safe_default_protocol_versions()
+    let mut config = trusting(roots, pinned)
         .map_err(|error| refused(error.to_string()))?
-        .with_root_certificates(roots)
         .with_no_client_auth();
     config.alpn_protocols = protocols.iter().map(|name| name.to_vec()).collect();
     Ok(Arc::new(config))

@@ -233,6 +233,7 @@ impl Attempt {
             ConnectFault::AddressRefused { .. } => AttemptClass::AddressRefused,
             ConnectFault::Resolve { .. }
             | ConnectFault::Connect { .. }
+            | ConnectFault::Proxy(_)
             | ConnectFault::Tls { .. } => AttemptClass::Network,
         };
         Self::failed_for_now(class, fault.to_string())

@@ -70,7 +70,7 @@ impl Webhook {
         }
         let guard = AddressGuard::new(options.allow_private);
         let tls = client_config(options.extra_roots.as_deref(), PROTOCOLS)?;
-        let connector = GuardedConnector::new(Dialer::new(guard, tls));
+        let connector = GuardedConnector::new(Dialer::new(guard, tls), options.proxy);
         let client = Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
             .pool_idle_timeout(IDLE_CONNECTION_SPAN_MAX)

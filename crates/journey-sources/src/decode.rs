@@ -5,6 +5,7 @@ use journey_event_files::{InputFile, LineFormat, ReadError, read_events};
 use journey_model::{JsonEventReader, LineProblem, MapDocument};
 use journey_types::{CustomerEvent, EventId, Position, Timestamp, with_sources};
 
+use crate::envelope::{self, CloudEventHeaders};
 use crate::limits::{EVENTS_PER_RECORD_MAX, RECORD_SIZE_BYTES_MAX};
 use crate::reader::{Content, Record};
 use crate::sink::NumberedEvent;
@@ -45,15 +46,20 @@ pub(crate) struct Item {
     pub(crate) event: Result<NumberedEvent, String>,
 }
 
-/// At least one item for each record, in order.
+/// At least one item for each record, in order, unless its envelope marks a deletion.
 pub(crate) fn decode(format: &LineFormat, records: Vec<Record>, now: Timestamp) -> Vec<Item> {
     let mut items = Vec::with_capacity(records.len());
     for record in records {
         let read = match record.content {
             Content::Read(read) => vec![*read],
-            Content::Raw { value, witness, at } => {
+            Content::Raw {
+                value,
+                headers,
+                witness,
+                at,
+            } => {
                 let id = format!("{}@{witness}", record.place);
-                events_of(format, value, &id, at.unwrap_or(now))
+                events_of(format, value, headers, &id, at.unwrap_or(now))
             }
         };
         let (source_partition, mut position) = (record.source_partition, record.position);
@@ -103,10 +109,21 @@ fn fit(format: &LineFormat, event: CustomerEvent, now: Timestamp) -> Read {
     Ok(event)
 }
 
-fn events_of(format: &LineFormat, value: Bytes, id: &str, at: Timestamp) -> Vec<Read> {
+fn events_of(
+    format: &LineFormat,
+    value: Bytes,
+    headers: CloudEventHeaders,
+    id: &str,
+    at: Timestamp,
+) -> Vec<Read> {
     if value.len() > RECORD_SIZE_BYTES_MAX {
         return vec![Err(too_large(value.len()))];
     }
+    let value = match envelope::open(value, headers) {
+        Ok(Some(value)) => value,
+        Ok(None) => return Vec::new(),
+        Err(problem) => return vec![Err(problem)],
+    };
     let text = std::str::from_utf8(&value).ok();
     let text = text.map(|text| text.trim_start_matches('\u{feff}').trim());
     let read = match text.and_then(|text| json(format, text, id, at)) {

@@ -1,28 +1,32 @@
 //! A topic of Kafka: each of its partitions is a source partition, offsets are serials.
-//!
-//! Of `rskafka` it uses connections and messages. Its client for partitions gives the records of
-//! aborted transactions too, and does not tell how far a fetch has come that held only markers.
 
 mod batches;
 mod broker;
+mod compression;
+mod wire;
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use journey_types::{Position, Timestamp};
-use rskafka::protocol::error::Error as Refusal;
-use rskafka::protocol::messages::FetchResponsePartition;
+use kafka_protocol::ResponseError;
+use kafka_protocol::messages::fetch_response::PartitionData;
 use tokio::time::Instant;
 
 use self::batches::{Message, committed};
 use self::broker::{Broker, End, Layout};
 use crate::bookmark::Bookmark;
 use crate::error::SourceError;
-use crate::limits::{POLL_WAIT, READ_SIZE_BYTES_TARGET, STATUS_POLL_INTERVAL};
+use crate::limits::{
+    HELD_BACK_TOLD_AFTER, KAFKA_DECODED_SIZE_BYTES_TARGET, POLL_WAIT, READ_SIZE_BYTES_TARGET,
+    STATUS_POLL_INTERVAL,
+};
 use crate::options::{Connection, Sasl};
 use crate::reader::{
-    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, SourcePartitionStatus, no_place,
+    Bookmarks, Content, Fault, Lag, Reader, Reading, Record, SourcePartitionStatus, blocking,
+    no_place,
 };
 
 /// Connections to the brokers that lead the partitions of a topic.
@@ -34,6 +38,8 @@ pub(crate) struct Topic {
     leaders: Vec<(Broker, Vec<u64>)>,
     /// Whether the last read has brought something: then no broker is to keep the others waiting.
     is_busy: bool,
+    /// By partition: the offset of the open transaction that blocks it, and since when.
+    blocked: BTreeMap<u64, (u64, Instant)>,
 }
 
 impl Topic {
@@ -42,7 +48,7 @@ impl Topic {
         topic: &str,
         sasl: Sasl,
     ) -> Result<Self, SourceError> {
-        let first = Broker::any_of(connection, sasl).await?;
+        let mut first = Broker::any_of(connection, sasl).await?;
         let layout = first.layout(topic).await?;
         let leaders = layout.iter().map(|(server, partitions)| async move {
             let broker = Broker::connect(server, connection, sasl).await?;
@@ -54,16 +60,17 @@ impl Topic {
             layout,
             looked_at: Instant::now(),
             is_busy: true,
+            blocked: BTreeMap::new(),
         })
     }
 
     /// The message at an offset, unless it is gone.
     async fn message_at(
-        &self,
+        &mut self,
         partition: u64,
         offset: u64,
     ) -> Result<Option<Message>, SourceError> {
-        let mut leaders = self.leaders.iter();
+        let mut leaders = self.leaders.iter_mut();
         let Some((broker, _)) = leaders.find(|(_, led)| led.contains(&partition)) else {
             return Ok(None);
         };
@@ -76,12 +83,12 @@ impl Topic {
             Err(SourceError::Changed) => return Ok(None),
             refused => refused?,
         }
-        let (messages, _) = committed(fetched, offset);
+        let (messages, _) = blocking(move || committed(fetched, offset, &mut 1)).await??;
         Ok(messages.into_iter().find(|it| it.offset == offset))
     }
 
     async fn fault_of(
-        &self,
+        &mut self,
         known: &Bookmark,
         earliest: u64,
         latest: u64,
@@ -107,13 +114,32 @@ impl Topic {
         Ok(other.map(|_| Fault::Replaced(what())))
     }
 
-    fn refuse(&self, partition: u64, fetched: &FetchResponsePartition) -> Result<(), SourceError> {
-        match fetched.error_code {
+    fn refuse(&self, partition: u64, fetched: &PartitionData) -> Result<(), SourceError> {
+        match ResponseError::try_from_code(fetched.error_code) {
             None => Ok(()),
             // The next status poll says what has happened.
-            Some(Refusal::OffsetOutOfRange) => Err(SourceError::Changed),
+            Some(ResponseError::OffsetOutOfRange) => Err(SourceError::Changed),
             Some(refusal) => Err(broker::refused(&self.name, Some(partition), refusal)),
         }
+    }
+
+    /// Records whether an open transaction at `next` keeps the broker from returning more.
+    fn track_blocked(&mut self, partition: u64, next: u64, is_blocked: bool) {
+        let known = self.blocked.remove(&partition).filter(|it| it.0 == next);
+        if is_blocked {
+            let since = known.unwrap_or_else(|| (next, Instant::now()));
+            self.blocked.insert(partition, since);
+        }
+    }
+
+    fn held_back(&self) -> Option<(Duration, String)> {
+        let (partition, (offset, since)) = self.blocked.iter().min_by_key(|(_, it)| it.1)?;
+        let age = Some(since.elapsed()).filter(|age| *age >= HELD_BACK_TOLD_AFTER)?;
+        let problem = format!(
+            "partition {partition} waits for the transaction at offset {offset}, which has been open for {} s or more",
+            age.as_secs()
+        );
+        Some((age, problem))
     }
 }
 
@@ -123,27 +149,27 @@ impl Reader for Topic {
         &mut self,
         known: &Bookmarks,
     ) -> Result<Vec<SourcePartitionStatus>, SourceError> {
-        let mut statuses = Vec::new();
-        for (broker, partitions) in &self.leaders {
+        let mut ends = Vec::new();
+        for (broker, partitions) in &mut self.leaders {
             let earliest = broker
                 .offsets(&self.name, partitions, End::Earliest)
                 .await?;
             let latest = broker.offsets(&self.name, partitions, End::Latest).await?;
-            for ((source_partition, earliest), latest) in
-                partitions.iter().zip(earliest).zip(latest)
-            {
-                let fault = match known.get(source_partition) {
-                    Some(known) => self.fault_of(known, earliest, latest).await?,
-                    None => None,
-                };
-                statuses.push(SourcePartitionStatus {
-                    source_partition: *source_partition,
-                    history: format!("topic {}", self.name),
-                    earliest: (earliest, 0),
-                    latest: (latest, 0),
-                    fault,
-                });
-            }
+            ends.extend(partitions.iter().copied().zip(earliest).zip(latest));
+        }
+        let mut statuses = Vec::new();
+        for ((source_partition, earliest), latest) in ends {
+            let fault = match known.get(&source_partition) {
+                Some(known) => self.fault_of(known, earliest, latest).await?,
+                None => None,
+            };
+            statuses.push(SourcePartitionStatus {
+                source_partition,
+                history: format!("topic {}", self.name),
+                earliest: (earliest, 0),
+                latest: (latest, 0),
+                fault,
+            });
         }
         Ok(statuses)
     }
@@ -154,7 +180,7 @@ impl Reader for Topic {
         _: Timestamp,
     ) -> Result<Reading, SourceError> {
         if self.looked_at.elapsed() >= STATUS_POLL_INTERVAL
-            && let Some((broker, _)) = self.leaders.first()
+            && let Some((broker, _)) = self.leaders.first_mut()
         {
             if broker.layout(&self.name).await? != self.layout {
                 return Err(SourceError::Changed);
@@ -166,12 +192,12 @@ impl Reader for Topic {
             partitions.rotate_left(1);
         }
         let wait = (!self.is_busy).then_some(POLL_WAIT);
-        let fetches = self.leaders.iter().map(|(broker, partitions)| {
+        let topic = &self.name;
+        let fetches = self.leaders.iter_mut().map(|(broker, partitions)| {
             let wanted = partitions.iter().filter_map(|it| bookmarks.get(it));
             let wanted: Vec<_> = wanted
                 .map(|it| (it.source_partition, it.next.serial))
                 .collect();
-            let topic = &self.name;
             async move {
                 broker
                     .fetch(topic, &wanted, READ_SIZE_BYTES_TARGET, wait)
@@ -181,13 +207,23 @@ impl Reader for Topic {
         let fetched = try_join_all(fetches).await?;
         let fetched: BTreeMap<_, _> = fetched.into_iter().flatten().collect();
         let (mut records, mut lag) = (Vec::new(), Lag::default());
+        let mut budget_bytes = KAFKA_DECODED_SIZE_BYTES_TARGET;
         for (partition, fetched) in fetched {
             self.refuse(partition, &fetched)?;
             let Some(bookmark) = bookmarks.get_mut(&partition) else {
                 continue;
             };
-            let end = u64::try_from(fetched.high_watermark.0).unwrap_or(0);
-            let (messages, next) = committed(fetched, bookmark.next.serial);
+            let end = u64::try_from(fetched.high_watermark).unwrap_or(0);
+            let stable_end = u64::try_from(fetched.last_stable_offset).unwrap_or(end);
+            let from = bookmark.next.serial;
+            let (mut messages, mut next) = (Vec::new(), from);
+            if fetched.records.as_ref().is_some_and(|it| !it.is_empty()) {
+                let decode = move || (committed(fetched, from, &mut budget_bytes), budget_bytes);
+                let decoded;
+                (decoded, budget_bytes) = blocking(decode).await?;
+                (messages, next) = decoded?;
+            }
+            self.track_blocked(partition, next, (stable_end..end).contains(&next));
             for message in messages {
                 let position = bookmark.position_of(message.offset, 0);
                 bookmark.witness = Some((message.offset, message.at_ms.cast_unsigned()));
@@ -196,11 +232,12 @@ impl Reader for Topic {
             bookmark.next = bookmark.next.max(bookmark.position_of(next, 0));
             lag.n_records += end.saturating_sub(next);
         }
+        lag.held_back = self.held_back();
         self.is_busy = !records.is_empty();
         Ok(Reading {
             records,
             lag: Some(lag),
-            needs_advance: false,
+            ..Reading::default()
         })
     }
 
@@ -214,16 +251,22 @@ impl Reader for Topic {
     }
 }
 
-/// `None` of a tombstone, which says nothing but that its key may go.
+/// Returns `None` for a tombstone. A CloudEvent without data also has a null value.
 fn record_of(partition: u64, position: Position, message: Message) -> Option<Record> {
+    let content = match message.value {
+        Ok(None) if message.headers.is_empty() => return None,
+        Ok(value) => Content::Raw {
+            value: value.unwrap_or_default(),
+            headers: message.headers,
+            witness: message.at_ms.cast_unsigned(),
+            at: (message.at_ms > 0).then(|| Timestamp::from_unix_ms(message.at_ms)),
+        },
+        Err(problem) => Content::Read(Box::new(Err(problem))),
+    };
     Some(Record {
         source_partition: partition,
         position,
         place: format!("{partition}/{}", message.offset),
-        content: Content::Raw {
-            value: message.value?.into(),
-            witness: message.at_ms.cast_unsigned(),
-            at: (message.at_ms > 0).then(|| Timestamp::from_unix_ms(message.at_ms)),
-        },
+        content,
     })
 }

@@ -19,6 +19,7 @@ mod bookmark;
 mod reader;
 
 mod decode;
+mod envelope;
 mod progress;
 mod pump;
 

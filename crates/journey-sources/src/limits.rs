@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use journey_types::limits::REJECTED_PER_ADVANCE_MAX;
+use journey_types::limits::{POSITIONS_TAKEN_MAX, REJECTED_PER_ADVANCE_MAX};
 
 /// Maximum number of events sent, and of records fetched, at a time: one API request. Further
 /// events go into the next request.
@@ -19,8 +19,23 @@ pub(crate) const RECORD_SIZE_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// hold any number. A record with more is rejected with `too_many_events`.
 pub(crate) const EVENTS_PER_RECORD_MAX: usize = 50_000;
 /// Maximum size of a Kafka response. It is large because a broker always sends a whole record
-/// batch. A larger response fails the read.
+/// batch. A larger response fails the read. A batch that is larger after decompression is rejected
+/// with `unreadable_batch`.
 pub(crate) const KAFKA_ANSWER_SIZE_BYTES_MAX: usize = 100 * 1024 * 1024;
+/// Decompressed size after which the remaining batches of a Kafka fetch are left for the next one.
+/// It bounds memory, and usual compression ratios stay below it.
+pub(crate) const KAFKA_DECODED_SIZE_BYTES_TARGET: usize = 32 * READ_SIZE_BYTES_TARGET;
+
+/// Maximum number of outbox events that are sent before their turn to keep a customer's order.
+/// Partitions remember their positions, for all sources together at most `POSITIONS_TAKEN_MAX`.
+/// Further events follow transaction order, with a warning.
+pub(crate) const EVENTS_SENT_EARLY_MAX: usize = POSITIONS_TAKEN_MAX / 10;
+/// Maximum number of unread outbox rows that one query searches for the lowest ID, so that the
+/// query finishes in time on any backlog. Only a transaction with more rows can hide that ID.
+pub(crate) const OUTBOX_ROWS_SEARCHED_MAX: u64 = 1_000_000;
+/// Maximum number of missing IDs that count as unused after an outbox was seen empty and then not
+/// watched. A Postgres crash skips up to 32, and each rollback a few. A larger gap stops the source.
+pub(crate) const OUTBOX_GAP_MAX: u64 = 100;
 
 /// Maximum number of events and rejected records between two watermark advances. Reaching it forces
 /// an advance. Each advance costs an entry in every partition, and until then the partitions
@@ -50,8 +65,8 @@ pub(crate) const UNWATCHED_MAX: Duration = Duration::from_secs(5);
 /// Maximum number of outbox rows that are counted for the lag: a few milliseconds of database time.
 /// A larger lag is reported as this value.
 pub(crate) const LAG_COUNTED_MAX: u64 = 100_000;
-/// How long an open transaction must hold back outbox rows before this is reported. Shorter delays
-/// are normal.
+/// How long an open transaction must hold back records before this is reported. Shorter delays are
+/// normal.
 pub(crate) const HELD_BACK_TOLD_AFTER: Duration = Duration::from_secs(2);
 
 /// Initial backoff after a source fails. It doubles with each consecutive failure.

@@ -4,17 +4,20 @@
 //! nothing. It is given every subject: only so a gap tells that something is gone.
 
 use std::error::Error;
+use std::ops::Range;
 
 use async_nats::jetstream::consumer::{AckPolicy, DeliverPolicy, PullConsumer, pull};
 use async_nats::jetstream::message::StreamMessage;
 use async_nats::jetstream::stream::{RawMessageErrorKind, RetentionPolicy};
-use async_nats::{ConnectOptions, jetstream};
+use async_nats::{ConnectOptions, HeaderMap, jetstream};
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use journey_types::{Position, Timestamp};
+use percent_encoding::percent_decode_str;
 
 use crate::bookmark::Bookmark;
+use crate::envelope::CloudEventHeaders;
 use crate::error::SourceError;
 use crate::limits::{
     ANSWER_MAX, CONNECT_MAX, EVENTS_AT_ONCE_MAX, POLL_WAIT, READ_SIZE_BYTES_TARGET,
@@ -34,6 +37,8 @@ pub(crate) struct Stream {
     consumer: Option<PullConsumer>,
     /// Messages that came from it. It numbers them too, so one that is lost on the way shows.
     n_received: u64,
+    /// Gaps below this sequence number are older than the source, so they are not reported.
+    first_start_at: u64,
 }
 
 /// One message of a stream.
@@ -42,6 +47,7 @@ struct Message {
     at_ms: i64,
     subject: String,
     payload: Bytes,
+    headers: CloudEventHeaders,
 }
 
 impl Stream {
@@ -83,6 +89,7 @@ impl Stream {
             size_bytes_max,
             consumer: None,
             n_received: 0,
+            first_start_at: 0,
         })
     }
 
@@ -168,6 +175,11 @@ impl Stream {
                 at_ms: unix_ms(info.published.unix_timestamp_nanos()),
                 subject: message.subject.to_string(),
                 payload: message.payload.clone(),
+                headers: message
+                    .headers
+                    .as_ref()
+                    .map(cloud_event)
+                    .unwrap_or_default(),
             });
         }
         Ok((messages, n_waiting))
@@ -188,7 +200,10 @@ impl Reader for Stream {
         let (earliest, latest) = self.ends().await?;
         let fault = match known.get(&0) {
             Some(known) => self.fault_of(known, earliest, latest).await?,
-            None => None,
+            None => {
+                self.first_start_at = latest;
+                None
+            }
         };
         Ok(vec![SourcePartitionStatus {
             source_partition: 0,
@@ -225,7 +240,7 @@ impl Reader for Stream {
             if message.sequence > next && earliest.is_none() {
                 earliest = Some(self.ends().await?.0);
             }
-            // A consumer jumps over what is gone without a word. Single messages may be deleted.
+            // A consumer jumps over what is gone without a word.
             if message.sequence > next && earliest.is_some_and(|earliest| earliest > next) {
                 if records.is_empty() {
                     return Err(SourceError::Changed);
@@ -233,6 +248,10 @@ impl Reader for Stream {
                 // What came before the gap is gone too, and is carried first.
                 (self.consumer, self.n_received) = (None, 0);
                 break;
+            }
+            let gap = next.max(self.first_start_at)..message.sequence;
+            if !gap.is_empty() {
+                records.push(gap_record(bookmark, gap));
             }
             let position = bookmark.position_of(message.sequence, 0);
             let witness = (message.sequence, message.at_ms.cast_unsigned());
@@ -247,12 +266,14 @@ impl Reader for Stream {
                 n_records: n_waiting,
                 held_back: None,
             }),
-            needs_advance: false,
+            ..Reading::default()
         })
     }
 
     async fn find(&mut self, place: &str) -> Result<Vec<Record>, SourceError> {
-        let sequence = place.parse().ok().filter(|sequence| *sequence > 0);
+        // The position of a gap is a range.
+        let first = place.split_once('-').map_or(place, |(first, _)| first);
+        let sequence = first.parse().ok().filter(|sequence| *sequence > 0);
         let message = self.message_at(sequence.ok_or_else(|| no_place("1042"))?);
         let message = message.await?.filter(|it| self.wants(&it.subject));
         let record = message.map(|it| it.into_record(Position::default()));
@@ -268,6 +289,7 @@ impl Message {
             place: self.sequence.to_string(),
             content: Content::Raw {
                 value: self.payload,
+                headers: self.headers,
                 witness: self.at_ms.cast_unsigned(),
                 at: Some(Timestamp::from_unix_ms(self.at_ms)),
             },
@@ -282,8 +304,33 @@ impl From<StreamMessage> for Message {
             at_ms: unix_ms(message.time.unix_timestamp_nanos()),
             subject: message.subject.to_string(),
             payload: message.payload,
+            headers: cloud_event(&message.headers),
         }
     }
+}
+
+/// Reports messages that were deleted from the middle of the stream as one rejected record. The
+/// source does not wait, because per-subject limits cause such gaps routinely.
+fn gap_record(bookmark: &Bookmark, gap: Range<u64>) -> Record {
+    let problem = "messages_gone: they were deleted from the stream before they were read";
+    Record {
+        source_partition: 0,
+        position: bookmark.position_of(gap.start, 0),
+        place: match gap.end - 1 {
+            last if last > gap.start => format!("{}-{last}", gap.start),
+            only => only.to_string(),
+        },
+        content: Content::Read(Box::new(Err(problem.to_owned()))),
+    }
+}
+
+/// The NATS binding of CloudEvents percent-encodes header values.
+fn cloud_event(headers: &HeaderMap) -> CloudEventHeaders {
+    let decoded = headers.iter().filter_map(|(name, values)| {
+        let value = percent_decode_str(values.last()?.as_str()).decode_utf8_lossy();
+        Some((AsRef::<str>::as_ref(name), value))
+    });
+    CloudEventHeaders::collect("ce-", decoded)
 }
 
 fn unix_ms(nanos: i128) -> i64 {

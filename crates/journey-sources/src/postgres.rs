@@ -2,25 +2,34 @@
 //!
 //! Ids are drawn before the commit, so the row of a slow transaction turns up behind whoever goes by
 //! ids. Rows are read only of transactions older than the oldest that is still open: before those
-//! nothing can turn up any more.
+//! nothing can turn up any more. The pump then restores each customer's order by ID.
 
 mod session;
 
+use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use journey_types::{Position, Timestamp};
 use tokio::time::{Instant, sleep};
 
-use self::session::{Place, Row, Session, id_of};
+use self::session::{LowestUnread, Place, Row, Session, Standing, id_of};
 use crate::bookmark::Bookmark;
 use crate::decode::too_large;
+use crate::envelope::CloudEventHeaders;
 use crate::error::SourceError;
-use crate::limits::{HELD_BACK_TOLD_AFTER, POLL_WAIT, STATUS_POLL_INTERVAL};
+use crate::limits::{
+    EVENTS_AT_ONCE_MAX, HELD_BACK_TOLD_AFTER, OUTBOX_GAP_MAX, POLL_WAIT, RECORD_SIZE_BYTES_MAX,
+    STATUS_POLL_INTERVAL, UNWATCHED_MAX,
+};
 use crate::options::Connection;
 use crate::reader::{
     Bookmarks, Content, Fault, Lag, Reader, Reading, Record, SourcePartitionStatus, no_place,
 };
+
+/// Replaces the transaction in a bookmark's witness when the table was emptied after all of its
+/// rows were read. No transaction has this number.
+const EMPTIED: u64 = 0;
 
 /// A connection to an outbox.
 pub(crate) struct Outbox {
@@ -32,7 +41,13 @@ pub(crate) struct Outbox {
     counted_at: Option<Instant>,
     /// The open transaction that holds rows back, and since when that is seen.
     holder: Option<(u64, Instant)>,
+    is_held_back: bool,
     is_busy: bool,
+    /// When the last poll ended, if it left no row unread and none can have been missed before it.
+    caught_up_at: Option<Instant>,
+    lowest_unread: LowestUnread,
+    /// The bookmark after the last read, and the IDs of the overtaken rows that are still to fetch.
+    overtaken: Option<(Bookmark, Range<i64>)>,
 }
 
 impl Outbox {
@@ -48,11 +63,35 @@ impl Outbox {
             table: table.to_owned(),
             counted_at: None,
             holder: None,
+            is_held_back: false,
             is_busy: true,
+            caught_up_at: None,
+            lowest_unread: LowestUnread::default(),
+            overtaken: None,
         })
     }
 
-    async fn fault_of(&self, known: &Bookmark, n_begun: u64) -> Result<Option<Fault>, SourceError> {
+    /// The IDs between the last row that was read and the oldest row, if all rows that were read
+    /// are deleted. They belonged to unread rows, or a rollback or a crash used them up.
+    async fn gap_after(
+        &self,
+        known: &Bookmark,
+    ) -> Result<Option<RangeInclusive<i64>>, SourceError> {
+        let Some((part, tx)) = known.witness else {
+            return Ok(None);
+        };
+        let id = id_of(part);
+        let oldest = self.session.lowest_id_if_all_after((tx, part)).await?;
+        let oldest = oldest.filter(|oldest| oldest.saturating_sub(id) > 1);
+        Ok(oldest.map(|oldest| id + 1..=oldest - 1))
+    }
+
+    async fn fault_of(
+        &self,
+        known: &Bookmark,
+        n_begun: u64,
+        gap: Option<&RangeInclusive<i64>>,
+    ) -> Result<Option<Fault>, SourceError> {
         let (table, tx) = (&self.table, known.next.serial);
         if tx > n_begun {
             let what = format!("the database is at transaction {n_begun}, and {tx} was read");
@@ -63,23 +102,62 @@ impl Outbox {
         };
         let id = id_of(part);
         let there = self.session.row(id).await?;
-        if there.is_some_and(|row| row.place.0 != tx) {
+        if there.is_some_and(|row| tx != EMPTIED && row.place.0 != tx) {
             let what = format!("row {id} of table {table} is not the one that was read");
             return Ok(Some(Fault::Replaced(what)));
         }
-        // Ids have gaps anyway: it is a cut where all that was read has gone with them.
-        let oldest = self.session.lowest_id_if_all_after((tx, part)).await?;
-        let gone = oldest.filter(|oldest| oldest.saturating_sub(id) > 1);
-        Ok(gone.map(|oldest| {
-            let (first, last) = (id + 1, oldest - 1);
+        let gap =
+            gap.filter(|it| tx != EMPTIED || it.end().abs_diff(*it.start()) >= OUTBOX_GAP_MAX);
+        Ok(gap.map(|gap| {
+            let (first, last) = (gap.start(), gap.end());
             Fault::Cut(format!(
                 "rows {first} to {last} of table {table} were deleted before they were read, or never existed"
             ))
         }))
     }
 
-    async fn lag(&mut self, from: Place) -> Result<Lag, SourceError> {
-        let standing = self.session.standing(from).await?;
+    /// Checks that the first row of a poll continues what was read.
+    async fn check_continuity(
+        &self,
+        known: &Bookmark,
+        first: &Row,
+        was_caught_up: bool,
+    ) -> Result<(), SourceError> {
+        if first.relation != self.relation {
+            return Err(SourceError::Changed);
+        }
+        let follows = |(part, _): (u64, u64)| first.place.1 <= part.saturating_add(1);
+        if known.witness.is_none_or(follows) {
+            return Ok(());
+        }
+        let gap = self.gap_after(known).await?;
+        let unexplained = gap.as_ref().filter(|_| !was_caught_up);
+        if self.fault_of(known, u64::MAX, unexplained).await?.is_some() {
+            return Err(SourceError::Changed);
+        }
+        if let Some(ids) = gap {
+            let table = &self.table;
+            tracing::info!(table, ?ids, "skipping unused IDs in an emptied outbox");
+        }
+        Ok(())
+    }
+
+    /// Notes the unread rows whose IDs are below `last_id`, and returns whether there are any.
+    async fn find_overtaken(
+        &mut self,
+        bookmark: &Bookmark,
+        last_id: i64,
+    ) -> Result<bool, SourceError> {
+        let lowest = self
+            .session
+            .lowest_unread(place_of(bookmark), self.lowest_unread);
+        self.lowest_unread = lowest.await?;
+        let lowest = self.lowest_unread.id.filter(|id| *id < last_id);
+        self.overtaken = lowest.map(|id| (bookmark.clone(), id..last_id));
+        Ok(self.overtaken.is_some())
+    }
+
+    async fn lag(&mut self, standing: &Standing) -> Result<Lag, SourceError> {
         if standing.relation != self.relation {
             return Err(SourceError::Changed);
         }
@@ -99,6 +177,7 @@ impl Outbox {
             );
             held_back = (age >= HELD_BACK_TOLD_AFTER).then_some((age, words));
         }
+        self.is_held_back = held_back.is_some();
         Ok(Lag {
             n_records: standing.n_waiting,
             held_back,
@@ -120,7 +199,10 @@ impl Reader for Outbox {
             )));
         }
         let fault = match known.get(&0) {
-            Some(known) => self.fault_of(known, standing.n_begun).await?,
+            Some(known) => {
+                let gap = self.gap_after(known).await?;
+                self.fault_of(known, standing.n_begun, gap.as_ref()).await?
+            }
             None => None,
         };
         Ok(vec![SourcePartitionStatus {
@@ -141,19 +223,17 @@ impl Reader for Outbox {
         if !self.is_busy {
             sleep(POLL_WAIT).await;
         }
-        let from = (bookmark.next.serial, bookmark.next.part);
-        let rows = self.session.rows_from(from).await?;
+        let rows = self.session.rows_from(place_of(bookmark)).await?;
+        let was_caught_up = (self.caught_up_at).is_some_and(|at| at.elapsed() < UNWATCHED_MAX);
         if let Some(first) = rows.first() {
-            let follows = |(part, _): (u64, u64)| first.place.1 <= part.saturating_add(1);
-            let may_be_cut = !bookmark.witness.is_none_or(follows);
-            if first.relation != self.relation
-                || may_be_cut && self.fault_of(bookmark, u64::MAX).await?.is_some()
-            {
-                return Err(SourceError::Changed);
-            }
+            self.check_continuity(bookmark, first, was_caught_up)
+                .await?;
         }
         let has_caught_up = self.is_busy && rows.is_empty();
         self.is_busy = !rows.is_empty();
+        let is_last_page = !is_full(&rows);
+        let mut needs_reordering = !rows.is_sorted_by_key(|row| row.place.1);
+        let last_id = rows.iter().map(|row| id_of(row.place.1)).max();
         let mut records = Vec::with_capacity(rows.len());
         for row in rows {
             let (tx, part) = row.place;
@@ -161,16 +241,43 @@ impl Reader for Outbox {
             let (next_tx, next_part) = part.checked_add(1).map_or((tx + 1, 0), |next| (tx, next));
             bookmark.pass(next_tx, next_part, (part, tx));
         }
+        if let Some(last_id) = last_id {
+            needs_reordering |= self.find_overtaken(bookmark, last_id).await?;
+        }
         let is_fresh = |at: Instant| at.elapsed() < STATUS_POLL_INTERVAL && !has_caught_up;
-        let lag = match self.counted_at.is_some_and(is_fresh) {
-            true => None,
-            false => Some(self.lag((bookmark.next.serial, bookmark.next.part)).await?),
-        };
+        let mut has_missed_nothing = was_caught_up || self.is_busy;
+        let (mut lag, mut is_empty) = (None, false);
+        if !self.counted_at.is_some_and(is_fresh) {
+            let standing = self.session.standing(place_of(bookmark)).await?;
+            lag = Some(self.lag(&standing).await?);
+            is_empty = standing.newest_row.is_none();
+            // An empty table proves nothing: its cleanup may have deleted unread rows too.
+            has_missed_nothing |= !is_empty && standing.n_waiting == 0;
+        }
+        let is_caught_up = has_missed_nothing && is_last_page && !self.is_held_back;
+        self.caught_up_at = is_caught_up.then(Instant::now);
+        if is_caught_up && is_empty {
+            bookmark.witness = bookmark.witness.map(|(part, _)| (part, EMPTIED));
+        }
         Ok(Reading {
             records,
             lag,
             needs_advance: false,
+            needs_reordering,
         })
+    }
+
+    async fn read_overtaken(&mut self) -> Result<Vec<Record>, SourceError> {
+        let Some((bookmark, ids)) = &mut self.overtaken else {
+            return Ok(Vec::new());
+        };
+        let rows = self.session.rows_by_id(place_of(bookmark), ids).await?;
+        if rows.iter().any(|row| row.relation != self.relation) {
+            return Err(SourceError::Changed);
+        }
+        ids.start = rows.last().map_or(ids.end, |row| id_of(row.place.1) + 1);
+        let record = |row: Row| record_of(bookmark.position_of(row.place.0, row.place.1), row);
+        Ok(rows.into_iter().map(record).collect())
     }
 
     async fn find(&mut self, place: &str) -> Result<Vec<Record>, SourceError> {
@@ -179,6 +286,18 @@ impl Reader for Outbox {
         let record = row.map(|row| record_of(Position::default(), row));
         Ok(record.into_iter().collect())
     }
+}
+
+const fn place_of(bookmark: &Bookmark) -> Place {
+    (bookmark.next.serial, bookmark.next.part)
+}
+
+/// Whether a limit ended the page, so that more rows may follow.
+fn is_full(rows: &[Row]) -> bool {
+    let sizes = rows
+        .iter()
+        .map(|row| row.body.as_ref().map_or(0, String::len));
+    rows.len() >= EVENTS_AT_ONCE_MAX || sizes.sum::<usize>() >= RECORD_SIZE_BYTES_MAX
 }
 
 fn record_of(position: Position, row: Row) -> Record {
@@ -190,6 +309,7 @@ fn record_of(position: Position, row: Row) -> Record {
         content: match row.body {
             Ok(body) => Content::Raw {
                 value: body.into(),
+                headers: CloudEventHeaders::default(),
                 witness: tx,
                 at: None,
             },

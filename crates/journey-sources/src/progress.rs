@@ -17,7 +17,7 @@ pub struct Progress {
     pub problem: String,
     /// Records that are still to be read, as last seen; of a directory, files.
     pub lag: u64,
-    /// For how long an open transaction has held rows of an outbox back.
+    /// How long an open transaction has held back outbox rows or Kafka records.
     pub held_back: Duration,
     /// Events that took effect.
     pub n_accepted: u64,

@@ -7,16 +7,18 @@
 //! ```
 
 mod delivery;
+mod reorder;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_types::{Backoff, RejectedRecord, Watermark};
+use journey_types::{Backoff, Position, RejectedRecord, Watermark};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::connect::connect;
-use crate::decode::decode;
+use crate::decode::{Item, decode};
 use crate::error::SourceError;
 use crate::limits::{
     ADVANCE_INTERVAL, FAILURE_PAUSE_FIRST, FAILURE_PAUSE_MAX, LAST_ADVANCE_MAX, RESEND_PAUSE,
@@ -24,7 +26,7 @@ use crate::limits::{
 };
 use crate::options::SourceOptions;
 use crate::progress::{SharedProgress, State};
-use crate::reader::{Bookmarks, Lag, Reader, blocking, in_time};
+use crate::reader::{Bookmarks, Lag, Reader, Record, blocking, in_time};
 use crate::resume::{beginning, known};
 use crate::sink::Sink;
 
@@ -71,6 +73,8 @@ struct Pump<'p> {
     n_between: usize,
     /// Those of them that gave no event.
     rejected: Vec<RejectedRecord>,
+    /// The results of events that were sent before their turn: the reason, if one was rejected.
+    sent_early: BTreeMap<Position, Option<String>>,
     /// Whether a read has gone all the way.
     has_carried: bool,
 }
@@ -90,6 +94,7 @@ impl<'p> Pump<'p> {
             advanced_at: Instant::now(),
             n_between: 0,
             rejected: Vec::new(),
+            sent_early: BTreeMap::new(),
             has_carried: false,
         }
     }
@@ -120,13 +125,14 @@ impl<'p> Pump<'p> {
                 if let Some(lag) = &reading.lag {
                     self.progress.lock().lag = lag.n_records + reading.records.len() as u64;
                 }
-                let (options, now) = (Arc::clone(self.options), self.sink.now());
-                let decoded = blocking(move || decode(&options.format, reading.records, now));
-                let mut items = decoded.await?;
+                let mut items = self.decode(reading.records).await?;
                 // A watermark may lie among the events of one record.
                 let answered =
                     |source_partition| self.answered.get(&source_partition).map(|it| it.next);
                 items.retain(|item| answered(item.source_partition) <= Some(item.position));
+                if reading.needs_reordering {
+                    self.send_early(&items, reader).await?;
+                }
                 self.deliver(&items, reader).await?;
                 looked_at = read_at;
             }
@@ -146,6 +152,11 @@ impl<'p> Pump<'p> {
                 looked_at = Instant::now();
             }
         }
+    }
+
+    async fn decode(&self, records: Vec<Record>) -> Result<Vec<Item>, SourceError> {
+        let (options, now) = (Arc::clone(self.options), self.sink.now());
+        blocking(move || decode(&options.format, records, now)).await
     }
 
     /// Tells the cluster what has its final answer.

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use journey_types::{CustomerEvent, Position, Timestamp};
 
 use crate::bookmark::Bookmark;
+use crate::envelope::CloudEventHeaders;
 use crate::error::SourceError;
 use crate::limits::ANSWER_MAX;
 
@@ -31,6 +32,13 @@ pub(crate) trait Reader: Send {
         bookmarks: &mut Bookmarks,
         now: Timestamp,
     ) -> Result<Reading, SourceError>;
+
+    /// After a read that [needs reordering](Reading::needs_reordering), returns the next page of
+    /// records that were written before one of its records but have a later position. The last page
+    /// is empty.
+    async fn read_overtaken(&mut self) -> Result<Vec<Record>, SourceError> {
+        Ok(Vec::new())
+    }
 
     /// Something of what was read last is rejected; told before the watermarks pass it.
     async fn note_rejected(&mut self) -> Result<(), SourceError> {
@@ -72,6 +80,9 @@ pub(crate) struct Reading {
     pub(crate) lag: Option<Lag>,
     /// Whether the next read counts on the watermarks being where the bookmarks are.
     pub(crate) needs_advance: bool,
+    /// Whether the order of the writes, which [`Position::part`] gives, differs from the order of
+    /// the positions. Only for a source with one source partition.
+    pub(crate) needs_reordering: bool,
 }
 
 /// What is still to be read.
@@ -98,6 +109,7 @@ pub(crate) enum Content {
     /// As its producer wrote it.
     Raw {
         value: Bytes,
+        headers: CloudEventHeaders,
         /// With its place, tells it from every record of any history.
         witness: u64,
         /// When it was written, where the source knows.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use journey_transport::Dialer;
+use journey_transport::{Dialer, Proxy};
 use opentelemetry_otlp::{SpanExporter, WithExportConfig as _, WithTonicConfig as _};
 use tonic::Request;
 use tonic::metadata::{AsciiMetadataKey, AsciiMetadataValue, MetadataMap};
@@ -69,6 +69,13 @@ impl Collector {
             tls,
             headers: MetadataMap::new(),
         })
+    }
+
+    /// Connects to an `https://` collector through the proxy.
+    #[must_use]
+    pub fn with_proxy(mut self, proxy: Proxy) -> Self {
+        self.tls = self.tls.map(|dialer| dialer.with_proxy(proxy));
+        self
     }
 
     /// Adds a header to every request. The name is case-insensitive, and the value is a secret.

@@ -9,7 +9,6 @@ use std::task::{Context, Poll};
 
 use http::{HeaderValue, Uri};
 use hyper_util::rt::TokioIo;
-use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::rustls::{self, CertificateError, ClientConfig, RootCertStore};
@@ -17,7 +16,7 @@ use tonic::transport::{Endpoint, Error};
 use tower_service::Service;
 
 use crate::node_tls::{NodeTls, TlsMode};
-use crate::{CallChannel, NetStream, TlsError, crypto_provider, pem};
+use crate::{CallChannel, NetStream, Proxy, TlsError, pem, trusting};
 
 /// Opens connections. Cheap to clone; the default one knows no TLS and shows no token.
 #[derive(Debug, Clone, Default)]
@@ -26,6 +25,7 @@ pub struct Dialer {
     token: Option<HeaderValue>,
     /// What the other side may be called instead of its address.
     also: Option<Arc<str>>,
+    proxy: Proxy,
 }
 
 #[derive(Debug, Clone)]
@@ -48,20 +48,28 @@ impl Dialer {
         Ok(Self::through(ClientTls::Client(Arc::new(config))))
     }
 
-    pub(crate) const fn between_nodes(tls: Arc<NodeTls>) -> Self {
+    pub(crate) fn between_nodes(tls: Arc<NodeTls>) -> Self {
         Self::through(ClientTls::Node(tls))
     }
 
-    pub(crate) const fn to_itself(tls: Arc<NodeTls>) -> Self {
+    pub(crate) fn to_itself(tls: Arc<NodeTls>) -> Self {
         Self::through(ClientTls::Itself(tls))
     }
 
-    const fn through(tls: ClientTls) -> Self {
+    fn through(tls: ClientTls) -> Self {
         Self {
             tls: Some(tls),
             token: None,
             also: None,
+            proxy: Proxy::default(),
         }
+    }
+
+    /// Sends TLS connections through the proxy.
+    #[must_use]
+    pub fn with_proxy(mut self, proxy: Proxy) -> Self {
+        self.proxy = proxy;
+        self
     }
 
     /// The same for servers that one of that name has told of: their certificates may name them as
@@ -142,7 +150,7 @@ impl Dialer {
         let host = host.trim_start_matches('[').trim_end_matches(']');
         let port = uri.port_u16().unwrap_or(443);
         let open = || async {
-            let stream = TcpStream::connect((host, port)).await?;
+            let stream = self.proxy.connect(host, port).await?;
             stream.set_nodelay(true)?;
             Ok::<_, io::Error>(stream)
         };
@@ -188,19 +196,19 @@ pub fn client_tls(
     authorities: Option<&Path>,
     own: Option<(&Path, &Path)>,
 ) -> Result<ClientConfig, TlsError> {
-    let roots = match authorities {
-        Some(path) => pem::authorities(path, &pem::read(path)?)?,
-        None => RootCertStore {
-            roots: webpki_roots::TLS_SERVER_ROOTS.to_vec(),
-        },
+    let config = match authorities {
+        Some(path) => {
+            let file = pem::read(path)?;
+            trusting(
+                pem::authorities(path, &file)?,
+                pem::certificates(path, &file)?,
+            )?
+        }
+        None => {
+            let roots = webpki_roots::TLS_SERVER_ROOTS.to_vec();
+            trusting(RootCertStore { roots }, Vec::new())?
+        }
     };
-    let config = ClientConfig::builder_with_provider(crypto_provider());
-    let config = config
-        .with_safe_default_protocol_versions()
-        .map_err(|error| TlsError::Unusable {
-            reason: error.to_string(),
-        })?;
-    let config = config.with_root_certificates(roots);
     let Some((certificate, key)) = own else {
         return Ok(config.with_no_client_auth());
     };

@@ -8,11 +8,11 @@ use http_body_util::{BodyExt as _, Empty, Limited};
 use hyper::body::Bytes;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
 
+use crate::Proxy;
 use crate::dialer::client_tls;
 use crate::limits::FILE_SIZE_BYTES_MAX;
 
@@ -26,12 +26,12 @@ const FETCH_MAX: Duration = Duration::from_secs(10);
 ///
 /// # Cancel safety
 /// Safe.
-pub async fn fetch(url: &str, authorities: Option<&Path>) -> Result<String, String> {
-    let fetched = timeout(FETCH_MAX, get(url, authorities)).await;
+pub async fn fetch(url: &str, authorities: Option<&Path>, proxy: &Proxy) -> Result<String, String> {
+    let fetched = timeout(FETCH_MAX, get(url, authorities, proxy)).await;
     fetched.unwrap_or_else(|_| Err(format!("no answer in {} s", FETCH_MAX.as_secs())))
 }
 
-async fn get(url: &str, authorities: Option<&Path>) -> Result<String, String> {
+async fn get(url: &str, authorities: Option<&Path>, proxy: &Proxy) -> Result<String, String> {
     let uri: Uri = url
         .parse()
         .map_err(|_| format!("`{url}` is not a valid URL"))?;
@@ -42,7 +42,7 @@ async fn get(url: &str, authorities: Option<&Path>) -> Result<String, String> {
     config.alpn_protocols = vec![b"http/1.1".to_vec()];
     let bare = host.trim_start_matches('[').trim_end_matches(']');
     let name = ServerName::try_from(bare.to_owned()).map_err(|error| error.to_string())?;
-    let stream = TcpStream::connect((bare, uri.port_u16().unwrap_or(443))).await;
+    let stream = proxy.connect(bare, uri.port_u16().unwrap_or(443)).await;
     let stream = stream.map_err(|error| error.to_string())?;
     let connector = TlsConnector::from(std::sync::Arc::new(config));
     let stream = connector.connect(name, stream).await;

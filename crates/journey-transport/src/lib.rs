@@ -9,7 +9,8 @@
 //!     ▲ reload        └─► Dialer ── Endpoint ─► CallChannel   (outgoing connections)
 //! ```
 //!
-//! Entry points: [`NodeTls::load`] and [`Dialer`]. [`Authority`] issues certificates.
+//! Entry points: [`NodeTls::load`] and [`Dialer`]. [`Authority`] issues certificates. [`Proxy`]
+//! tunnels connections to external services.
 
 mod acceptor;
 mod authority;
@@ -22,7 +23,9 @@ mod node_tls;
 mod pem;
 mod plain_text;
 mod provider;
+mod proxy;
 mod stream;
+mod trust;
 
 pub use acceptor::{Acceptor, Port};
 pub use authority::{Authority, IssuedCertificate};
@@ -32,4 +35,6 @@ pub use error::TlsError;
 pub use fetch::fetch;
 pub use node_tls::{NodeTls, TlsFiles, TlsMode};
 pub use provider::crypto_provider;
+pub use proxy::Proxy;
 pub use stream::NetStream;
+pub use trust::trusting;

@@ -13,3 +13,8 @@ pub(crate) const FILE_SIZE_BYTES_MAX: u64 = 1024 * 1024;
 pub(crate) const UNREAD_MAX: Duration = Duration::from_secs(1);
 /// Maximum bytes drained from a rejected client. The connection is then closed.
 pub(crate) const UNREAD_SIZE_BYTES_MAX: u64 = 64 * 1024;
+/// Timeout for connecting to a proxy and opening a tunnel. It is shorter than the default timeouts
+/// of requests, so that the error names the proxy.
+pub(crate) const TUNNEL_SETUP_MAX: Duration = Duration::from_secs(7);
+/// Maximum size of a proxy's response headers, which normally take less than 1 KiB.
+pub(crate) const PROXY_RESPONSE_SIZE_BYTES_MAX: usize = 16 * 1024;

@@ -1,6 +1,12 @@
 """Two brokers of librdkafka's mock cluster with the topic `orders`, steered by lines of JSON.
 
-Prints their addresses, then `done` for each line: a list of [partition, value] to write, or "crash".
+Prints their addresses, then `done` for each line:
+
+- A list of [partition, value] or [partition, value, headers] writes these records.
+- "begin" opens a transaction for the following writes, and "commit" ends it.
+- "crash" restarts the brokers and moves the leaders.
+
+With a password as the argument, the brokers require a SASL login.
 """
 
 import ctypes
@@ -8,6 +14,7 @@ import json
 import sys
 
 import confluent_kafka
+import kafka_sasl
 
 TOPIC, PARTITIONS, BROKERS = b"orders", 3, (1, 2)
 
@@ -36,7 +43,14 @@ cluster = call("mock_cluster_new", handle, len(BROKERS), returns=ctypes.c_void_p
 call("mock_topic_create", cluster, TOPIC, PARTITIONS, len(BROKERS))
 lead(0)
 servers = call("mock_cluster_bootstraps", cluster, returns=ctypes.c_char_p).decode()
+if sys.argv[1:]:
+    ports = [kafka_sasl.listen(int(it.split(":")[1]), sys.argv[1].encode()) for it in servers.split(",")]
+    for broker, port in zip(BROKERS, ports, strict=True):
+        lib.rd_kafka_mock_broker_set_host_port(cluster, broker, b"127.0.0.1", port)
+    servers = ",".join(f"127.0.0.1:{port}" for port in ports)
 print(servers, flush=True)
+common = {"bootstrap.servers": servers, "batch.num.messages": 100, "max.in.flight": 1, "log_level": 0}
+transactional = None
 
 for turn, line in enumerate(sys.stdin):
     order = json.loads(line)
@@ -46,17 +60,21 @@ for turn, line in enumerate(sys.stdin):
         lead(turn)
         for broker in BROKERS:
             call("mock_broker_set_up", cluster, broker)
+    elif order == "begin":
+        transactional = confluent_kafka.Producer({**common, "transactional.id": "shop", "compression.type": "zstd"})
+        transactional.init_transactions(100)
+        transactional.begin_transaction()
+    elif order == "commit":
+        assert transactional is not None
+        transactional.commit_transaction(100)
+        transactional = None
     else:
-        is_large = any(len(value) > 10_000 for _, value in order)
-        producer = confluent_kafka.Producer({
-            "bootstrap.servers": servers,
-            "compression.type": "none" if is_large else ["gzip", "snappy", "lz4"][turn % 3],
-            "batch.num.messages": 100,
-            "enable.idempotence": False,
-            "max.in.flight": 1,
-            "log_level": 0,
-        })
-        for partition, value in order:
-            producer.produce(TOPIC.decode(), value, partition=partition % PARTITIONS)
+        is_large = any(len(value or "") > 10_000 for _, value, *_ in order)
+        compression = "none" if is_large else ["gzip", "snappy", "lz4", "zstd"][turn % 4]
+        producer = transactional
+        if producer is None:
+            producer = confluent_kafka.Producer({**common, "compression.type": compression})
+        for partition, value, *headers in order:
+            producer.produce(TOPIC.decode(), value, partition=partition % PARTITIONS, headers=dict(*headers))
         assert producer.flush(100) == 0
     print("done", flush=True)

@@ -4,15 +4,15 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::Context as _;
-use async_nats::ConnectOptions;
 use async_nats::jetstream::{self, stream};
+use async_nats::{ConnectOptions, HeaderMap};
 use journey_client::wire::{self, SourceState};
 use tests::{ClusterProcess, Ctl, free_address, wait_until};
 
 use super::{
-    Feed, PASSWORD, Server, certificates, config_of, expect_no_password, expect_record_shown,
-    expect_taken, reconfigure, records, resume, survives_kills, wait_for, wait_for_problem,
-    wait_until_read,
+    Feed, PASSWORD, Server, certificates, config_of, event, expect_no_password,
+    expect_record_shown, expect_taken, reconfigure, records, resume, survives_kills, wait_for,
+    wait_for_problem, wait_until_read,
 };
 use crate::cluster_world::client_of;
 use crate::world::{World, programs};
@@ -237,4 +237,61 @@ async fn another_node_reads_on_when_one_dies_or_has_another_configuration() -> a
     let ctl = Ctl::new(&programs(), cluster.nodes()[(reader + 1) % 3].address());
     assert!(resume(&ctl, "earliest")?.contains(differs));
     expect_taken(&ctl, 0..3_700)
+}
+
+#[tokio::test]
+async fn gaps_inside_a_stream_are_reported_and_cloud_event_headers_are_read() -> anyhow::Result<()>
+{
+    let Some(mut nats) = Nats::start(false).await? else {
+        return Ok(());
+    };
+    let context = nats.connect().await?;
+    let mut config = context
+        .get_stream(STREAM)
+        .await?
+        .cached_info()
+        .config
+        .clone();
+    config.max_messages_per_subject = 2;
+    context.update_stream(config).await?;
+    let publish = async |subject: &'static str, numbers: &[u64]| {
+        for n in numbers {
+            context.publish(subject, event(*n).into()).await?.await?;
+        }
+        anyhow::Ok(())
+    };
+    // Message 2 is deleted before the source exists, which is no loss.
+    publish("shop.a.events", &[0]).await?;
+    publish("shop.b.events", &[100, 1, 2]).await?;
+    let mut world = World::start_with(&config_of(&nats.keys())).await?;
+    wait_for(&world.client, "the watermark", |it| {
+        let watermarks = it.producer.iter().flat_map(|it| &it.watermarks);
+        watermarks.filter_map(|it| it.next).any(|it| it.serial == 5)
+    })
+    .await?;
+
+    world.node.kill()?;
+    publish("shop.c.events", &[101, 102, 103, 3, 4]).await?;
+    let mut headers = HeaderMap::new();
+    for (name, value) in [
+        ("ce-specversion", "1.0"),
+        ("ce-id", "5"),
+        ("ce-source", super::SOURCE),
+        ("ce-type", "paid"),
+        ("ce-subject", "1"),
+        ("ce-time", "2026-01-05T09%3A00%3A00Z"),
+    ] {
+        headers.insert(name, value);
+    }
+    let published = context.publish_with_headers("shop.d.events", headers, "{}".into());
+    published.await?.await?;
+    world.node.restart()?;
+    wait_until_read(&world.client, &mut nats, 4).await?;
+    let producer = super::source(&world.client)
+        .await
+        .and_then(|it| it.producer);
+    let rejected = producer.context("no producer")?.set_aside;
+    let gap = rejected.iter().find(|it| it.reason == "messages_gone");
+    assert_eq!(gap.map(|it| it.place.as_str()), Some("5-7"));
+    expect_taken(&world.ctl, 0..6)
 }

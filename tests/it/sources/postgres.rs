@@ -12,7 +12,8 @@ use tokio_postgres::{Client, NoTls};
 
 use super::{
     Feed, PASSWORD, certificates, config_of, event, expect_no_password, expect_record_shown,
-    expect_taken, reconfigure, records, resume, survives_kills, wait_for_problem, wait_until_read,
+    expect_taken, reconfigure, records, resume, survives_kills, wait_for, wait_for_problem,
+    wait_until_read,
 };
 use crate::world::World;
 
@@ -227,4 +228,107 @@ async fn a_slow_commit_is_waited_for_and_a_table_cut_or_made_anew_says_so() -> a
     wait_for_problem(&world.client, Failing, "an outbox has").await?;
     reconfigure(&mut world, &postgres.keys().replace("public.", "")).await?;
     wait_for_problem(&world.client, Failing, "an outbox has").await
+}
+
+#[tokio::test]
+async fn a_customer_keeps_the_order_of_ids_when_transactions_overlap() -> anyhow::Result<()> {
+    let Some(mut postgres) = Postgres::start().await? else {
+        return Ok(());
+    };
+    let begin = "BEGIN; SELECT pg_current_xact_id()";
+    let (first, blocker) = (postgres.connect().await?, postgres.connect().await?);
+    let mut world = World::start_with(&config_of(&postgres.keys())).await?;
+
+    // The older transaction writes last, and both rows are read in one batch.
+    first.batch_execute(begin).await?;
+    postgres.write(&records(0..1)).await?;
+    first
+        .batch_execute(&(insert(&records(1..2)) + "COMMIT"))
+        .await?;
+    wait_until_read(&world.client, &mut postgres, 3).await?;
+
+    // The earlier rows take several pages, and an open transaction still holds them back.
+    first.batch_execute(begin).await?;
+    blocker.batch_execute(begin).await?;
+    postgres.write(&records(2..1_500)).await?;
+    first
+        .batch_execute(&(insert(&records(1_500..1_508)) + "COMMIT"))
+        .await?;
+    wait_until("the last event", || async {
+        let exported = world.ctl.run(&["event", "export"]).ok()?;
+        exported.stdout.contains(r#""1507""#).then_some(())
+    })
+    .await?;
+    // Only the positions deduplicate the events that were sent early.
+    let ahead_ms = super::EIGHT_DAYS_MS.to_string();
+    (world.node).set_environment("JOURNEY_TEST_CLOCK_AHEAD_MS", &ahead_ms);
+    world.crash().await?;
+    blocker.batch_execute("ROLLBACK").await?;
+    wait_until_read(&world.client, &mut postgres, 6).await?;
+    expect_taken(&world.ctl, 0..1_508)
+}
+
+#[tokio::test]
+async fn unused_ids_in_an_emptied_outbox_do_not_stop_the_source() -> anyhow::Result<()> {
+    let Some(mut postgres) = Postgres::start().await? else {
+        return Ok(());
+    };
+    let mut world = World::start_with(&config_of(&postgres.keys())).await?;
+    let empty = format!("DELETE FROM {QUOTED};");
+    let roll_back = |numbers| format!("BEGIN; {} ROLLBACK;", insert(&records(numbers)));
+    let wait_until_seen_empty = async |world: &World| {
+        wait_for(&world.client, "the empty table to be noticed", |it| {
+            let mut watermarks = it.producer.iter().flat_map(|it| &it.watermarks);
+            watermarks.any(|it| it.note.contains(":0 "))
+        })
+        .await
+    };
+    wait_until_read(&world.client, &mut postgres, 3).await?;
+
+    // The node never sees the table empty.
+    postgres.run(&roll_back(100..400)).await?;
+    postgres
+        .run(&(empty.clone() + &insert(&records(0..10))))
+        .await?;
+    wait_until_read(&world.client, &mut postgres, 6).await?;
+
+    // The database crashes and rolls back while the node is down.
+    postgres.run(&empty).await?;
+    wait_until_seen_empty(&world).await?;
+    world.node.kill()?;
+    postgres.crash().await?;
+    postgres.run(&roll_back(100..102)).await?;
+    postgres.write(&records(10..20)).await?;
+    world.node.restart()?;
+    wait_until_read(&world.client, &mut postgres, 9).await?;
+    expect_taken(&world.ctl, 0..20)?;
+
+    // A larger gap while the node is down still stops the source.
+    postgres.run(&empty).await?;
+    wait_until_seen_empty(&world).await?;
+    world.node.kill()?;
+    postgres.run(&(insert(&records(100..400)) + &empty)).await?;
+    world.node.restart()?;
+    postgres.write(&records(20..30)).await?;
+    wait_for_problem(&world.client, Waiting, "were deleted before they were read").await
+}
+
+#[tokio::test]
+async fn a_self_signed_certificate_is_trusted_as_the_ca_file() -> anyhow::Result<()> {
+    let Some(mut postgres) = Postgres::start().await? else {
+        return Ok(());
+    };
+    // As in the manual of Postgres: marked as a CA, and with only a common name.
+    let mut params = rcgen::CertificateParams::default();
+    params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+    (params.distinguished_name).push(rcgen::DnType::CommonName, "localhost");
+    let key = rcgen::KeyPair::generate()?;
+    let certificate = params.self_signed(&key)?.pem();
+    let directory = postgres.directory.path().join("certs");
+    fs::write(directory.join("localhost.key"), key.serialize_pem())?;
+    fs::write(directory.join("localhost.crt"), &certificate)?;
+    fs::write(directory.join("ca.crt"), &certificate)?;
+    postgres.crash().await?;
+    let world = World::start_with(&config_of(&postgres.keys())).await?;
+    wait_until_read(&world.client, &mut postgres, 3).await
 }

@@ -172,6 +172,7 @@ impl ConnectorConfig {
                 allow_private: webhook.allow_private,
                 connections_max: self.connections_max(),
                 extra_roots,
+                proxy: journey_transport::Proxy::from_environment(std::env::vars_os()),
             }),
             _ => Err(unread),
         }

@@ -12,7 +12,7 @@ use http_body_util::{BodyExt as _, Full};
 use hyper::body::Incoming;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
-use journey_transport::crypto_provider;
+use journey_transport::{Proxy, trusting};
 use journey_types::Backoff;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
@@ -41,6 +41,7 @@ const REASON_SIZE_BYTES_MAX: usize = 500;
 #[derive(Debug)]
 pub(super) struct Http {
     tls: Arc<ClientConfig>,
+    proxy: Proxy,
 }
 
 /// What the server said, with what follows still to be read.
@@ -55,22 +56,23 @@ impl Http {
         let mut roots = RootCertStore {
             roots: webpki_roots::TLS_SERVER_ROOTS.to_vec(),
         };
+        let mut pinned = Vec::new();
         if let Some(path) = ca_file {
             let refused = |error: &dyn Error| format!("{}: {error}", path.display());
             let certificates = CertificateDer::pem_file_iter(path);
             let certificates = certificates.map_err(|error| refused(&error))?;
+            pinned.extend(certificates.flatten());
             // A bundle of a whole system may hold some that no TLS of today takes.
-            let (n_added, _) = roots.add_parsable_certificates(certificates.flatten());
+            let (n_added, _) = roots.add_parsable_certificates(pinned.clone());
             if n_added == 0 {
                 return Err(format!("{} contains no PEM certificate", path.display()));
             }
         }
-        let tls = ClientConfig::builder_with_provider(crypto_provider())
-            .with_safe_default_protocol_versions()
-            .map_err(|error| error.to_string())?
-            .with_root_certificates(roots)
-            .with_no_client_auth();
-        Ok(Self { tls: Arc::new(tls) })
+        let tls = trusting(roots, pinned).map_err(|error| error.to_string())?;
+        Ok(Self {
+            tls: Arc::new(tls.with_no_client_auth()),
+            proxy: Proxy::from_environment(std::env::vars_os()),
+        })
     }
 
     /// Sends a request until the server takes it.
@@ -110,7 +112,10 @@ impl Http {
         let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
         let is_secure = uri.scheme_str() == Some("https");
         let port = uri.port_u16().unwrap_or(if is_secure { 443 } else { 80 });
-        let stream = timeout(CONNECT_MAX, TcpStream::connect((host, port))).await;
+        let stream = match is_secure {
+            true => timeout(CONNECT_MAX, self.proxy.connect(host, port)).await,
+            false => timeout(CONNECT_MAX, TcpStream::connect((host, port))).await,
+        };
         let stream = stream.map_err(|_| "it does not accept connections".to_owned())?;
         let stream = stream.map_err(|error| format!("no connection: {error}"))?;
         if !is_secure {

@@ -8,6 +8,7 @@ use http::header::{
     CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, HOST, HeaderName, HeaderValue, TE, TRANSFER_ENCODING,
     UPGRADE,
 };
+use journey_transport::Proxy;
 
 use crate::address::AddressGuard;
 use crate::connector::host_of;
@@ -33,6 +34,8 @@ pub struct WebhookOptions {
     pub connections_max: usize,
     /// Certificates in PEM that are trusted beside the public ones.
     pub extra_roots: Option<Vec<u8>>,
+    /// The proxy for an `https://` URL.
+    pub proxy: Proxy,
 }
 
 impl std::fmt::Debug for WebhookOptions {

@@ -6,6 +6,8 @@ use std::net::TcpListener;
 use std::time::Duration;
 
 use journey_types::{TimeSpan, Timestamp, Value};
+use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair};
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 
@@ -15,7 +17,7 @@ use crate::delivery::{Delivery, Try};
 use crate::limits::{ANSWER_SIZE_BYTES_MAX, IDEMPOTENCY_KEY_CHARS_MAX};
 use crate::signature::{Secret, sign};
 use crate::verdict::{Attempt, AttemptClass, Health, Verdict};
-use journey_transport::crypto_provider;
+use journey_transport::{Proxy, crypto_provider};
 
 const SECRET: &[u8] = b"whsec_0123456789abcdef";
 
@@ -32,6 +34,7 @@ fn options(url: &str) -> WebhookOptions {
         allow_private: true,
         connections_max: 4,
         extra_roots: None,
+        proxy: Proxy::default(),
     }
 }
 
@@ -392,23 +395,69 @@ async fn a_receiver_without_tls_is_a_network_failure() {
     assert_eq!(receiver.n_requests(), 0);
 }
 
-#[tokio::test]
-async fn https_goes_only_to_whom_a_trusted_certificate_names() {
-    let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-    let key = PrivateKeyDer::try_from(made.signing_key.serialize_der()).unwrap();
+/// Returns a receiver with a self-signed certificate, and that certificate in PEM format.
+async fn https_receiver(is_ca: IsCa) -> (Receiver, Vec<u8>) {
+    let mut params = CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
+    params.is_ca = is_ca;
+    let key = KeyPair::generate().unwrap();
+    let certificate = params.self_signed(&key).unwrap();
+    let key = PrivateKeyDer::try_from(key.serialize_der()).unwrap();
     let config = ServerConfig::builder_with_provider(crypto_provider())
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_no_client_auth()
-        .with_single_cert(vec![made.cert.der().clone()], key)
+        .with_single_cert(vec![certificate.der().clone()], key)
         .unwrap();
     let receiver = Receiver::start_tls(vec![Answer::status(200)], config).await;
+    (receiver, certificate.pem().into_bytes())
+}
+
+#[tokio::test]
+async fn https_is_tunneled_through_a_proxy_after_the_address_check() {
+    let (receiver, certificate) = https_receiver(IsCa::Ca(BasicConstraints::Unconstrained)).await;
+    let url = receiver.url("");
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let proxy = Proxy::from_environment([("HTTPS_PROXY".into(), address.into())]);
+    let target = url.replace("https://", "");
+    let tunnel = tokio::spawn(async move {
+        let mut client = BufReader::new(listener.accept().await.unwrap().0);
+        let mut request = String::new();
+        while client.read_line(&mut request).await.unwrap() > "\r\n".len() {}
+        assert!(request.starts_with(&format!("CONNECT {target} ")));
+        client.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await.unwrap();
+        let mut server = tokio::net::TcpStream::connect(target).await.unwrap();
+        tokio::spawn(async move { tokio::io::copy_bidirectional(&mut client, &mut server).await });
+    });
+    let through_proxy = |url: &str, allow_private| {
+        let options = WebhookOptions {
+            extra_roots: Some(certificate.clone()),
+            proxy: proxy.clone(),
+            allow_private,
+            ..options(url)
+        };
+        Webhook::new(options).unwrap()
+    };
+    // The resolver turns this name into 127.0.0.1.
+    let private = through_proxy(&url.replace("127.0.0.1", "127.1"), false);
+    let attempt = private.deliver(&message(), FIRST, now()).await;
+    assert_eq!(attempt.class, AttemptClass::AddressRefused, "{attempt:?}");
+    let allowed = through_proxy(&url, true);
+    let attempt = allowed.deliver(&message(), FIRST, now()).await;
+    assert_eq!(attempt.class, AttemptClass::Delivered, "{attempt:?}");
+    assert!(tunnel.is_finished());
+    assert_eq!(receiver.n_requests(), 1);
+}
+
+#[tokio::test]
+async fn https_goes_only_to_whom_a_trusted_certificate_names() {
+    let (receiver, certificate) = https_receiver(IsCa::NoCa).await;
     let url = receiver.url("/");
     let unknown = webhook(&url).deliver(&message(), FIRST, now()).await;
     assert_eq!(unknown.class, AttemptClass::Network);
     assert!(reason(&unknown).contains("UnknownIssuer"), "{unknown:?}");
     let trusting = |url: &str| WebhookOptions {
-        extra_roots: Some(made.cert.pem().into_bytes()),
+        extra_roots: Some(certificate.clone()),
         ..options(url)
     };
     let known = Webhook::new(trusting(&url)).unwrap();

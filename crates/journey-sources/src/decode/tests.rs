@@ -5,6 +5,7 @@ use journey_model::Source;
 use journey_types::{Position, Timestamp, WorkspaceId};
 
 use super::{decode, reason_of};
+use crate::envelope::CloudEventHeaders;
 use crate::reader::{Content, Record};
 
 const NOW: Timestamp = Timestamp::from_unix_ms(1_800_000_000_000);
@@ -25,6 +26,7 @@ fn items(format: &LineFormat, value: &[u8]) -> Vec<String> {
         place: "3/42".to_owned(),
         content: Content::Raw {
             value: value.to_vec().into(),
+            headers: CloudEventHeaders::default(),
             witness: 7,
             at: None,
         },

@@ -1,59 +1,149 @@
-//! What a reader of committed records sees of the batches that a broker has sent.
+//! Decodes the record batches of a fetch, as a `read_committed` consumer sees them.
 
 use std::collections::BTreeSet;
 
-use rskafka::protocol::messages::FetchResponsePartition;
-use rskafka::protocol::record::{ControlBatchOrRecords, RecordBatchTimestampType};
+use bytes::{Buf as _, Bytes};
+use kafka_protocol::messages::fetch_response::PartitionData;
+use kafka_protocol::records::{BatchDecodeInfo, RecordBatchDecoder, TimestampType};
 
-/// One record of a topic.
-#[derive(Debug, Clone, PartialEq, Eq)]
+use super::compression::decompress;
+use super::wire::WireError;
+use crate::envelope::CloudEventHeaders;
+use crate::error::SourceError;
+
+/// Positions of the batch header's fields that `kafka-protocol` does not return. The length counts
+/// the bytes after its own field.
+const LENGTH_AT: usize = 8;
+const LENGTH_END: usize = 12;
+const LAST_OFFSET_DELTA_AT: usize = 23;
+const MAX_TIMESTAMP_AT: usize = 35;
+const RECORDS_AT: usize = 61;
+/// Size of a record with no key, value or header.
+const RECORD_SIZE_BYTES_MIN: usize = 7;
+
+/// One record of a topic, or a batch that cannot be decoded.
+#[derive(Debug, Clone)]
 pub(super) struct Message {
     pub(super) offset: u64,
-    /// Not above 0 where its producer gave none.
+    /// Not above 0 if the producer set no timestamp.
     pub(super) at_ms: i64,
-    pub(super) value: Option<Vec<u8>>,
+    /// An error is a reason code, a colon and the cause.
+    pub(super) value: Result<Option<Bytes>, String>,
+    pub(super) headers: CloudEventHeaders,
 }
 
-/// The messages from an offset on, and the offset behind all that was sent: markers of
-/// transactions, what was aborted and what compaction has removed have offsets too.
-pub(super) fn committed(fetched: FetchResponsePartition, from: u64) -> (Vec<Message>, u64) {
-    let mut aborted = fetched.aborted_transactions;
-    aborted.sort_by_key(|transaction| transaction.first_offset.0);
+/// A batch with a valid checksum.
+struct Batch {
+    bytes: Bytes,
+    info: BatchDecodeInfo,
+    last_offset: i64,
+    max_timestamp: i64,
+}
+
+/// Returns the committed messages from an offset on, and the next offset to fetch. Transaction
+/// markers, aborted records and records that compaction removed use up offsets too.
+///
+/// Subtracts the decompressed size from `budget_bytes`, and stops when nothing is left of it.
+pub(super) fn committed(
+    fetched: PartitionData,
+    from: u64,
+    budget_bytes: &mut usize,
+) -> Result<(Vec<Message>, u64), SourceError> {
+    let mut aborted = fetched.aborted_transactions.unwrap_or_default();
+    aborted.sort_by_key(|transaction| transaction.first_offset);
     let mut aborted = aborted.into_iter().peekable();
-    // Producers whose transaction has begun, and ends with a marker that aborts it.
+    // Producers whose current transaction ends with an abort marker.
     let mut aborting = BTreeSet::new();
+    let mut records = fetched.records.unwrap_or_default();
     let (mut messages, mut next) = (Vec::new(), from);
-    for batch in fetched.records.0 {
-        let offset_of = |delta: i32| batch.base_offset.saturating_add(delta.into());
-        let last = offset_of(batch.last_offset_delta);
-        while let Some(begun) = aborted.next_if(|it| it.first_offset.0 <= last) {
+    while *budget_bytes > 0
+        && let Some(bytes) = split_batch(&mut records)
+    {
+        let batch = Batch::parse(bytes).map_err(|error| {
+            let partition = fetched.partition_index;
+            let attempt = format!("reading offset {next} of partition {partition}");
+            SourceError::of(&attempt, &*error)
+        })?;
+        while let Some(begun) = aborted.next_if(|it| it.first_offset <= batch.last_offset) {
             aborting.insert(begun.producer_id.0);
         }
-        next = next.max(u64::try_from(last).map_or(0, |last| last + 1));
-        let ControlBatchOrRecords::Records(records) = batch.records else {
-            aborting.remove(&batch.producer_id);
-            continue;
-        };
-        if batch.is_transactional && aborting.contains(&batch.producer_id) {
-            continue;
+        let end = u64::try_from(batch.last_offset).map_or(0, |last| last + 1);
+        let is_aborted = batch.info.transactional && aborting.contains(&batch.info.producer_id);
+        if batch.info.control {
+            aborting.remove(&batch.info.producer_id);
+        } else if !is_aborted && end > next && batch.info.record_count > 0 {
+            match batch.messages(budget_bytes) {
+                Ok(all) => messages.extend(all.into_iter().filter(|it| it.offset >= next)),
+                Err(error) => messages.push(batch.unreadable(next, &error)),
+            }
         }
-        let read = records.into_iter().filter_map(|record| {
-            let offset = u64::try_from(offset_of(record.offset_delta)).ok()?;
-            let at_ms = match batch.timestamp_type {
-                RecordBatchTimestampType::LogAppendTime => batch.max_timestamp,
-                RecordBatchTimestampType::CreateTime => {
-                    batch.first_timestamp.saturating_add(record.timestamp_delta)
-                }
-            };
-            (offset >= from).then_some(Message {
-                offset,
-                at_ms,
-                value: record.value,
+        next = next.max(end);
+    }
+    Ok((messages, next))
+}
+
+/// Returns `None` at the end. A broker truncates the last batch at the fetch's size limit.
+fn split_batch(records: &mut Bytes) -> Option<Bytes> {
+    let length = records.get(LENGTH_AT..LENGTH_END)?.get_u32();
+    let size_bytes = usize::try_from(length).ok()?.checked_add(LENGTH_END)?;
+    (size_bytes <= records.len()).then(|| records.split_to(size_bytes))
+}
+
+impl Batch {
+    fn parse(bytes: Bytes) -> Result<Self, WireError> {
+        let info = RecordBatchDecoder::decode_batch_info(&mut bytes.clone())?.pop();
+        let info = info.ok_or(
+            "the message format is older than Kafka 0.11; copy the records to a new topic",
+        )?;
+        let last_offset_delta = bytes.slice(LAST_OFFSET_DELTA_AT..).get_i32();
+        Ok(Self {
+            last_offset: info.min_offset.saturating_add(last_offset_delta.into()),
+            max_timestamp: bytes.slice(MAX_TIMESTAMP_AT..).get_i64(),
+            info,
+            bytes,
+        })
+    }
+
+    fn messages(&self, budget_bytes: &mut usize) -> Result<Vec<Message>, WireError> {
+        let records = decompress(self.bytes.slice(RECORDS_AT..), self.info.compression)?;
+        *budget_bytes = budget_bytes.saturating_sub(records.len());
+        // The decoder allocates memory for the count before it reads a record.
+        if usize::try_from(self.info.record_count)? > records.len() / RECORD_SIZE_BYTES_MIN {
+            return Err("its record count is wrong".into());
+        }
+        let decompressed = Some(|_: &mut Bytes, _| Ok(records.clone()));
+        let mut bytes = self.bytes.clone();
+        let set = RecordBatchDecoder::decode_with_custom_compression(&mut bytes, decompressed)?;
+        let messages = set.records.into_iter().filter_map(|record| {
+            let headers = record.headers.iter();
+            let headers = headers.filter_map(|(name, value)| {
+                Some((name.as_str(), String::from_utf8_lossy(value.as_ref()?)))
+            });
+            Some(Message {
+                offset: u64::try_from(record.offset).ok()?,
+                at_ms: match self.info.timestamp_type {
+                    TimestampType::LogAppend => self.max_timestamp,
+                    TimestampType::Creation => record.timestamp,
+                },
+                headers: CloudEventHeaders::collect("ce_", headers),
+                value: Ok(record.value),
             })
         });
-        messages.extend(read);
+        Ok(messages.collect())
     }
-    (messages, next)
+
+    /// The producer wrote these bytes, so a retry cannot succeed. The batch is rejected as a whole.
+    fn unreadable(&self, from: u64, error: &WireError) -> Message {
+        let last = self.last_offset;
+        Message {
+            offset: u64::try_from(self.info.min_offset).unwrap_or(0).max(from),
+            at_ms: self.max_timestamp,
+            value: Err(format!(
+                "unreadable_batch: the record batch up to offset {last} cannot be decoded: {error}"
+            )),
+            headers: CloudEventHeaders::default(),
+        }
+    }
 }
 
 #[cfg(test)]

@@ -2,31 +2,38 @@
 
 use std::collections::BTreeMap;
 use std::error::Error;
+use std::io;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rskafka::client::{Credentials, SaslConfig};
-use rskafka::messenger::{Messenger, RequestError};
-use rskafka::protocol::error::Error as Refusal;
-use rskafka::protocol::messages::{
-    FetchRequest, FetchRequestPartition, FetchRequestTopic, FetchResponsePartition, IsolationLevel,
-    ListOffsetsRequest, ListOffsetsRequestPartition, ListOffsetsRequestTopic, MetadataRequest,
-    MetadataRequestTopic, NORMAL_CONSUMER,
+use kafka_protocol::ResponseError;
+use kafka_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
+use kafka_protocol::messages::fetch_response::PartitionData;
+use kafka_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
+use kafka_protocol::messages::{
+    BrokerId, FetchRequest, ListOffsetsRequest, MetadataRequest, TopicName,
 };
-use rskafka::protocol::primitives::{Boolean, Int32, Int64, String_};
-use tokio::io::{AsyncRead, AsyncWrite, BufStream};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
 
+use super::wire::{Request, Socket, Wire};
 use crate::error::SourceError;
-use crate::limits::{CONNECT_MAX, KAFKA_ANSWER_SIZE_BYTES_MAX};
+use crate::limits::CONNECT_MAX;
 use crate::options::{Connection, Sasl, address_of};
 
-/// What no reader of this version of the protocol is given.
-const ZSTD: &str =
-    "the topic is compressed with zstd, which is not supported; use gzip, snappy or lz4";
+/// The request versions in use. Each range starts at Kafka 0.11, which introduced transactions.
+const METADATA_VERSIONS: RangeInclusive<i16> = 4..=4;
+const LIST_OFFSETS_VERSIONS: RangeInclusive<i16> = 2..=3;
+/// Brokers send zstd batches only from version 10 on.
+const FETCH_VERSIONS: RangeInclusive<i16> = 4..=10;
+/// The isolation level `read_committed`.
+const READ_COMMITTED: i8 = 1;
+/// The replica ID of a client that is not a broker.
+const CONSUMER: BrokerId = BrokerId(-1);
 
 /// The partitions of a topic by the host and port of their leader.
 pub(super) type Layout = BTreeMap<(String, u16), Vec<u64>>;
@@ -39,12 +46,9 @@ pub(super) enum End {
     Latest,
 }
 
-trait Socket: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Socket for T {}
-
 pub(super) struct Broker {
     address: String,
-    messenger: Messenger<BufStream<Box<dyn Socket>>>,
+    wire: Wire,
 }
 
 impl Broker {
@@ -82,48 +86,49 @@ impl Broker {
                     Box::new(secured.await.map_err(|it| SourceError::of(&attempt, &it))?)
                 }
             };
-            let socket = BufStream::new(socket);
-            let mut messenger =
-                Messenger::new(socket, KAFKA_ANSWER_SIZE_BYTES_MAX, "journeyd".into());
-            if messenger.sync_versions().await.is_err() {
+            let Ok(mut wire) = Wire::open(socket).await else {
                 let problem =
                     "does not answer as a broker; are the port, `tls` and `cert-file` right?";
                 return Err(SourceError::Failed(format!("{address} {problem}")));
-            }
-            if let Some(login) = login(connection, sasl) {
+            };
+            if let (Some(user), Some(password)) = (&connection.user, &connection.password) {
                 let attempt = format!("logging in at {address}");
-                let logged_in = messenger.do_sasl(login).await;
-                logged_in.map_err(|error| SourceError::of(&attempt, &error))?;
+                let logged_in = wire.log_in(sasl, user, &password.0).await;
+                logged_in.map_err(|error| SourceError::of(&attempt, &*error))?;
             }
-            Ok(messenger)
+            Ok(wire)
         };
         let connected = timeout(CONNECT_MAX, connecting).await;
-        let messenger = connected.map_err(|late| failed(&late))??;
-        Ok(Self { address, messenger })
+        let wire = connected.map_err(|late| failed(&late))??;
+        Ok(Self { address, wire })
     }
 
-    pub(super) async fn layout(&self, topic: &str) -> Result<Layout, SourceError> {
-        let name = String_(topic.to_owned());
-        let request = MetadataRequest {
-            topics: Some(vec![MetadataRequestTopic { name }]),
-            allow_auto_topic_creation: Some(Boolean(false)),
-        };
-        let answer = self.messenger.request(request).await;
-        let answer = answer.map_err(|error| self.failed(&error))?;
+    pub(super) async fn layout(&mut self, topic: &str) -> Result<Layout, SourceError> {
+        let wanted = MetadataRequestTopic::default().with_name(Some(name_of(topic)));
+        let request = MetadataRequest::default()
+            .with_topics(Some(vec![wanted]))
+            .with_allow_auto_topic_creation(false);
+        let answer = self.request(&request, METADATA_VERSIONS).await?;
         let mut layout = Layout::new();
         for found in &answer.topics {
-            if let Some(refusal) = found.error {
+            if let Some(refusal) = ResponseError::try_from_code(found.error_code) {
                 return Err(refused(topic, None, refusal));
             }
             for partition in &found.partitions {
-                let source_partition = u64::from(partition.partition_index.0.unsigned_abs());
+                let source_partition = u64::from(partition.partition_index.unsigned_abs());
                 let mut brokers = answer.brokers.iter();
-                let leader = brokers.find(|it| it.node_id.0 == partition.leader_id.0);
+                let leader = brokers.find(|it| it.node_id == partition.leader_id);
                 let server = leader.and_then(|it| {
-                    let port = u16::try_from(it.port.0).ok()?;
-                    Some((it.host.0.clone(), port))
+                    let port = u16::try_from(it.port).ok()?;
+                    Some((it.host.to_string(), port))
                 });
-                let none = || refused(topic, Some(source_partition), Refusal::LeaderNotAvailable);
+                let none = || {
+                    refused(
+                        topic,
+                        Some(source_partition),
+                        ResponseError::LeaderNotAvailable,
+                    )
+                };
                 layout
                     .entry(server.ok_or_else(none)?)
                     .or_default()
@@ -131,7 +136,7 @@ impl Broker {
             }
         }
         if layout.is_empty() {
-            return Err(refused(topic, None, Refusal::UnknownTopicOrPartition));
+            return Err(refused(topic, None, ResponseError::UnknownTopicOrPartition));
         }
         layout.values_mut().for_each(|led| led.sort_unstable());
         Ok(layout)
@@ -139,36 +144,34 @@ impl Broker {
 
     /// One offset for each partition, in their order.
     pub(super) async fn offsets(
-        &self,
+        &mut self,
         topic: &str,
         partitions: &[u64],
         end: End,
     ) -> Result<Vec<u64>, SourceError> {
-        let asked = partitions.iter().map(|it| ListOffsetsRequestPartition {
-            partition_index: int32(*it),
-            timestamp: Int64(match end {
-                End::Earliest => -2,
-                End::Latest => -1,
-            }),
-            max_num_offsets: Some(Int32(1)),
+        let asked = partitions.iter().map(|it| {
+            ListOffsetsPartition::default()
+                .with_partition_index(int32(*it))
+                .with_timestamp(match end {
+                    End::Earliest => -2,
+                    End::Latest => -1,
+                })
         });
-        let request = ListOffsetsRequest {
-            replica_id: NORMAL_CONSUMER,
-            isolation_level: Some(IsolationLevel::ReadCommitted),
-            topics: vec![ListOffsetsRequestTopic {
-                name: String_(topic.to_owned()),
-                partitions: asked.collect(),
-            }],
-        };
-        let answer = self.messenger.request(request).await;
-        let answer = answer.map_err(|error| self.failed(&error))?;
+        let asked = ListOffsetsTopic::default()
+            .with_name(name_of(topic))
+            .with_partitions(asked.collect());
+        let request = ListOffsetsRequest::default()
+            .with_replica_id(CONSUMER)
+            .with_isolation_level(READ_COMMITTED)
+            .with_topics(vec![asked]);
+        let answer = self.request(&request, LIST_OFFSETS_VERSIONS).await?;
         let offset_of = |partition: &u64| {
             let mut answers = answer.topics.iter().flat_map(|it| &it.partitions);
-            let found = answers.find(|it| it.partition_index.0 == int32(*partition).0);
-            let refusal = found.and_then(|it| it.error_code);
-            let offset = found.and_then(|it| u64::try_from(it.offset.as_ref()?.0).ok());
+            let found = answers.find(|it| it.partition_index == int32(*partition));
+            let refusal = found.and_then(|it| ResponseError::try_from_code(it.error_code));
+            let offset = found.and_then(|it| u64::try_from(it.offset).ok());
             offset.filter(|_| refusal.is_none()).ok_or_else(|| {
-                let refusal = refusal.unwrap_or(Refusal::OffsetNotAvailable);
+                let refusal = refusal.unwrap_or(ResponseError::OffsetNotAvailable);
                 refused(topic, Some(*partition), refusal)
             })
         };
@@ -178,75 +181,70 @@ impl Broker {
     /// Batches of partitions from an offset each, about so many bytes in all; where there are none
     /// it waits so long for some.
     pub(super) async fn fetch(
-        &self,
+        &mut self,
         topic: &str,
         wanted: &[(u64, u64)],
         size_bytes: usize,
         wait: Option<Duration>,
-    ) -> Result<BTreeMap<u64, FetchResponsePartition>, SourceError> {
-        let asked = wanted
-            .iter()
-            .map(|(partition, offset)| FetchRequestPartition {
-                partition: int32(*partition),
-                fetch_offset: Int64(i64::try_from(*offset).unwrap_or(i64::MAX)),
-                partition_max_bytes: int32(size_bytes),
-            });
-        let request = FetchRequest {
-            replica_id: NORMAL_CONSUMER,
-            max_wait_ms: int32(wait.unwrap_or_default().as_millis()),
-            min_bytes: Int32(1),
-            max_bytes: Some(int32(size_bytes)),
-            isolation_level: Some(IsolationLevel::ReadCommitted),
-            topics: vec![FetchRequestTopic {
-                topic: String_(topic.to_owned()),
-                partitions: asked.collect(),
-            }],
-        };
-        let answer = self.messenger.request(request).await;
-        let answer = answer.map_err(|error| self.failed(&error))?;
+    ) -> Result<BTreeMap<u64, PartitionData>, SourceError> {
+        let asked = wanted.iter().map(|(partition, offset)| {
+            FetchPartition::default()
+                .with_partition(int32(*partition))
+                .with_fetch_offset(i64::try_from(*offset).unwrap_or(i64::MAX))
+                .with_partition_max_bytes(int32(size_bytes))
+        });
+        let asked = FetchTopic::default()
+            .with_topic(name_of(topic))
+            .with_partitions(asked.collect());
+        let request = FetchRequest::default()
+            .with_replica_id(CONSUMER)
+            .with_max_wait_ms(int32(wait.unwrap_or_default().as_millis()))
+            .with_min_bytes(1)
+            .with_max_bytes(int32(size_bytes))
+            .with_isolation_level(READ_COMMITTED)
+            .with_topics(vec![asked]);
+        let answer = self.request(&request, FETCH_VERSIONS).await?;
+        if let Some(refusal) = ResponseError::try_from_code(answer.error_code) {
+            return Err(refused(topic, None, refusal));
+        }
         let partitions = answer.responses.into_iter().flat_map(|it| it.partitions);
         let by_source_partition =
-            partitions.map(|it| (u64::from(it.partition_index.0.unsigned_abs()), it));
+            partitions.map(|it| (u64::from(it.partition_index.unsigned_abs()), it));
         Ok(by_source_partition.collect())
     }
 
-    fn failed(&self, error: &RequestError) -> SourceError {
-        if matches!(error, RequestError::Poisoned(_) | RequestError::IO(_)) {
-            let problem = "has closed the connection: it is down, or requires a login";
-            return SourceError::Failed(format!("{} {problem}", self.address));
-        }
-        if error.to_string().contains("Unimplemented compression") {
-            return SourceError::Failed(ZSTD.to_owned());
-        }
-        SourceError::of(&format!("asking {}", self.address), error)
+    async fn request<R: Request>(
+        &mut self,
+        request: &R,
+        versions: RangeInclusive<i16>,
+    ) -> Result<R::Response, SourceError> {
+        self.wire.request(request, versions).await.map_err(|error| {
+            if error.is::<io::Error>() {
+                let problem = "has closed the connection: it is down, or requires a login";
+                return SourceError::Failed(format!("{} {problem}", self.address));
+            }
+            SourceError::of(&format!("asking {}", self.address), &*error)
+        })
     }
 }
 
 /// A broker's refusal in words.
-pub(super) fn refused(topic: &str, partition: Option<u64>, refusal: Refusal) -> SourceError {
+pub(super) fn refused(topic: &str, partition: Option<u64>, refusal: ResponseError) -> SourceError {
     let which = match partition {
         Some(partition) => format!("partition {partition} of topic {topic}"),
         None => format!("topic {topic}"),
     };
-    SourceError::Failed(if refusal == Refusal::UnknownTopicOrPartition {
+    SourceError::Failed(if refusal == ResponseError::UnknownTopicOrPartition {
         format!("the brokers have no {which}")
-    } else if refusal == Refusal::UnsupportedCompressionType {
-        ZSTD.to_owned()
     } else {
         format!("{which} cannot be read: {refusal}")
     })
 }
 
-fn login(connection: &Connection, sasl: Sasl) -> Option<SaslConfig> {
-    let (user, password) = (connection.user.clone()?, connection.password.clone()?);
-    let credentials = Credentials::new(user, password.0);
-    Some(match sasl {
-        Sasl::Plain => SaslConfig::Plain(credentials),
-        Sasl::ScramSha256 => SaslConfig::ScramSha256(credentials),
-        Sasl::ScramSha512 => SaslConfig::ScramSha512(credentials),
-    })
+fn name_of(topic: &str) -> TopicName {
+    TopicName(topic.to_owned().into())
 }
 
-fn int32(number: impl TryInto<i32>) -> Int32 {
-    Int32(number.try_into().unwrap_or(i32::MAX))
+fn int32(number: impl TryInto<i32>) -> i32 {
+    number.try_into().unwrap_or(i32::MAX)
 }

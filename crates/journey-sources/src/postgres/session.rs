@@ -1,6 +1,7 @@
 //! The connection to a database, and all that is asked of it. Nothing is prepared or set, so it
 //! may go through a pooler.
 
+use std::ops::Range;
 use std::pin::pin;
 use std::time::Duration;
 
@@ -13,7 +14,10 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::error::SourceError;
-use crate::limits::{CONNECT_MAX, EVENTS_AT_ONCE_MAX, LAG_COUNTED_MAX, RECORD_SIZE_BYTES_MAX};
+use crate::limits::{
+    CONNECT_MAX, EVENTS_AT_ONCE_MAX, LAG_COUNTED_MAX, OUTBOX_ROWS_SEARCHED_MAX,
+    RECORD_SIZE_BYTES_MAX,
+};
 use crate::options::{Connection, address_of};
 
 /// Rows from the place in `$2` and `$3` on; `$1` is always the table.
@@ -41,6 +45,14 @@ pub(super) struct Standing {
     pub(super) newest_row: Option<u64>,
     /// Rows from the place that was asked for.
     pub(super) n_waiting: u64,
+}
+
+/// The lowest ID among the unread rows at one moment.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct LowestUnread {
+    pub(super) id: Option<i64>,
+    /// Only this transaction and later ones can still add a row with a lower ID.
+    oldest_open: u64,
 }
 
 pub(super) struct Session {
@@ -112,6 +124,50 @@ impl Session {
              ORDER BY o.tx, o.id LIMIT {EVENTS_AT_ONCE_MAX}"
         );
         self.rows(&which, from).await
+    }
+
+    /// The committed rows from a place on whose IDs are in the range, in the order of their IDs.
+    pub(super) async fn rows_by_id(
+        &self,
+        from: Place,
+        ids: &Range<i64>,
+    ) -> Result<Vec<Row>, SourceError> {
+        let Range { start, end } = ids;
+        let which = format!(
+            "{FROM_PLACE} AND o.id >= '{start}'::int8 AND o.id < '{end}'::int8
+             ORDER BY o.id LIMIT {EVENTS_AT_ONCE_MAX}"
+        );
+        self.rows(&which, from).await
+    }
+
+    /// Finds the lowest ID of the committed rows from a place on. Continuing from the previous
+    /// result avoids a scan of the whole backlog, or of all old rows, for every batch.
+    pub(super) async fn lowest_unread(
+        &self,
+        from: Place,
+        previous: LowestUnread,
+    ) -> Result<LowestUnread, SourceError> {
+        let table = &self.table;
+        let lowest = previous
+            .id
+            .map_or_else(|| "NULL".to_owned(), |id| format!("'{id}'"));
+        let (tx, part) = from.max((previous.oldest_open, 0));
+        let id = id_of(part);
+        let query = format!(
+            "SELECT pg_snapshot_xmin(pg_current_snapshot())::text, least(
+                (SELECT o.id::int8 FROM {table} AS o WHERE o.id >= {lowest}::int8 AND {FROM_PLACE} ORDER BY o.id LIMIT 1),
+                (SELECT min(id)::int8 FROM (
+                    SELECT o.id FROM {table} AS o WHERE (o.tx, o.id) >= ('{tx}'::xid8, '{id}'::int8)
+                    ORDER BY o.tx, o.id LIMIT {OUTBOX_ROWS_SEARCHED_MAX}) AS recent))"
+        );
+        let read = |row: tokio_postgres::Row| {
+            Ok(LowestUnread {
+                oldest_open: number(row.try_get(0)?),
+                id: row.try_get(1)?,
+            })
+        };
+        let lowest = self.one(&query, from).await.and_then(read);
+        lowest.map_err(|error| self.failed(&error))
     }
 
     /// The row with that id.

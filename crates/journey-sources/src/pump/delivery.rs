@@ -37,10 +37,14 @@ impl Pump<'_> {
     }
 
     /// Answers for each item why it is rejected, if it is.
-    async fn send(&self, items: &[Item]) -> Result<Vec<Option<String>>, SourceError> {
-        let problems = items.iter().map(|item| item.event.as_ref().err());
-        let mut reasons: Vec<_> = problems.map(|it| it.map(|it| reason_of(it))).collect();
+    pub(super) async fn send(&self, items: &[Item]) -> Result<Vec<Option<String>>, SourceError> {
+        let known_reason = |item: &Item| match &item.event {
+            Ok(_) => self.sent_early.get(&item.position).cloned().flatten(),
+            Err(problem) => Some(reason_of(problem)),
+        };
+        let mut reasons: Vec<_> = items.iter().map(known_reason).collect();
         let open = items.iter().enumerate();
+        let open = open.filter(|(_, item)| !self.sent_early.contains_key(&item.position));
         let open = open.filter_map(|(item_idx, item)| Some((item_idx, item.event.as_ref().ok()?)));
         let mut open: Vec<(usize, &NumberedEvent)> = open.collect();
         let mut moved_at = Instant::now();
@@ -101,7 +105,7 @@ impl Pump<'_> {
 }
 
 /// How many of the first items go into one request.
-fn n_at_once(items: &[Item]) -> usize {
+pub(super) fn n_at_once(items: &[Item]) -> usize {
     let mut size_bytes = 0;
     let fitting = items.iter().take(EVENTS_AT_ONCE_MAX).take_while(|item| {
         let has_room = size_bytes < EVENTS_AT_ONCE_SIZE_BYTES_MAX;

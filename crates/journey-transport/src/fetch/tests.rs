@@ -6,7 +6,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
 
 use super::fetch;
-use crate::{Authority, NodeTls, Port, TlsFiles, TlsMode};
+use crate::{Authority, NodeTls, Port, Proxy, TlsFiles, TlsMode};
 
 /// Answers one request so, and returns what the client made of it.
 async fn fetched(answer: &str) -> Result<String, String> {
@@ -38,8 +38,8 @@ async fn fetched(answer: &str) -> Result<String, String> {
         request
     };
     let url = format!("https://127.0.0.1:{port}/keys?of=us");
-    let ca = file("ca");
-    let (request, fetched) = tokio::join!(serve, fetch(&url, Some(&ca)));
+    let (ca, proxy) = (file("ca"), Proxy::default());
+    let (request, fetched) = tokio::join!(serve, fetch(&url, Some(&ca), &proxy));
     assert!(
         request.starts_with("GET /keys?of=us HTTP/1.1\r\n"),
         "{request}"
@@ -56,6 +56,8 @@ async fn a_document_is_read_and_nothing_else_taken_for_one() {
     let cut = "HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n{}";
     fetched(cut).await.unwrap_err();
     for no_address in ["http://127.0.0.1/keys", "keys.json", "https://"] {
-        fetch(no_address, None).await.unwrap_err();
+        fetch(no_address, None, &Proxy::default())
+            .await
+            .unwrap_err();
     }
 }
