@@ -260,6 +260,13 @@ groups:
         annotations:
           summary: "No node is reading source {{ $labels.source }}"
           runbook_url: docs/runbooks.md#sourcestopped
+      - alert: SourceHeldBack
+        expr: max by (job, source) (journey_source_held_back_seconds) > 300
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "An open transaction has blocked source {{ $labels.source }} for {{ $value | humanizeDuration }}"
+          runbook_url: docs/runbooks.md#sourceheldback
       - alert: SourceSetsAside
         expr: sum by (job, source) (increase(journey_source_set_aside_total[15m])) > 0
         labels: { severity: warning }

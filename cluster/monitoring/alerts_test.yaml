@@ -59,6 +59,7 @@ tests:
       - { series: 'journey_job_restarts_total{job="journeyd",instance="n1",job_name="usage"}', values: '1x90' }
       - { series: 'journey_source_state{job="journeyd",instance="n1",source="orders",state="reading"}', values: '1x90' }
       - { series: 'journey_source_state{job="journeyd",instance="n1",source="orders",state="failing"}', values: '0x90' }
+      - { series: 'journey_source_held_back_seconds{job="journeyd",instance="n1",source="orders"}', values: '60x90' }
       - { series: 'journey_source_set_aside_total{job="journeyd",instance="n1",source="orders"}', values: '2x90' }
     alert_rule_test:
       - { alertname: NodeDown, eval_time: 85m }
@@ -94,6 +95,7 @@ tests:
       - { alertname: PeopleFail, eval_time: 85m }
       - { alertname: BackupOld, eval_time: 85m }
       - { alertname: SourceStopped, eval_time: 85m }
+      - { alertname: SourceHeldBack, eval_time: 85m }
       - { alertname: SourceSetsAside, eval_time: 85m }
       - { alertname: CertificateEnds, eval_time: 85m }
       - { alertname: RuntimeOverloaded, eval_time: 85m }
@@ -562,6 +564,19 @@ tests:
             exp_annotations:
               summary: "No node is reading source orders"
               runbook_url: docs/runbooks.md#sourcestopped
+  - name: SourceHeldBack
+    interval: 1m
+    input_series:
+      - { series: 'journey_source_held_back_seconds{job="journeyd",instance="n1",source="orders"}', values: '0+60x10' }
+      - { series: 'journey_source_held_back_seconds{job="journeyd",instance="n2",source="orders"}', values: '0x10' }
+    alert_rule_test:
+      - alertname: SourceHeldBack
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { source: orders, job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "An open transaction has blocked source orders for 8m 0s"
+              runbook_url: docs/runbooks.md#sourceheldback
   - name: SourceSetsAside
     interval: 1m
     input_series:
