@@ -188,8 +188,15 @@ async fn a_node_is_drained_taken_back_and_removed() -> anyhow::Result<()> {
     assert_eq!(drained.code, 0, "{drained:?}\n{}", cluster.logs());
     assert!(drained.stdout.contains("is now draining"), "{drained:?}");
     assert!(drained.stderr.contains("0 replicas left"), "{drained:?}");
-    let health = ctl.run(&["cluster", "health", "--exit-when-healthy"])?;
-    assert_eq!(health.code, 0, "what leaves is not missed: {health:?}");
+    let warning = "each partition has 2 replicas instead of 3";
+    assert!(drained.stderr.contains(warning), "{drained:?}");
+    let health = wait_until("health to report the missing replicas", || async {
+        let health = ctl.run(&["cluster", "health"]).ok()?;
+        let parts = ["degraded", "2 of 3 replicas", "left after a drain"];
+        let is_reported = parts.iter().all(|part| health.stdout.contains(part));
+        is_reported.then_some(health)
+    });
+    assert_eq!(health.await?.code, 10);
     let running = ctl.run(&["node", "remove", &id, "--yes"])?;
     assert!(running.stderr.contains("still running"), "{running:?}");
     // Taken back it is given replicas again.

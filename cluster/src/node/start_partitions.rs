@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use journey_membership::reconciler::start_of;
+use journey_membership::reconciler::open_replica;
 use journey_node::clock::monotonic_now;
 use journey_node::cores::n_cores;
 use journey_node::local_partitions::{LocalPartition, LocalPartitions};
@@ -43,10 +43,9 @@ async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Res
     let metadata = context.metadata.current();
     let mut replaying = VecDeque::new();
     for (partition, placed) in metadata.table().replicas_of(context.node) {
-        let start = start_of(placed.replica);
         let health = &context.local_member.health;
         health.awaits(format!("opening partition {partition} and its log"));
-        partitions.open(partition, placed.replica, start).await?;
+        open_replica(partitions, partition, placed.replica).await?;
         let sole = sole(partitions, context).into_iter();
         replaying.extend(sole.filter(|local| local.id() == partition));
         if replaying.len() > n_cores()

@@ -1,6 +1,7 @@
 //! `journeyctl node`: the nodes of the cluster.
 
 mod choice;
+mod drain_warning;
 mod leadership_drain;
 mod restart_safe;
 
@@ -43,8 +44,11 @@ pub(crate) async fn run(
             let patience = wait.then(|| timeout.unwrap_or(Duration::MAX));
             return restart_safe::run(node, patience, nodes, *output).await;
         }
-        NodeCommand::Drain { node, wait, .. } => {
+        NodeCommand::Drain {
+            node, wait, yes, ..
+        } => {
             let node = choice::resolve(node, nodes).await?;
+            drain_warning::confirm(node, yes, nodes).await?;
             let drained = ask(nodes, CHANGE_MAX, |client| async move {
                 client.drain_node(wire::ChangeNodeRequest { node }).await
             });

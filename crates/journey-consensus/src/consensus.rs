@@ -187,6 +187,14 @@ impl Consensus {
         self.groups.lock().get(&group).cloned()
     }
 
+    /// The replica of that group whose log is stored on this node, whether or not it runs.
+    ///
+    /// # Errors
+    /// When the log cannot be read.
+    pub fn stored_replica(&self, group: GroupId) -> Result<Option<ReplicaId>, ConsensusError> {
+        self.storage.replica_of(group)
+    }
+
     /// Every group that runs here, by id.
     #[must_use]
     pub fn groups(&self) -> Vec<GroupHandle> {

@@ -31,20 +31,18 @@ mod steps;
 mod target;
 mod voters;
 
-use crate::{NodeRecord, NodeState};
+use crate::NodeRecord;
 
-pub use steps::{PlannedStep, plan};
+pub use steps::{PlannedStep, plan, plan_around};
 pub use voters::metadata_voters;
 
 /// Replicas of a partition where there are nodes enough: any one may be lost with its disk.
 pub const REPLICATION_FACTOR: usize = 3;
 
-/// Replicas that each partition should have with these nodes: nodes that leave keep none, and those
-/// that are gone are missed.
+/// The number of replicas that each partition should have. A node that is down or draining counts
+/// until it is removed.
 pub fn replicas_wanted<'n>(nodes: impl IntoIterator<Item = &'n NodeRecord>) -> usize {
-    let takes =
-        |node: &&NodeRecord| node.is_member() && !node.drains && node.state != NodeState::Draining;
-    let n_nodes = nodes.into_iter().filter(takes).count();
+    let n_nodes = nodes.into_iter().filter(|node| node.is_member()).count();
     n_nodes.clamp(1, REPLICATION_FACTOR)
 }
 

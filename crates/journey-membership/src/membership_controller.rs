@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use journey_consensus::placement::{REPLICATION_FACTOR, metadata_voters, plan};
+use journey_consensus::placement::{REPLICATION_FACTOR, metadata_voters, plan_around};
 use journey_consensus::{
     ConsensusError, GroupId, MetadataError, MetadataHandle, MetadataState, NodeRecord, NodeState,
     PartitionPlacement, PlacedReplica, PlacementChange, ReplicaId,
@@ -22,12 +22,15 @@ use journey_consensus::{
 use journey_node::clock::monotonic_now;
 use journey_node::job::{Job, JobSpec, Next, Scope, StopStage, next_change};
 use journey_node::member_calls;
+use journey_proto::internal::NodeReport;
 use journey_transport::Dialer;
 use journey_types::NodeId;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use crate::local_member::LocalMember;
 use crate::parts::MembershipParts;
+use crate::report::report;
 
 /// Pause between two rounds: a change of the metadata begins the next one at once.
 const ROUND_PAUSE: Duration = Duration::from_secs(1);
@@ -35,7 +38,7 @@ const ROUND_PAUSE: Duration = Duration::from_secs(1);
 const ROUND_PAUSE_MIN: Duration = Duration::from_millis(50);
 /// Entries of the metadata group that a node may lack and count as caught up.
 const LAG_MAX: u64 = 64;
-/// A node that has not answered for so long gets no new replicas.
+/// A node that has not responded for this long is the first to be replaced when replicas move.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 
 /// Tracks node states and plans placement. It is active on the leader of the metadata group.
@@ -45,10 +48,13 @@ pub(crate) struct MembershipController {
     dialer: Dialer,
     metadata: MetadataHandle,
     own: NodeId,
+    local_member: Arc<LocalMember>,
     cluster: u64,
     down_after: Duration,
     /// When each node answered last, since this one leads.
     heard: BTreeMap<NodeId, Instant>,
+    /// The reports of the nodes that responded in this round.
+    reports: BTreeMap<NodeId, NodeReport>,
 }
 
 impl Job for MembershipController {
@@ -80,9 +86,11 @@ impl MembershipController {
             dialer: parts.own.directory.dialer(),
             metadata: parts.metadata.clone(),
             own: parts.node,
+            local_member: Arc::clone(&parts.own),
             cluster: identity.map_or(0, |identity| identity.origin.cluster_id),
             down_after: parts.down_after,
             heard: BTreeMap::new(),
+            reports: BTreeMap::new(),
         }
     }
 
@@ -107,26 +115,25 @@ impl MembershipController {
         let (cluster, dialer) = (self.cluster, &self.dialer);
         let asked = others.map(|node| async move {
             let report = member_calls::report(dialer, &node.place.peer_address, false).await;
-            let is_it = report
-                .is_ok_and(|report| report.cluster == cluster && report.node == node.id.get());
-            (node.id, is_it)
+            let is_it =
+                |report: &NodeReport| report.cluster == cluster && report.node == node.id.get();
+            Some((node.id, report.ok().filter(is_it)?))
         });
-        let answers = join_all(asked).await;
+        self.reports = join_all(asked).await.into_iter().flatten().collect();
+        self.reports
+            .insert(self.own, report(&self.local_member, false));
         let now = monotonic_now();
-        self.heard.insert(self.own, now);
-        // One that has no address for others cannot be asked, and counts as there.
-        let unasked = state.nodes().filter(|it| it.place.peer_address.is_empty());
-        self.heard.extend(unasked.map(|it| (it.id, now)));
-        for (node, answered) in answers {
+        for node in state.nodes().filter(|node| node.is_member()) {
+            // One that has no address for others cannot be asked, and counts as there.
+            if node.place.peer_address.is_empty() {
+                self.reports.entry(node.id).or_default();
+            }
             // One that was never asked before begins as if it had answered, save where it is known
             // to be down: else each new leader would take lost nodes for ones that came back.
-            let is_down = state
-                .node(node)
-                .is_some_and(|it| it.state == NodeState::Down);
-            if answered {
-                self.heard.insert(node, now);
-            } else if !is_down {
-                self.heard.entry(node).or_insert(now);
+            if self.answered(node.id) {
+                self.heard.insert(node.id, now);
+            } else if node.state != NodeState::Down {
+                self.heard.entry(node.id).or_insert(now);
             }
         }
     }
@@ -141,7 +148,22 @@ impl MembershipController {
 
     /// Whether the node answered in this very round.
     fn answered(&self, node: NodeId) -> bool {
-        self.heard.get(&node) == self.heard.get(&self.own)
+        self.reports.contains_key(&node)
+    }
+
+    /// How long a node may be silent. A node is not waited for if a newer node responds at its
+    /// address, because its machine was started with an empty data directory.
+    fn patience_with(&self, node: &NodeRecord, state: &MetadataState) -> Duration {
+        let is_replaced = state.nodes().any(|other| {
+            other.id > node.id
+                && other.place.peer_address == node.place.peer_address
+                && self.answered(other.id)
+        });
+        if is_replaced {
+            SILENCE_MAX
+        } else {
+            self.down_after
+        }
     }
 
     async fn tend_states(&self, state: &MetadataState) -> Result<(), MetadataError> {
@@ -149,7 +171,7 @@ impl MembershipController {
             let lag = self.metadata.group().lag_of(node.metadata_replica);
             let heard = Observation {
                 silence: self.silence_of(node.id),
-                down_after: self.down_after,
+                down_after: self.patience_with(node, state),
                 lag,
             };
             let Some(next) = heard.next_state(node) else {
@@ -217,19 +239,14 @@ impl MembershipController {
     async fn tend_placement(&self) -> Result<(), MetadataError> {
         let state = self.metadata.current();
         let nodes: Vec<NodeRecord> = state.nodes().cloned().collect();
-        for step in plan(&nodes, state.table(), REPLICATION_FACTOR) {
-            let may_be_taken = match step.change {
-                PlacementChange::Add { node, .. } => self.silence_of(node) <= SILENCE_MAX,
-                PlacementChange::Retire(replica) => {
-                    let placement = state.table().partition(step.partition);
-                    placement.is_none_or(|it| can_spare(it, replica, |node| self.answered(node)))
-                }
-                PlacementChange::Promoted(_)
-                | PlacementChange::Retired(_)
-                | PlacementChange::Keep(_)
-                | PlacementChange::Prefer(_) => true,
-            };
-            if !may_be_taken {
+        let members = nodes.iter().filter(|node| node.is_member());
+        let silent: BTreeSet<NodeId> = members
+            .map(|node| node.id)
+            .filter(|node| self.silence_of(*node) > SILENCE_MAX)
+            .collect();
+        for step in plan_around(&nodes, &silent, state.table(), REPLICATION_FACTOR) {
+            let placement = state.table().partition(step.partition);
+            if !placement.is_some_and(|placement| self.may_take(placement, step.change)) {
                 continue;
             }
             let group_id = GroupId::of_partition(step.partition);
@@ -239,6 +256,21 @@ impl MembershipController {
                 .await?;
         }
         Ok(())
+    }
+
+    /// Whether a planned change is safe, given the nodes that responded in this round.
+    fn may_take(&self, placement: &PartitionPlacement, change: PlacementChange) -> bool {
+        let spares = |replica| can_spare(placement, replica, |node| self.answered(node));
+        match change {
+            PlacementChange::Add { node, replaces } => {
+                self.answered(node) && replaces.is_none_or(spares)
+            }
+            PlacementChange::Retire(replica) => spares(replica),
+            PlacementChange::Promoted(_)
+            | PlacementChange::Retired(_)
+            | PlacementChange::Keep(_)
+            | PlacementChange::Prefer(_) => true,
+        }
     }
 }
 

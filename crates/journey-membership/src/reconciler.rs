@@ -15,8 +15,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use journey_consensus::{
-    ConsensusError, GroupStart, MetadataError, MetadataHandle, MetadataState, PlacedReplica,
-    PlacementChange, ReplicaId,
+    GroupStart, MetadataError, MetadataHandle, MetadataState, PlacementChange, ReplicaId,
 };
 use journey_node::archive::is_secured;
 use journey_node::clock::monotonic_now;
@@ -124,46 +123,41 @@ impl Reconciler {
 
     /// Opens what the table places here, and erases what it does not.
     async fn match_replicas(&mut self, metadata: &MetadataState) {
-        let placed: BTreeMap<PartitionId, PlacedReplica> =
-            metadata.table().replicas_of(self.node).collect();
-        let running = self.partitions.all();
-        let known_through = ReplicaId::new(metadata.table().version);
-        for (partition, local) in running.iter() {
-            let own = local.group.replica();
-            let is_named = placed
-                .get(partition)
-                .is_some_and(|placed| placed.replica == own);
-            // A replica that is younger than the table was opened by a later one.
-            if is_named || own > known_through || self.is_paused(*partition) {
+        let table = metadata.table();
+        for (partition, row) in table.iter() {
+            if self.is_paused(partition) {
                 continue;
             }
-            let erased = self.partitions.erase(*partition).await;
-            self.note(*partition, "erasing a replica", erased);
-        }
-        for (partition, placed) in placed {
+            let placed = row.on_node(self.node).map(|placed| placed.replica);
+            let erased = self.erase_unplaced(partition, placed, table.version).await;
+            self.note(partition, "erasing a replica", erased);
             let runs = self.partitions.all().contains_key(&partition);
-            if runs || self.is_paused(partition) {
-                continue;
+            if let Some(replica) = placed.filter(|_| !runs && !self.is_paused(partition)) {
+                let opened = open_replica(&self.partitions, partition, replica).await;
+                self.note(partition, "opening a replica", opened);
             }
-            let opened = self.open(partition, placed.replica).await;
-            self.note(partition, "opening a replica", opened);
         }
     }
 
-    /// Opens a replica; what an older one of its group has left here is erased first.
-    async fn open(&self, partition: PartitionId, replica: ReplicaId) -> Result<(), NodeError> {
-        let start = start_of(replica);
-        match self.partitions.open(partition, replica, start).await {
-            Err(NodeError::Consensus(ConsensusError::ForeignLog { found, .. }))
-                if found < replica =>
-            {
-                // Ids only rise: the table has let go of that one, and this node was stopped before
-                // it had erased it.
-                self.partitions.erase(partition).await?;
-                self.partitions.open(partition, replica, start).await
-            }
-            opened => opened,
+    /// Erases a replica that the table has removed, also one that was removed while this node was
+    /// down and has not run since.
+    async fn erase_unplaced(
+        &self,
+        partition: PartitionId,
+        placed: Option<ReplicaId>,
+        table_version: u64,
+    ) -> Result<(), NodeError> {
+        let stored = match self.partitions.all().get(&partition) {
+            Some(local) => Some(local.group.replica()),
+            None => self.partitions.stored_replica(partition)?,
+        };
+        // A replica that is younger than the table was opened by a later one.
+        let is_removed =
+            |stored: ReplicaId| Some(stored) != placed && stored.get() <= table_version;
+        if stored.is_some_and(is_removed) {
+            self.partitions.erase(partition).await?;
         }
+        Ok(())
     }
 
     /// Takes the next step of each partition that this node leads.
@@ -255,13 +249,27 @@ impl Reconciler {
     }
 }
 
-/// Returns how a replica starts: the first one creates its group, and the others join it.
-pub fn start_of(replica: ReplicaId) -> GroupStart {
-    if replica == ReplicaId::FIRST {
+/// Opens a replica that the table places on this node. Does nothing while another replica of the
+/// partition is stored here: the reconciler erases that one first, or waits for a newer table.
+///
+/// # Errors
+/// When the replica cannot be opened.
+pub async fn open_replica(
+    partitions: &LocalPartitions,
+    partition: PartitionId,
+    replica: ReplicaId,
+) -> Result<(), NodeError> {
+    let stored = partitions.stored_replica(partition)?;
+    if stored.is_some_and(|stored| stored != replica) {
+        return Ok(());
+    }
+    // The first replica creates its group, and the others join it.
+    let start = if replica == ReplicaId::FIRST {
         GroupStart::Found
     } else {
         GroupStart::Join
-    }
+    };
+    partitions.open(partition, replica, start).await
 }
 
 fn next_step(local: &LocalPartition, metadata: &MetadataState) -> Option<Step> {

@@ -236,6 +236,15 @@ impl LocalPartitions {
         sums
     }
 
+    /// The replica of a partition whose data is stored on this node, whether or not it runs.
+    ///
+    /// # Errors
+    /// When the log cannot be read.
+    pub fn stored_replica(&self, partition: PartitionId) -> Result<Option<ReplicaId>, NodeError> {
+        let consensus = &self.opening.options.consensus;
+        Ok(consensus.stored_replica(GroupId::of_partition(partition))?)
+    }
+
     /// Starts this node's replica of a partition: rows, group and actor. Does nothing if the
     /// replica is already running.
     ///

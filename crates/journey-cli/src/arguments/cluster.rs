@@ -76,7 +76,8 @@ pub enum NodeCommand {
     /// Move all replicas off a node before long maintenance or removal.
     ///
     /// The node takes no new replicas, and serves its current ones until they have moved. If too
-    /// few nodes remain, each partition keeps fewer replicas.
+    /// few nodes remain, each partition keeps fewer replicas and the cluster is degraded. The
+    /// command then prints a warning, and asks for confirmation on a terminal.
     #[command(after_help = "Examples:
   journeyctl node drain 3 --wait
   # Prepare for a short restart
@@ -94,6 +95,9 @@ pub enum NodeCommand {
         /// start. A node that shuts down gracefully does this automatically.
         #[arg(long, conflicts_with = "wait")]
         leaders: bool,
+        /// Do not ask for confirmation.
+        #[arg(long)]
+        yes: bool,
     },
     /// Allow a drained node to hold replicas and lead partitions again.
     #[command(after_help = "Examples:
@@ -130,7 +134,8 @@ pub enum NodeCommand {
     Clock(ClockCommand),
     /// Remove a node from the cluster permanently.
     ///
-    /// The node must be stopped. Drain it first, unless it is already down.
+    /// The node must be stopped and have no replicas. Drain it first, or wait until its replicas
+    /// are rebuilt on other nodes.
     #[command(after_help = "Examples:
   journeyctl node remove 3")]
     Remove {

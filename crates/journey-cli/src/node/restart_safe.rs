@@ -217,7 +217,12 @@ fn lack(partition: &wire::Partition, node: u64, wanted: u32) -> Option<Lack> {
         return Some(Lack::Moves);
     }
     let is_held = replicas.iter().any(|replica| replica.node == node);
-    let wanted = (wanted as usize).saturating_sub(usize::from(is_held));
+    let wanted = if is_held {
+        (wanted as usize).saturating_sub(1)
+    } else {
+        // A drained node can stop, even if the drain has left too few replicas.
+        (wanted as usize).min(replicas.len())
+    };
     let others = others().filter(|replica| replica.follows).count();
     (others < wanted).then_some(Lack::Replicas { others, wanted })
 }

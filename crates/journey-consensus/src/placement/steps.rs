@@ -57,6 +57,12 @@ pub fn plan(nodes: &[NodeRecord], table: &PartitionTable, n_replicas: usize) -> 
             .filter(|node| serves(node))
             .map(|node| node.id)
             .collect(),
+        draining: nodes
+            .iter()
+            .filter(|node| node.drains || node.state == NodeState::Draining)
+            .map(|node| node.id)
+            .collect(),
+        n_configured: n_replicas,
         n_replicas: n_replicas.min(candidates.len()),
         active: active.iter().map(|node| node.id).collect(),
     };
@@ -80,6 +86,38 @@ pub fn plan(nodes: &[NodeRecord], table: &PartitionTable, n_replicas: usize) -> 
     }
     steps.sort_by_key(|(urgency, step)| (*urgency, step.partition));
     throttled(table, steps.into_iter().map(|(_, step)| step))
+}
+
+/// Like [`plan`], while the `silent` nodes do not respond but are not down yet.
+///
+/// Silence alone moves nothing, because the node may only be restarting. If replicas have to be
+/// copied anyway, for example to a new node, the replicas of the silent nodes are replaced first.
+#[must_use]
+pub fn plan_around(
+    nodes: &[NodeRecord],
+    silent: &BTreeSet<NodeId>,
+    table: &PartitionTable,
+    n_replicas: usize,
+) -> Vec<PlannedStep> {
+    let steps = plan(nodes, table, n_replicas);
+    let copies = |step: &PlannedStep| matches!(step.change, PlacementChange::Add { .. });
+    if silent.is_empty() || !steps.iter().any(copies) {
+        return steps;
+    }
+    let mut nodes = nodes.to_vec();
+    for node in nodes.iter_mut().filter(|node| silent.contains(&node.id)) {
+        node.state = NodeState::Down;
+    }
+    // A drain waits for a silent node that could take the replica, instead of dropping it.
+    let drops_voter = |step: &PlannedStep| {
+        let is_settled = table
+            .partition(step.partition)
+            .is_some_and(PartitionPlacement::is_settled);
+        is_settled && matches!(step.change, PlacementChange::Retire(_))
+    };
+    let mut steps = plan(&nodes, table, n_replicas);
+    steps.retain(|step| !drops_voter(step));
+    steps
 }
 
 /// Whether the last thing that happened to the nodes is that one came (or came back), and not that
@@ -112,6 +150,11 @@ struct Planner {
     /// Nodes that serve what they have, whether or not they take more.
     alive: BTreeSet<NodeId>,
     active: BTreeSet<NodeId>,
+    /// Nodes that an operator has drained, including those that are down.
+    draining: BTreeSet<NodeId>,
+    /// The replication factor.
+    n_configured: usize,
+    /// The replicas per partition that the active nodes can hold.
     n_replicas: usize,
 }
 
@@ -145,19 +188,20 @@ impl Planner {
         } else {
             Urgency::Balance
         };
-        match (missing, extra.first()) {
-            (Some(node), extra) => {
-                // A lost one is replaced; a living one stays until there are enough.
-                let is_full = voters().count() >= self.n_replicas;
-                let replaces = extra.filter(|_| is_full).map(|placed| placed.replica);
-                let node = *node;
-                Some((urgency, PlacementChange::Add { node, replaces }))
-            }
-            (None, Some(extra)) if voters().count() > wanted.len().max(1) => {
-                Some((Urgency::Balance, PlacementChange::Retire(extra.replica)))
-            }
-            (None, _) => None,
+        if let Some(node) = missing.copied() {
+            // A lost one is replaced; a living one stays until there are enough.
+            let is_full = voters().count() >= self.n_replicas;
+            let replaces = extra.first().filter(|_| is_full);
+            let replaces = replaces.map(|placed| placed.replica);
+            return Some((urgency, PlacementChange::Add { node, replaces }));
         }
+        // Only a drain takes a partition below the replication factor. A down node keeps its vote
+        // until it is replaced, so that it can restore the quorum when it returns.
+        let has_surplus = voters().count() > self.n_configured;
+        let mut extra = extra.into_iter();
+        let retired = extra.find(|placed| has_surplus || self.draining.contains(&placed.node))?;
+        let is_allowed = voters().count() > wanted.len().max(1);
+        is_allowed.then_some((Urgency::Balance, PlacementChange::Retire(retired.replica)))
     }
 
     /// A replica that joins on a node which is gone does not get there: whom it was to replace

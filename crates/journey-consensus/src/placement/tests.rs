@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use journey_types::NodeId;
 use proptest::prelude::*;
 
-use super::{REPLICATION_FACTOR, metadata_voters, plan};
+use super::{REPLICATION_FACTOR, metadata_voters, plan_around};
 use crate::{
     NodePlace, NodeRecord, NodeState, PartitionTable, PlacementChange, ReplicaId, ReplicaRole,
 };
@@ -18,6 +18,8 @@ const ROUNDS_MAX: usize = 5_000;
 #[derive(Debug, Clone)]
 struct World {
     nodes: Vec<NodeRecord>,
+    /// Nodes that do not respond and are not down yet.
+    silent: BTreeSet<NodeId>,
     table: PartitionTable,
     index: u64,
 }
@@ -27,6 +29,7 @@ impl World {
         let node = NodeId::new(1);
         let mut world = Self {
             nodes: Vec::new(),
+            silent: BTreeSet::new(),
             table: PartitionTable::founded(n_partitions, node, ReplicaId::FIRST, 2),
             index: 2,
         };
@@ -82,7 +85,7 @@ impl World {
 
     /// Takes the steps that may be taken now.
     fn step(&mut self) -> Vec<PlacementChange> {
-        let steps = plan(&self.nodes, &self.table, REPLICATION_FACTOR);
+        let steps = plan_around(&self.nodes, &self.silent, &self.table, REPLICATION_FACTOR);
         for step in &steps {
             let position = usize::try_from(step.partition.get()).unwrap();
             let row = &mut self.table.partitions[position];
@@ -294,7 +297,8 @@ proptest! {
         let left = world.nodes.iter().filter(|node| node.state == NodeState::Active);
         let left: BTreeSet<_> = left.map(|node| node.place.zone.as_str()).collect();
         for row in &world.table.partitions {
-            let wanted = left.len().min(3).min(places.len() - 1);
+            // Without a spare node, the lost node keeps its replica.
+            let wanted = if places.len() == 3 { 3 } else { left.len().min(3) };
             prop_assert_eq!(world.zones_of(row).len(), wanted, "{:?}", row);
         }
     }
@@ -375,6 +379,56 @@ fn moves_are_throttled_and_lost_replicas_come_first() {
             "who is lost is replaced first"
         );
     }
+}
+
+#[test]
+fn down_node_keeps_its_replicas_until_another_node_replaces_them() {
+    for places in [[NOWHERE; 3], [("a", 100), ("b", 100), ("c", 100)]] {
+        let mut world = World::of(16, &places);
+        let down = world.nodes[2].id;
+        world.set_state(down, NodeState::Down);
+        assert_eq!(world.settle(), 0);
+        assert_eq!(world.table.replicas_of(down).count(), 16);
+        let mut returned = world.clone();
+        returned.set_state(down, NodeState::Active);
+        assert_eq!(returned.settle(), 0, "nothing is copied again");
+        world.join();
+        assert_eq!(world.settle(), 16);
+        assert_eq!(world.table.replicas_of(down).count(), 0);
+    }
+}
+
+#[test]
+fn drain_of_a_down_node_removes_its_replicas_without_a_replacement() {
+    let mut world = World::of(4, &[NOWHERE; 3]);
+    let down = world.nodes[2].id;
+    world.set_state(down, NodeState::Down);
+    world.nodes[2].drains = true;
+    world.settle();
+    assert_eq!(world.table.replicas_of(down).count(), 0);
+}
+
+#[test]
+fn new_node_takes_the_replicas_of_a_silent_node_first() {
+    for n_nodes in [3, 5] {
+        let mut world = World::of(16, &vec![NOWHERE; n_nodes]);
+        let silent = world.nodes[1].id;
+        world.silent.insert(silent);
+        assert_eq!(world.step(), [], "silence alone moves nothing");
+        let n_lost = world.table.replicas_of(silent).count();
+        world.join();
+        assert_eq!(world.settle(), n_lost);
+        assert_eq!(world.table.replicas_of(silent).count(), 0);
+    }
+}
+
+#[test]
+fn drain_waits_for_a_silent_node_that_could_take_the_replicas() {
+    let mut world = World::of(16, &[NOWHERE; 4]);
+    world.silent.insert(world.nodes[1].id);
+    world.set_state(world.nodes[2].id, NodeState::Draining);
+    world.settle();
+    assert_eq!(world.n_replicas(), 48);
 }
 
 #[test]

@@ -145,7 +145,8 @@ fn node_finding(
             let advice = match record.state {
                 NodeState::Down => {
                     "its replicas are rebuilt on other nodes, if there are any; start it again \
-                     with its --data-dir and it catches up, or `journeyctl node remove` it"
+                     with its --data-dir and it catches up, or start a new node and then \
+                     `journeyctl node remove` this one"
                 }
                 NodeState::Joining
                 | NodeState::Active
@@ -249,8 +250,12 @@ fn under_replicated(
     }
     let is_moving = verdicts.values().any(|verdict| verdict.is_moving);
     let silent = poll.nodes.values().any(|node| node.report.is_err());
+    let n_taking = poll.nodes.values().filter(|node| !node.record.drains);
     let advice = if is_moving {
         "replicas are being moved or rebuilt; watch `journeyctl partition list --watch`"
+    } else if n_taking.count() < wanted {
+        "too few nodes are left after a drain: add a node, or `journeyctl node undrain` the \
+         drained one; to keep the smaller cluster, stop it and `journeyctl node remove` it"
     } else if silent {
         "the replicas recover when the unreachable nodes return"
     } else {

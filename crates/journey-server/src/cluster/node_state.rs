@@ -132,7 +132,7 @@ fn may(
         (NodeChange::Undrain, _) => Ok(Judgement::Write(NodeState::Active)),
         (NodeChange::Remove, _) if n_replicas > 0 => refused(format!(
             "node {id} still has {n_replicas} replicas; drain it first and wait (`journeyctl node drain {id} --wait`), \
-             or, if it is lost, wait until it has been down for `cluster.down-after` and they are rebuilt elsewhere"
+             or, if it is lost, start a new node and wait until they are rebuilt there"
         )),
         (NodeChange::Remove, _) if answers => refused(format!(
             "node {id} is still running; stop it first, because it cannot rejoin under this id"

@@ -175,7 +175,7 @@ fn a_stopped_replica_is_not_in_order() {
 }
 
 #[test]
-fn nodes_that_are_gone_are_missed_and_those_that_leave_are_not() {
+fn down_and_draining_nodes_count_until_they_are_removed() {
     let mut poll = healthy(3, 1);
     let set = |poll: &mut StatusPoll, node: u64, state| {
         poll.nodes.get_mut(&NodeId::new(node)).unwrap().record.state = state;
@@ -184,6 +184,8 @@ fn nodes_that_are_gone_are_missed_and_those_that_leave_are_not() {
     set(&mut poll, 3, NodeState::Down);
     assert_eq!(poll.replicas_wanted(), 3);
     set(&mut poll, 3, NodeState::Draining);
+    assert_eq!(poll.replicas_wanted(), 3);
+    set(&mut poll, 3, NodeState::Removed);
     assert_eq!(poll.replicas_wanted(), 2);
     assert_eq!(healthy(5, 1).replicas_wanted(), 3);
     assert_eq!(healthy(1, 1).replicas_wanted(), 1);
