@@ -398,8 +398,8 @@ impl NodeProcess {
             // A machine on which nothing moves for seconds is nobody's fault here; `health.rs`
             // looks for these.
             .filter(|line| !line.contains(" wedged "))
-            // Nor is how full its disk is.
-            .filter(|line| !line.contains("the disk is low"))
+            // Nor is how full or slow its disk is.
+            .filter(|line| !line.contains("the disk is low") && !line.contains("the disk is slow"))
             .cloned()
             .collect()
     }

@@ -20,6 +20,7 @@ use journey_node::local_partitions::LocalPartition;
 use journey_node::node_error::NodeError;
 use journey_node::probe::PartitionProbe;
 use journey_node::progress::{CHECKPOINT_STANDSTILL_MAX, ProgressWatch, STANDSTILL_MAX, Sample};
+use journey_node::slow_disk::{Flushes, SlowDiskWatch};
 use journey_node::supervisor::Supervisor;
 use journey_partition::{Clock as _, Intake, PartitionHandle, Role};
 use journey_types::{DURATION_BOUNDS_US, Histogram};
@@ -69,6 +70,7 @@ impl Observer {
             probe: DirectoryProbe::new(&config.data_dir, &config.disk),
             watermarks: Watermarks::new(&config.disk),
             level: DiskLevel::Ok,
+            slow_disk: SlowDiskWatch::default(),
             progress: ProgressWatch::default(),
             followers: FollowerWatch::default(),
             leaders: LeaderWatch::default(),
@@ -146,6 +148,7 @@ struct Rounds {
     probe: DirectoryProbe,
     watermarks: Watermarks,
     level: DiskLevel,
+    slow_disk: SlowDiskWatch,
     progress: ProgressWatch,
     followers: FollowerWatch,
     leaders: LeaderWatch,
@@ -168,6 +171,7 @@ impl Job for Rounds {
         let watched = self.observed.watched();
         self.look_at_disk(watched.as_deref());
         if let Some(watched) = watched {
+            self.check_flushes(&watched.log);
             self.look_at_progress(&watched);
             self.look_at_leaders(&watched);
             measure_delay(&watched.runtime, &self.observed.runtime_delay_us);
@@ -199,6 +203,17 @@ impl Rounds {
             }
         }
         self.observed.health.set_disk(DiskReport { level, space });
+    }
+
+    fn check_flushes(&mut self, log: &LogStorage) {
+        let metrics = log.metrics();
+        let flushes = Flushes {
+            n_completed: metrics.flush_us.n(),
+            total_us: metrics.flush_us.sum(),
+            is_flushing: metrics.n_flushes_begun > metrics.n_flushes,
+        };
+        let is_slow = self.slow_disk.check(monotonic_now(), flushes);
+        self.observed.health.set_disk_slow(is_slow);
     }
 
     fn look_at_progress(&mut self, watched: &ObservedNode) {

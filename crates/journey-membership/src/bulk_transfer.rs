@@ -15,6 +15,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::leadership_transfer::transfer;
 use crate::local_member::LocalMember;
+use crate::report::has_disk_fault;
 
 /// Partitions that are transferred at once: their commands wait meanwhile.
 const AT_ONCE_MAX: usize = 2;
@@ -28,7 +29,7 @@ const KNOWN_MAX: Duration = Duration::from_secs(3);
 pub(crate) enum TransferTargets {
     /// Nodes that may lead.
     Willing,
-    /// Those first, then nodes that were told to lead nothing: better one of them than nobody.
+    /// Those first, then nodes that are excluded from leadership: better one of them than nobody.
     Anybody,
 }
 
@@ -88,21 +89,32 @@ impl<'a> BulkTransfer<'a> {
         n_transferred
     }
 
+    /// Transfers only these partitions, and returns how many have another leader now.
+    pub(crate) async fn run_for(&self, partitions: &[Arc<LocalPartition>]) -> usize {
+        let staying = self.staying(TransferTargets::Willing).await;
+        let mut n_transferred = 0;
+        for local in partitions {
+            n_transferred += usize::from(self.transfer(local, &staying).await);
+        }
+        n_transferred
+    }
+
     fn others(&self) -> impl Iterator<Item = &NodeRecord> {
         self.known
             .nodes()
             .filter(|node| node.is_member() && node.id != self.node)
     }
 
-    /// The other nodes that serve, neither down nor told to stop, each with whether it was told to
-    /// lead nothing.
+    /// The other nodes that serve, neither down nor told to stop, each with whether it is
+    /// excluded from leadership.
     async fn staying(&self, targets: TransferTargets) -> BTreeMap<NodeId, bool> {
         let dialer = &self.own.directory.dialer();
         let asked = self.others().map(|node| async move {
             let report = member_calls::report(dialer, &node.place.peer_address, false).await;
             let report = report.ok().filter(|report| report.serving)?;
-            let may_take = targets == TransferTargets::Anybody || !report.drains_leaders;
-            may_take.then_some((node.id, report.drains_leaders))
+            let is_excluded = report.drains_leaders || has_disk_fault(&report);
+            let may_take = targets == TransferTargets::Anybody || !is_excluded;
+            may_take.then_some((node.id, is_excluded))
         });
         join_all(asked).await.into_iter().flatten().collect()
     }

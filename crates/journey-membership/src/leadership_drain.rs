@@ -1,5 +1,5 @@
-//! A node that was told to lead nothing: what it leads, and whatever it comes to lead, goes to others
-//! until that is lifted or the node is started again.
+//! Transfers leadership away while this node should not lead: an operator has excluded it, or its
+//! disk is full or slow. The same applies to a single partition whose replica has stopped.
 //!
 //! It still takes part in elections. Where it alone has everything that was accepted it leads for a
 //! moment, rather than nobody.
@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use journey_node::job::{Job, JobSpec, Next, StopStage, next_change};
-use journey_node::local_partitions::LocalPartitions;
+use journey_node::local_partitions::{LocalPartition, LocalPartitions};
 use journey_node::member_calls::DRAINED_WAIT_MAX;
 use journey_proto::internal::DrainLeadersAnswer;
 use tokio::sync::watch;
@@ -22,10 +22,12 @@ use crate::parts::MembershipParts;
 
 /// Interval between checks of which partitions this node leads.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Interval between checks for a disk fault or a stopped replica, which adds to the outage.
+const FAULT_POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Pause after a transfer that did not take everything: nobody else may be there.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// Transfers leaderships away while this node is excluded from leadership.
+/// Transfers leaderships away while this node or one of its replicas should not lead.
 #[derive(Clone)]
 pub(crate) struct LeadershipDrain {
     own: Arc<LocalMember>,
@@ -44,8 +46,10 @@ impl Job for LeadershipDrain {
 
     async fn step(&mut self, _: &CancellationToken) -> Next {
         let own = &self.own;
-        if !*self.drains.borrow_and_update() {
-            return Next::OnChange;
+        let is_excluded = *self.drains.borrow_and_update();
+        let disk_fault = own.health.disk_fault();
+        if !is_excluded && disk_fault.is_none() {
+            return self.transfer_stopped().await;
         }
         if n_led(own) == 0 {
             return Next::After(POLL_INTERVAL);
@@ -54,10 +58,13 @@ impl Job for LeadershipDrain {
             Some(bulk_transfer) => bulk_transfer.run(TransferTargets::Willing).await,
             None => 0,
         };
-        tracing::info!(
-            n_handed_over = n_transferred,
-            "leaderships transferred because this node is excluded from leadership"
-        );
+        if n_transferred > 0 {
+            tracing::info!(
+                n_handed_over = n_transferred,
+                ?disk_fault,
+                "leaderships transferred because this node is excluded from leadership"
+            );
+        }
         Next::After(if n_led(own) > 0 {
             RETRY_PAUSE
         } else {
@@ -77,6 +84,28 @@ impl LeadershipDrain {
             partitions: Arc::clone(&parts.partitions),
             drains: parts.own.drains_leaders.subscribe(),
         }
+    }
+
+    /// Transfers the partitions that this node leads with a stopped replica.
+    async fn transfer_stopped(&self) -> Next {
+        let is_stuck = |local: &&Arc<LocalPartition>| {
+            let leads = local.group.leadership().borrow().is_leader;
+            leads && !local.is_only_voter() && local.handle.stopped_if_free().is_some()
+        };
+        let stuck: Vec<_> = self
+            .partitions
+            .all()
+            .values()
+            .filter(is_stuck)
+            .cloned()
+            .collect();
+        if !stuck.is_empty()
+            && let Some(bulk_transfer) = BulkTransfer::of(&self.own, &self.partitions)
+            && bulk_transfer.run_for(&stuck).await < stuck.len()
+        {
+            return Next::After(RETRY_PAUSE);
+        }
+        Next::After(FAULT_POLL_INTERVAL)
     }
 }
 

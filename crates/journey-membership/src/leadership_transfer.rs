@@ -13,6 +13,8 @@ use journey_partition::PartitionHandle;
 use journey_transport::Dialer;
 use tokio::time::timeout;
 
+use crate::report::has_disk_fault;
+
 /// How long what is under way may take to end; the leadership goes all the same then, and its
 /// callers hear that the outcome is unknown.
 const REST_MAX: Duration = Duration::from_secs(2);
@@ -71,7 +73,7 @@ pub(crate) async fn transfer(
 }
 
 /// Whether the node of a replica may be given something to lead, or why not: not while it starts or
-/// stops, nor when it is to lead nothing.
+/// stops, nor when it is excluded from leadership or its disk is full or slow.
 pub(crate) async fn may_lead(
     dialer: &Dialer,
     metadata: &MetadataState,
@@ -86,6 +88,9 @@ pub(crate) async fn may_lead(
             "node {0} is excluded from leadership until `journeyctl node undrain {0}` or its next start",
             node.id
         )),
+        Ok(report) if has_disk_fault(&report) => {
+            Err(format!("the disk of node {} is full or slow", node.id))
+        }
         Ok(report) if report.serving => Ok(()),
         Ok(_) | Err(_) => Err("its node is not serving".to_owned()),
     }

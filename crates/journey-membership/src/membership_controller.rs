@@ -22,7 +22,7 @@ use journey_consensus::{
 use journey_node::clock::monotonic_now;
 use journey_node::job::{Job, JobSpec, Next, Scope, StopStage, next_change};
 use journey_node::member_calls;
-use journey_proto::internal::NodeReport;
+use journey_proto::internal::{DiskFault, NodeReport};
 use journey_transport::Dialer;
 use journey_types::NodeId;
 use tokio::sync::watch;
@@ -263,7 +263,9 @@ impl MembershipController {
         let spares = |replica| can_spare(placement, replica, |node| self.answered(node));
         match change {
             PlacementChange::Add { node, replaces } => {
-                self.answered(node) && replaces.is_none_or(spares)
+                let report = self.reports.get(&node);
+                let has_room = report.is_some_and(|it| it.disk_fault() != DiskFault::Full);
+                has_room && replaces.is_none_or(spares)
             }
             PlacementChange::Retire(replica) => spares(replica),
             PlacementChange::Promoted(_)

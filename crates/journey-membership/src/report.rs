@@ -58,6 +58,7 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         effects_waiting: sum(|status| status.n_effects_offered).max(n_ready),
         timers_due: sum(|status| status.n_timers_overdue),
         drains_leaders: *own.drains_leaders.borrow(),
+        disk_fault: own.health.disk_fault().unwrap_or_default().into(),
         jobs: if with_replicas {
             own.health.jobs().to_wire(node)
         } else {
@@ -67,6 +68,11 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
             .map(|kind| kind.word().to_owned())
             .to_vec(),
     }
+}
+
+/// Whether the node of this report has a disk that is full or slow.
+pub(crate) fn has_disk_fault(report: &wire::NodeReport) -> bool {
+    report.disk_fault() != wire::DiskFault::Unspecified
 }
 
 fn replica_report(own: &LocalMember, group: &GroupHandle) -> wire::ReplicaReport {

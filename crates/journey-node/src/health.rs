@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, AtomicU8, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU8, Ordering};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use journey_partition::ClockHeld;
+use journey_proto::internal::DiskFault;
 use journey_types::{NodeId, PartitionId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -68,6 +69,7 @@ pub struct Health {
     /// What a start waits for.
     awaited: ArcSwap<String>,
     disk: Mutex<DiskReport>,
+    is_disk_slow: AtomicBool,
     stalls: ArcSwap<Vec<Stall>>,
     stopped: ArcSwap<Vec<(PartitionId, String)>>,
     /// Replicas that groups led here wait for in vain.
@@ -94,6 +96,7 @@ impl Health {
             phase: AtomicU8::new(0),
             awaited: ArcSwap::from_pointee("opening the data directory".to_owned()),
             disk: Mutex::new(disk),
+            is_disk_slow: AtomicBool::new(false),
             stalls: ArcSwap::default(),
             stopped: ArcSwap::default(),
             standing_still: ArcSwap::default(),
@@ -151,6 +154,24 @@ impl Health {
     /// The latest disk report.
     pub fn disk(&self) -> DiskReport {
         *self.disk.lock()
+    }
+
+    /// Records whether log flushes are too slow, and logs each change.
+    pub fn set_disk_slow(&self, is_slow: bool) {
+        match (self.is_disk_slow.swap(is_slow, Ordering::Relaxed), is_slow) {
+            (false, true) => tracing::warn!("the disk is slow: other nodes take over leadership"),
+            (true, false) => tracing::info!("disk latency recovered"),
+            (false, false) | (true, true) => {}
+        }
+    }
+
+    /// The state of the disk that makes this node unfit to lead, if any.
+    pub fn disk_fault(&self) -> Option<DiskFault> {
+        if self.disk().level >= DiskLevel::High {
+            return Some(DiskFault::Full);
+        }
+        let is_slow = self.is_disk_slow.load(Ordering::Relaxed);
+        is_slow.then_some(DiskFault::Slow)
     }
 
     /// Takes what was found in one round of looks; logs what is new and what is over.
@@ -308,6 +329,11 @@ impl Health {
         let disk = self.disk();
         let (free_mib, level) = (disk.space.free_bytes >> 20, disk.level.word());
         line(format_args!("disk is {level}: {free_mib} MiB are left\n"));
+        if self.is_disk_slow.load(Ordering::Relaxed) {
+            line(format_args!(
+                "disk is slow: log flushes take too long to lead partitions\n"
+            ));
+        }
         if let Some(fault) = clock_fault(self.clock_skew_ms()) {
             line(format_args!("{fault}\n"));
         }

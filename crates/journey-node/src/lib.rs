@@ -61,6 +61,7 @@ pub mod router;
 pub mod routes;
 pub mod settings;
 pub mod shares;
+pub mod slow_disk;
 pub mod sources;
 pub mod state_hashes;
 mod status;

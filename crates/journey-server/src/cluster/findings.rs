@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use journey_consensus::{NodeState, PartitionPlacement, ReplicaRole};
 use journey_node::limits::CLOCK_SKEW_MAX;
+use journey_proto::internal::DiskFault;
 use journey_proto::v1 as wire;
 use journey_proto::v1::ClusterHealth;
 use journey_types::{NodeId, PartitionId};
@@ -93,6 +94,7 @@ pub(super) fn findings(
     findings.extend(without_leader(verdicts));
     for node in poll.nodes.values() {
         findings.extend(node_finding(node, verdicts));
+        findings.extend(disk_finding(node, verdicts));
         findings.extend(clock_finding(node));
         findings.extend(job_finding(node));
     }
@@ -173,6 +175,39 @@ fn node_finding(
         format!("not serving: {}", report.problems.join("; ")),
         "see its log and its /healthz?verbose for details",
     ))
+}
+
+/// A disk that is full or slow. A full disk rejects events for as long as its node leads.
+fn disk_finding(
+    node: &PolledNode,
+    verdicts: &BTreeMap<PartitionId, PartitionVerdict>,
+) -> Option<wire::Finding> {
+    let (id, report) = (node.record.id, node.report.as_ref().ok()?);
+    let leads = verdicts.values().any(|verdict| verdict.leader == Some(id));
+    let full = format!(
+        "its disk is nearly full ({} MiB free)",
+        report.disk_free_bytes >> 20
+    );
+    let free_space = "free space or enlarge the disk; the node recovers automatically";
+    let (severity, text, advice) = match report.disk_fault() {
+        DiskFault::Unspecified => return None,
+        DiskFault::Full if leads => (
+            ClusterHealth::Unhealthy,
+            format!("{full}, so the partitions that it leads reject events"),
+            free_space,
+        ),
+        DiskFault::Full => (
+            ClusterHealth::Degraded,
+            format!("{full}, so it leads no partition"),
+            free_space,
+        ),
+        DiskFault::Slow => (
+            ClusterHealth::Degraded,
+            "its disk is slow, so it leads only what no other node can take over".to_owned(),
+            "check the disk (`iostat -x 1`, `dmesg`); the node recovers automatically",
+        ),
+    };
+    Some(about_node(id, severity, text, advice))
 }
 
 /// A clock that is too far from the others: nothing goes by it, but on its own the node would.

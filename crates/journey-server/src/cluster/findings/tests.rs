@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use journey_consensus::NodeState;
+use journey_proto::internal::DiskFault;
 use journey_proto::v1 as wire;
 use journey_proto::v1::ClusterHealth;
 use journey_types::{NodeId, PartitionId};
@@ -238,4 +239,16 @@ fn a_clock_that_is_wrong_degrades() {
         texts(&status),
         ["node 2: its clock is 3600s behind most nodes; the cluster uses their time"]
     );
+}
+
+#[test]
+fn full_disk_is_unhealthy_while_its_node_leads_and_degraded_afterwards() {
+    for (node, health) in [(1, ClusterHealth::Unhealthy), (2, ClusterHealth::Degraded)] {
+        let mut poll = healthy(3, 1);
+        poll.said(node).set_disk_fault(DiskFault::Full);
+        let status = status(&poll);
+        assert_eq!(status.health(), health);
+        let expected = format!("node {node}: its disk is nearly full");
+        assert!(texts(&status)[0].starts_with(&expected), "{status:?}");
+    }
 }
