@@ -140,6 +140,8 @@ pub struct StorageConfig {
     /// Log of one partition that makes a purge, 1MiB to 1TiB, default 64MiB. What is kept is
     /// replayed after a restart.
     pub log_bytes_max: ByteCount,
+    /// Pause between two scrubs, which read all stored rows to find damage, 5s to 365d, default 1d.
+    pub scrub_every: Millis,
 }
 
 /// `[disk]`
@@ -258,6 +260,7 @@ impl Default for StorageConfig {
             state_cache: ByteCount::from_mib(48),
             customer_cache: ByteCount::from_mib(640),
             log_bytes_max: ByteCount::from_mib(64),
+            scrub_every: Millis::new(86_400_000),
         }
     }
 }

@@ -23,6 +23,7 @@ mod metrics;
 mod observed_node;
 mod observer;
 mod peer_server;
+pub(crate) mod rebuild;
 mod renewal;
 mod security;
 mod sources;
@@ -123,6 +124,7 @@ impl RunningNode {
         let ports = Ports::sharing(files::raise_limit(), security.tls.as_ref());
         let unready = UnreadyApi::start(listener, &ports.api, &health)?;
         let observer = Observer::spawn(config, Arc::clone(&health), ports.clone(), &jobs)?;
+        let config = &rebuild::prepare(config, &security.to_peers, &health).await?;
         let listening = Listening::beside(address, security.to_peers.clone(), config, ports.peers)?;
         let context =
             NodeContext::open(config, listening, Arc::clone(&health), &jobs, test_hooks).await?;

@@ -1,13 +1,18 @@
 //! `journeyd start`: a node until it is told to stop.
 
 use std::convert::Infallible;
+use std::os::unix::process::CommandExt as _;
+use std::process::Command;
 
 use anyhow::Context as _;
+use journey_node::node_error::NodeError;
+use journey_storage::RebuildFiles;
+use journey_types::with_sources;
 use tokio::sync::oneshot;
 
 use crate::config::Config;
 use crate::logging;
-use crate::node::{RunningNode, console_url};
+use crate::node::{RunningNode, console_url, rebuild};
 use crate::signals::StopSignals;
 use crate::test_hooks::TestHooks;
 
@@ -23,7 +28,8 @@ pub(crate) async fn run(
     if !config.listen.ip().is_loopback() && config.tls.cert_file.is_none() {
         tracing::warn!(listen = %config.listen, "serving without TLS on an address that is not loopback");
     }
-    let node = tokio::select! {
+    let is_second_attempt = RebuildFiles::of(&config.data_dir).is_requested();
+    let started = tokio::select! {
         biased;
         // Whoever starts may wait for others that never come. It is listened to from the beginning,
         // so that no signal finds nobody there; what a start leaves behind is what a killed process
@@ -32,8 +38,13 @@ pub(crate) async fn run(
             tracing::info!(reason = why, "stopped during startup");
             return Ok(());
         }
-        node = RunningNode::start_with(config, test_hooks) => node?,
+        started = RunningNode::start_with(config, test_hooks) => started,
     };
+    let node = started.inspect_err(|error| {
+        if !is_second_attempt {
+            restart_if_damaged(error, config);
+        }
+    })?;
     let http = node.http_address().map(|address| address.to_string());
     tracing::info!(address = %node.address(), http = http.as_deref().unwrap_or("off"), data_dir = %config.data_dir.display(), "serving");
     if let Some(http) = node.http_address() {
@@ -48,13 +59,38 @@ pub(crate) async fn run(
         }
         ended = node.failed() => Err(ended),
     };
-    tokio::select! {
+    let stopped = tokio::select! {
         biased;
-        stopped = node.stop() => stopped?,
+        stopped = node.stop() => stopped,
         never = end_when_told_again(&mut signals) => match never {},
+    };
+    if let Err(error) = &ended {
+        restart_if_damaged(error, config);
     }
+    stopped?;
     tracing::info!("stopped");
     Ok(ended?)
+}
+
+/// If the error is damage that other nodes may repair, requests a rebuild and replaces this process
+/// with a new one, which closes the databases. The process ID stays the same.
+fn restart_if_damaged(error: &NodeError, config: &Config) {
+    if !error.is_damage() || !rebuild::request(&config.data_dir) {
+        return;
+    }
+    let reason = with_sources(error);
+    tracing::error!(
+        reason,
+        "the data directory is damaged; restarting to rebuild it"
+    );
+    logging::flush();
+    let error = match std::env::current_exe() {
+        Ok(program) => Command::new(program)
+            .args(std::env::args_os().skip(1))
+            .exec(),
+        Err(error) => error,
+    };
+    tracing::error!(%error, "failed to restart; start the node again to rebuild it");
 }
 
 /// Ends the process as `kill -9` would, when somebody does not want to wait for an orderly end:

@@ -675,6 +675,22 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "sre::any_node_tells_of_the_whole_cluster_and_what_is_wrong_with_it",
     ),
     (
+        "journeyctl partition rebuild",
+        "repair::node_starts_from_a_directory_whose_replica_was_replaced",
+    ),
+    (
+        "ClusterService/RebuildReplica",
+        "repair::node_starts_from_a_directory_whose_replica_was_replaced",
+    ),
+    (
+        "journeyctl partition move",
+        "repair::moved_replica_stays_on_its_new_node",
+    ),
+    (
+        "ClusterService/MoveReplica",
+        "repair::moved_replica_stays_on_its_new_node",
+    ),
+    (
         "journeyctl job list",
         "jobs::one_controller_is_active_and_another_takes_over_after_a_kill",
     ),

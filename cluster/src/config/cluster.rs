@@ -168,11 +168,17 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
             cluster.down_after
         ));
     }
-    if !(5_000..=365 * 86_400_000).contains(&cluster.compare_replicas_every.get()) {
-        problems.push(format!(
-            "cluster.compare-replicas-every = {} must be from 5s to 365d",
-            cluster.compare_replicas_every
-        ));
+    let intervals = [
+        (
+            "cluster.compare-replicas-every",
+            cluster.compare_replicas_every,
+        ),
+        ("storage.scrub-every", config.storage.scrub_every),
+    ];
+    for (key, interval) in intervals {
+        if !(5_000..=365 * 86_400_000).contains(&interval.get()) {
+            problems.push(format!("{key} = {interval} must be from 5s to 365d"));
+        }
     }
     problems
 }

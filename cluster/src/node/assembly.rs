@@ -29,7 +29,7 @@ use super::context::NodeContext;
 use super::observer::Observer;
 use super::security::Security;
 use super::start_partitions::open_partitions;
-use super::{connectors, console, sources};
+use super::{connectors, console, rebuild, sources};
 use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
@@ -91,6 +91,7 @@ impl Assembly<'_> {
             metadata: self.context.metadata.clone(),
             partitions: Arc::clone(partitions),
             down_after: self.config.cluster.down_after.duration(),
+            failed: self.failed.clone(),
         };
         // The clock is checked before a partition uses it.
         Clocks::new(&parts).look_first().await;
@@ -188,9 +189,11 @@ impl Assembly<'_> {
             failed: self.failed.clone(),
             log_bytes_max: config.storage.log_bytes_max.get(),
             compare_every: config.cluster.compare_replicas_every.duration(),
+            scrub_every: config.storage.scrub_every.duration(),
             watch_every: config.archive.watch_every.duration(),
         };
         journey_jobs::spawn_all(self.jobs, &parts, shared);
+        rebuild::spawn_jobs(self.jobs, config, context);
     }
 }
 

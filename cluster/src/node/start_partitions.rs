@@ -45,7 +45,7 @@ async fn open_placed(partitions: &LocalPartitions, context: &NodeContext) -> Res
     for (partition, placed) in metadata.table().replicas_of(context.node) {
         let health = &context.local_member.health;
         health.awaits(format!("opening partition {partition} and its log"));
-        open_replica(partitions, partition, placed.replica).await?;
+        open_replica(partitions, &metadata, partition, placed.replica).await?;
         let sole = sole(partitions, context).into_iter();
         replaying.extend(sole.filter(|local| local.id() == partition));
         if replaying.len() > n_cores()

@@ -1,5 +1,7 @@
 //! `journeyctl partition`: which node leads which part of the customers, and how its replicas are.
 
+mod replica_change;
+
 use std::process::ExitCode;
 
 use anyhow::Context as _;
@@ -28,6 +30,26 @@ pub(crate) async fn run(
         }
         PartitionCommand::TransferLeader { partition, to } => {
             transfer(nodes, partition, to, *output).await?;
+        }
+        PartitionCommand::Rebuild {
+            partition,
+            node,
+            yes,
+        } => {
+            let request = wire::RebuildReplicaRequest { partition, node };
+            replica_change::rebuild(nodes, request, yes, *output).await?;
+        }
+        PartitionCommand::Move {
+            partition,
+            from,
+            to,
+        } => {
+            let request = wire::MoveReplicaRequest {
+                partition,
+                from_node: from,
+                to_node: to,
+            };
+            replica_change::start_move(nodes, request, *output).await?;
         }
     }
     Ok(ExitCode::SUCCESS)

@@ -241,6 +241,22 @@ impl ConsensusError {
             Self::TimedOut { .. } | Self::ChangeUnderWay { .. } | Self::Unreached { .. }
         )
     }
+
+    /// Whether stored data is corrupt or lost, so that only another replica can repair it.
+    #[must_use]
+    pub const fn is_damage(&self) -> bool {
+        if let Self::Storage { source, .. } = self {
+            return source.is_damage();
+        }
+        matches!(
+            self,
+            Self::Damaged { .. }
+                | Self::StateBehindLog { .. }
+                | Self::LogMissing { .. }
+                | Self::VoteBehindLog { .. }
+                | Self::NothingToResume { .. }
+        )
+    }
 }
 
 /// Why a call on the metadata group did not do what was asked.

@@ -174,7 +174,7 @@ async fn round(
     for local in partitions.values().filter(|local| !local.is_retired()) {
         let purged = local.group.purge_if_above(log_bytes_max).await;
         // Retired meanwhile: nobody needs its log.
-        if !local.is_retired() {
+        if !local.is_retired() && !local.awaits_rebuild() {
             check_purge(purged)?;
         }
     }
@@ -202,8 +202,8 @@ async fn step(local: &Arc<LocalPartition>) -> Result<CheckpointProgress, NodeErr
     let shared = Arc::clone(&local.replica);
     let step = tokio::task::spawn_blocking(move || Checkpointer.step(&shared)).await;
     let step = step.map_err(|error| NodeError::Task(error.to_string()))?;
-    // Retired meanwhile: its rows are being deleted.
-    if local.is_retired() {
+    // The rows of a retired replica are being deleted, and those of a damaged one will be.
+    if local.is_retired() || (step.is_err() && local.awaits_rebuild()) {
         return Ok(CheckpointProgress::Idle);
     }
     Ok(step?)
@@ -220,7 +220,8 @@ async fn await_pressure(partitions: &LocalPartitions) {
 fn presses(partitions: &LocalPartitions) -> bool {
     let presses = |local: &Arc<LocalPartition>| {
         let replica = local.replica.try_lock();
-        replica.is_some_and(|replica| replica.memory_pressure() > MemoryPressure::Low)
+        replica
+            .is_some_and(|it| it.stopped().is_none() && it.memory_pressure() > MemoryPressure::Low)
     };
     partitions.all().values().any(presses)
 }

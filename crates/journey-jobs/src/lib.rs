@@ -23,6 +23,7 @@ pub mod parts;
 mod relay;
 mod replica_comparison;
 mod retirement;
+mod scrub;
 mod shredding;
 mod sources;
 mod usage;
@@ -73,6 +74,7 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
         Arc::clone(&shared.comparisons),
     ));
     jobs.spawn(retirement::VersionRetirement::new(node()));
+    jobs.spawn(scrub::Scrubber::new(parts));
     jobs.spawn(shredding::Shredder(Arc::clone(&parts.partitions)));
     jobs.spawn(usage::UsageCount::new(node()));
     if let Some(schedule) = BackupSchedule::of(&shared.backups) {

@@ -29,6 +29,8 @@ pub struct JobParts {
     pub log_bytes_max: u64,
     /// The interval between comparisons of replicas.
     pub compare_every: Duration,
+    /// The interval between scrubs of the stored rows.
+    pub scrub_every: Duration,
     /// The interval of change detection. Zero turns it off.
     pub watch_every: Duration,
 }

@@ -11,6 +11,7 @@
 
 mod bulk_transfer;
 pub mod cluster_clock;
+pub mod damage;
 pub mod directory;
 mod discovery;
 mod identify;

@@ -28,6 +28,7 @@ use journey_types::NodeId;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use crate::damage;
 use crate::local_member::LocalMember;
 use crate::parts::MembershipParts;
 use crate::report::report;
@@ -101,6 +102,9 @@ impl MembershipController {
         }
         if let Err(error) = self.tend_members(state).await {
             tracing::debug!(%error, "failed to change the metadata group's members");
+        }
+        if let Err(error) = self.remove_damaged(state).await {
+            tracing::debug!(%error, "failed to remove a damaged replica");
         }
         if let Err(error) = self.tend_placement().await {
             tracing::debug!(%error, "failed to change the placement");
@@ -231,6 +235,19 @@ impl MembershipController {
             .filter(|replica| !ids.contains(replica))
         {
             group.remove_learner(*gone).await?;
+        }
+        Ok(())
+    }
+
+    async fn remove_damaged(&self, state: &MetadataState) -> Result<(), MetadataError> {
+        for (partition, placement) in state.table().iter() {
+            if let Some(change) = damage::removal(partition, placement, &self.reports) {
+                let partition_id = partition.get();
+                tracing::warn!(partition_id, ?change, "rebuilding a damaged replica");
+                self.metadata
+                    .change_placement(partition, placement.version, change)
+                    .await?;
+            }
         }
         Ok(())
     }

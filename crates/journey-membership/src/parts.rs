@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use journey_consensus::MetadataHandle;
 use journey_node::local_partitions::LocalPartitions;
+use journey_node::node_error::Failed;
 use journey_types::NodeId;
 
 use crate::local_member::LocalMember;
@@ -22,4 +23,6 @@ pub struct MembershipParts {
     pub partitions: Arc<LocalPartitions>,
     /// How long a node may be silent before it counts as down.
     pub down_after: Duration,
+    /// Receives an error that stops the node.
+    pub failed: Failed,
 }

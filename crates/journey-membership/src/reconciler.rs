@@ -20,14 +20,15 @@ use journey_consensus::{
 use journey_node::archive::is_secured;
 use journey_node::clock::monotonic_now;
 use journey_node::job::{Job, JobSpec, Next, StopStage, next_change};
-use journey_node::local_partitions::{LocalPartition, LocalPartitions};
-use journey_node::node_error::NodeError;
+use journey_node::local_partitions::{DamagedReplica, LocalPartition, LocalPartitions};
+use journey_node::node_error::{Failed, NodeError};
 use journey_transport::Dialer;
-use journey_types::{NodeId, PartitionId};
+use journey_types::{NodeId, PartitionId, with_sources};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use self::step::{Step, View};
+use crate::damage::{have_all_quorums, reports_of};
 use crate::leadership_transfer::{TRANSFER_GRACE, may_lead, transfer};
 use crate::parts::MembershipParts;
 
@@ -47,6 +48,7 @@ pub(crate) struct Reconciler {
     node: NodeId,
     partitions: Arc<LocalPartitions>,
     metadata: MetadataHandle,
+    failed: Failed,
     /// Partitions that are left alone until then.
     paused: BTreeMap<PartitionId, Instant>,
     transfer_pauses: TransferPauses,
@@ -116,6 +118,7 @@ impl Reconciler {
             node: parts.node,
             partitions: Arc::clone(&parts.partitions),
             metadata: parts.metadata.clone(),
+            failed: parts.failed.clone(),
             paused: BTreeMap::new(),
             transfer_pauses: TransferPauses::default(),
         }
@@ -130,10 +133,17 @@ impl Reconciler {
             }
             let placed = row.on_node(self.node).map(|placed| placed.replica);
             let erased = self.erase_unplaced(partition, placed, table.version).await;
-            self.note(partition, "erasing a replica", erased);
+            match erased {
+                // The database itself is corrupt, and all replicas of this node share it.
+                Err(error) if error.is_damage() && self.is_dispensable(metadata).await => {
+                    self.failed.send_replace(Some(Arc::new(error)));
+                    return;
+                }
+                erased => self.note(partition, "erasing a replica", erased),
+            }
             let runs = self.partitions.all().contains_key(&partition);
             if let Some(replica) = placed.filter(|_| !runs && !self.is_paused(partition)) {
-                let opened = open_replica(&self.partitions, partition, replica).await;
+                let opened = open_replica(&self.partitions, metadata, partition, replica).await;
                 self.note(partition, "opening a replica", opened);
             }
         }
@@ -149,7 +159,9 @@ impl Reconciler {
     ) -> Result<(), NodeError> {
         let stored = match self.partitions.all().get(&partition) {
             Some(local) => Some(local.group.replica()),
-            None => self.partitions.stored_replica(partition)?,
+            None => {
+                (self.partitions.stored_replica(partition)?).or(self.partitions.unopened(partition))
+            }
         };
         // A replica that is younger than the table was opened by a later one.
         let is_removed =
@@ -158,6 +170,19 @@ impl Reconciler {
             self.partitions.erase(partition).await?;
         }
         Ok(())
+    }
+
+    /// Whether the other nodes can serve everything without this one.
+    async fn is_dispensable(&self, metadata: &MetadataState) -> bool {
+        let Some(identity) = metadata.identity() else {
+            return false;
+        };
+        let others = metadata
+            .nodes()
+            .filter(|it| it.is_member() && it.id != self.node);
+        let peers: Vec<String> = others.map(|it| it.place.peer_address.clone()).collect();
+        let reports = reports_of(&self.dialer, identity.origin.cluster_id, &peers).await;
+        have_all_quorums(&reports, identity.n_partitions)
     }
 
     /// Takes the next step of each partition that this node leads.
@@ -252,15 +277,18 @@ impl Reconciler {
 /// Opens a replica that the table places on this node. Does nothing while another replica of the
 /// partition is stored here: the reconciler erases that one first, or waits for a newer table.
 ///
+/// A damaged replica stays closed until it is rebuilt, if the partition has other replicas.
+///
 /// # Errors
-/// When the replica cannot be opened.
+/// When the replica cannot be opened for another reason.
 pub async fn open_replica(
     partitions: &LocalPartitions,
+    metadata: &MetadataState,
     partition: PartitionId,
     replica: ReplicaId,
 ) -> Result<(), NodeError> {
     let stored = partitions.stored_replica(partition)?;
-    if stored.is_some_and(|stored| stored != replica) {
+    if stored.is_some_and(|stored| stored != replica) || partitions.unopened(partition).is_some() {
         return Ok(());
     }
     // The first replica creates its group, and the others join it.
@@ -269,7 +297,18 @@ pub async fn open_replica(
     } else {
         GroupStart::Join
     };
-    partitions.open(partition, replica, start).await
+    let has_peers = metadata
+        .placement(partition)
+        .is_some_and(|row| row.replicas.len() > 1);
+    match partitions.open(partition, replica, start).await {
+        Err(error) if error.is_damage() && has_peers => {
+            let reason = with_sources(&error);
+            tracing::error!(partition_id = partition.get(), reason, "replica is damaged");
+            partitions.set_unopened(partition, DamagedReplica { replica, reason });
+            Ok(())
+        }
+        opened => opened,
+    }
 }
 
 fn next_step(local: &LocalPartition, metadata: &MetadataState) -> Option<Step> {

@@ -6,9 +6,10 @@ use std::sync::atomic::Ordering;
 use journey_consensus::{GroupHandle, ReplicaDirectory as _, ReplicaId};
 use journey_model::DocumentKind;
 use journey_node::clock::monotonic_now;
+use journey_node::local_partitions::DamagedReplica;
 use journey_partition::PartitionStatus;
 use journey_proto::internal as wire;
-use journey_types::StoredFormat;
+use journey_types::{PartitionId, StoredFormat};
 
 use crate::local_member::LocalMember;
 
@@ -28,6 +29,10 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         groups.clear();
     }
     let partitions = own.partitions.get().and_then(Weak::upgrade);
+    let damaged = partitions
+        .iter()
+        .flat_map(|partitions| partitions.damaged());
+    let damaged_replicas = damaged.map(damaged_to_wire).collect();
     let locals = partitions.map(|partitions| partitions.all());
     let locals = locals.iter().flat_map(|all| all.values());
     let ready = locals
@@ -59,6 +64,7 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         timers_due: sum(|status| status.n_timers_overdue),
         drains_leaders: *own.drains_leaders.borrow(),
         disk_fault: own.health.disk_fault().unwrap_or_default().into(),
+        damaged_replicas,
         jobs: if with_replicas {
             own.health.jobs().to_wire(node)
         } else {
@@ -67,6 +73,14 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         document_kinds: DocumentKind::STORED
             .map(|kind| kind.word().to_owned())
             .to_vec(),
+    }
+}
+
+fn damaged_to_wire((partition, damaged): (PartitionId, DamagedReplica)) -> wire::DamagedReplica {
+    wire::DamagedReplica {
+        partition: partition.get(),
+        replica: damaged.replica.get(),
+        reason: damaged.reason,
     }
 }
 

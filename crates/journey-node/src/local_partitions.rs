@@ -15,8 +15,8 @@ use journey_archive::Archives;
 use journey_consensus::{Consensus, GroupHandle, GroupId, GroupOptions, GroupStart, ReplicaId};
 use journey_model::Catalog;
 use journey_partition::{
-    Applier, Clock, Decide, DeliverySettings, MemoryBounds, PartitionHandle, PartitionOptions,
-    Replica, ReplicaOptions, SharedReplica, partition_tree, remove_partition,
+    Applier, Clock, Damage, Decide, DeliverySettings, MemoryBounds, PartitionHandle,
+    PartitionOptions, Replica, ReplicaOptions, SharedReplica, partition_tree, remove_partition,
 };
 use journey_storage::Engine;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
@@ -60,6 +60,8 @@ pub struct LocalPartition {
     pub group: GroupHandle,
     /// The latest status and metrics.
     pub probe: PartitionProbe,
+    /// Damage that was found in the replica's rows.
+    pub damage: Damage,
     retired: CancellationToken,
 }
 
@@ -75,6 +77,12 @@ impl LocalPartition {
         voters.len() == 1 && voters.contains(&self.group.replica())
     }
 
+    /// Whether this replica is damaged and other replicas can replace it. Its failures then do not
+    /// stop the node.
+    pub fn awaits_rebuild(&self) -> bool {
+        self.damage.reason().is_some() && !self.is_only_voter()
+    }
+
     /// From now on its end is no fault.
     pub fn let_end(&self) {
         self.retired.cancel();
@@ -86,6 +94,15 @@ impl LocalPartition {
     }
 }
 
+/// A replica of this node whose stored data is corrupt.
+#[derive(Debug, Clone)]
+pub struct DamagedReplica {
+    /// The replica's ID.
+    pub replica: ReplicaId,
+    /// The error that revealed the damage.
+    pub reason: String,
+}
+
 /// The partitions of this node at one moment, by id.
 pub type Locals = Arc<BTreeMap<PartitionId, Arc<LocalPartition>>>;
 
@@ -94,6 +111,8 @@ pub struct LocalPartitions {
     opening: Opening,
     hosted: HostedPartitions,
     current: ArcSwap<BTreeMap<PartitionId, Arc<LocalPartition>>>,
+    /// Replicas that are too damaged to be opened.
+    unopened: Mutex<BTreeMap<PartitionId, DamagedReplica>>,
     /// One change at a time.
     changing: tokio::sync::Mutex<()>,
     /// Counters of partitions that were retired: what is exported never goes back.
@@ -164,6 +183,7 @@ impl LocalPartitions {
             opening,
             hosted: HostedPartitions::new(catalog),
             current: ArcSwap::default(),
+            unopened: Mutex::default(),
             changing: tokio::sync::Mutex::new(()),
             retired_metrics: Mutex::new([0; PARTITION_METRICS.len()]),
             leaders: watch::Sender::new(0),
@@ -219,12 +239,33 @@ impl LocalPartitions {
         self.current.load_full()
     }
 
-    /// The replicas of all of them.
+    /// The replicas that need a checkpoint before the node stops.
     pub fn replicas(&self) -> Vec<SharedReplica> {
         let all = self.current.load();
-        all.values()
-            .map(|local| Arc::clone(&local.replica))
-            .collect()
+        let intact = all.values().filter(|local| !local.awaits_rebuild());
+        intact.map(|local| Arc::clone(&local.replica)).collect()
+    }
+
+    /// The damaged replicas, whether or not they run.
+    pub fn damaged(&self) -> BTreeMap<PartitionId, DamagedReplica> {
+        let mut damaged = self.unopened.lock().clone();
+        for (partition, local) in self.current.load().iter() {
+            if let Some(reason) = local.damage.reason() {
+                let (replica, reason) = (local.group.replica(), reason.to_owned());
+                damaged.insert(*partition, DamagedReplica { replica, reason });
+            }
+        }
+        damaged
+    }
+
+    /// Records that a replica is too damaged to be opened. [`Self::erase`] clears the record.
+    pub fn set_unopened(&self, partition: PartitionId, damaged: DamagedReplica) {
+        self.unopened.lock().insert(partition, damaged);
+    }
+
+    /// The replica of a partition that is too damaged to be opened, if there is one.
+    pub fn unopened(&self, partition: PartitionId) -> Option<ReplicaId> {
+        self.unopened.lock().get(&partition).map(|it| it.replica)
     }
 
     /// The partitions' counters, each summed over all that run and ever ran here.
@@ -294,6 +335,7 @@ impl LocalPartitions {
         consensus
             .erase_group(GroupId::of_partition(partition))
             .await?;
+        self.unopened.lock().remove(&partition);
         tracing::info!(partition_id = partition.get(), "partition replica erased");
         Ok(())
     }
@@ -331,6 +373,7 @@ impl Opening {
         start: GroupStart,
     ) -> Result<LocalPartition, NodeError> {
         let replica = self.open_replica(partition)?;
+        let damage = replica.lock().damage();
         let (applier, applied) = Applier::new(Arc::clone(&replica));
         let machine = Box::new(PartitionMachine::new(applier));
         let group = GroupId::of_partition(partition);
@@ -371,6 +414,7 @@ impl Opening {
             replica,
             group,
             probe: PartitionProbe::default(),
+            damage,
             retired: CancellationToken::new(),
         })
     }

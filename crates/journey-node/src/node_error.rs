@@ -195,6 +195,22 @@ pub enum NodeError {
 }
 
 impl NodeError {
+    /// Whether stored data is corrupt or lost, so that only other nodes can repair it.
+    #[must_use]
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "only storage can be damaged"
+    )]
+    pub fn is_damage(&self) -> bool {
+        match self {
+            Self::Storage(error) | Self::Identity { fault: error, .. } => error.is_damage(),
+            Self::Consensus(error) => error.is_damage(),
+            Self::Partition(error) => error.is_damage(),
+            Self::Part(error) => error.is_damage(),
+            _ => false,
+        }
+    }
+
     /// The partition that has stopped, if that is the error.
     pub(crate) fn stopped_partition(&self) -> Option<PartitionId> {
         if let Self::GroupStopped { partition, .. } = self {

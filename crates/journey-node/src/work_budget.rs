@@ -28,7 +28,7 @@ pub enum WorkKind {
     Archive,
     /// Scans that must finish within minutes, such as erasure from files.
     Maintenance,
-    /// Scans that repeat continuously to follow values that change slowly.
+    /// Scans that repeat continuously and are not urgent: usage counts and scrubs.
     Recount,
     /// Reads for a backup. They never rest on an idle node, because a partition must keep every row
     /// that changes until the backup has read it.

@@ -162,3 +162,14 @@ pub enum PartitionError {
         reason: String,
     },
 }
+
+impl PartitionError {
+    /// Whether this replica's stored rows are corrupt, so that another replica can repair them.
+    #[must_use]
+    pub const fn is_damage(&self) -> bool {
+        if let Self::Storage { source, .. } = self {
+            return source.is_damage();
+        }
+        matches!(self, Self::UnreadableRow { .. })
+    }
+}

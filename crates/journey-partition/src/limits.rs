@@ -9,6 +9,10 @@ pub const CHECKPOINT_CUSTOMERS_MAX: usize = 64;
 /// Size at which one step of a checkpoint ends: one customer of the maximum size.
 pub const CHECKPOINT_SIZE_BYTES_MAX: usize = 1024 * 1024;
 
+/// Number of rows in one step of a scrub. A step takes milliseconds, so the scrub can be paced
+/// finely.
+pub const SCRUB_ROWS_MAX: usize = 256;
+
 /// Percentage of the row size limit to which a customer stored in several rows must shrink before
 /// it is stored in one row again. This hysteresis keeps a customer near the limit from changing its
 /// layout with every write.

@@ -22,6 +22,7 @@ mod archiving;
 mod cache;
 mod checkpoint;
 mod counts;
+mod damage;
 mod erasures;
 mod marked;
 mod place;
@@ -58,6 +59,7 @@ use self::cache::ReplicaCache;
 use self::checkpoint::Pass;
 pub use self::checkpoint::{CheckpointProgress, Checkpointer};
 use self::counts::Counts;
+pub use self::damage::{Damage, Scrub};
 pub use self::erasures::{ErasableEvent, ErasedCustomer, Erasures};
 use self::place::Place;
 pub use self::remembered::Remembered;
@@ -144,6 +146,7 @@ pub struct Replica {
     n_adopted: u64,
     /// Why nothing goes on.
     stopped: Option<String>,
+    damage: Damage,
 }
 
 /// Metrics of a replica.
@@ -198,6 +201,7 @@ impl Replica {
             n_superseded: 0,
             n_adopted: 0,
             stopped: None,
+            damage: Damage::default(),
             rows,
         })
     }
@@ -430,6 +434,7 @@ impl Replica {
             tracing::error!(partition_id = %self.partition, %error, "replica stopped");
             self.stopped = Some(error.to_string());
         }
+        self.damage.note(&error);
         error
     }
 }

@@ -482,7 +482,7 @@ impl SoloPartition {
             Output::Dispatch(dispatch) => self.dispatches.push(dispatch),
             Output::RelayMessages(sender, _) => drop(self.senders.insert(sender)),
             Output::WakeAt(at) => self.wake_at = Some(at),
-            Output::Stopped { reason } => {
+            Output::Stopped { reason, .. } => {
                 let partition = self.replica.lock().partition();
                 return Err(PartitionError::Stopped { partition, reason });
             }

@@ -8,6 +8,7 @@ mod answers;
 mod findings;
 mod leadership_drain;
 mod node_state;
+mod replica_change;
 mod status_poll;
 mod table;
 mod transfer;
@@ -139,6 +140,30 @@ impl ClusterService for ClusterApi {
         let scope = RequestScope::of(request.metadata())?;
         let answer = transfer::transfer(&self.node, &scope, request.into_inner()).await?;
         Ok(Response::new(answer))
+    }
+
+    async fn rebuild_replica(
+        &self,
+        request: Request<wire::RebuildReplicaRequest>,
+    ) -> Result<Response<wire::ChangeReplicaResponse>, Status> {
+        audit(&self.node, "RebuildReplica", &request).await?;
+        let poll = self.status_poll().await;
+        let steps = replica_change::plan_rebuild(&poll, request.into_inner())?;
+        Ok(Response::new(
+            replica_change::write(&self.node, steps).await?,
+        ))
+    }
+
+    async fn move_replica(
+        &self,
+        request: Request<wire::MoveReplicaRequest>,
+    ) -> Result<Response<wire::ChangeReplicaResponse>, Status> {
+        audit(&self.node, "MoveReplica", &request).await?;
+        let poll = self.status_poll().await;
+        let steps = replica_change::plan_move(&poll, request.into_inner())?;
+        Ok(Response::new(
+            replica_change::write(&self.node, steps).await?,
+        ))
     }
 
     async fn drain_node(

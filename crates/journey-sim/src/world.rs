@@ -290,7 +290,7 @@ impl World {
             Output::Dispatch(dispatch) => self.dispatched(dispatch),
             Output::RelayMessages(sender, _) => unreachable!("no document here merges {sender}"),
             Output::WakeAt(at) => self.wake_at = Some(at),
-            Output::Stopped { reason } => panic!("the partition stopped: {reason}"),
+            Output::Stopped { reason, .. } => panic!("the partition stopped: {reason}"),
         }
     }
 

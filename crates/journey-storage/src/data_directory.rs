@@ -9,12 +9,14 @@
 //!   <data>/log/wal/ Raft log and votes of all groups: flushed before anything is acknowledged
 //!   <data>/state/   one tree per partition: written behind, flushed at each checkpoint
 //!   <data>/archive/ accepted events, kept by `journey-archive`
+//!   <data>/MEMBER, REBUILD, damaged/   see [`RebuildFiles`]
 //! ```
 //!
 //! A restart needs keys and both databases as they are; never restore one without the others.
 //! `FORMAT` gets its name when all are there, so a directory that names a format and lacks one of
 //! them has lost it.
 
+mod rebuild_files;
 mod sled_log;
 
 use std::fs::{self, File};
@@ -24,6 +26,7 @@ use std::sync::Arc;
 
 use journey_types::ClusterKey;
 
+pub use self::rebuild_files::RebuildFiles;
 use crate::encrypted::{EncryptedEngine, EncryptionPass};
 use crate::encryption_keys::EncryptionKeys;
 use crate::engine::Engine;

@@ -13,6 +13,14 @@ pub enum StorageError {
         /// The engine's own words.
         reason: String,
     },
+    /// The engine found that its file does not hold what was written to it.
+    #[error("storage engine failed while {attempt}: {reason}")]
+    Corrupt {
+        /// What was being done.
+        attempt: String,
+        /// The engine's own words.
+        reason: String,
+    },
     /// The file system failed.
     #[error("failed {attempt} {}", path.display())]
     Io {
@@ -93,7 +101,7 @@ pub enum StorageError {
     /// A database's file does not hold what was written to it and synced.
     #[error(
         "{} is damaged at byte {offset}: {reason}; this node has lost acknowledged data, so \
-         restore its data from another replica or a backup, KEYS, log/ and state/ together",
+         start it with an empty directory if other nodes have the data, or restore a backup",
         path.display()
     )]
     DamagedFile {
@@ -106,8 +114,8 @@ pub enum StorageError {
     },
     /// A database lacks a file that was written and synced.
     #[error(
-        "{} is missing; this node has lost acknowledged data, so restore its data from another \
-         replica or a backup, KEYS, log/ and state/ together",
+        "{} is missing; this node has lost acknowledged data, so start it with an empty directory \
+         if other nodes have the data, or restore a backup",
         path.display()
     )]
     MissingFile {
@@ -232,6 +240,21 @@ impl StorageError {
     #[must_use]
     pub const fn is_retryable(&self) -> bool {
         matches!(self, Self::InUse { .. })
+    }
+
+    /// Whether stored data is corrupt or lost, so that only another copy can repair it. A failed
+    /// write and data of a later release are not damage.
+    #[must_use]
+    pub const fn is_damage(&self) -> bool {
+        matches!(
+            self,
+            Self::Corrupt { .. }
+                | Self::DamagedFile { .. }
+                | Self::MissingFile { .. }
+                | Self::DamagedKeys { .. }
+                | Self::DamagedIndex { .. }
+                | Self::Damaged { .. }
+        )
     }
 
     /// An engine's failure in its own words.

@@ -63,7 +63,7 @@ mod conformance;
 mod crash_tests;
 
 pub use backup_keys::{BACKUP_ADDRESS_SIZE_BYTES, BackupAddress, BackupKeys};
-pub use data_directory::{DataDirectory, DataDirectoryOptions, FORMAT_VERSION};
+pub use data_directory::{DataDirectory, DataDirectoryOptions, FORMAT_VERSION, RebuildFiles};
 pub use encrypted::{EncryptedEngine, EncryptionPass};
 pub use encryption_key::{ENCRYPTED, ENCRYPTION_OVERHEAD_BYTES, EncryptionKey};
 pub use encryption_keys::EncryptionKeys;

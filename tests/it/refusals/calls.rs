@@ -257,6 +257,21 @@ const CALLS: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "RebuildReplica",
+        &[
+            r#"{"partition":99,"node":"1"}"#,
+            r#"{"node":"99"}"#,
+            r#"{"node":"1"}"#,
+        ],
+    ),
+    (
+        "MoveReplica",
+        &[
+            r#"{"fromNode":"1","toNode":"1"}"#,
+            r#"{"fromNode":"1","toNode":"99"}"#,
+        ],
+    ),
+    (
         "DrainLeaders",
         &["{}", r#"{"node":"99"}"#, r#"{"node":"1"}"#],
     ),
@@ -339,6 +354,8 @@ async fn call(client: &Client, rpc: &str, text: &str) -> anyhow::Result<String> 
         "DescribePartition" => said(client.describe_partition(asked(text)?).await),
         "TransferLeader" => said(client.transfer_leader(asked(text)?).await),
         "DrainLeaders" => said(client.drain_leaders(asked(text)?).await),
+        "RebuildReplica" => said(client.rebuild_replica(asked(text)?).await),
+        "MoveReplica" => said(client.move_replica(asked(text)?).await),
         "DrainNode" => said(client.drain_node(asked(text)?).await),
         "UndrainNode" => said(client.undrain_node(asked(text)?).await),
         "RemoveNode" => said(client.remove_node(asked(text)?).await),

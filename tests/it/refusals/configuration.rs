@@ -60,6 +60,7 @@ const FILES: &[(&str, &[&str])] = &[
             "[cluster]\ndown-after = \"1s\"",
             "[cluster]\ndown-after = \"8d\"",
             "[cluster]\ncompare-replicas-every = \"1s\"",
+            "[storage]\nscrub-every = \"1s\"",
         ],
     ),
     (

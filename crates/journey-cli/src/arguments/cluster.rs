@@ -238,4 +238,39 @@ pub enum PartitionCommand {
         #[arg(long, value_name = "NODE", value_parser = node_id)]
         to: u64,
     },
+    /// Discard a replica and rebuild it from the other replicas.
+    ///
+    /// Use this for a replica that has stopped or diverged. A replica with corrupt data is rebuilt
+    /// automatically. All other replicas must be healthy, because the partition has one replica
+    /// fewer until the new one has caught up.
+    #[command(after_help = "Examples:
+  journeyctl partition rebuild 0 --node 3")]
+    Rebuild {
+        /// Partition number.
+        #[arg(value_parser = partition_id)]
+        partition: u32,
+        /// ID of the node whose replica is discarded.
+        #[arg(long, value_parser = node_id)]
+        node: u64,
+        /// Do not ask for confirmation.
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Move a replica to another node.
+    ///
+    /// The old replica votes until the new one has caught up. Replicas are balanced across the
+    /// nodes, so a replica of another partition may move in the opposite direction.
+    #[command(after_help = "Examples:
+  journeyctl partition move 0 --from 3 --to 7")]
+    Move {
+        /// Partition number.
+        #[arg(value_parser = partition_id)]
+        partition: u32,
+        /// ID of the node that has the replica.
+        #[arg(long, value_name = "NODE", value_parser = node_id)]
+        from: u64,
+        /// ID of the node that receives the replica.
+        #[arg(long, value_name = "NODE", value_parser = node_id)]
+        to: u64,
+    },
 }

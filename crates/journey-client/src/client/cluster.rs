@@ -35,6 +35,14 @@ impl Client {
         transfer_leader, cluster_service, TransferLeaderRequest => TransferLeaderResponse
     );
     unary!(
+        /// Discards a replica and rebuilds it from the other replicas.
+        rebuild_replica, cluster_service, RebuildReplicaRequest => ChangeReplicaResponse
+    );
+    unary!(
+        /// Starts moving a replica to another node.
+        move_replica, cluster_service, MoveReplicaRequest => ChangeReplicaResponse
+    );
+    unary!(
         /// Lets a node give its replicas away. Safe to repeat.
         drain_node, cluster_service, ChangeNodeRequest => ChangeNodeResponse
     );

@@ -315,15 +315,18 @@ impl Driver {
             Output::Dispatch(dispatch) => self.dispatch(dispatch),
             Output::RelayMessages(sender, lane) => self.shared.identities.notify(sender, lane),
             Output::WakeAt(at) => self.wake_at(at),
-            Output::Stopped { reason } => {
-                tracing::error!(
-                    partition_id = self.shared.options.partition.get(),
-                    reason,
-                    "partition stopped"
-                );
-                self.shared.set_stopped(reason);
-            }
+            Output::Stopped { reason, is_damage } => self.report_stop(reason, is_damage),
         }
+    }
+
+    fn report_stop(&self, reason: String, is_damage: bool) {
+        let options = &self.shared.options;
+        let partition_id = options.partition.get();
+        tracing::error!(partition_id, reason, "partition stopped");
+        if is_damage {
+            options.replica.lock().damage().set(reason.clone());
+        }
+        self.shared.set_stopped(reason);
     }
 
     /// Proves leadership without the core, which has no session while nothing may be written.

@@ -162,6 +162,8 @@ pub enum Output {
     Stopped {
         /// Why.
         reason: String,
+        /// Whether the cause is a corrupt row of this replica.
+        is_damage: bool,
     },
 }
 

@@ -39,7 +39,7 @@ impl PartitionCore {
                 Ok(true) => {}
                 Ok(false) => return,
                 Err(error) => {
-                    self.stop(&with_sources(&error));
+                    self.stop(&with_sources(&error), error.is_damage());
                     return;
                 }
             }

@@ -92,7 +92,7 @@ impl PartitionCore {
     }
 
     /// Stops for good: the machine failed in a way that deciding on could only make worse.
-    pub(crate) fn stop(&mut self, reason: &str) {
+    pub(crate) fn stop(&mut self, reason: &str, is_damage: bool) {
         self.drop_speculation();
         self.leadership = Leadership::Stopped {
             reason: reason.to_owned(),
@@ -101,7 +101,7 @@ impl PartitionCore {
             reason: reason.to_owned(),
         });
         let reason = reason.to_owned();
-        self.outputs.push(Output::Stopped { reason });
+        self.outputs.push(Output::Stopped { reason, is_damage });
     }
 
     pub(crate) fn offer_catalog(&mut self, catalog: Arc<Catalog>) {

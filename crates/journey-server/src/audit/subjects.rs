@@ -44,6 +44,10 @@ audited! {
     SetQuotaRequest: it => Some(it.workspace.clone());
     ChangeNodeRequest: it => Some(format!("node {}", it.node));
     TransferLeaderRequest: it => Some(format!("partition {} to node {}", it.partition, it.to_node));
+    RebuildReplicaRequest: it => Some(format!("partition {} on node {}", it.partition, it.node));
+    MoveReplicaRequest: it => {
+        Some(format!("partition {} from node {} to node {}", it.partition, it.from_node, it.to_node))
+    };
     AcceptClockRequest: _it => Some(String::new());
     FinalizeUpgradeRequest: _it => Some(String::new());
     CreateBackupRequest: it => Some(it.to.clone());

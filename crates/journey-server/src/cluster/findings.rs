@@ -95,6 +95,7 @@ pub(super) fn findings(
     for node in poll.nodes.values() {
         findings.extend(node_finding(node, verdicts));
         findings.extend(disk_finding(node, verdicts));
+        findings.extend(damage_finding(node));
         findings.extend(clock_finding(node));
         findings.extend(job_finding(node));
     }
@@ -208,6 +209,20 @@ fn disk_finding(
         ),
     };
     Some(about_node(id, severity, text, advice))
+}
+
+/// The damaged replicas of a node, with the reason of the first.
+fn damage_finding(node: &PolledNode) -> Option<wire::Finding> {
+    let damaged = &node.report.as_ref().ok()?.damaged_replicas;
+    let reason = &damaged.first()?.reason;
+    let partitions = ranges(damaged.iter().map(|replica| replica.partition));
+    Some(about_node(
+        node.record.id,
+        ClusterHealth::Degraded,
+        format!("its replicas of partitions {partitions} are damaged: {reason}"),
+        "a damaged replica is rebuilt automatically once all other replicas are healthy; \
+         without another replica, restore a backup",
+    ))
 }
 
 /// A clock that is too far from the others: nothing goes by it, but on its own the node would.

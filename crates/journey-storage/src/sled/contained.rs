@@ -5,6 +5,8 @@ use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use crate::error::StorageError;
+
 /// How sled names the threads that write for all databases of the process.
 const WRITERS: &str = "sled-io-";
 
@@ -44,6 +46,21 @@ pub(super) fn contained_open<T>(open: impl FnOnce() -> T) -> Result<T, String> {
     let opened = contained(open);
     N_OPENING.fetch_sub(1, Ordering::AcqRel);
     opened
+}
+
+/// Converts the outcome of a [`contained`] call. A panic counts as corruption.
+pub(super) fn outcome_of<T>(
+    outcome: Result<::sled::Result<T>, String>,
+    attempt: impl FnOnce() -> String,
+) -> Result<T, StorageError> {
+    let reason = match outcome {
+        Ok(Ok(done)) => return Ok(done),
+        Ok(Err(error @ ::sled::Error::Corruption { .. })) => error.to_string(),
+        Ok(Err(error)) => return Err(StorageError::engine(attempt(), error)),
+        Err(panic) => panic,
+    };
+    let attempt = attempt();
+    Err(StorageError::Corrupt { attempt, reason })
 }
 
 /// Calls sled; a panic comes back as its message.

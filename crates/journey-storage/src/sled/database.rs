@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use parking_lot::Mutex;
 
 use super::barrier::Barrier;
-use super::contained::contained;
+use super::contained::{contained, outcome_of};
 use crate::engine::Put;
 use crate::error::StorageError;
 use crate::files::io_error;
@@ -55,21 +55,14 @@ impl Database {
         }
     }
 
-    pub(super) fn failed(&self, attempt: &str, error: impl std::fmt::Display) -> StorageError {
-        StorageError::engine(format!("{attempt} {}", self.path.display()), error)
-    }
-
     /// Calls sled and tells its failure, or its panic, as ours.
     pub(super) fn call<T>(
         &self,
         attempt: &str,
         call: impl FnOnce(&::sled::Db) -> ::sled::Result<T>,
     ) -> Result<T, StorageError> {
-        match contained(|| call(&self.db)) {
-            Ok(Ok(done)) => Ok(done),
-            Ok(Err(error)) => Err(self.failed(attempt, error)),
-            Err(reason) => Err(self.failed(attempt, reason)),
-        }
+        let attempt = || format!("{attempt} {}", self.path.display());
+        outcome_of(contained(|| call(&self.db)), attempt)
     }
 
     pub(super) fn check_writable(&self) -> Result<(), StorageError> {

@@ -4,7 +4,7 @@ use std::fs::{self, File, OpenOptions};
 use std::path::{Path, PathBuf};
 
 use super::SledOptions;
-use super::contained::contained_open;
+use super::contained::{contained_open, outcome_of};
 use super::database::{Database, Opened, written_lsn};
 use super::scrub::{Known, scrub};
 use crate::error::StorageError;
@@ -119,14 +119,9 @@ fn check_recovered(db: &::sled::Db, data: &Path, witness: &Witness) -> Result<()
 /// just closed can still hold sled's.
 fn open_alone(config: &::sled::Config, path: &Path) -> Result<::sled::Db, StorageError> {
     let attempt = || format!("opening {}", path.display());
-    poll_lock(path, || {
-        let opened = contained_open(|| config.open());
-        let opened = opened.map_err(|reason| StorageError::engine(attempt(), reason))?;
-        match opened {
-            Ok(db) => Ok(Some(db)),
-            Err(error) if error.to_string().contains("could not acquire lock") => Ok(None),
-            Err(error) => Err(StorageError::engine(attempt(), error)),
-        }
+    poll_lock(path, || match contained_open(|| config.open()) {
+        Ok(Err(error)) if error.to_string().contains("could not acquire lock") => Ok(None),
+        opened => outcome_of(opened, attempt).map(Some),
     })
 }
 

@@ -3,7 +3,7 @@
 use std::ops::Bound;
 use std::sync::Arc;
 
-use super::contained::contained;
+use super::contained::{contained, outcome_of};
 use super::database::Database;
 use super::key::{decode, encode, encode_bound};
 use crate::engine::{Put, Row, Tree, check_batch_size, check_sizes, is_empty_range};
@@ -32,15 +32,9 @@ impl SledTree {
         verb: &str,
         call: impl FnOnce(&::sled::Tree) -> ::sled::Result<T>,
     ) -> Result<T, StorageError> {
-        let failed = |reason: &dyn std::fmt::Display| {
-            let attempt = format!("{verb} tree {} of", self.name);
-            self.database.failed(&attempt, reason)
-        };
-        match contained(|| call(&self.tree)) {
-            Ok(Ok(done)) => Ok(done),
-            Ok(Err(error)) => Err(failed(&error)),
-            Err(reason) => Err(failed(&reason)),
-        }
+        let path = self.database.path.display();
+        let attempt = || format!("{verb} tree {} of {path}", self.name);
+        outcome_of(contained(|| call(&self.tree)), attempt)
     }
 
     fn check_writable(&self, puts: &[Put]) -> Result<(), StorageError> {

@@ -193,6 +193,20 @@ impl ClusterService for FakeNode {
         Ok(Response::new(told(&self.shared)))
     }
 
+    async fn rebuild_replica(
+        &self,
+        _request: Request<wire::RebuildReplicaRequest>,
+    ) -> Result<Response<wire::ChangeReplicaResponse>, Status> {
+        Err(not_needed())
+    }
+
+    async fn move_replica(
+        &self,
+        _request: Request<wire::MoveReplicaRequest>,
+    ) -> Result<Response<wire::ChangeReplicaResponse>, Status> {
+        Err(not_needed())
+    }
+
     async fn drain_node(
         &self,
         _request: Request<wire::ChangeNodeRequest>,

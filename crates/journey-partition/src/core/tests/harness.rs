@@ -335,7 +335,7 @@ impl CoreHarness {
                 }
                 Output::Dispatch(dispatch) => self.dispatches.push(dispatch),
                 Output::WakeAt(at) => self.wake_at = Some(at),
-                Output::Stopped { reason } => self.stopped = Some(reason),
+                Output::Stopped { reason, .. } => self.stopped = Some(reason),
             }
         }
     }

@@ -162,6 +162,7 @@ impl SnapshotReceiver {
             next.writer = Arc::clone(&writer);
             next.n_superseded = current.n_superseded;
             next.n_adopted = current.n_adopted;
+            next.damage = current.damage();
             next.timers_read = current.timers_read.clone();
             // Streams of the old state end; their numbers are not given again.
             next.streams.n_opened = current.streams.n_opened;

@@ -208,7 +208,7 @@ impl Simulation {
                     Output::Reply { answers, .. } => answered = answers,
                     Output::RelayMessages(sender, _) => drop(self.senders.insert(sender)),
                     Output::WakeAt(due) if due <= self.now => inputs.push_back(Input::Wake),
-                    Output::Stopped { reason } => panic!("{reason}"),
+                    Output::Stopped { reason, .. } => panic!("{reason}"),
                     _ => {}
                 }
                 if is_cut {

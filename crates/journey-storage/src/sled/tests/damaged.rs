@@ -119,6 +119,7 @@ fn damaged_file_is_refused_or_reads_whole() {
                 let message = error.to_string();
                 println!("  {message}");
                 assert!(message.contains("/left"), "{what}: {message}");
+                assert!(error.is_damage(), "{what}: {error:?}");
             }
         }
     }
