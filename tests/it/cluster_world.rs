@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use anyhow::Context as _;
 use journey_client::wire::event_result::Status;
-use journey_client::{Client, wire};
-use tests::{ClusterProcess, wait_until};
+use journey_client::{Client, ClusterClient, wire};
+use tests::{ClusterProcess, Ctl, node_report, wait_until};
 
-use crate::world::{event, send};
+use crate::world::{event, programs, send};
 
 /// A message for each who signs up; an instance has completed once a worker settled it.
 pub(crate) const HELLO: &str = "\
@@ -55,4 +56,53 @@ pub(crate) async fn customers_of(
         n += 1;
     }
     Ok(customers)
+}
+
+/// `journeyctl` with the addresses of all nodes.
+pub(crate) fn ctl_of(cluster: &ClusterProcess) -> Ctl {
+    Ctl::new(&programs(), &cluster.addresses().join(","))
+}
+
+/// The ID that a running node currently has.
+pub(crate) async fn id_of(cluster: &ClusterProcess, at: usize) -> anyhow::Result<u64> {
+    Ok(node_report(&cluster.peers()[at]).await?.node)
+}
+
+/// Polls the cluster's status until it meets the condition.
+pub(crate) async fn wait_for_status(
+    cluster: &ClusterProcess,
+    what: &str,
+    condition: impl Fn(&wire::GetStatusResponse) -> bool,
+) -> anyhow::Result<wire::GetStatusResponse> {
+    let nodes = ClusterClient::new(cluster.addresses())?;
+    let found = wait_until(what, || async {
+        let client = nodes.client().await.ok()?;
+        let status = client.get_status(wire::GetStatusRequest::default()).await;
+        status.ok().filter(&condition)
+    });
+    found.await.with_context(|| cluster.logs())
+}
+
+/// Waits until the cluster is healthy and no replica is moving.
+pub(crate) async fn wait_healthy(
+    cluster: &ClusterProcess,
+) -> anyhow::Result<wire::GetStatusResponse> {
+    wait_for_status(cluster, "the cluster to be healthy", |status| {
+        let is_moving = status.partitions.is_some_and(|sums| sums.moving > 0);
+        status.health() == wire::ClusterHealth::Healthy && !is_moving
+    })
+    .await
+}
+
+/// Waits until a node logs a line that contains the text, and returns how many lines do.
+pub(crate) async fn wait_for_log(
+    cluster: &ClusterProcess,
+    at: usize,
+    text: &str,
+) -> anyhow::Result<usize> {
+    let found = wait_until(text, || async {
+        let lines = cluster.nodes()[at].log_lines();
+        Some(lines.iter().filter(|line| line.contains(text)).count()).filter(|n| *n > 0)
+    });
+    found.await.with_context(|| cluster.logs())
 }

@@ -75,6 +75,7 @@ mod publishes;
 mod qualifying;
 mod quotas;
 mod refusals;
+mod repair;
 mod restart;
 mod rolling;
 mod routing;

@@ -11,7 +11,7 @@ use crate::world::{event, programs};
 const PARTITIONS: u32 = 4;
 
 /// Puts a copy of a directory where there is none.
-fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
+pub(crate) fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     let copied = Command::new("cp").arg("-a").args([from, to]).status()?;
     anyhow::ensure!(copied.success(), "cp: {copied}");
     Ok(())
