@@ -251,6 +251,19 @@ groups:
         annotations:
           summary: "No backup has succeeded for two days. The last successful backup started at {{ $value | humanizeTimestamp }}"
           runbook_url: docs/runbooks.md#backupold
+      - alert: BackupFailed
+        expr: sum by (job) (increase(journey_backup_failures_total[30m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "A backup has failed in the last 30 minutes"
+          runbook_url: docs/runbooks.md#backupfailed
+      - alert: RestoreHeld
+        expr: max by (job) (journey_restore_held) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster is held after a restore and sends no messages"
+          runbook_url: docs/runbooks.md#restoreheld
       - alert: SourceStopped
         expr: |
           max by (job, source) (journey_source_state{state=~"failing|waiting"}) == 1

@@ -52,6 +52,8 @@ tests:
       - { series: 'raft_snapshot_age_seconds{job="journeyd",instance="n1"}', values: '8x90' }
       - { series: 'journey_clock_skew_seconds{job="journeyd",instance="n1"}', values: '0.01x90' }
       - { series: 'journey_backup_last_success_timestamp_seconds{job="journeyd",instance="n1"}', values: '60x90' }
+      - { series: 'journey_backup_failures_total{job="journeyd",instance="n1"}', values: '1x90' }
+      - { series: 'journey_restore_held{job="journeyd",instance="n1"}', values: '0x90' }
       - { series: 'journey_certificate_expiry_timestamp_seconds{job="journeyd",instance="n1"}', values: '5000000x90' }
       - { series: 'journey_runtime_delay_seconds_bucket{job="journeyd",instance="n1",le="0.001"}', values: '0+100x90' }
       - { series: 'journey_runtime_delay_seconds_bucket{job="journeyd",instance="n1",le="+Inf"}', values: '0+100x90' }
@@ -94,6 +96,8 @@ tests:
       - { alertname: ClockSkew, eval_time: 85m }
       - { alertname: PeopleFail, eval_time: 85m }
       - { alertname: BackupOld, eval_time: 85m }
+      - { alertname: BackupFailed, eval_time: 85m }
+      - { alertname: RestoreHeld, eval_time: 85m }
       - { alertname: SourceStopped, eval_time: 85m }
       - { alertname: SourceHeldBack, eval_time: 85m }
       - { alertname: SourceSetsAside, eval_time: 85m }
@@ -549,6 +553,32 @@ tests:
             exp_annotations:
               summary: "No backup has succeeded for two days. The last successful backup started at 1970-01-01 00:01:00 +0000 UTC"
               runbook_url: docs/runbooks.md#backupold
+  - name: BackupFailed
+    interval: 1m
+    input_series:
+      # The schedule has never succeeded, and its first attempt failed before the first scrape.
+      - { series: 'journey_backup_last_success_timestamp_seconds{job="journeyd",instance="n1"}', values: '0x10' }
+      - { series: 'journey_backup_failures_total{job="journeyd",instance="n1"}', values: '1x4 2x5' }
+    alert_rule_test:
+      - alertname: BackupFailed
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "A backup has failed in the last 30 minutes"
+              runbook_url: docs/runbooks.md#backupfailed
+  - name: RestoreHeld
+    interval: 1m
+    input_series:
+      - { series: 'journey_restore_held{job="journeyd",instance="n1"}', values: '1x20' }
+    alert_rule_test:
+      - alertname: RestoreHeld
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: { job: journeyd, severity: warning }
+            exp_annotations:
+              summary: "The cluster is held after a restore and sends no messages"
+              runbook_url: docs/runbooks.md#restoreheld
   - name: SourceStopped
     interval: 1m
     input_series:

@@ -12,7 +12,7 @@ use toml::Value;
 
 use crate::mail_catcher::MailCatcher;
 use crate::recover::Recover;
-use crate::restore::Restore;
+use crate::restore::{Restore, RestoreMode};
 
 /// Run a node of journeyd, the customer journey engine.
 #[derive(Debug, Parser)]
@@ -40,6 +40,9 @@ pub(crate) enum Command {
     /// Restores the backup into an empty data directory. Then start a node with that directory.
     /// More nodes can join as usual, so the new cluster can have a different size. Never start a
     /// node of the old cluster again.
+    ///
+    /// Restore on one node only. The new cluster is held: it sends nothing until you run
+    /// `journeyctl restore release`.
     #[command(after_help = "Examples:
   journeyd restore --from /var/backups/journeyd --key-file backup.key --data-dir n1
   journeyd restore --from s3://backups/journeyd --key-file backup.key --data-dir n1")]
@@ -133,12 +136,25 @@ pub(crate) struct RestoreArguments {
     /// Data directory of the new node; must be empty or not exist.
     #[arg(long, value_name = "DIR")]
     pub(crate) data_dir: PathBuf,
+    /// Do not hold the cluster. It dispatches everything that is due as soon as it starts,
+    /// including messages that the old cluster has sent.
+    #[arg(long)]
+    pub(crate) no_hold: bool,
+    /// Test the restore: create a cluster with another ID that is held permanently, so it can
+    /// never deliver messages or change backups.
+    #[arg(long, conflicts_with = "no_hold")]
+    pub(crate) drill: bool,
 }
 
 impl RestoreArguments {
     /// Converts the flags to a restore request.
     pub(crate) fn restore(self) -> Restore {
         Restore {
+            mode: match (self.drill, self.no_hold) {
+                (true, _) => RestoreMode::Drill,
+                (false, true) => RestoreMode::NoHold,
+                (false, false) => RestoreMode::Hold,
+            },
             from: self.from,
             backup: self.backup,
             key_file: self.key_file,

@@ -20,7 +20,7 @@ pub(crate) const CHANGES: MetricName = MetricName::gauge(
 /// Unix seconds.
 pub(crate) const BACKUP_LAST_SUCCESS: MetricName = MetricName::gauge(
     "journey_backup_last_success_timestamp_seconds",
-    "Start time of this node's last successful backup, which contains all earlier data. 0 if none. Use the maximum over all nodes.",
+    "Start time of the cluster's last successful backup, which contains all earlier data. 0 if none. Use the maximum over all nodes.",
 );
 /// Seconds.
 pub(crate) const BACKUP_DURATION: MetricName = MetricName::gauge(
@@ -35,6 +35,11 @@ pub(crate) const BACKUP_SIZE: MetricName = MetricName::gauge(
 pub(crate) const BACKUP_FAILURES: MetricName = MetricName::counter(
     "journey_backup_failures_total",
     "Backups that this node started but did not complete.",
+);
+/// 0 or 1.
+pub(crate) const RESTORE_HELD: MetricName = MetricName::gauge(
+    "journey_restore_held",
+    "1 while the cluster is held after a restore. `journeyctl restore release` ends the hold.",
 );
 
 /// Label `version`.

@@ -15,6 +15,7 @@ mod console;
 mod context;
 mod diagnostics;
 mod disk;
+mod duplicate_cluster;
 mod exposition;
 mod http;
 mod identity_keys;

@@ -5,9 +5,10 @@
 //! ```
 //!
 //! The directory is that of a member then, the only one: started as ever it serves, and others join
-//! it.
+//! it. Unless the operator opts out, the metadata contains a [`RestoreHold`].
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
@@ -21,12 +22,15 @@ use journey_consensus::{
     RestoredCluster, SettingKind, StoredDocument,
 };
 use journey_node::clock::SystemClock;
+use journey_node::restore_hold::RestoreHold;
 use journey_partition::{
     Clock as _, ReplicaOptions, SnapshotAssembler, SnapshotReceiver, SnapshotRecord, partition_tree,
 };
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{DataDirectory, DataDirectoryOptions};
-use journey_types::{ClusterKey, EffectOrigin, Incarnation, PartitionId, StoredFormat, Timestamp};
+use journey_types::{
+    ClusterKey, EffectOrigin, FormerIncarnation, Incarnation, PartitionId, StoredFormat, Timestamp,
+};
 use rand::Rng as _;
 
 use crate::config::Config;
@@ -40,10 +44,48 @@ const CHECK_SIZE_BYTES: usize = 8 * 1024 * 1024;
 /// Ids that the former incarnation may have given to nodes and replicas behind the backup. The new
 /// ones are larger, so that a node which comes back from that incarnation is nobody here.
 const FORMER_IDS_MAX: u64 = 1_000_000;
+/// A restore takes its ids from a random one of this many blocks of [`FORMER_IDS_MAX`], so that the
+/// nodes of another restore of the same backup are unknown here too.
+const ID_BLOCKS: u64 = 1_000;
+/// A restore cannot know about other restores of its backup, so it picks a random incarnation.
+/// Recoveries count up by one: the range leaves room for them at both ends.
+const INCARNATIONS: Range<u32> = 1 << 16..1 << 31;
+
+/// How the restored cluster starts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RestoreMode {
+    /// Held until an operator releases it.
+    Hold,
+    /// Active at once.
+    NoHold,
+    /// Held permanently, under another cluster id.
+    Drill,
+}
+
+impl RestoreMode {
+    /// Describes what happens after the start.
+    const fn advice(self) -> &'static str {
+        match self {
+            Self::Hold => {
+                "the cluster is held and sends nothing until you run `journeyctl restore release`\n\
+                 start other nodes with empty data directories, and never start a node of the old \
+                 cluster again: both would deliver messages"
+            }
+            Self::NoHold => {
+                "start other nodes with empty data directories, and never start a node of the old \
+                 cluster again: both would deliver messages"
+            }
+            Self::Drill => {
+                "this is a drill: the cluster never delivers messages or changes backups"
+            }
+        }
+    }
+}
 
 /// What to restore, and where.
 #[derive(Debug, Clone)]
 pub(crate) struct Restore {
+    pub(crate) mode: RestoreMode,
     pub(crate) from: Location,
     pub(crate) backup: Option<BackupName>,
     pub(crate) key_file: PathBuf,
@@ -52,6 +94,7 @@ pub(crate) struct Restore {
 
 /// A backup on its way into a directory.
 struct Restoring {
+    mode: RestoreMode,
     backup: BackupReader,
     directory: DataDirectory,
     log: LogStorage,
@@ -93,7 +136,8 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
         tokio::task::spawn_blocking(|| DataDirectory::open_for_restore(options)).await??;
     let log = LogStorage::open(directory.log(), directory.keys())?;
     let restoring = Restoring {
-        first_id: manifest.mark + FORMER_IDS_MAX,
+        mode: restore.mode,
+        first_id: manifest.mark + FORMER_IDS_MAX * rand::rng().random_range(1..=ID_BLOCKS),
         backup,
         directory,
         log,
@@ -102,11 +146,16 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
     let incarnation = restoring.restore().await?;
     logging::say(&format!(
         "restored: everything that was acknowledged before {} is present, in incarnation \
-         {incarnation} of the cluster\nstart it:   journeyd start --data-dir {}\nnever \
-         start a node of the former cluster again: both would deliver messages",
+         {incarnation} of the cluster\nstart it:   journeyd start --data-dir {}\n{}",
         manifest.began_at,
-        data_dir.display()
+        data_dir.display(),
+        restore.mode.advice()
     ));
+    if format < newest {
+        logging::say(&format!(
+            "the stored format was upgraded from {format} to {newest}: earlier releases cannot join"
+        ));
+    }
     Ok(())
 }
 
@@ -184,8 +233,13 @@ impl Restoring {
 
     fn restored_cluster(&self, last_stamp: Timestamp) -> anyhow::Result<RestoredCluster> {
         let cluster = &self.records.state;
-        let former_incarnations = cluster.former_lives_ms.iter();
-        let former_incarnations = former_incarnations.map(|ms| Timestamp::from_unix_ms(*ms));
+        let number = Incarnation::new(cluster.incarnation);
+        let mut former_incarnations = FormerIncarnation::from_stored(
+            number,
+            &cluster.former_lives_ms,
+            &cluster.former_incarnations,
+        );
+        former_incarnations.push(FormerIncarnation { number, last_stamp });
         let settings = cluster.settings.iter().map(|setting| {
             let mut kinds = SettingKind::ALL.into_iter();
             let kind = kinds.find(|kind| kind.word() == setting.kind);
@@ -198,6 +252,7 @@ impl Restoring {
             let kind = kind.with_context(unknown)?;
             Ok((kind, setting.name.clone(), setting.value.clone()))
         });
+        let hold = self.hold(last_stamp).map(|hold| Ok(hold.to_setting()));
         let mut by_name: BTreeMap<_, _> = BTreeMap::new();
         for document in &self.records.documents {
             let name = (document.kind.clone(), document.id.clone(), document.version);
@@ -207,14 +262,17 @@ impl Restoring {
         Ok(RestoredCluster {
             identity: ClusterIdentity {
                 origin: EffectOrigin {
-                    cluster_id: cluster.cluster_id,
-                    incarnation: Incarnation::new(cluster.incarnation + 1),
+                    cluster_id: match self.mode {
+                        RestoreMode::Hold | RestoreMode::NoHold => cluster.cluster_id,
+                        RestoreMode::Drill => rand::rng().random_range(1..=u64::MAX),
+                    },
+                    incarnation: new_incarnation(&former_incarnations),
                 },
                 key: ClusterKey::new(cluster.key),
                 n_partitions: cluster.n_partitions,
                 founded_at_ms: cluster.founded_at_ms,
             },
-            former_incarnations: former_incarnations.chain([last_stamp]).collect(),
+            former_incarnations,
             revision: cluster.revision,
             documents: by_name.into_values().collect(),
             audit: audit.collect::<anyhow::Result<_>>()?,
@@ -224,9 +282,30 @@ impl Restoring {
                 call: "Restore".to_owned(),
                 subject: self.backup.manifest().name.to_string(),
             },
-            settings: settings.collect::<anyhow::Result<_>>()?,
+            settings: settings.chain(hold).collect::<anyhow::Result<_>>()?,
             first_id: self.first_id,
         })
+    }
+
+    fn hold(&self, last_stamp: Timestamp) -> Option<RestoreHold> {
+        let backup_at_ms = last_stamp.unix_ms();
+        (self.mode != RestoreMode::NoHold).then(|| RestoreHold {
+            backup: self.backup.manifest().name.to_string(),
+            backup_at_ms,
+            restored_at_ms: SystemClock.now().unix_ms().max(backup_at_ms + 1),
+            is_drill: self.mode == RestoreMode::Drill,
+            reads_sources: false,
+        })
+    }
+}
+
+/// Picks an incarnation that message tokens can distinguish from all former ones.
+fn new_incarnation(former: &[FormerIncarnation]) -> Incarnation {
+    loop {
+        let picked = Incarnation::new(rand::rng().random_range(INCARNATIONS));
+        if former.iter().all(|it| it.number.short() != picked.short()) {
+            return picked;
+        }
     }
 }
 

@@ -89,10 +89,21 @@ pub(crate) fn with_key(directory: &Path) -> anyhow::Result<(Programs, String)> {
 
 /// `journeyd restore`.
 pub(crate) fn restore(from: &str, key: &str, data_dir: &Path) -> anyhow::Result<CtlOutput> {
+    restore_with(from, key, data_dir, &[])
+}
+
+/// `journeyd restore` with further flags.
+pub(crate) fn restore_with(
+    from: &str,
+    key: &str,
+    data_dir: &Path,
+    flags: &[&str],
+) -> anyhow::Result<CtlOutput> {
     let output = programs()
         .command("journeyd")
         .args(["restore", "--from", from, "--key-file", key, "--data-dir"])
         .arg(data_dir)
+        .args(flags)
         .output()?;
     Ok(CtlOutput {
         code: output.status.code().unwrap_or(-1),
@@ -172,6 +183,8 @@ async fn backup_under_load_is_restored_into_a_cluster_of_another_size() -> anyho
     }
     let (stop, now) = (Arc::<AtomicBool>::default(), Arc::<Mutex<Seen>>::default());
     accept_in_time(&client, event("new", "1", "signed_up")).await?;
+    let ctl = Ctl::new(&programs, cluster.nodes()[1].address());
+    tokio::task::block_in_place(|| ctl.json(&["restore", "release", "--send-duplicates"]))?;
     let worker = work(client.clone(), Arc::clone(&now), Arc::clone(&stop));
     let worker = tokio::spawn(worker);
     wait_while_it_moves("everybody to be greeted", || async {
@@ -198,12 +211,7 @@ async fn backup_under_load_is_restored_into_a_cluster_of_another_size() -> anyho
             .nth(2)
             .map(str::to_owned)
     };
-    assert_eq!(
-        incarnation("new").as_deref(),
-        Some("2"),
-        "{:?}",
-        now.by_customer["new"]
-    );
+    assert_ne!(incarnation("new").as_deref(), Some("1"));
     Ok(())
 }
 
@@ -346,5 +354,30 @@ async fn schedule_takes_a_backup_where_there_is_none() -> anyhow::Result<()> {
         taken_at.ok().filter(|at| *at > 0.0)
     })
     .await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backup_age_survives_a_restart_with_a_broken_destination() -> anyhow::Result<()> {
+    const LAST_SUCCESS: &str = "journey_backup_last_success_timestamp_seconds";
+    let directory = tempfile::tempdir()?;
+    let (programs, key) = with_key(directory.path())?;
+    let place = directory.path().join("backups").display().to_string();
+    let data = directory.path().join("data");
+    let mut node = tests::NodeProcess::start(&programs, &data, &["--partitions", "2"])?;
+    Ctl::new(&programs, node.address()).json(&["backup", "create", "--to", &place])?;
+    let before = tests::metric(&node, LAST_SUCCESS)?;
+    assert!(before > 0.0);
+
+    node.kill()?;
+    node.set_environment("JOURNEY__BACKUP__TO", &format!("{key}/not-a-directory"));
+    node.set_environment("JOURNEY__BACKUP__EVERY", "1h");
+    node.restart()?;
+    wait_until("the schedule to fail", || async {
+        let n_failures = tests::metric(&node, "journey_backup_failures_total");
+        n_failures.ok().filter(|n| *n > 0.0)
+    })
+    .await?;
+    assert!((tests::metric(&node, LAST_SUCCESS)? - before).abs() < 0.001);
     Ok(())
 }

@@ -145,6 +145,7 @@ async fn long_files_go_in_parts(address: &str, key: &BackupKey) -> anyhow::Resul
         n_partitions: 0,
         founded_at_ms: 0,
         former_lives_ms: Vec::new(),
+        former_incarnations: Vec::new(),
         revision: 3,
         settings: Vec::new(),
     };

@@ -759,6 +759,22 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "backup::backup_under_load_is_restored_into_a_cluster_of_another_size",
     ),
     (
+        "journeyctl restore status",
+        "restore::an_old_backup_of_the_released_format_is_held_while_nodes_join",
+    ),
+    (
+        "journeyctl restore release",
+        "restore::an_old_backup_of_the_released_format_is_held_while_nodes_join",
+    ),
+    (
+        "BackupService/ReviewRestore",
+        "restore::an_old_backup_of_the_released_format_is_held_while_nodes_join",
+    ),
+    (
+        "BackupService/ReleaseRestore",
+        "restore::an_old_backup_of_the_released_format_is_held_while_nodes_join",
+    ),
+    (
         "journeyctl backup list",
         "backup::what_is_no_whole_backup_is_refused_by_name",
     ),

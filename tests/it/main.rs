@@ -77,6 +77,7 @@ mod quotas;
 mod refusals;
 mod repair;
 mod restart;
+mod restore;
 mod rolling;
 mod routing;
 mod safe_defaults;

@@ -19,6 +19,7 @@ use journey_node::local_partitions::{LocalPartitionOptions, LocalPartitions};
 use journey_node::node::{Node, NodeParts};
 use journey_node::node_error::{Failed, NodeError};
 use journey_node::rate_limit::WorkspaceRates;
+use journey_node::restore_hold::RestoreHold;
 use journey_node::routes::{RouteTable, Routes};
 use journey_node::supervisor::Supervisor;
 use journey_node::work_budget::WorkBudget;
@@ -51,6 +52,7 @@ impl Assembly<'_> {
         let Self {
             config, context, ..
         } = self;
+        let metadata = context.metadata.watch();
         let partitions = Arc::new(LocalPartitions::new(LocalPartitionOptions {
             consensus: Arc::clone(&context.consensus),
             archives: Arc::clone(&context.archives),
@@ -65,6 +67,7 @@ impl Assembly<'_> {
             requests_max: config.limits.requests_per_partition as usize,
             delivery: connectors::delivery_settings(config)?,
             work_budget: WorkBudget::new(n_cores()),
+            is_restore_held: Arc::new(move || RestoreHold::is_active(&metadata.borrow())),
         }));
         (context.local_member.partitions).get_or_init(|| Arc::downgrade(&partitions));
         let (hosted, metadata) = (

@@ -30,7 +30,7 @@ use journey_types::{DURATION_BOUNDS_US, Histogram, NodeId, StoredFormat};
 use tokio::sync::watch;
 
 use super::peer_server::PeerServer;
-use super::{archiving, peer_server};
+use super::{archiving, duplicate_cluster, peer_server};
 use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
@@ -142,7 +142,7 @@ impl NodeContext {
             );
         }
         if let Some(last) = metadata.current().former_incarnations().last() {
-            clock.go_on_behind(*last);
+            clock.go_on_behind(last.last_stamp);
         }
         let catalog = Arc::new(catalogs::compile(&metadata.current())?);
         Ok(Self {
@@ -219,7 +219,9 @@ async fn enter(
     local_member.directory.follow(metadata.watch());
     local_member.metadata.get_or_init(|| metadata.clone());
     join.find_others(&metadata).await?;
+    let seeds = join.seeds.clone();
     let (identity, member) = join.settle(&metadata, start).await?;
+    duplicate_cluster::check(&local_member, &metadata, member, &seeds).await?;
     local_member.node.get_or_init(|| member.node);
     Ok((metadata, identity, member.node))
 }

@@ -12,6 +12,7 @@ use journey_delivery::BreakerState;
 use journey_jobs::connectors::Connector;
 use journey_node::disk::DiskLevel;
 use journey_node::metric_names::{MICROSECONDS, MetricName, MetricSink as _, PARTITION_METRICS};
+use journey_node::restore_hold::RestoreHold;
 use journey_partition::{LATENESS_BOUNDS_MS, MAILBOX_DEPTH_BOUNDS, PartitionStatus, ReplicaStats};
 use journey_types::{DURATION_BOUNDS_US, HistogramCounts, TimeSpan};
 use rustix::time::ClockId;
@@ -124,9 +125,8 @@ fn connections(text: &mut Exposition, ports: &Ports) {
 
 fn backups(text: &mut Exposition, watched: &ObservedNode) {
     let metrics = watched.shared.backups.metrics().now();
-    let began_at_ms = metrics
-        .last_success
-        .map_or(0, |at| at.unix_ms().unsigned_abs());
+    let began_at = watched.shared.backups.last_success();
+    let began_at_ms = began_at.map_or(0, |at| at.unix_ms().unsigned_abs());
     let seconds = |ms: u64| as_f64(ms) / MILLISECONDS;
     text.value(&names::BACKUP_LAST_SUCCESS, &[], seconds(began_at_ms));
     text.value(
@@ -136,6 +136,8 @@ fn backups(text: &mut Exposition, watched: &ObservedNode) {
     );
     gauge(text, &names::BACKUP_SIZE, metrics.last_size_bytes);
     gauge(text, &names::BACKUP_FAILURES, metrics.n_failures);
+    let is_held = RestoreHold::is_active(&watched.metadata.current());
+    gauge(text, &names::RESTORE_HELD, u64::from(is_held));
 }
 
 fn runtime(text: &mut Exposition, watched: &ObservedNode, observed: &ObserverState) {

@@ -57,6 +57,11 @@ fn the_unit_starts_a_node_with_the_file_that_is_packaged() {
         config.data_dir, directory,
         "the rest of the disk is read-only"
     );
+    let backups = setting("ReadWritePaths=-");
+    let example = format!("to = \"{backups}\"");
+    assert!(read("../config/node.toml").contains(&example), "{example}");
+    let created = format!("-o journeyd -g journeyd -m 700 {backups}\n");
+    assert!(read("debian/postinst").contains(&created), "{created}");
     assert_eq!(config.listen, Config::default().listen);
 }
 

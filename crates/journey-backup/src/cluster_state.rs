@@ -29,6 +29,9 @@ pub struct ClusterState {
     /// The last stamp of each incarnation before this one, UTC milliseconds.
     #[serde(default)]
     pub former_lives_ms: Vec<i64>,
+    /// The numbers of those incarnations. Empty if they count up to the present one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former_incarnations: Vec<u32>,
     /// How many publishes changed something.
     pub revision: u64,
     /// Quotas and gates.

@@ -18,6 +18,7 @@ mod journey;
 mod mail;
 mod operation;
 mod queue;
+mod restore;
 mod schema;
 mod segment;
 mod source;
@@ -66,6 +67,7 @@ pub(crate) use self::operation::{
     PublishArguments,
 };
 pub(crate) use self::queue::QueueCommand;
+pub(crate) use self::restore::{ReleaseArguments, RestoreCommand};
 pub(crate) use self::schema::{SchemaCommand, SeenArguments};
 pub(crate) use self::segment::SegmentCommand;
 pub(crate) use self::source::{ResumeFrom, SourceCommand};
@@ -330,6 +332,12 @@ pub enum Command {
   journeyctl backup create
   journeyctl backup list")]
     Backup(BackupCommand),
+    /// Review and release a cluster that is held after a restore.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl restore status
+  journeyctl restore release --skip-duplicates")]
+    Restore(RestoreCommand),
     /// Run a test worker that prints and acknowledges effects.
     ///
     /// An effect is a message, a call or a task. The worker prints each effect as a JSON line. An

@@ -44,6 +44,7 @@ mod operation;
 mod output;
 mod partition;
 mod quarantine;
+mod restore;
 mod run;
 mod segment;
 mod skip_reasons;

@@ -398,6 +398,15 @@ impl Client {
         /// Lists the backups of a place.
         list_backups, backup_service, ListBackupsRequest => ListBackupsResponse
     );
+    unary!(
+        /// Counts one page of the effects that are due in a held cluster, and optionally skips the
+        /// possible duplicates. Safe to repeat.
+        review_restore, backup_service, ReviewRestoreRequest => ReviewRestoreResponse
+    );
+    unary!(
+        /// Ends the hold of a restored cluster. Safe to repeat.
+        release_restore, backup_service, ReleaseRestoreRequest => ReleaseRestoreResponse
+    );
 
     /// Creates a backup. The stream reports progress, and its last message describes the backup.
     /// The call has no deadline, because its duration depends on the amount of data.

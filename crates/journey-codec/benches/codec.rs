@@ -140,6 +140,7 @@ fn turn(state: &CustomerState, name: &str, key: i64) -> Decision {
         dwell_norms: &journey_customer::DwellNorms::default(),
         learned: &journey_customer::Learned::default(),
         stored_format: StoredFormat::NEWEST,
+        is_restore_held: false,
     };
     let mode = IngestMode::Live;
     decide(state, &Command::ingest(event, mode), &context).unwrap()

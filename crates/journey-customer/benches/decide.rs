@@ -230,6 +230,7 @@ impl Customer {
             dwell_norms: &journey_customer::DwellNorms::default(),
             learned: &journey_customer::Learned::default(),
             stored_format: StoredFormat::NEWEST,
+            is_restore_held: false,
         };
         decide(&self.state, command, &context).unwrap()
     }

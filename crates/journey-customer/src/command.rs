@@ -71,6 +71,11 @@ pub enum Command {
     },
     /// Lets parked instances of a journey run their step anew.
     RetryParked(Arc<ParkedInstances>),
+    /// After a restore, skips the messages that the old cluster may have sent already.
+    SkipDuplicates {
+        /// The time by which the old cluster had stopped.
+        stopped_at: Timestamp,
+    },
     /// Lets the customer follow what operators said of journeys, and meet what these ask of
     /// everybody: every turn begins with that. Comes from the partition alone.
     FollowControls,
@@ -147,6 +152,7 @@ impl Command {
             Self::Settle { .. } => "settle",
             Self::ReplayDeadLetter { .. } | Self::ReplayQuarantined { .. } => "replay",
             Self::RetryParked(_) => "retry",
+            Self::SkipDuplicates { .. } => "skip",
             Self::FollowControls => "follow",
             Self::Discard { .. } => "discard",
             Self::Quarantine { .. } => "quarantine",
@@ -170,6 +176,7 @@ impl Command {
             | Self::ReplayDeadLetter { .. }
             | Self::ReplayQuarantined { .. }
             | Self::RetryParked(_)
+            | Self::SkipDuplicates { .. }
             | Self::Decide(_)
             | Self::FollowControls
             | Self::Discard { .. }
@@ -194,6 +201,7 @@ impl Command {
             | Self::ReplayDeadLetter { .. }
             | Self::ReplayQuarantined { .. }
             | Self::RetryParked(_)
+            | Self::SkipDuplicates { .. }
             | Self::Decide(_)
             | Self::FollowControls
             | Self::Discard { .. }
@@ -263,6 +271,12 @@ pub enum Reply {
     Retried {
         /// How many.
         n_instances: u32,
+    },
+    /// The result of [`Command::SkipDuplicates`].
+    Skipped {
+        /// The effects that the old cluster may have dispatched. The messages among them have left
+        /// the outbox. Calls and tasks stay, because their steps need a result.
+        duplicates: Vec<Arc<OutboxRow>>,
     },
     /// What was set aside is given up.
     Discarded,

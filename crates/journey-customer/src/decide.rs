@@ -6,6 +6,7 @@ mod backfill;
 mod claim;
 mod dead_letters;
 mod discard;
+mod duplicates;
 mod enroll;
 mod fire;
 mod ids;
@@ -90,6 +91,7 @@ pub fn decide(
         | Command::Settle { .. }
         | Command::ReplayDeadLetter { .. }
         | Command::RetryParked(_)
+        | Command::SkipDuplicates { .. }
         | Command::FollowControls
         | Command::Discard { .. }
         | Command::Quarantine { .. }
@@ -172,6 +174,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
         }
         Command::Decide(question) => Ok(Reply::Decided(Box::new(turn.answer(question)?))),
         Command::RetryParked(parked) => Ok(retry::decide(turn, parked)),
+        Command::SkipDuplicates { stopped_at } => Ok(duplicates::skip(turn, *stopped_at)),
         Command::FollowControls => {
             turn.sync_addresses();
             turn.backfill_statuses();

@@ -47,6 +47,9 @@ pub struct DecideContext<'a> {
     pub waves: &'a [Wave],
     /// What facts may say: one that came with a later stored format is not emitted yet.
     pub stored_format: StoredFormat,
+    /// Whether the cluster is held after a restore. Messages then keep their instance's entry, from
+    /// which [`crate::Command::SkipDuplicates`] recognizes a resent event or a repeated schedule.
+    pub is_restore_held: bool,
 }
 
 /// An instant of a journey's schedule, at which everybody is asked whether they enter.

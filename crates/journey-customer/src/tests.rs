@@ -19,6 +19,7 @@ mod dead_letters;
 mod delays;
 mod delivery;
 mod digests;
+mod duplicates;
 mod edits;
 mod ended_waits;
 mod enroll;

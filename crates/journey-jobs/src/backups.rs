@@ -9,6 +9,7 @@
 
 mod base;
 mod erasure;
+mod last_success;
 mod marking;
 mod metadata;
 mod metrics;
@@ -28,6 +29,7 @@ use journey_node::backup_source::BackupSource;
 use journey_node::clock::SystemClock;
 use journey_node::error::ServerError;
 use journey_node::local_partitions::LocalPartitions;
+use journey_node::restore_hold::RestoreHold;
 use journey_node::routes::RouteTable;
 use journey_partition::{Clock as _, ErasedCustomer};
 use journey_proto::v1 as wire;
@@ -84,12 +86,19 @@ impl Backups {
         &self.metrics
     }
 
+    /// A held cluster may be a copy whose original still owns the backups.
+    fn check_released(&self, action: &str) -> Result<(), ServerError> {
+        let hold = RestoreHold::of(&self.metadata.current());
+        hold.map_or(Ok(()), |hold| Err(hold.rejection(action)))
+    }
+
     /// Takes a backup and counts how it went.
     async fn take(
         &self,
         request: wire::CreateBackupRequest,
         progress: mpsc::Sender<wire::BackupProgress>,
     ) -> Result<wire::Backup, ServerError> {
+        self.check_released("write a backup")?;
         let to = Some(request.to).filter(|to| !to.is_empty());
         let place = BackupPlace::of(&self.config, to)?;
         if self.metadata.current().stored_format() < StoredFormat::BACKUP_MARKS {
@@ -110,6 +119,7 @@ impl Backups {
             Ok(manifest) => {
                 self.metrics
                     .succeeded(began_at, SystemClock.now(), manifest);
+                self.record_success(began_at).await;
                 tracing::info!(
                     backup = %manifest.name,
                     place = %place.store.location(),

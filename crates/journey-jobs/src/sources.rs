@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use journey_node::job::{Job, JobSpec, Next, StopStage};
 use journey_node::node::Node;
+use journey_node::restore_hold::RestoreHold;
 use journey_node::sources::hosted::HostedSource;
 use journey_node::sources::report;
 use journey_node::sources::report::own_id;
@@ -66,6 +67,10 @@ impl SourceReader {
     }
 
     async fn is_assigned(&self) -> bool {
+        let hold = RestoreHold::of(&self.node.metadata().current());
+        if hold.is_some_and(|hold| !hold.reads_sources) {
+            return false;
+        }
         let options = &self.source().options;
         if options.kind.is_local() {
             return true;

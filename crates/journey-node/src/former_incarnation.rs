@@ -12,11 +12,11 @@ const ELSEWHERE: &str =
 /// Checks that an effect ID can belong to this cluster.
 ///
 /// # Errors
-/// When the ID is from another cluster or a later incarnation.
+/// When the ID is from another cluster or from an incarnation that this one does not descend from.
 pub fn check_origin(node: &Node, id: &EffectId) -> Result<(), String> {
-    let own = node.origin();
-    let is_here = id.origin.cluster_id == own.cluster_id;
-    if is_here && id.origin.incarnation <= own.incarnation {
+    let known = node.incarnations();
+    let is_here = id.origin.cluster_id == known.origin().cluster_id;
+    if is_here && known.numbers().any(|it| it == id.origin.incarnation) {
         Ok(())
     } else {
         Err(ELSEWHERE.to_owned())

@@ -55,6 +55,7 @@ pub mod progress;
 pub mod quotas;
 pub mod rate_limit;
 pub mod refusals;
+pub mod restore_hold;
 pub mod results;
 pub mod retirement;
 pub mod router;

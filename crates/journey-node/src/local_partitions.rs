@@ -157,6 +157,8 @@ pub struct LocalPartitionOptions {
     pub delivery: DeliverySettings,
     /// The budget for background work.
     pub work_budget: WorkBudget,
+    /// Whether the cluster is held after a restore.
+    pub is_restore_held: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
 impl fmt::Debug for LocalPartitionOptions {
@@ -404,6 +406,7 @@ impl Opening {
             requests_max: self.options.requests_max,
             opener_seed,
             clock_step_max: Some(CLOCK_STEP_MAX),
+            is_restore_held: Arc::clone(&self.options.is_restore_held),
             delivery: self.options.delivery.clone(),
             n_partitions: self.options.n_partitions,
             decide: self.options.decide,

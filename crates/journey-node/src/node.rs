@@ -269,7 +269,12 @@ impl Node {
         self.incarnations().origin_at(stamp)
     }
 
-    fn incarnations(&self) -> ClusterIncarnations {
+    /// The present incarnation and its predecessors.
+    ///
+    /// # Panics
+    /// Before the cluster is created, when there is no [`Node`] yet.
+    #[must_use]
+    pub fn incarnations(&self) -> ClusterIncarnations {
         let incarnations = self.metadata().current().incarnations();
         incarnations.expect("a node serves once its cluster is founded")
     }

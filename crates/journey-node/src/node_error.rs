@@ -128,6 +128,16 @@ pub enum NodeError {
         /// The directory's.
         own: u64,
     },
+    /// A node of `--join` has the same cluster id, but is not in this node's cluster.
+    #[error(
+        "{seed} of --join runs a separate copy of cluster {cluster_id:016x}, and both copies would deliver messages; restore a backup on one node only: to join {seed}, start this node with an empty data directory; to keep this copy, stop {seed} and empty its data directory"
+    )]
+    DuplicateCluster {
+        /// The peer address of the other node.
+        seed: String,
+        /// The id that both clusters have.
+        cluster_id: u64,
+    },
     /// The cluster does not let this node in.
     #[error("{seed} rejected this node's join request: {reason}")]
     JoinRefused {

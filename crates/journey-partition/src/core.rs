@@ -277,6 +277,7 @@ impl PartitionCore {
             Input::Unsubscribe(worker) => self.unsubscribe(worker),
             Input::Unsent(unsent) => self.give_back(&unsent.customer, &unsent.row),
             Input::AcceptClock => self.clock.accept(),
+            Input::RestoreHeld(is_held) => self.inputs.is_restore_held = is_held,
             Input::CreditAdded(_) | Input::Wake => {}
         }
         self.run(now);
@@ -288,6 +289,17 @@ impl PartitionCore {
     #[must_use]
     pub const fn holds_timers(&self) -> bool {
         self.clock.held().is_some()
+    }
+
+    /// Whether the restore hold is in effect.
+    #[must_use]
+    pub const fn is_restore_held(&self) -> bool {
+        self.inputs.is_restore_held
+    }
+
+    /// Whether timers may fire.
+    const fn fires_timers(&self) -> bool {
+        !self.holds_timers() && !self.is_restore_held()
     }
 
     /// Whether it steps down and nothing is under way: another replica may take over without

@@ -1,8 +1,12 @@
-//! The service for backups.
+//! The service for backups and for the release of a restored cluster.
+
+mod review;
 
 use std::sync::Arc;
 
 use journey_node::node::Node;
+use journey_node::restore_hold::RestoreHold;
+use journey_node::router::scope::RequestScope;
 use journey_proto::v1 as wire;
 use journey_proto::v1::backup_service_server::BackupService;
 use tokio::sync::mpsc;
@@ -77,5 +81,25 @@ impl BackupService for BackupApi {
         let place = Some(request.into_inner().place).filter(|place| !place.is_empty());
         let listed = self.node.backup_source().list(place).await?;
         Ok(Response::new(listed))
+    }
+
+    async fn review_restore(
+        &self,
+        request: Request<wire::ReviewRestoreRequest>,
+    ) -> Result<Response<wire::ReviewRestoreResponse>, Status> {
+        audit(&self.node, "ReviewRestore", &request).await?;
+        let scope = RequestScope::of(request.metadata())?;
+        let page = || review::page(&self.node, &scope, request.get_ref());
+        self.node.read(&scope, page).await.map(Response::new)
+    }
+
+    async fn release_restore(
+        &self,
+        request: Request<wire::ReleaseRestoreRequest>,
+    ) -> Result<Response<wire::ReleaseRestoreResponse>, Status> {
+        audit(&self.node, "ReleaseRestore", &request).await?;
+        let is_sources_only = request.get_ref().sources_only;
+        let was_held = RestoreHold::release(self.node.metadata(), is_sources_only).await?;
+        Ok(Response::new(wire::ReleaseRestoreResponse { was_held }))
     }
 }

@@ -196,6 +196,7 @@ fn result_of(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wi
                 | Reply::Settled
                 | Reply::Replayed { .. }
                 | Reply::Retried { .. }
+                | Reply::Skipped { .. }
                 | Reply::Decided(_)
                 | Reply::Discarded
                 | Reply::Answered(_)

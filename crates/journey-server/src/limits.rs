@@ -66,8 +66,8 @@ pub(crate) const SHARED_AUDIENCE_PERCENT_MIN: usize = 20;
 /// Maximum number of customers scanned for one page of a list: a few tenths of a second when they
 /// are on disk. The page then ends early, with a token to continue.
 pub(crate) const CUSTOMERS_LOOKED_AT_PER_PAGE: usize = 10_000;
-/// Time budget for one page of a retry of parked instances, or of an operation preview: well below
-/// a caller's timeout. The page then ends, with a token to continue.
+/// Time budget for one page of a retry of parked instances, an operation preview or a restore
+/// review: well below a caller's timeout. The page then ends, with a token to continue.
 pub(crate) const RETRY_PAGE_MAX: Duration = Duration::from_secs(2);
 /// Interval at which a worker's credit is rebalanced across nodes. A broken stream to another node
 /// is reopened after twice this interval.

@@ -15,8 +15,45 @@ use crate::time::Timestamp;
 pub struct EffectOrigin {
     /// The cluster's id, drawn once when it was founded.
     pub cluster_id: u64,
-    /// Raised by a restore from backup, and by a recovery without a majority.
+    /// Changed by a restore from backup, and by a recovery without a majority.
     pub incarnation: Incarnation,
+}
+
+/// An incarnation that has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct FormerIncarnation {
+    /// Its number.
+    pub number: Incarnation,
+    /// The timestamp of its last turn.
+    pub last_stamp: Timestamp,
+}
+
+impl FormerIncarnation {
+    /// Reads the stored list, oldest first. Without `numbers`, the incarnations count up to
+    /// `present`, as they always do in stored formats before 4.
+    #[must_use]
+    pub fn from_stored(present: Incarnation, last_stamps_ms: &[i64], numbers: &[u32]) -> Vec<Self> {
+        let read = |(idx, ms): (usize, &i64)| {
+            let n_back = u32::try_from(last_stamps_ms.len() - idx).unwrap_or(u32::MAX);
+            let counted = present.get().saturating_sub(n_back).max(1);
+            Self {
+                number: Incarnation::new(numbers.get(idx).copied().unwrap_or(counted)),
+                last_stamp: Timestamp::from_unix_ms(*ms),
+            }
+        };
+        last_stamps_ms.iter().enumerate().map(read).collect()
+    }
+
+    /// Returns the two lists that [`Self::from_stored`] reads. The numbers are omitted if they
+    /// count up to `present`.
+    #[must_use]
+    pub fn to_stored(present: Incarnation, former: &[Self]) -> (Vec<i64>, Vec<u32>) {
+        let stamps: Vec<i64> = former.iter().map(|it| it.last_stamp.unix_ms()).collect();
+        if Self::from_stored(present, &stamps, &[]) == former {
+            return (stamps, Vec::new());
+        }
+        (stamps, former.iter().map(|it| it.number.get()).collect())
+    }
 }
 
 /// The incarnations of a cluster: whatever may have lost something that was acknowledged ends one
@@ -24,13 +61,13 @@ pub struct EffectOrigin {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClusterIncarnations {
     origin: EffectOrigin,
-    former: Arc<[Timestamp]>,
+    former: Arc<[FormerIncarnation]>,
 }
 
 impl ClusterIncarnations {
-    /// The present incarnation, and the last stamp of each before it, the first one first.
+    /// Combines the present incarnation with its predecessors, oldest first.
     #[must_use]
-    pub const fn new(origin: EffectOrigin, former: Arc<[Timestamp]>) -> Self {
+    pub const fn new(origin: EffectOrigin, former: Arc<[FormerIncarnation]>) -> Self {
         Self { origin, former }
     }
 
@@ -43,13 +80,17 @@ impl ClusterIncarnations {
     /// The one that something of that stamp is of.
     #[must_use]
     pub fn origin_at(&self, stamp: Timestamp) -> EffectOrigin {
-        let n_later = self.former.iter().filter(|last| stamp <= **last).count();
-        let n_later = u32::try_from(n_later).unwrap_or(u32::MAX);
-        let incarnation = self.origin.incarnation.get().saturating_sub(n_later);
+        let former = self.former.iter().find(|it| stamp <= it.last_stamp);
         EffectOrigin {
-            incarnation: Incarnation::new(incarnation.max(1)),
+            incarnation: former.map_or(self.origin.incarnation, |it| it.number),
             ..self.origin
         }
+    }
+
+    /// The numbers of the present incarnation and its predecessors, newest first.
+    pub fn numbers(&self) -> impl Iterator<Item = Incarnation> {
+        let former = self.former.iter().rev().map(|it| it.number);
+        std::iter::once(self.origin.incarnation).chain(former)
     }
 }
 

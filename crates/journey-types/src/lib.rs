@@ -49,7 +49,7 @@ pub use decimal::Decimal;
 pub use destination::Destination;
 pub use directive_text::DirectiveText;
 pub use draw::draw;
-pub use effect_id::{ClusterIncarnations, EffectId, EffectKey, EffectOrigin};
+pub use effect_id::{ClusterIncarnations, EffectId, EffectKey, EffectOrigin, FormerIncarnation};
 pub use error::InvalidId;
 pub use histogram::{COUNT_BOUNDS, DURATION_BOUNDS_US, Histogram, HistogramCounts};
 pub use identifiers::{

@@ -29,8 +29,8 @@ use crate::time::Timestamp;
 pub struct MessageToken {
     /// Where to look for the customer.
     pub lookup: TokenLookup,
-    /// The incarnation of the cluster that created the message.
-    pub incarnation: Incarnation,
+    /// The [short form](Incarnation::short) of the incarnation that created the message.
+    pub short_incarnation: u16,
     /// The message within its customer.
     pub effect: EffectKey,
     /// The bytes that encode `lookup` and the customer tag.
@@ -82,7 +82,7 @@ impl MessageToken {
     ) -> Self {
         Self {
             lookup,
-            incarnation,
+            short_incarnation: incarnation.short(),
             effect,
             subject: subject(key, lookup, customer),
         }
@@ -98,7 +98,7 @@ impl MessageToken {
     #[must_use]
     pub fn encode(&self, key: &ClusterKey) -> Option<String> {
         let mut bytes = self.subject.to_vec();
-        bytes.extend(u16::try_from(self.incarnation.get()).ok()?.to_be_bytes());
+        bytes.extend(self.short_incarnation.to_be_bytes());
         bytes.extend(self.effect.origin.to_be_bytes());
         bytes.extend(
             u32::try_from(self.effect.sequence.get())
@@ -136,7 +136,7 @@ impl MessageToken {
         let (origin, sequence) = rest.split_first_chunk()?;
         Some(Self {
             lookup,
-            incarnation: Incarnation::new(u16::from_be_bytes(*incarnation).into()),
+            short_incarnation: u16::from_be_bytes(*incarnation),
             effect: EffectKey {
                 origin: u16::from_be_bytes(*origin),
                 sequence: Sequence::new(u32::from_be_bytes(sequence.try_into().ok()?).into()),

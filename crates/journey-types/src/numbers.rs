@@ -101,7 +101,16 @@ number!(
     ConditionId(u64)
 );
 number!(
-    /// Raised by a restore from backup, so that effect ids of the two incarnations of a cluster
+    /// Changes with each restore from backup, so that effect ids of two incarnations of a cluster
     /// differ.
     Incarnation(u32)
 );
+
+impl Incarnation {
+    /// The low 16 bits, which is all that fits into a message token.
+    #[must_use]
+    pub const fn short(self) -> u16 {
+        let [_, _, high, low] = self.get().to_be_bytes();
+        u16::from_be_bytes([high, low])
+    }
+}

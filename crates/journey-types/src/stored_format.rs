@@ -41,6 +41,9 @@ impl StoredFormat {
     /// `public_title` and frequency caps per calendar period.
     pub const MESSAGING: Self = Self(4);
 
+    /// The metadata records the time of the last successful backup.
+    pub const BACKUP_TIMES: Self = Self(4);
+
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(4);
 

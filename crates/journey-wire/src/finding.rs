@@ -14,6 +14,8 @@ pub enum FindingSubject {
     MetadataReplica(u64),
     /// One or more partitions.
     Partitions,
+    /// The hold of a restored cluster.
+    Restore,
     /// A component that this version does not know.
     Unknown,
 }
@@ -27,6 +29,7 @@ impl FindingSubject {
             Ok(Component::Metadata) if finding.node == 0 => Self::Metadata,
             Ok(Component::Metadata) => Self::MetadataReplica(finding.node),
             Ok(Component::Partitions) => Self::Partitions,
+            Ok(Component::Restore) => Self::Restore,
             Ok(Component::Unspecified) => Self::of_untyped(finding),
             Err(_) => Self::Unknown,
         }
@@ -59,6 +62,7 @@ impl FindingSubject {
             Self::Metadata => (Component::Metadata, 0),
             Self::MetadataReplica(node) => (Component::Metadata, node),
             Self::Partitions => (Component::Partitions, 0),
+            Self::Restore => (Component::Restore, 0),
             Self::Unknown => (Component::Unspecified, 0),
         };
         wire::Finding {

@@ -26,7 +26,15 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Analytics commands", &["atlas", "discover", "decision"]),
     (
         "Cluster commands",
-        &["cluster", "node", "partition", "job", "backup", "upgrade"],
+        &[
+            "cluster",
+            "node",
+            "partition",
+            "job",
+            "backup",
+            "restore",
+            "upgrade",
+        ],
     ),
     (
         "Troubleshooting commands",

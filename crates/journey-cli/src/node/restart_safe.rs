@@ -12,6 +12,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use journey_client::wire::ClusterHealth::Degraded;
+use journey_client::wire::cluster_node::State;
 use journey_client::wire::partition_replica::Role;
 use journey_client::{FindingSubject, wire};
 use serde::Serialize;
@@ -128,13 +129,19 @@ fn reasons(
             FindingSubject::Metadata | FindingSubject::Unknown => true,
             // Each partition is checked below, without the node.
             FindingSubject::Partitions => false,
+            // The hold does not affect availability.
+            FindingSubject::Restore => false,
         });
     let mut reasons: Vec<wire::Finding> = others.cloned().collect();
     reasons.extend(metadata_reason(status, node));
     let wanted = status.partitions.unwrap_or_default().replicas_wanted;
+    let stays = |it: &&wire::ClusterNode| {
+        it.node != node && ![State::Draining, State::Removed].contains(&it.state())
+    };
+    let n_staying = status.nodes.iter().filter(stays).count();
     let mut by_reason: BTreeMap<Lack, Vec<u32>> = BTreeMap::new();
     for partition in partitions {
-        if let Some(lack) = lack(partition, node, wanted) {
+        if let Some(lack) = lack(partition, node, wanted, n_staying) {
             by_reason.entry(lack).or_default().push(partition.partition);
         }
     }
@@ -199,7 +206,7 @@ impl Lack {
     }
 }
 
-fn lack(partition: &wire::Partition, node: u64, wanted: u32) -> Option<Lack> {
+fn lack(partition: &wire::Partition, node: u64, wanted: u32, n_staying: usize) -> Option<Lack> {
     let replicas = &partition.replicas;
     if partition.leader_node == 0 {
         return Some(Lack::Leader);
@@ -220,8 +227,8 @@ fn lack(partition: &wire::Partition, node: u64, wanted: u32) -> Option<Lack> {
     let wanted = if is_held {
         (wanted as usize).saturating_sub(1)
     } else {
-        // A drained node can stop, even if the drain has left too few replicas.
-        (wanted as usize).min(replicas.len())
+        // A drained node can stop, even if the drain has left too few nodes for all replicas.
+        (wanted as usize).min(n_staying)
     };
     let others = others().filter(|replica| replica.follows).count();
     (others < wanted).then_some(Lack::Replicas { others, wanted })

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use journey_storage::Engine;
-use journey_types::{NodeId, Timestamp};
+use journey_types::{FormerIncarnation, NodeId, StoredFormat};
 
 use super::audit::{AuditEntry, AuditNote};
 use super::cluster::ClusterMap;
@@ -13,6 +13,7 @@ use super::nodes::{NewNode, NodeRecord, NodeState};
 use super::rows::{Checkpoint, Rows};
 use super::settings::{Setting, SettingKind};
 use super::state::{ClusterIdentity, MetadataState, StoredDocument};
+use super::stored_format::FORMAT;
 use super::table::PartitionTable;
 use crate::{ConsensusError, GroupId, LogStorage, ReplicaId};
 
@@ -21,8 +22,8 @@ use crate::{ConsensusError, GroupId, LogStorage, ReplicaId};
 pub struct RestoredCluster {
     /// Who it is, in its new incarnation.
     pub identity: ClusterIdentity,
-    /// The last stamp of each of its incarnations before this one.
-    pub former_incarnations: Vec<Timestamp>,
+    /// Its earlier incarnations, oldest first.
+    pub former_incarnations: Vec<FormerIncarnation>,
     /// The catalog's revision.
     pub revision: u64,
     /// Every version of every document, by kind and id, the first one first.
@@ -105,7 +106,12 @@ impl RestoredCluster {
         };
         let n_partitions = self.identity.n_partitions;
         let table = PartitionTable::founded(n_partitions, node.id, replica, index);
-        let settings = self.settings.into_iter().map(|(kind, name, value)| {
+        // Like any new cluster, it starts in the newest format. This keeps out nodes of earlier
+        // releases, which would ignore the restore hold and misnumber the incarnations.
+        let newest = StoredFormat::NEWEST.to_string();
+        let format = (SettingKind::FeatureGate, FORMAT.to_owned(), newest);
+        let settings = self.settings.into_iter().chain([format]);
+        let settings = settings.map(|(kind, name, value)| {
             let version = index;
             ((kind, name), Setting { version, value })
         });

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use journey_storage::limits::STATE_VALUE_SIZE_BYTES_MAX;
 use journey_storage::{Engine, Put, Scan, StorageError, Tree, chunked};
-use journey_types::Timestamp;
+use journey_types::FormerIncarnation;
 use prost::Message;
 
 use super::audit::AuditEntry;
@@ -37,7 +37,8 @@ const AUDIT: u8 = 5;
 
 /// Fields: 1 checkpoint index, 2 consensus' blob as of it, 3 revision, 4 identity, 5 version of the
 /// map, 0 for none, 6 whether there is a list of the revision's documents, 7 the last stamp of each
-/// former incarnation (UTC ms), 8 the first entry of the audit chain, 9 the last, 0 for none.
+/// former incarnation (UTC ms), 8 the first entry of the audit chain, 9 the last, 0 for none,
+/// 10 the numbers of the former incarnations, unless they are consecutive (stored format 4).
 #[derive(Clone, PartialEq, Eq, Message)]
 struct HeadRecord {
     #[prost(uint64, tag = "1")]
@@ -58,6 +59,8 @@ struct HeadRecord {
     audit_first: u64,
     #[prost(uint64, tag = "9")]
     audit_last: u64,
+    #[prost(uint32, repeated, tag = "10")]
+    former_numbers: Vec<u32>,
 }
 
 /// Fields: 1 where each document lies.
@@ -117,14 +120,15 @@ impl Rows {
         let head: HeadRecord = record::decode(Bytes::from(head)).map_err(faulty)?;
         let mut state = MetadataState::default();
         if let Some(identity) = &head.identity {
-            state.set_identity(command::identity_of(identity).map_err(damaged)?);
+            let identity = command::identity_of(identity).map_err(damaged)?;
+            let former = FormerIncarnation::from_stored(
+                identity.origin.incarnation,
+                &head.former_incarnations,
+                &head.former_numbers,
+            );
+            state.set_identity(identity);
+            state.set_former_incarnations(former.into());
         }
-        let former_incarnations = head.former_incarnations.iter();
-        state.set_former_incarnations(
-            former_incarnations
-                .map(|ms| Timestamp::from_unix_ms(*ms))
-                .collect(),
-        );
         rows.stored_audit = head.audit_first..=head.audit_last;
         for number in rows.stored_audit.clone().filter(|number| *number > 0) {
             state.audit_mut().restore(rows.read_audit(number)?);
@@ -169,6 +173,7 @@ impl Rows {
             )?;
         }
         let audit = self.write_audit(state)?;
+        let (former_incarnations, former_numbers) = state.stored_incarnations();
         let head = record::with_format(&HeadRecord {
             index: checkpoint.index,
             consensus: checkpoint.consensus.clone().unwrap_or_default(),
@@ -176,11 +181,8 @@ impl Rows {
             identity: state.identity().map(command::identity_record),
             map_version,
             is_listed: true,
-            former_incarnations: state
-                .former_incarnations()
-                .iter()
-                .map(|at| at.unix_ms())
-                .collect(),
+            former_incarnations,
+            former_numbers,
             audit_first: *audit.start(),
             audit_last: *audit.end(),
         });

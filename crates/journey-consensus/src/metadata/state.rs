@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_types::{
-    ClusterIncarnations, ClusterKey, EffectOrigin, Incarnation, NodeId, PartitionId, Timestamp,
+    ClusterIncarnations, ClusterKey, EffectOrigin, FormerIncarnation, Incarnation, NodeId,
+    PartitionId, Timestamp,
 };
 
 use super::audit::AuditChain;
@@ -16,7 +17,7 @@ use super::table::{PartitionPlacement, PartitionTable};
 use crate::{GroupId, ReplicaId};
 
 /// Who this cluster is: drawn when its first node starts, and never changed save for the
-/// incarnation, which a restore from backup and a recovery without a majority raise.
+/// incarnation, which a restore from backup and a recovery without a majority change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClusterIdentity {
     /// Its id and which incarnation of it this is; part of every effect id.
@@ -66,7 +67,7 @@ type Name = (String, String);
 #[derive(Debug, Clone, Default)]
 pub struct MetadataState {
     identity: Option<ClusterIdentity>,
-    former_incarnations: Arc<[Timestamp]>,
+    former_incarnations: Arc<[FormerIncarnation]>,
     revision: u64,
     by_name: BTreeMap<Name, Vec<Arc<StoredDocument>>>,
     size_bytes: usize,
@@ -91,11 +92,19 @@ impl MetadataState {
         ))
     }
 
-    /// The last stamp of each incarnation of the cluster before the present one, the first one
-    /// first.
+    /// The incarnations before the present one, oldest first.
     #[must_use]
-    pub const fn former_incarnations(&self) -> &Arc<[Timestamp]> {
+    pub const fn former_incarnations(&self) -> &Arc<[FormerIncarnation]> {
         &self.former_incarnations
+    }
+
+    /// The last timestamps and the numbers of the former incarnations, as they are stored.
+    #[must_use]
+    pub fn stored_incarnations(&self) -> (Vec<i64>, Vec<u32>) {
+        let stored = self.identity.map(|identity| {
+            FormerIncarnation::to_stored(identity.origin.incarnation, &self.former_incarnations)
+        });
+        stored.unwrap_or_default()
     }
 
     /// The catalog's revision: how many publishes changed something. 0 is the empty catalog.
@@ -241,7 +250,10 @@ impl MetadataState {
         self.identity = Some(identity);
     }
 
-    pub(super) fn set_former_incarnations(&mut self, former_incarnations: Arc<[Timestamp]>) {
+    pub(super) fn set_former_incarnations(
+        &mut self,
+        former_incarnations: Arc<[FormerIncarnation]>,
+    ) {
         self.former_incarnations = former_incarnations;
     }
 
@@ -251,14 +263,17 @@ impl MetadataState {
         let began_before = self
             .former_incarnations
             .last()
-            .is_none_or(|last| *last < former_ends_at);
+            .is_none_or(|last| last.last_stamp < former_ends_at);
         let Some(identity) = self.identity.as_mut().filter(|_| began_before) else {
             return false;
         };
-        let incarnation = identity.origin.incarnation.get() + 1;
-        identity.origin.incarnation = Incarnation::new(incarnation);
+        let ended = FormerIncarnation {
+            number: identity.origin.incarnation,
+            last_stamp: former_ends_at,
+        };
+        identity.origin.incarnation = Incarnation::new(ended.number.get() + 1);
         let former = self.former_incarnations.iter().copied();
-        self.former_incarnations = former.chain([former_ends_at]).collect();
+        self.former_incarnations = former.chain([ended]).collect();
         true
     }
 

@@ -6,7 +6,7 @@ use super::{MetadataHandle, MetadataState, SettingKind};
 use crate::MetadataError;
 
 /// The gate's name.
-const FORMAT: &str = "format";
+pub(super) const FORMAT: &str = "format";
 
 impl MetadataState {
     /// The active stored format. Whoever finalizes a later one makes sure that every node can

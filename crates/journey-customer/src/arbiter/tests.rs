@@ -129,6 +129,7 @@ fn ruling(
         dwell_norms: &crate::DwellNorms::default(),
         learned: &crate::Learned::default(),
         stored_format: StoredFormat::NEWEST,
+        is_restore_held: false,
     };
     rule(&Turn::open(&state, &context), &intent)
 }

@@ -15,10 +15,17 @@ use crate::turn::{Position, Turn};
 /// arbiter sees it at once; what was due later comes after all that followed from it, as if it had
 /// been on time. What the budget leaves over stays armed, and is due still.
 pub(super) fn decide(turn: &mut Turn<'_>) -> Reply {
-    let mut n_fired = expire(turn);
+    let n_expired = expire(turn);
     turn.resend_if_due();
+    let n_fired = n_expired + fire_before(turn, turn.stamp);
+    Reply::Fired { n_fired }
+}
+
+/// Fires the timers that were due before `end`, and returns how many took effect.
+pub(super) fn fire_before(turn: &mut Turn<'_>, end: Timestamp) -> u32 {
+    let mut n_fired = 0;
     while let Some(due_at) = turn.state().next_due_at() {
-        if due_at >= turn.stamp || turn.is_spent() {
+        if due_at >= end || turn.is_spent() {
             break;
         }
         turn.start_from_outside();
@@ -34,7 +41,7 @@ pub(super) fn decide(turn: &mut Turn<'_>) -> Reply {
         }
         turn.advance();
     }
-    Reply::Fired { n_fired }
+    n_fired
 }
 
 /// Lets go of what was kept for as long as such things are kept.

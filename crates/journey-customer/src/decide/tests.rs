@@ -45,6 +45,7 @@ fn decide_for(state: &CustomerState, command: &Command) -> Result<(usize, Reply)
         dwell_norms: &crate::DwellNorms::default(),
         learned: &crate::Learned::default(),
         stored_format: StoredFormat::NEWEST,
+        is_restore_held: false,
     };
     let decision = decide(state, command, &context)?;
     assert!(!decision.events.is_empty() || decision.state == *state);

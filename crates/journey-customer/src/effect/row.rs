@@ -216,7 +216,7 @@ pub struct MessageBody {
     pub depth: u8,
     /// The id of the customer's address on the channel, if the customer has one.
     pub address_id: Option<AddressId>,
-    /// The instance's scope, for exits and goals, if `fallback` does not hold it.
+    /// The instance's scope, for exits, goals and the restore hold, if `fallback` does not hold it.
     pub scope: Option<Arc<FallbackScope>>,
     /// The items, if the message is a digest.
     pub digest: Option<DigestItems>,

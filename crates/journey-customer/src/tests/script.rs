@@ -89,6 +89,7 @@ pub(super) struct World {
     n_sweeps: u64,
     records: Records,
     pub(super) stored_format: StoredFormat,
+    pub(super) is_restore_held: bool,
 }
 
 impl World {
@@ -134,6 +135,7 @@ impl World {
             n_sweeps: 0,
             records: Records::default(),
             stored_format: StoredFormat::NEWEST,
+            is_restore_held: false,
         }
     }
 
@@ -598,6 +600,7 @@ impl World {
             dwell_norms: &crate::DwellNorms::default(),
             learned: &self.learned,
             stored_format: self.stored_format,
+            is_restore_held: self.is_restore_held,
         };
         act(&context)
     }
@@ -622,6 +625,7 @@ impl World {
             Reply::Replayed { note } => self.note(note),
             Reply::Released { was_parked: false } => self.note("not parked"),
             Reply::Discarded
+            | Reply::Skipped { .. }
             | Reply::Quarantined { .. }
             | Reply::Parked
             | Reply::Released { was_parked: true } => {}

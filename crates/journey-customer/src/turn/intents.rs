@@ -220,7 +220,8 @@ impl<'a> Turn<'a> {
         // A digest falls back with the scopes of its items.
         let has_fallback = granted.has_fallback && !is_digest;
         let may_exit = !intent.plan.exits.is_empty() || intent.plan.goals.iter().any(|it| it.exit);
-        let needs_scope = may_exit && !has_fallback && !is_digest && self.stores_messaging();
+        let reads_scope = may_exit || self.context.is_restore_held;
+        let needs_scope = reads_scope && !has_fallback && !is_digest && self.stores_messaging();
         MessageGranted {
             position: self.root_of(intent.instance.number).into(),
             journey: intent.instance.journey.clone(),

@@ -34,6 +34,10 @@ impl Backups {
         place: Option<String>,
         erased: Vec<ErasedCustomer>,
     ) -> Result<(), ServerError> {
+        if erased.is_empty() {
+            return Ok(());
+        }
+        self.check_released("erase customers from backups")?;
         let BackupPlace { store, key } = BackupPlace::of(&self.config, place.clone())?;
         let Some(cluster_key) = self.metadata.current().identity().map(|it| it.key) else {
             return Ok(());

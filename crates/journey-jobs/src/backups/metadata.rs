@@ -15,14 +15,15 @@ pub(super) fn of(metadata: &MetadataState) -> ClusterRecords {
             name: name.to_owned(),
             value: setting.value.clone(),
         });
-    let former_incarnations = metadata.former_incarnations().iter();
+    let (former_lives_ms, former_incarnations) = metadata.stored_incarnations();
     let state = ClusterState {
         cluster_id: identity.origin.cluster_id,
         incarnation: identity.origin.incarnation.get(),
         key: *identity.key.bytes(),
         n_partitions: identity.n_partitions,
         founded_at_ms: identity.founded_at_ms,
-        former_lives_ms: former_incarnations.map(|at| at.unix_ms()).collect(),
+        former_lives_ms,
+        former_incarnations,
         revision: metadata.revision(),
         settings: settings.collect(),
     };

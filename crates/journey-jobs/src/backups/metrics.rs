@@ -11,8 +11,8 @@ pub struct BackupMetrics(Mutex<Metrics>);
 /// A snapshot of [`BackupMetrics`].
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Metrics {
-    /// When the last one that succeeded began; `None` before the first.
-    pub last_success: Option<Timestamp>,
+    /// The start of the newest backup that this node took or found at the destination.
+    pub(super) last_success: Option<Timestamp>,
     /// How long it took.
     pub last_duration_ms: u64,
     /// How much it wrote.
@@ -24,9 +24,13 @@ pub struct Metrics {
 impl BackupMetrics {
     pub(super) fn succeeded(&self, began_at: Timestamp, ended_at: Timestamp, manifest: &Manifest) {
         let mut metrics = self.0.lock();
-        metrics.last_success = Some(began_at);
         metrics.last_duration_ms = ended_at.since(began_at).ms().unsigned_abs();
         metrics.last_size_bytes = manifest.size_bytes();
+    }
+
+    pub(super) fn found(&self, began_at: Timestamp) {
+        let mut metrics = self.0.lock();
+        metrics.last_success = metrics.last_success.max(Some(began_at));
     }
 
     pub(super) fn failed(&self) {

@@ -9,6 +9,7 @@ use std::time::Duration;
 use journey_backup::{BackupError, Manifest, too_old};
 use journey_node::clock::SystemClock;
 use journey_node::job::{Job, JobSpec, Next, Scope, StopStage};
+use journey_node::restore_hold::RestoreHold;
 use journey_partition::Clock as _;
 use journey_proto::v1 as wire;
 use journey_types::{Timestamp, with_sources};
@@ -20,6 +21,8 @@ use super::place::BackupPlace;
 
 /// Interval between checks for a due backup.
 const POLL_INTERVAL: Duration = Duration::from_secs(60);
+/// Interval between checks for the end of a restore hold, which read only memory.
+const HOLD_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Pause after one that was not taken: what was in the way may be gone.
 const RETRY_PAUSE: Duration = Duration::from_secs(300);
 
@@ -41,6 +44,9 @@ impl Job for BackupSchedule {
         let Some(every) = backups.config.every else {
             return Next::Done;
         };
+        if RestoreHold::is_active(&backups.metadata.current()) {
+            return Next::After(HOLD_POLL_INTERVAL);
+        }
         let n_failures = backups.metrics.now().n_failures;
         let Err(reason) = Box::pin(backups.keep_up(every)).await else {
             return Next::After(POLL_INTERVAL.min(every));
@@ -67,6 +73,10 @@ impl Backups {
         let place = BackupPlace::of(&self.config, None).map_err(|error| error.to_string())?;
         let text = |error: BackupError| with_sources(&error);
         let own = self.own_backups(&place).await.map_err(text)?;
+        // The backup may be from an earlier release, or from before a restore.
+        if let Some(began_at) = own.last().and_then(|it| Timestamp::parse(&it.began_at)) {
+            self.record_success(began_at).await;
+        }
         if !is_due(own.last(), every) {
             return Ok(());
         }

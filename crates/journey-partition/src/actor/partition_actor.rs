@@ -124,6 +124,9 @@ impl Driver {
     /// Tells a new core what the node knows already: catalog, leadership, workers. After a failure
     /// this is how the partition goes on.
     fn take_up(&mut self) {
+        if (self.shared.options.is_restore_held)() {
+            self.step(Input::RestoreHeld(true));
+        }
         if let Some(catalog) = self.shared.catalog.load_full() {
             self.give(Input::CatalogOffered(catalog));
         }
@@ -244,9 +247,15 @@ impl Driver {
     }
 
     fn give(&mut self, input: Input) {
-        // After a weekend without power all clocks have gone on alike.
-        if self.core.holds_timers() && self.shared.options.clock.is_confirmed() {
+        // After a weekend without power all clocks have gone on alike. After a restore, the jump is
+        // the age of the backup, and the operator reviews the overdue timers before the release.
+        let is_restore_held = self.core.is_restore_held();
+        if self.core.holds_timers() && (is_restore_held || self.shared.options.clock.is_confirmed())
+        {
             self.step(Input::AcceptClock);
+        }
+        if is_restore_held && !(self.shared.options.is_restore_held)() {
+            self.step(Input::RestoreHeld(false));
         }
         self.step(input);
         let n_swept = self.core.n_swept();

@@ -48,6 +48,9 @@ pub struct PartitionOptions {
     pub opener_seed: u64,
     /// Steps of the clock above this hold the timers.
     pub clock_step_max: Option<TimeSpan>,
+    /// Whether the cluster is held after a restore. A hold never begins later, so the actor stops
+    /// calling this after the first `false`.
+    pub is_restore_held: Arc<dyn Fn() -> bool + Send + Sync>,
     /// How often and how fast effects are tried before they become dead letters.
     pub delivery: DeliverySettings,
     /// How many partitions the cluster has.

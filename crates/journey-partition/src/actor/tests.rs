@@ -173,6 +173,7 @@ async fn start(requests_max: usize) -> (PartitionHandle, Arc<MemoryJournal>) {
         requests_max,
         opener_seed: 1,
         clock_step_max: None,
+        is_restore_held: Arc::new(|| false),
         delivery: DeliverySettings::default(),
         n_partitions: 1,
         decide: journey_customer::decide,

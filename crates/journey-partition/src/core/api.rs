@@ -119,6 +119,8 @@ pub enum Input {
     Unsent(Box<Dispatch>),
     /// An operator says that the clock is right after its jump.
     AcceptClock,
+    /// The restore hold begins or ends. While it lasts, no timer fires and no effect is claimed.
+    RestoreHeld(bool),
     /// The time asked for by [`Output::WakeAt`] has come.
     Wake,
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use journey_customer::{
-    CanaryPlaces, Command, CustomerState, DecideContext, DwellNorms, ExpectedValues, Learned,
-    OperationCounts, RowsOfIds, preview_operation,
+    CanaryPlaces, Command, CustomerState, DecideContext, Decision, DwellNorms, ExpectedValues,
+    Learned, OperationCounts, RowsOfIds, preview_operation,
 };
 use journey_model::Catalog;
 use journey_types::{JourneyId, StoredFormat, Timestamp};
@@ -26,6 +26,8 @@ pub(crate) struct DecideInputs {
     pub(crate) learned: Arc<Learned>,
     /// The adopted stored format.
     pub(crate) stored_format: StoredFormat,
+    /// Whether the cluster is held after a restore.
+    pub(crate) is_restore_held: bool,
 }
 
 impl DecideInputs {
@@ -55,6 +57,7 @@ impl DecideInputs {
             dwell_norms: &self.dwell_norms,
             learned: &self.learned,
             stored_format: self.stored_format,
+            is_restore_held: self.is_restore_held,
         }
     }
 }
@@ -85,6 +88,23 @@ impl OperationPreview {
         };
         let facts = preview_operation(state, command, &context, counts);
         self.inputs.canary_places.take(&facts);
+    }
+
+    /// Decides a command on a copy of the customer. Returns `None` if the command is rejected, or
+    /// if the customer takes no commands at the moment.
+    #[must_use]
+    pub fn dry_run(&self, state: &CustomerState, command: &Command) -> Option<Decision> {
+        if state.incidents.parked.is_some() || state.paused_turn.is_some() {
+            return None;
+        }
+        let stamp = self.stamp.max(state.stamp);
+        let context = DecideContext {
+            n_sweeps: self.n_sweeps,
+            ..self
+                .inputs
+                .context(&self.options, &self.catalog, state, stamp)
+        };
+        journey_customer::decide(state, command, &context).ok()
     }
 }
 

@@ -43,7 +43,8 @@ impl PartitionCore {
     /// outbox of another, and the workers of each in turn.
     pub(crate) fn begin_claims(&mut self, now: Timestamp) {
         let stamp = self.clock.peek(now);
-        if self.is_stepping_down || self.offers.next_from().is_none_or(|from| from > stamp) {
+        let is_on_hold = self.is_stepping_down || self.is_restore_held();
+        if is_on_hold || self.offers.next_from().is_none_or(|from| from > stamp) {
             return;
         }
         let mut workspaces = self.workers.in_turn();
@@ -73,7 +74,10 @@ impl PartitionCore {
         now: Timestamp,
     ) -> Option<(ActiveIdx, Mail)> {
         let active = self.customers.get(idx);
-        if active.is_paused() || active.lifecycle == Lifecycle::Quarantined {
+        if self.is_restore_held()
+            || active.is_paused()
+            || active.lifecycle == Lifecycle::Quarantined
+        {
             return None;
         }
         let stamp = self.clock.peek(now);

@@ -146,8 +146,8 @@ pub const SESSION_PAUSE_MAX: Duration = Duration::from_secs(1);
 /// Interval at which an idle leader reads its clock, so that hours of idleness are not mistaken for
 /// a clock jump.
 pub const CLOCK_LOOK: TimeSpan = TimeSpan::from_hours(1);
-/// The same interval while timers are held after a clock jump. It is short because the new time may
-/// be confirmed at any moment.
+/// The same interval while timers are held after a clock jump or a restore. It is short because the
+/// hold may end at any moment.
 pub const HELD_CLOCK_LOOK: TimeSpan = TimeSpan::from_secs(1);
 /// Maximum lag of the journaled stamp behind an idle leader's clock. Beyond it, the leader journals
 /// the time, so that the restart of an idle node is not mistaken for a clock jump.

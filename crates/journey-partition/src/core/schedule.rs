@@ -216,7 +216,7 @@ impl PartitionCore {
         batch: &OpenBatch,
         stamp: Timestamp,
     ) -> Result<Option<(ActiveIdx, Mail)>, PartitionError> {
-        if self.clock.held().is_some() || !batch.takes_fires() {
+        if !self.fires_timers() || !batch.takes_fires() {
             return Ok(None);
         }
         while let Some(customer) = self.timers.next_due(stamp) {
@@ -268,7 +268,7 @@ impl PartitionCore {
                 self.refuse_mail_of_parked(idx);
             }
             let is_paused = self.customers.get(idx).is_paused();
-            let may_fire = self.clock.held().is_none() && batch.takes_fires();
+            let may_fire = self.fires_timers() && batch.takes_fires();
             if (is_paused || may_fire)
                 && let Some(mail) = self.own_turn(idx, stamp)
             {
@@ -422,10 +422,10 @@ impl PartitionCore {
     /// The next instant at which there is something to do without any input.
     fn next_wake(&self, now: Timestamp) -> Option<Timestamp> {
         let session = self.session_retry_at();
-        let pause = if self.holds_timers() {
-            HELD_CLOCK_LOOK
-        } else {
+        let pause = if self.fires_timers() {
             CLOCK_LOOK
+        } else {
+            HELD_CLOCK_LOOK
         };
         let look = self.clock.is_watched().then(|| now.plus(pause));
         // A sweep that is through has to be journaled.
@@ -436,7 +436,7 @@ impl PartitionCore {
             None
         };
         let (mut timer, mut offer) = (None, None);
-        if self.may_decide() {
+        if self.may_decide() && !self.is_restore_held() {
             let is_held = self.clock.held().is_some();
             let due_at = if is_held {
                 None

@@ -157,6 +157,7 @@ impl PartitionCore {
             | Reply::Settled
             | Reply::Replayed { .. }
             | Reply::Retried { .. }
+            | Reply::Skipped { .. }
             | Reply::Decided(_)
             | Reply::Discarded
             | Reply::Quarantined { .. }

@@ -170,6 +170,7 @@ impl PartitionCore {
             | Command::ReplayQuarantined { .. }
             | Command::BackfillAggregates(_)
             | Command::RetryParked(_)
+            | Command::SkipDuplicates { .. }
             | Command::Decide(_)
             | Command::Discard { .. }
             | Command::Quarantine { .. }

@@ -285,6 +285,7 @@ impl PartitionCore {
             | Reply::Settled
             | Reply::Replayed { .. }
             | Reply::Retried { .. }
+            | Reply::Skipped { .. }
             | Reply::Decided(_)
             | Reply::Discarded
             | Reply::Quarantined { .. }

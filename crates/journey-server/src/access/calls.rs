@@ -63,6 +63,8 @@ const CALLS: &[Call] = &[
     call("AuditService/ListAudit", OPERATOR, Everything),
     call("BackupService/CreateBackup", OPERATOR, Everything),
     call("BackupService/ListBackups", OPERATOR, Everything),
+    call("BackupService/ReleaseRestore", OPERATOR, Everything),
+    call("BackupService/ReviewRestore", OPERATOR, Everything),
     call("CareService/CompleteTask", CARE, Workspaces),
     call("CareService/GetEmotion", CARE, Workspaces),
     call("CareService/ListQueues", CARE, Workspaces),

@@ -51,6 +51,10 @@ audited! {
     AcceptClockRequest: _it => Some(String::new());
     FinalizeUpgradeRequest: _it => Some(String::new());
     CreateBackupRequest: it => Some(it.to.clone());
+    ReviewRestoreRequest: it => {
+        (it.skip_duplicates && it.page_token.is_empty()).then(|| "skip duplicates".to_owned())
+    };
+    ReleaseRestoreRequest: it => Some(if it.sources_only { "sources" } else { "" }.to_owned());
     SetLogLevelRequest: it => Some(it.level.clone());
     CreateTokenRequest: it => Some(it.name.clone());
     RevokeTokenRequest: it => {

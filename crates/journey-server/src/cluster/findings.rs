@@ -92,6 +92,7 @@ pub(super) fn findings(
 ) -> Vec<wire::Finding> {
     let mut findings = Vec::new();
     findings.extend(without_leader(verdicts));
+    findings.extend(restore_finding(poll));
     for node in poll.nodes.values() {
         findings.extend(node_finding(node, verdicts));
         findings.extend(disk_finding(node, verdicts));
@@ -115,6 +116,24 @@ pub(super) fn health_of(findings: &[wire::Finding]) -> ClusterHealth {
 /// same applies to `metadata`, and to the `node N:` that starts the text about its replica.
 fn about_node(node: NodeId, severity: ClusterHealth, text: String, advice: &str) -> wire::Finding {
     FindingSubject::Node(node.get()).finding(severity, format!("node {node}"), text, advice)
+}
+
+fn restore_finding(poll: &StatusPoll) -> Option<wire::Finding> {
+    let hold = poll.restore_hold.as_ref()?;
+    let (state, advice) = if hold.is_drill {
+        let advice = "a drill cannot be released; delete its data directories when you are done";
+        ("a drill", advice)
+    } else {
+        let advice = "review it with `journeyctl restore status`, then run `journeyctl restore \
+                      release`";
+        ("held", advice)
+    };
+    let text = format!(
+        "the cluster was restored from backup {} and is {state}: it dispatches nothing",
+        hold.backup
+    );
+    let label = "restore".to_owned();
+    Some(FindingSubject::Restore.finding(ClusterHealth::Degraded, label, text, advice))
 }
 
 fn without_leader(verdicts: &BTreeMap<PartitionId, PartitionVerdict>) -> Option<wire::Finding> {

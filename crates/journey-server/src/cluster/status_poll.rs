@@ -20,6 +20,7 @@ use journey_consensus::{
     ReplicaId, ReplicaRole,
 };
 use journey_node::limits::STATUS_POLL_ANSWER_MAX;
+use journey_node::restore_hold::RestoreHold;
 use journey_node::status_source::StatusSource;
 use journey_proto::internal::{NodeReport, ReplicaReport};
 use journey_types::{NodeId, PartitionId, Timestamp};
@@ -44,6 +45,7 @@ pub(super) struct StatusPoll {
     pub(super) version: u64,
     pub(super) nodes: BTreeMap<NodeId, PolledNode>,
     pub(super) table: Arc<PartitionTable>,
+    pub(super) restore_hold: Option<RestoreHold>,
 }
 
 /// One replica as it should be and as it is.
@@ -90,6 +92,7 @@ impl StatusPoll {
             version: metadata.map_version(),
             nodes: join_all(asked).await.into_iter().collect(),
             table: Arc::clone(metadata.table()),
+            restore_hold: RestoreHold::of(metadata),
         }
     }
 

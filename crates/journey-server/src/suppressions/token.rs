@@ -10,7 +10,7 @@ use journey_proto::v1 as wire;
 use journey_proto::v1::suppression_service_client::SuppressionServiceClient;
 use journey_transport::CallChannel;
 use journey_types::{
-    AddressId, CustomerKey, EffectId, EffectOrigin, MessageToken, Slot, TokenLookup,
+    AddressId, CustomerKey, EffectId, EffectOrigin, Incarnation, MessageToken, Slot, TokenLookup,
 };
 use tonic::{Code, Status};
 
@@ -137,9 +137,12 @@ async fn effect_id(
         };
         (emitter.key.clone(), emitter.generation)
     };
+    // The token may be from a restore that was lost. Then only the short form is known.
+    let short = token.short_incarnation;
+    let incarnation = node.incarnations().numbers().find(|it| it.short() == short);
     Ok(Some(EffectId {
         origin: EffectOrigin {
-            incarnation: token.incarnation,
+            incarnation: incarnation.unwrap_or(Incarnation::new(short.into())),
             ..node.origin()
         },
         customer,

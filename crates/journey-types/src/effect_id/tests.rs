@@ -1,7 +1,7 @@
 //! The effect id is a contract with workers: its text is golden.
 
-use super::{EffectId, EffectOrigin};
-use crate::{CustomerId, CustomerKey, Generation, Incarnation, Sequence, WorkspaceId};
+use super::{ClusterIncarnations, EffectId, EffectOrigin, FormerIncarnation};
+use crate::{CustomerId, CustomerKey, Generation, Incarnation, Sequence, Timestamp, WorkspaceId};
 
 #[test]
 fn text_form_is_golden_and_reads_back() {
@@ -34,4 +34,29 @@ fn a_text_that_is_no_effect_id_is_refused() {
     ] {
         assert!(text.parse::<EffectId>().is_err(), "{text}");
     }
+}
+
+#[test]
+fn effects_keep_their_incarnation_when_numbers_jump() {
+    let present = Incarnation::new(900_000);
+    let former = FormerIncarnation::from_stored(present, &[100, 200], &[1, 70_000]);
+    let stored = FormerIncarnation::to_stored(present, &former);
+    assert_eq!(stored, (vec![100, 200], vec![1, 70_000]));
+    let origin = EffectOrigin {
+        cluster_id: 7,
+        incarnation: present,
+    };
+    let all = ClusterIncarnations::new(origin, former.into());
+    let at = |ms| all.origin_at(Timestamp::from_unix_ms(ms)).incarnation.get();
+    assert_eq!([100, 101, 200, 201].map(at), [1, 70_000, 70_000, 900_000]);
+}
+
+#[test]
+fn consecutive_incarnations_are_stored_without_numbers() {
+    let present = Incarnation::new(3);
+    let former = FormerIncarnation::from_stored(present, &[100, 200], &[]);
+    let numbers: Vec<u32> = former.iter().map(|it| it.number.get()).collect();
+    assert_eq!(numbers, [1, 2]);
+    let stored = FormerIncarnation::to_stored(present, &former);
+    assert_eq!(stored, (vec![100, 200], vec![]));
 }

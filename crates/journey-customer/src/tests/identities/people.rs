@@ -132,6 +132,7 @@ impl People {
             dwell_norms: &crate::DwellNorms::default(),
             learned: &crate::Learned::default(),
             stored_format: self.stored_format,
+            is_restore_held: false,
         };
         let state = self
             .states

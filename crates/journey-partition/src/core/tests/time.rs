@@ -206,3 +206,28 @@ fn a_customer_with_many_timers_is_armed_with_the_earliest() {
         crate::core::Lifecycle::Idle
     );
 }
+
+#[test]
+fn the_restore_hold_stops_timers_and_claims_but_not_events() {
+    let mut harness = watched();
+    harness.input(Input::RestoreHeld(true));
+    harness.subscribe(1, &["push"], 5);
+    harness.send("ann", "wait_a_minute", "1");
+    let event = harness.send("bob", "message_push", "1");
+    harness.commit_all();
+    assert!(harness.answer(event).is_some());
+    harness.now = harness.now.plus(TimeSpan::from_hours(1));
+    harness.input(Input::AcceptClock);
+    harness.send("ann", "seen", "2");
+    harness.commit_all();
+    assert_eq!((harness.n_fired(), harness.dispatches.len()), (0, 0));
+    harness.input(Input::RestoreHeld(false));
+    harness.commit_all();
+    assert_eq!(harness.n_fired(), 1);
+    assert!(
+        harness
+            .dispatches
+            .iter()
+            .any(|it| it.customer.customer.as_str() == "bob")
+    );
+}

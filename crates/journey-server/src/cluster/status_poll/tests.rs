@@ -63,6 +63,7 @@ pub(in crate::cluster) fn healthy(n_nodes: u64, n_partitions: u32) -> StatusPoll
         version: 9,
         nodes: nodes.collect::<BTreeMap<_, _>>(),
         table: Arc::new(table),
+        restore_hold: None,
     }
 }
 

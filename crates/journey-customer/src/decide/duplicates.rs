@@ -1,0 +1,67 @@
+//! `SkipDuplicates`: after a restore, skips the messages that the old cluster may have sent between
+//! the backup and its end.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use journey_types::{EffectKey, Timestamp};
+
+use super::fire::fire_before;
+use crate::command::Reply;
+use crate::effect::{EffectStatus, OutboxRow};
+use crate::entry::EntrySource;
+use crate::step::message;
+use crate::turn::Turn;
+
+/// The reason in the timeline and in the message status.
+const REASON: &str = "possibly sent before the restore";
+
+/// Fires the timers that the old cluster may have fired, and skips their messages together with
+/// the possible duplicates in the outbox. A skipped message counts for frequency caps, and its
+/// instance continues as if the message had been delivered.
+pub(super) fn skip(turn: &mut Turn<'_>, stopped_at: Timestamp) -> Reply {
+    let rows = turn.state().outbox.values();
+    let new = rows.filter(|row| !may_be_duplicate(row, stopped_at));
+    let mut seen: BTreeSet<EffectKey> = new.map(|row| row.effect).collect();
+    fire_before(turn, stopped_at.min(turn.stamp));
+    let mut duplicates = Vec::new();
+    while let Some(row) = next_unseen(turn, &mut seen) {
+        if row.withdrawn.is_some() || turn.holds_back(&row) {
+            continue;
+        }
+        if row.message().is_some() {
+            message::withdraw(turn, &row, REASON.to_owned(), false);
+            turn.count_for_caps(&row);
+            message::receive(turn, row.effect, true);
+            // The next step may send a message, which the old cluster may have sent as well.
+            if !turn.is_spent() {
+                turn.advance();
+            }
+        }
+        duplicates.push(row);
+    }
+    Reply::Skipped { duplicates }
+}
+
+fn next_unseen(turn: &Turn<'_>, seen: &mut BTreeSet<EffectKey>) -> Option<Arc<OutboxRow>> {
+    let mut rows = turn.state().outbox.values();
+    rows.find(|row| seen.insert(row.effect)).cloned()
+}
+
+/// Whether the old cluster may have dispatched this effect, or the same one under another ID.
+fn may_be_duplicate(row: &OutboxRow, stopped_at: Timestamp) -> bool {
+    if row.created_at < stopped_at {
+        let is_in_flight = matches!(row.status, EffectStatus::Claimed { .. });
+        return is_in_flight || row.claimable_from() < stopped_at;
+    }
+    // The message was queued during the hold. Only the entry of its instance has a known time.
+    let scope = row
+        .message()
+        .and_then(|body| body.scope.as_ref().or(body.fallback.as_ref()));
+    let scope = scope.filter(|scope| scope.entered_at == row.created_at);
+    scope.is_some_and(|scope| match &scope.entry {
+        EntrySource::Event(event) => event.occurred_at < stopped_at,
+        EntrySource::Scheduled(due_at) => *due_at < stopped_at,
+        EntrySource::Enrolled(_) | EntrySource::Qualified | EntrySource::AfterJourney(_) => false,
+    })
+}

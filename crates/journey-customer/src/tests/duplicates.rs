@@ -1,0 +1,87 @@
+//! After a restore, only the messages that the old cluster may have sent are skipped.
+
+use journey_types::{TimeSpan, Timestamp};
+
+use super::script::World;
+use crate::{Command, IngestMode, Reply};
+
+const HOUR: TimeSpan = TimeSpan::from_hours(1);
+const JOURNEYS: &str = r"
+journey: remind
+entry: [{ event: booked }]
+steps:
+  rest: { delay: 1h, next: first }
+  first: { message: { content: text, channels: [push], await: delivered }, next: second }
+  second: { message: { content: text, channels: [push] }, next: end }
+---
+journey: receipt
+entry: [{ event: paid }]
+key: event.id
+steps:
+  thanks: { message: { content: text, channels: [push] }, next: end }
+---
+content: text
+variants: [{ channel: push, body: Text }]
+";
+const CAP: &str = "---\npolicy: house\ncaps: { one: { max: 1, per: 7d, then: skip } }\n";
+
+/// Lets two hours pass without timers. Returns the time of the backup.
+fn restore(world: &mut World) -> Timestamp {
+    let backup_at = world.now;
+    world.now = backup_at.plus(HOUR).plus(HOUR);
+    world.is_restore_held = true;
+    backup_at
+}
+
+/// Returns the steps of the skipped messages.
+fn skip(world: &mut World, stopped_at: Timestamp) -> Vec<String> {
+    let reply = world.decide(&Command::SkipDuplicates { stopped_at });
+    let Ok(Reply::Skipped { duplicates }) = reply else {
+        panic!("{reply:?}");
+    };
+    duplicates.iter().map(|row| row.step.to_string()).collect()
+}
+
+#[test]
+fn queued_messages_and_those_of_overdue_timers_are_skipped() {
+    let mut world = World::new(JOURNEYS);
+    world.script("event paid \n claim \n event booked");
+    restore(&mut world);
+    let now = world.now;
+    assert_eq!(skip(&mut world, now), ["thanks", "first", "second"]);
+    assert!(world.state.outbox.is_empty() && world.state.instances.is_empty());
+    assert_eq!(skip(&mut world, now), [""; 0]);
+}
+
+#[test]
+fn a_timer_that_was_due_after_the_old_cluster_stopped_still_fires() {
+    let mut world = World::new(JOURNEYS);
+    world.script("event booked");
+    let stopped_at = restore(&mut world).plus(TimeSpan::from_secs(60));
+    assert_eq!(skip(&mut world, stopped_at), [""; 0]);
+    world.script("advance 1s");
+    assert_eq!(world.state.outbox.len(), 1);
+}
+
+#[test]
+fn the_message_of_a_resent_event_is_skipped_and_that_of_a_new_event_is_not() {
+    let mut world = World::new(JOURNEYS);
+    let resent = world.new_event("paid");
+    let stopped_at = restore(&mut world).plus(HOUR);
+    world.command(&Command::ingest(resent, IngestMode::Live));
+    world.script("event paid");
+    let new = *world.state.outbox.keys().next_back().unwrap();
+    assert_eq!(skip(&mut world, stopped_at), ["thanks"]);
+    assert_eq!(world.state.outbox.keys().collect::<Vec<_>>(), [&new]);
+}
+
+#[test]
+fn a_skipped_message_counts_for_frequency_caps() {
+    let mut world = World::new(&format!("{JOURNEYS}{CAP}"));
+    world.script("event paid");
+    restore(&mut world);
+    let now = world.now;
+    assert_eq!(skip(&mut world, now), ["thanks"]);
+    world.script("event paid");
+    assert!(world.state.outbox.is_empty(), "{}", world.journal());
+}
