@@ -7,6 +7,8 @@
 //! The directory is that of a member then, the only one: started as ever it serves, and others join
 //! it. Unless the operator opts out, the metadata contains a [`RestoreHold`].
 
+mod later_changes;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::PathBuf;
@@ -15,7 +17,7 @@ use anyhow::{Context as _, ensure};
 use data_encoding::HEXLOWER;
 use journey_backup::{
     AuditRecord, BackupKey, BackupName, BackupReader, ClusterRecords, Document, Location,
-    S3Options, Store,
+    RestoreLog, S3Options, Store,
 };
 use journey_consensus::{
     AuditEntry, AuditNote, ClusterIdentity, GroupId, LogStorage, NewNode, NodePlace,
@@ -33,6 +35,7 @@ use journey_types::{
 };
 use rand::Rng as _;
 
+use self::later_changes::LaterChanges;
 use crate::config::Config;
 use crate::logging;
 
@@ -108,7 +111,7 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
     let key = BackupKey::read(&restore.key_file)?;
     let options = S3Options::from_environment(std::env::vars_os());
     let store = Store::open(restore.from, &options)?;
-    let backup = BackupReader::open(store, restore.backup.as_ref(), &key).await?;
+    let backup = BackupReader::open(store.clone(), restore.backup.as_ref(), &key).await?;
     let manifest = backup.manifest().clone();
     let (format, newest) = (manifest.stored_format, StoredFormat::NEWEST.get());
     ensure!(
@@ -117,7 +120,9 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
         manifest.name,
         manifest.release
     );
-    let records = backup.cluster().await?;
+    let mut records = backup.cluster().await?;
+    let restore_log = RestoreLog::new(store, key, records.state.cluster_id);
+    let later = LaterChanges::read(&restore_log, &manifest, &mut records.state).await;
     logging::say(&format!(
         "restoring {} of cluster {}: {} customers in {} partitions",
         manifest.name,
@@ -144,10 +149,13 @@ pub(crate) async fn run(restore: Restore) -> anyhow::Result<()> {
         records,
     };
     let incarnation = restoring.restore().await?;
+    let applied = Box::pin(later.apply(&data_dir, incarnation)).await;
+    applied.context("opt-outs were not reapplied; empty the data directory and restore again")?;
     logging::say(&format!(
         "restored: everything that was acknowledged before {} is present, in incarnation \
-         {incarnation} of the cluster\nstart it:   journeyd start --data-dir {}\n{}",
+         {incarnation} of the cluster\n{}\nstart it:   journeyd start --data-dir {}\n{}",
         manifest.began_at,
+        later.summary(),
         data_dir.display(),
         restore.mode.advice()
     ));

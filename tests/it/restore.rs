@@ -2,12 +2,14 @@
 
 use std::path::PathBuf;
 
+use journey_backup::{BackupKey, RestoreLog, S3Options, Store};
 use journey_client::{Client, WorkerMessage, wire};
+use journey_types::PartitionId;
 use tests::{ClusterProcess, Ctl, NodeProcess, Programs, free_address, metric, wait_until};
 
 use crate::backup::{restore_with, with_key};
 use crate::cluster_world::{HELLO, accept_in_time, client_of};
-use crate::world::{accept, counts, event, publish, write_file};
+use crate::world::{accept, counts, event, event_with, publish, write_file};
 
 const PARTITIONS: u32 = 2;
 const REMIND: &str = "\
@@ -327,5 +329,97 @@ async fn a_drill_cannot_deliver_or_change_the_backups_of_the_original() -> anyho
         [("hello".to_owned(), 1, 1)],
         "the backup is intact"
     );
+    Ok(())
+}
+
+impl Original {
+    /// Waits until the restore log covers everything so far. Returns the customers in it.
+    async fn logged_opt_outs(&self) -> anyhow::Result<Vec<String>> {
+        let now_ms = jiff::Timestamp::now().as_millisecond();
+        // A new backup at another location makes the node rewrite all files without the usual delay.
+        let other = self.directory.path().join("other").display().to_string();
+        self.ctl.json(&["backup", "create", "--to", &other])?;
+        let status = self.client.get_status(wire::GetStatusRequest::default());
+        let cluster_id = u64::from_str_radix(&status.await?.cluster_id, 16)?;
+        let store = Store::open(self.place.parse()?, &S3Options::from_environment([]))?;
+        let log = RestoreLog::new(store, BackupKey::read(self.key.as_ref())?, cluster_id);
+        wait_until("the restore log", || async {
+            log.tokens().await.ok()?.filter(|it| it.up_to_ms > now_ms)?;
+            let mut customers = Vec::new();
+            for partition in (0..PARTITIONS).map(PartitionId::new) {
+                let file = log.partition(partition).await.ok()?;
+                let file = file.filter(|it| it.erasures_up_to_ms > now_ms)?;
+                customers.extend(file.opt_outs.into_iter().map(|it| it.customer));
+            }
+            customers.sort();
+            Some(customers)
+        })
+        .await
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn erasures_opt_outs_and_revocations_after_the_backup_survive_a_restore() -> anyhow::Result<()>
+{
+    let mut original = Original::start().await?;
+    let (client, ctl) = (
+        original.client.clone(),
+        Ctl::new(&original.programs, original.node.address()),
+    );
+    publish(
+        &client,
+        &HELLO.replace("entry:", "policy: { purpose: marketing }\nentry:"),
+    )
+    .await?;
+    let illness = event_with(
+        "ann",
+        "1",
+        "identify",
+        &[("illness", journey_types::Value::Text("gout".into()))],
+    );
+    accept(&client, illness).await?;
+    accept(&client, event("bob", "1", "signed_up")).await?;
+    let leaked = ctl.run(&["token", "create", "leaked", "--role", "ingest"])?;
+    ctl.run(&["token", "create", "kept", "--role", "ingest"])?;
+    original.back_up()?;
+
+    // The node finds the first opt-out by a scan after its restart, and the others as they arrive.
+    accept(&client, event("bob", "2", "unsubscribed")).await?;
+    original.node.kill()?;
+    original.node.restart()?;
+    original.client = Client::connect(original.node.address()).await?;
+    assert_eq!(original.logged_opt_outs().await?, ["bob"]);
+    for customer in ["ann", "cy"] {
+        accept(&original.client, event(customer, "2", "unsubscribed")).await?;
+    }
+    assert_eq!(original.logged_opt_outs().await?, ["ann", "bob", "cy"]);
+    ctl.json(&["customer", "erase", "ann", "--yes"])?;
+    ctl.json(&["token", "revoke", leaked.stdout.trim()])?;
+    assert_eq!(original.logged_opt_outs().await?, ["bob", "cy"]);
+    original.node.kill()?;
+
+    let (_node, client, ctl) = original.restored("restored", &["--no-hold"]).await?;
+    let ann = ctl.run(&["customer", "show", "ann"])?;
+    assert!(!ann.stdout.contains("gout"), "{ann:?}");
+    let tokens = ctl.run(&["token", "list"])?.stdout;
+    assert!(
+        tokens.contains("kept") && !tokens.contains("leaked"),
+        "{tokens}"
+    );
+    accept(&client, event("cy", "1", "signed_up")).await?;
+    assert_eq!(
+        counts(&client, "hello").await?.active,
+        1,
+        "only `pending` has a message"
+    );
+
+    let log = std::fs::read_dir(&original.place)?.map(|entry| entry.unwrap().path());
+    std::fs::write(log.max().unwrap().join("tokens"), "damaged")?;
+    let data = original.directory.path().join("damaged");
+    let restored = restore_with(&original.place, &original.key, &data, &[])?;
+    assert_eq!(restored.code, 0, "{restored:?}");
+    let said = format!("{}{}", restored.stdout, restored.stderr);
+    assert!(said.contains("tokens cannot be decrypted"), "{said}");
+    assert!(said.contains("opt-outs 2, revoked tokens 0"), "{said}");
     Ok(())
 }

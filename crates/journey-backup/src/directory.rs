@@ -73,12 +73,14 @@ impl DirectoryDownload {
 /// power cut.
 pub(crate) async fn publish(path: PathBuf, bytes: Vec<u8>) -> Result<(), BackupError> {
     let publish = move || {
+        let directory = path.parent().unwrap_or(Path::new("/"));
+        fs::create_dir_all(directory)
+            .map_err(BackupError::io("creating the directory", directory))?;
         // Several nodes may write one file of a shared directory.
         let half = path.with_extension(format!("{:08x}.half", rand::random::<u32>()));
         fs::write(&half, &bytes).map_err(BackupError::io("writing", &half))?;
         sync(&half)?;
         fs::rename(&half, &path).map_err(BackupError::io("renaming to", &path))?;
-        let directory = path.parent().unwrap_or(Path::new("/"));
         sync(directory)?;
         directory.parent().map_or(Ok(()), sync)
     };

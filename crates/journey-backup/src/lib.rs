@@ -11,6 +11,7 @@
 //!     cluster         the cluster's identity, documents and settings
 //!     partition-0 …   one snapshot each, full or incremental, exactly at the backup mark
 //!     manifest.json   written last; a backup without it is incomplete
+//!   <location>/log-<cluster>/   the restore log: changes that a restore must not undo
 //! ```
 //!
 //! Entry points: [`Store`] and [`BackupWriter`]. [`verify`] reads a backup in the same way as a
@@ -34,6 +35,7 @@ mod store;
 mod file_reader;
 mod partition_reader;
 mod reader;
+mod restore_log;
 mod retention;
 mod verify;
 mod writer;
@@ -46,6 +48,7 @@ pub use location::Location;
 pub use manifest::{BackupFile, BackupName, Manifest, MarkedPartition};
 pub use partition_reader::PartitionReader;
 pub use reader::BackupReader;
+pub use restore_log::{OptOut, PartitionLog, RestoreLog, TokenLog};
 pub use retention::{chain_len, too_old};
 pub use s3::S3Options;
 pub use store::Store;

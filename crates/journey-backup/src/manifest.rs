@@ -26,6 +26,11 @@ impl BackupName {
         Self(format!("{time}-{mark}"))
     }
 
+    /// The name of the directory that contains a cluster's restore log.
+    pub(crate) fn of_restore_log(cluster_id: u64) -> Self {
+        Self(format!("log-{cluster_id:016x}"))
+    }
+
     /// As text.
     #[must_use]
     pub fn as_str(&self) -> &str {

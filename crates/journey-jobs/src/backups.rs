@@ -15,6 +15,7 @@ mod metadata;
 mod metrics;
 pub mod options;
 mod place;
+pub(crate) mod restore_log;
 pub(crate) mod schedule;
 mod writing;
 

@@ -33,6 +33,7 @@ use std::sync::Arc;
 use journey_node::supervisor::Supervisor;
 
 use backups::Backups;
+use backups::restore_log::RestoreLogWriter;
 use backups::schedule::BackupSchedule;
 use checkpointing::{CheckpointingActivity, Checkpoints};
 use connectors::{Connector, ConnectorJob};
@@ -79,6 +80,9 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(usage::UsageCount::new(node()));
     if let Some(schedule) = BackupSchedule::of(&shared.backups) {
         jobs.spawn(schedule);
+    }
+    if let Some(writer) = RestoreLogWriter::of(node(), &shared.backups) {
+        jobs.spawn(writer);
     }
     for connector in &shared.connectors {
         jobs.spawn(ConnectorJob::new(node(), connector));

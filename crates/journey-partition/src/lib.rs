@@ -55,10 +55,11 @@ pub use journal::{ConfirmationDone, Journal, ProposalDone, ProposeResult};
 pub use journey_customer::{DeliverySettings, RetryBudget};
 pub use reader::{CommittedControl, CommittedReader, CustomerPages, Loaded};
 pub use replica::{
-    ApplyVerdict, CheckpointProgress, Checkpointer, CustomerScan, Damage, ErasableEvent,
-    ErasedCustomer, Erasures, MemoryPressure, Remembered, Replica, ReplicaOptions, ReplicaStats,
-    ScannedCustomer, Scrub, SharedReplica, Shredding, SnapshotAssembler, SnapshotCheck,
-    SnapshotChunk, SnapshotEnd, SnapshotPlace, SnapshotReceiver, SnapshotRecord, SnapshotRecords,
-    SnapshotSender, SnapshotStart, TimerPage, Usage, Usages, partition_tree, remove_partition,
+    ApplyVerdict, CheckpointProgress, Checkpointer, ConsentChanges, CustomerScan, Damage,
+    ErasableEvent, ErasedCustomer, Erasures, MemoryPressure, Remembered, Replica, ReplicaOptions,
+    ReplicaStats, ScannedCustomer, Scrub, SharedReplica, Shredding, SnapshotAssembler,
+    SnapshotCheck, SnapshotChunk, SnapshotEnd, SnapshotPlace, SnapshotReceiver, SnapshotRecord,
+    SnapshotRecords, SnapshotSender, SnapshotStart, TimerPage, Usage, Usages, partition_tree,
+    remove_partition,
 };
 pub use solo::{AnsweredEffects, FactObserver, IsOver, SoloOptions, SoloPartition};

@@ -131,3 +131,7 @@ pub const SENDERS_WAITING_MAX: usize = 16_384;
 /// sender has passed. A backup marks all partitions at once, so the wait is short. After it, the
 /// receiving partition journals the mark itself.
 pub const MARK_AWAITED_FOR: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Customers with changed consent that a replica remembers between two polls of the restore log,
+/// which are seconds apart. Above the limit, the restore log scans the partition instead.
+pub const CONSENT_CHANGES_MAX: usize = 4_096;

@@ -21,6 +21,7 @@ mod apply;
 mod archiving;
 mod cache;
 mod checkpoint;
+mod consent_changes;
 mod counts;
 mod damage;
 mod erasures;
@@ -58,6 +59,7 @@ pub use self::cache::MemoryPressure;
 use self::cache::ReplicaCache;
 use self::checkpoint::Pass;
 pub use self::checkpoint::{CheckpointProgress, Checkpointer};
+pub use self::consent_changes::ConsentChanges;
 use self::counts::Counts;
 pub use self::damage::{Damage, Scrub};
 pub use self::erasures::{ErasableEvent, ErasedCustomer, Erasures};
@@ -138,6 +140,7 @@ pub struct Replica {
     streams: Streams,
     unused_versions: UnusedVersions,
     usage: UsageLook,
+    consent_changes: ConsentChanges,
     archive: Option<Arc<dyn ArchiveSink>>,
     /// Held by the one checkpointer that writes.
     writer: Arc<Mutex<()>>,
@@ -196,6 +199,7 @@ impl Replica {
             streams: Streams::default(),
             unused_versions: UnusedVersions::default(),
             usage: UsageLook::default(),
+            consent_changes: ConsentChanges::default(),
             archive: None,
             writer: Arc::default(),
             n_superseded: 0,

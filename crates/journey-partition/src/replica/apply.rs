@@ -300,6 +300,7 @@ impl Replica {
             self.unused_versions.look_anew_for(holdings.versions());
         }
         self.note_incident(&event.body);
+        self.consent_changes.note(customer, &event.body);
         let format = self.control.stored_format;
         self.counts.count(lsn, customer, event, format);
     }

@@ -6,7 +6,7 @@ use journey_types::{CustomerKey, Slot};
 
 use super::PartitionHandle;
 use crate::error::PartitionError;
-use crate::replica::CustomerScan;
+use crate::replica::{ConsentChanges, CustomerScan};
 
 /// How far the visits of all customers have come.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -30,6 +30,12 @@ impl PartitionHandle {
     /// When the replica is stopped or rows cannot be read.
     pub fn keys_in(&self, slot: Slot) -> Result<Vec<CustomerKey>, PartitionError> {
         CustomerScan::keys_in(&self.shared.options.replica, slot)
+    }
+
+    /// Returns the consent changes that were applied since the previous call.
+    #[must_use]
+    pub fn take_consent_changes(&self) -> ConsentChanges {
+        self.shared.options.replica.lock().take_consent_changes()
     }
 
     /// How far the sweep has come.

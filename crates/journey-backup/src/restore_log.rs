@@ -1,0 +1,141 @@
+//! The restore log: the opt-outs and token revocations that a restore must not undo.
+//!
+//! The log is a directory beside the backups, with one encrypted file for each partition and one
+//! for the tokens. Each write replaces a whole file. Erasures need no entries, because they change
+//! the backups themselves.
+
+use journey_storage::EncryptionKey;
+use journey_types::PartitionId;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::writer::partition_file;
+use crate::{BackupError, BackupKey, BackupName, Store};
+
+const TOKENS: &str = "tokens";
+
+/// The log of one partition.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PartitionLog {
+    /// The file has all opt-outs that were acknowledged before this time, in Unix milliseconds.
+    pub opt_outs_up_to_ms: i64,
+    /// The backups reflect all erasures that were acknowledged before this time.
+    pub erasures_up_to_ms: i64,
+    /// The opt-outs that the oldest backup may lack.
+    pub opt_outs: Vec<OptOut>,
+}
+
+/// An explicit opt-out that is in effect.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OptOut {
+    /// The customer's workspace.
+    pub workspace: String,
+    /// The customer's ID.
+    pub customer: String,
+    /// `None` means every purpose except `service`.
+    pub purpose: Option<String>,
+    /// `None` means every channel.
+    pub channel: Option<String>,
+    /// The time of the customer's answer, in Unix milliseconds.
+    pub answered_at_ms: i64,
+    /// The cluster had recorded the opt-out by this time, so later backups contain it.
+    pub recorded_by_ms: i64,
+}
+
+/// The API tokens that were valid at one time. All other tokens from before that time are revoked.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TokenLog {
+    /// The time, in Unix milliseconds.
+    pub up_to_ms: i64,
+    /// The IDs of the tokens.
+    pub valid: Vec<String>,
+}
+
+/// Reads and writes the restore log of one cluster.
+#[derive(Debug, Clone)]
+pub struct RestoreLog {
+    store: Store,
+    key: BackupKey,
+    /// It has no manifest, so no release lists it as a backup.
+    directory: BackupName,
+}
+
+impl RestoreLog {
+    /// Opens the log of a cluster. Nothing is read yet.
+    #[must_use]
+    pub fn new(store: Store, key: BackupKey, cluster_id: u64) -> Self {
+        Self {
+            store,
+            key,
+            directory: BackupName::of_restore_log(cluster_id),
+        }
+    }
+
+    /// Replaces the file of a partition.
+    ///
+    /// # Errors
+    /// When the location cannot be written.
+    pub async fn write_partition(
+        &self,
+        partition: PartitionId,
+        log: &PartitionLog,
+    ) -> Result<(), BackupError> {
+        let file = partition_file(partition);
+        let bytes = self.encrypt(&file, log);
+        self.store.publish(&self.directory, &file, bytes).await
+    }
+
+    /// Replaces the file of the tokens.
+    ///
+    /// # Errors
+    /// When the location cannot be written.
+    pub async fn write_tokens(&self, log: &TokenLog) -> Result<(), BackupError> {
+        let bytes = self.encrypt(TOKENS, log);
+        self.store.publish(&self.directory, TOKENS, bytes).await
+    }
+
+    /// Reads the file of a partition, if there is one.
+    ///
+    /// # Errors
+    /// When the file is unreadable, damaged or encrypted with another key.
+    pub async fn partition(
+        &self,
+        partition: PartitionId,
+    ) -> Result<Option<PartitionLog>, BackupError> {
+        self.read(&partition_file(partition)).await
+    }
+
+    /// Reads the file of the tokens, if there is one.
+    ///
+    /// # Errors
+    /// As [`Self::partition`].
+    pub async fn tokens(&self) -> Result<Option<TokenLog>, BackupError> {
+        self.read(TOKENS).await
+    }
+
+    fn encrypt(&self, file: &str, value: &impl Serialize) -> Vec<u8> {
+        let key = EncryptionKey::new(*self.key.secret());
+        let json = serde_json::to_vec(value).expect("texts and numbers can be serialized");
+        key.encrypt(&self.path(file), &json)
+    }
+
+    /// The encryption authenticates the path, so that one file cannot stand in for another.
+    fn path(&self, file: &str) -> Vec<u8> {
+        format!("{}/{file}", self.directory).into_bytes()
+    }
+
+    async fn read<T: DeserializeOwned>(&self, file: &str) -> Result<Option<T>, BackupError> {
+        let Some(encrypted) = self.store.read_small(&self.directory, file).await? else {
+            return Ok(None);
+        };
+        let damaged = |reason: String| BackupError::Damaged {
+            name: self.directory.to_string(),
+            file: file.to_owned(),
+            reason,
+        };
+        let bytes = EncryptionKey::new(*self.key.secret()).decrypt(&self.path(file), encrypted);
+        let bytes = bytes.ok_or_else(|| damaged("cannot be decrypted".to_owned()))?;
+        let parsed = serde_json::from_slice(&bytes).map(Some);
+        parsed.map_err(|error| damaged(format!("cannot be parsed: {error}")))
+    }
+}
