@@ -79,7 +79,7 @@ pub use rate::Rate;
 pub use size::{parse_size, size_text};
 pub use slot::{ClusterKey, Fingerprint, N_SLOTS, Slot, customer_hash, slot_of};
 pub use stored_format::StoredFormat;
-pub use time::{TimeSpan, Timestamp};
+pub use time::{InvalidSpan, TimeSpan, Timestamp};
 pub use value::{Value, json_of_map};
 pub use varint::{VarintError, push_varint, take_canonical_varint, take_varint, unzigzag, zigzag};
 pub use verb::Verb;

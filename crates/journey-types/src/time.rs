@@ -104,6 +104,25 @@ impl fmt::Display for Timestamp {
     }
 }
 
+/// A text that is not a duration.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{problem}; {}", Self::FORMS)]
+pub struct InvalidSpan {
+    /// What is wrong with the text.
+    pub problem: String,
+}
+
+impl InvalidSpan {
+    /// Describes the valid forms.
+    pub const FORMS: &str = "a duration is a number and a unit: ms, s, m, h, d or w, such as `45s`, `30m`, `1.5h`, `2d`, `1w`";
+}
+
+impl From<InvalidSpan> for String {
+    fn from(error: InvalidSpan) -> Self {
+        error.to_string()
+    }
+}
+
 /// A signed span of time in milliseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct TimeSpan(i64);
@@ -165,13 +184,15 @@ impl TimeSpan {
     /// part.
     ///
     /// # Errors
-    /// A text for people that says what is wrong and what would be right.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    /// When the text has another form, or the duration overflows.
+    pub fn parse(text: &str) -> Result<Self, InvalidSpan> {
         let unit_at = text
             .find(|c: char| !c.is_ascii_digit() && c != '.')
             .unwrap_or(text.len());
         let (number, unit) = text.split_at(unit_at);
-        let forms = "a duration is a number and a unit: ms, s, m, h, d or w, such as `45s`, `30m`, `1.5h`, `2d`, `1w`";
+        let invalid = |problem: &str| InvalidSpan {
+            problem: format!("`{text}` {problem}"),
+        };
         let unit_ms: i128 = match unit {
             "ms" => 1,
             "s" => 1_000,
@@ -179,13 +200,8 @@ impl TimeSpan {
             "h" => 3_600_000,
             "d" => 86_400_000,
             "w" => 604_800_000,
-            "" => return Err(format!("`{text}` has no unit; {forms}")),
-            _ => {
-                return Err(format!(
-                    "`{text}` has the unknown unit `{}`; {forms}",
-                    unit.trim()
-                ));
-            }
+            "" => return Err(invalid("has no unit")),
+            _ => return Err(invalid(&format!("has the unknown unit `{}`", unit.trim()))),
         };
         let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
         let digits_max = 12;
@@ -195,14 +211,14 @@ impl TimeSpan {
                 && digits.bytes().all(|byte| byte.is_ascii_digit())
         };
         if !is_number(whole) || !is_number(fraction) {
-            return Err(format!("`{text}` does not start with a number; {forms}"));
+            return Err(invalid("does not start with a number"));
         }
         let parse = |digits: &str| digits.parse::<i128>().expect("at most 12 digits fit");
         let scale = 10_i128.pow(u32::try_from(fraction.len()).expect("at most 12 digits"));
         let ms = (parse(whole) * scale + parse(fraction)) * unit_ms / scale;
         i64::try_from(ms)
             .map(Self)
-            .map_err(|_| format!("`{text}` is too long; {forms}"))
+            .map_err(|_| invalid("is too long"))
     }
 }
 

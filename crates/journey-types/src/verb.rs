@@ -71,7 +71,7 @@ impl Verb {
     /// What to write instead.
     pub fn parse_reschedule(text: &str) -> Result<Self, String> {
         if let Some(later) = text.strip_prefix('+') {
-            return TimeSpan::parse(later).map(Self::WaitLonger);
+            return Ok(Self::WaitLonger(TimeSpan::parse(later)?));
         }
         if let Some(earlier) = text.strip_prefix('-') {
             let by = TimeSpan::parse(earlier)?;

@@ -144,7 +144,7 @@ impl<'a> Fields<'a> {
         match journey_types::TimeSpan::parse(&text) {
             Ok(span) => Duration::from_millis(u64::try_from(span.ms()).unwrap_or(0)),
             Err(reason) => {
-                self.problem(key, &reason);
+                self.problem(key, &reason.to_string());
                 Duration::ZERO
             }
         }

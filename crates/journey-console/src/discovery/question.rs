@@ -43,7 +43,8 @@ impl Question {
     pub(super) fn span(&self, name: &str) -> Result<Option<TimeSpan>, Fault> {
         let text = self.values.get(name).filter(|it| *it != "all");
         let span = text.map(|it| TimeSpan::parse(it));
-        span.transpose().map_err(Fault::unusable)
+        span.transpose()
+            .map_err(|error| Fault::unusable(error.to_string()))
     }
 
     pub(super) fn workspace(&self) -> &str {

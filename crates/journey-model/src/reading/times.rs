@@ -1,7 +1,7 @@
 //! Durations, times of day, weekdays, zones and windows.
 
-use journey_types::TimeSpan;
 use journey_types::limits::DELAY_MAX;
+use journey_types::{InvalidSpan, TimeSpan};
 
 use super::Reader;
 use crate::calendar::{DailyTime, WeekdaySet, Window, ZoneChoice, is_zone, nearest_zone};
@@ -70,13 +70,9 @@ impl Reader<'_, '_> {
                 self.problems.error_only(node.span.clone(), message);
                 None
             }
-            Err(message) => {
-                let (message, suggestion) = match message.split_once("; ") {
-                    Some((what, forms)) => (what.to_owned(), Some(forms.to_owned())),
-                    None => (message, None),
-                };
-                self.problems
-                    .error_with(node.span.clone(), message, suggestion);
+            Err(InvalidSpan { problem }) => {
+                let forms = Some(InvalidSpan::FORMS.to_owned());
+                self.problems.error_with(node.span.clone(), problem, forms);
                 None
             }
         }

@@ -30,7 +30,7 @@ fn a_bad_duration_says_what_would_be_right() {
         "1d2h",
         "99999999999999d",
     ] {
-        let message = TimeSpan::parse(text).unwrap_err();
+        let message = TimeSpan::parse(text).unwrap_err().to_string();
         assert!(
             message.contains("a duration is a number and a unit"),
             "{text}: {message}"

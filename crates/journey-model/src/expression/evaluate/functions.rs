@@ -258,7 +258,7 @@ fn to_span<'a>(receiver: &Operand<'a>) -> Outcome<'a> {
         }
         Some(text) => TimeSpan::parse(text)
             .map(|span| Operand::Span(span.ms()))
-            .map_err(fault),
+            .map_err(|error| fault(error.to_string())),
         None => Err(no_such("span", receiver)),
     }
 }

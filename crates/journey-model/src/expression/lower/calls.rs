@@ -186,7 +186,7 @@ impl Lowering<'_> {
         if let Some(text) = arguments.first().and_then(node_text) {
             return match TimeSpan::parse(text) {
                 Ok(span) => Some(Node::Span(span.ms())),
-                Err(reason) => self.refuse(range, reason),
+                Err(error) => self.refuse(range, error.to_string()),
             };
         }
         Some(Node::Call {
