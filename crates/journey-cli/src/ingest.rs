@@ -119,7 +119,7 @@ pub(crate) async fn run(
     loop {
         tokio::select! {
             bad = bad_lines.recv(), if is_sending => match bad {
-                Some(bad) => totals.reject(bad.code(), &bad_line_text(&bad)),
+                Some(bad) => totals.reject(bad.problem.reason, &bad_line_text(&bad)),
                 None => is_sending = false,
             },
             answer = answers.next() => {
@@ -131,7 +131,7 @@ pub(crate) async fn run(
         }
     }
     while let Some(bad) = bad_lines.recv().await {
-        totals.reject(bad.code(), &bad_line_text(&bad));
+        totals.reject(bad.problem.reason, &bad_line_text(&bad));
     }
     sending.await.context("the sender of the events failed")?;
     reader.await.context("the reader of the files failed")??;

@@ -12,7 +12,7 @@ use journey_dry_run::{
     Compiled, DryRunError, Notice, RecordedEvents, Recording, SimulationOptions, compile, never,
     play,
 };
-use journey_event_files::{BadLine, ensure_readable};
+use journey_event_files::ensure_readable;
 use journey_types::Timestamp;
 
 use crate::arguments::SimulateArguments;
@@ -43,7 +43,8 @@ pub(crate) async fn run(
     };
     let mut n_faults = 0;
     let mut notice = |notice| match notice {
-        Notice::BadLine(bad) => tell_fault(&bad, &mut n_faults),
+        Notice::BadLine(bad) => tell_fault(&bad_line_text(&bad), &mut n_faults),
+        Notice::Rejected(text) => tell_fault(&text, &mut n_faults),
         Notice::File(one) => tell_remarks(&[one]),
     };
     let events = if let Some(since) = arguments.archive {
@@ -101,10 +102,10 @@ async fn draft_and_baseline(
     }
 }
 
-fn tell_fault(bad: &BadLine, n_faults: &mut u64) {
+fn tell_fault(text: &str, n_faults: &mut u64) {
     *n_faults += 1;
     if *n_faults <= FAULTS_PRINTED_MAX {
-        remark(format_args!("journeyctl: {}", bad_line_text(bad)));
+        remark(format_args!("journeyctl: {text}"));
     } else if *n_faults == FAULTS_PRINTED_MAX + 1 {
         remark(format_args!(
             "journeyctl: further errors are counted, not printed"

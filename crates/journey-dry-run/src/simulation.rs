@@ -11,7 +11,6 @@ mod report;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::Arc;
 
 use journey_event_files::{BadLine, InputFile, LineFormat, Remark};
 use journey_model::StepKind;
@@ -66,8 +65,10 @@ impl fmt::Debug for SimulationOptions {
 /// What there is to tell of the events while they are read and played.
 #[derive(Debug, Clone)]
 pub enum Notice {
-    /// A line that is no event, or whose event is refused. There may be many.
+    /// A line that is no event. There may be many.
     BadLine(BadLine),
+    /// The file, the line and the reason of a rejected event. There may be many.
+    Rejected(String),
     /// How a file was read.
     File(Remark),
 }
@@ -128,12 +129,8 @@ pub fn play(
                 baseline.play(placed.event.clone(), placed.mode)?;
             }
             if let Some(reason) = draft.play(placed.event, placed.mode)? {
-                notice(Notice::BadLine(BadLine {
-                    file: Arc::clone(&names[placed.file_idx]),
-                    line: placed.line,
-                    reason,
-                    needs_map: false,
-                }));
+                let (file, line) = (&names[placed.file_idx], placed.line);
+                notice(Notice::Rejected(format!("{file}:{line}: {reason}")));
             }
             n_played += 1;
         }

@@ -22,26 +22,21 @@ pub struct BadLine {
     pub file: Arc<str>,
     /// From 1.
     pub line: u64,
-    /// A stable word, a colon, and words for people.
-    pub reason: String,
+    /// What is wrong with the line.
+    pub problem: LineProblem,
     /// Whether it looks like delimited text, which is read by a map, and there is none.
     pub needs_map: bool,
-}
-
-impl BadLine {
-    /// The stable word to count by.
-    #[must_use]
-    pub fn code(&self) -> &str {
-        self.reason.split(':').next().unwrap_or("unreadable")
-    }
 }
 
 impl fmt::Display for BadLine {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self {
-            file, line, reason, ..
+            file,
+            line,
+            problem,
+            ..
         } = self;
-        write!(formatter, "{file}:{line}: {reason}")
+        write!(formatter, "{file}:{line}: {problem}")
     }
 }
 
@@ -67,10 +62,10 @@ pub fn read_events<E: From<ReadError>>(
     };
     let mut texts = Texts::new(window, mapped());
     let mut json = JsonEventReader::new(format.defaults.clone());
-    let bad = |line, problem: LineProblem, needs_map| BadLine {
+    let bad = |line, problem, needs_map| BadLine {
         file: Arc::clone(file.name()),
         line,
-        reason: problem.to_string(),
+        problem,
         needs_map,
     };
     texts.read(|(line, text), rows| match (text, rows) {

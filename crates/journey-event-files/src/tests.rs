@@ -68,7 +68,7 @@ impl Written {
                 Err(bad) => {
                     assert_eq!((&bad.file, bad.line), (self.input.name(), line));
                     let hint = if bad.needs_map { "; needs a map" } else { "" };
-                    format!("{line}: {}{hint}", bad.reason)
+                    format!("{line}: {}{hint}", bad.problem)
                 }
             });
             Ok(())
@@ -317,7 +317,7 @@ fn columns_become_an_event_of_the_workspace() {
     read_events::<ReadError>(&file.input, &format, |_, event| {
         match event {
             Ok(event) => events.push(event),
-            Err(bad) => faults.push((bad.line, bad.reason)),
+            Err(bad) => faults.push((bad.line, bad.problem.to_string())),
         }
         Ok(())
     })

@@ -114,14 +114,15 @@ fn event_customer(
 }
 
 fn refusal(refused: &EventRefused) -> EventFault {
-    use EventRefused as Refused;
-    let code = match refused {
-        Refused::InFuture { .. } => "occurred_in_future",
-        Refused::Unset => "occurred_unset",
-        Refused::BeforeEpoch => "occurred_before_1970",
-        Refused::PropertiesTooLarge { .. } => "properties_too_large",
-        Refused::PropertiesTooDeep => "properties_too_deep",
-        Refused::FieldTooLong { .. } => "field_too_long",
+    // The API has one code for both fields.
+    let is_long_field = matches!(
+        refused,
+        EventRefused::ChannelTooLong { .. } | EventRefused::DeviceTooLong { .. }
+    );
+    let code = if is_long_field {
+        "field_too_long"
+    } else {
+        refused.code()
     };
     EventFault {
         code,

@@ -158,7 +158,7 @@ async fn record(
         .events
         .into_iter()
         .filter_map(|event| match event {
-            Err(problem) => Some(problem),
+            Err(problem) => Some(problem.to_string()),
             Ok(event) => {
                 let (code, message) = checked(event_to_wire(&event), now, &catalog).err()?;
                 Some(format!("{code}: {message}"))

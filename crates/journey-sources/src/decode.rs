@@ -10,31 +10,7 @@ use crate::limits::{EVENTS_PER_RECORD_MAX, RECORD_SIZE_BYTES_MAX};
 use crate::reader::{Content, Record};
 use crate::sink::NumberedEvent;
 
-/// Fields of the known forms: the only words of a problem that are sure to say nothing of anybody.
-const FIELDS: [&str; 19] = [
-    "anonymousId",
-    "anonymous_id",
-    "channel",
-    "customer_id",
-    "data",
-    "device",
-    "event",
-    "id",
-    "messageId",
-    "name",
-    "occurred_at",
-    "properties",
-    "source",
-    "subject",
-    "time",
-    "timestamp",
-    "type",
-    "userId",
-    "workspace",
-];
-
-/// An event, or a stable word, a colon and why it is none.
-type Read = Result<CustomerEvent, String>;
+type Read = Result<CustomerEvent, LineProblem>;
 
 /// One event of a record, or what stands in its place.
 #[derive(Debug, Clone)]
@@ -43,7 +19,7 @@ pub(crate) struct Item {
     pub(crate) position: Position,
     /// That of its record.
     pub(crate) place: String,
-    pub(crate) event: Result<NumberedEvent, String>,
+    pub(crate) event: Result<NumberedEvent, LineProblem>,
 }
 
 /// At least one item for each record, in order, unless its envelope marks a deletion.
@@ -81,31 +57,19 @@ pub(crate) fn decode(format: &LineFormat, records: Vec<Record>, now: Timestamp) 
     items
 }
 
-/// What may be kept of a problem for ever: its stable word, and the field that it begins with.
-pub(crate) fn reason_of(problem: &str) -> String {
-    let (word, message) = problem.split_once(": ").unwrap_or((problem, ""));
-    let quoted = message.split('`').nth(1);
-    let leading = message.split([':', ' ']).next();
-    let mut named = leading.into_iter().chain(quoted);
-    match named.find(|name| FIELDS.contains(name)) {
-        Some(field) => format!("{word}: {field}"),
-        None => word.to_owned(),
-    }
-}
-
 /// The problem of a record that is not read for its size.
-pub(crate) fn too_large(size_bytes: usize) -> String {
-    format!("record_too_large: it has {size_bytes} bytes, at most {RECORD_SIZE_BYTES_MAX} are read")
+pub(crate) fn too_large(size_bytes: usize) -> LineProblem {
+    let message = format!("it has {size_bytes} bytes, at most {RECORD_SIZE_BYTES_MAX} are read");
+    LineProblem::new("record_too_large", message)
 }
 
 fn fit(format: &LineFormat, event: CustomerEvent, now: Timestamp) -> Read {
     let (own, named) = (&format.defaults().workspace, &event.customer.workspace);
     if own != named {
-        return Err(format!(
-            "other_workspace: the event is of `{named}`, and this source is for `{own}`"
-        ));
+        let message = format!("the event is of `{named}`, and this source is for `{own}`");
+        return Err(LineProblem::new("other_workspace", message));
     }
-    event.validate(now).map_err(|refused| refused.to_string())?;
+    event.validate(now)?;
     Ok(event)
 }
 
@@ -131,11 +95,15 @@ fn events_of(
         None => as_file(format, value, id),
     };
     match read.len() {
-        0 => vec![Err("no_event: the record holds no event".to_owned())],
-        1..=EVENTS_PER_RECORD_MAX => read,
-        _ => vec![Err(format!(
-            "too_many_events: a record holds {EVENTS_PER_RECORD_MAX} events at most"
+        0 => vec![Err(LineProblem::new(
+            "no_event",
+            "the record holds no event",
         ))],
+        1..=EVENTS_PER_RECORD_MAX => read,
+        _ => {
+            let message = format!("a record holds {EVENTS_PER_RECORD_MAX} events at most");
+            vec![Err(LineProblem::new("too_many_events", message))]
+        }
     }
 }
 
@@ -145,20 +113,19 @@ fn json(format: &LineFormat, text: &str, id: &str, at: Timestamp) -> Option<Vec<
         return None;
     }
     let mut reader = JsonEventReader::new(format.defaults().clone());
-    let in_words = |read: Result<CustomerEvent, LineProblem>| read.map_err(|it| it.to_string());
     let problem = match reader.read_record(text, id, at) {
-        Ok(events) => return Some(events.into_iter().map(in_words).collect()),
+        Ok(events) => return Some(events),
         Err(problem) => problem,
     };
     let mut read = Vec::new();
     let lines = text.lines().filter(|line| !line.trim().is_empty());
     for (line_idx, line) in lines.take(EVENTS_PER_RECORD_MAX + 1).enumerate() {
         match reader.read_record(line, &format!("{id}.{line_idx}"), at) {
-            Ok(events) => read.extend(events.into_iter().map(in_words)),
+            Ok(events) => read.extend(events),
             // A row of a table may begin with a bracket too.
             Err(_) if line_idx == 0 && format.map().is_some() => return None,
-            Err(_) if line_idx == 0 => return Some(vec![in_words(Err(problem))]),
-            Err(problem) => read.push(in_words(Err(problem))),
+            Err(_) if line_idx == 0 => return Some(vec![Err(problem)]),
+            Err(problem) => read.push(Err(problem)),
         }
     }
     Some(read)
@@ -171,7 +138,7 @@ fn as_file(format: &LineFormat, value: Bytes, id: &str) -> Vec<Read> {
     let mut read = Vec::new();
     let file = InputFile::in_memory("the record", value);
     let whole = read_events::<Option<ReadError>>(&file, format, |_, event| {
-        let mut event = event.map_err(|bad| bad.reason);
+        let mut event = event.map_err(|bad| bad.problem);
         if numbers_rows
             && let Ok(event) = &mut event
             && let Ok(own) = EventId::new(format!("{id}#{}", read.len()))
@@ -185,7 +152,7 @@ fn as_file(format: &LineFormat, value: Bytes, id: &str) -> Vec<Read> {
         Ok(())
     });
     if let Err(Some(error)) = whole {
-        read.push(Err(format!("unreadable: {}", with_sources(&error))));
+        read.push(Err(LineProblem::new("unreadable", with_sources(&error))));
     }
     read
 }

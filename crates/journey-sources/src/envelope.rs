@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use journey_model::LineProblem;
 use journey_types::{Value, json_of_map, read_json};
 
 /// Size of Confluent's prefix: a zero byte and a schema ID.
@@ -45,8 +46,8 @@ impl CloudEventHeaders {
 }
 
 /// Returns the content of a record without its envelopes, or `None` for a record that is meant to
-/// have no event. An error is a reason code, a colon and the cause.
-pub(crate) fn open(value: Bytes, headers: CloudEventHeaders) -> Result<Option<Bytes>, String> {
+/// have no event.
+pub(crate) fn open(value: Bytes, headers: CloudEventHeaders) -> Result<Option<Bytes>, LineProblem> {
     let mut value = without_schema_id(value)?;
     if let Some(envelope) = json_envelope(&value) {
         value = match content_of(envelope)? {
@@ -68,15 +69,16 @@ pub(crate) fn open(value: Bytes, headers: CloudEventHeaders) -> Result<Option<By
         let data = str::from_utf8(&value)
             .ok()
             .and_then(|it| read_json(it).ok());
-        let problem = "not_json: `data` of the CloudEvent is not JSON; send a JSON object";
-        event.insert("data".to_owned(), data.ok_or(problem)?);
+        let message = "`data` of the CloudEvent is not JSON; send a JSON object";
+        let problem = || LineProblem::new("not_json", message).in_field("data");
+        event.insert("data".to_owned(), data.ok_or_else(problem)?);
     }
     Ok(Some(json_of_map(&event).into()))
 }
 
 /// Schema IDs stay far below 2^24, so the second byte is zero too. That distinguishes the prefix
 /// from UTF-16 text.
-fn without_schema_id(value: Bytes) -> Result<Bytes, String> {
+fn without_schema_id(value: Bytes) -> Result<Bytes, LineProblem> {
     let Some((&[0, 0, high, middle, low], content)) =
         value.split_first_chunk::<CONFLUENT_PREFIX_SIZE_BYTES>()
     else {
@@ -87,10 +89,11 @@ fn without_schema_id(value: Bytes) -> Result<Bytes, String> {
         return Ok(value.slice(CONFLUENT_PREFIX_SIZE_BYTES..));
     }
     let id = u32::from_be_bytes([0, high, middle, low]);
-    Err(format!(
-        "avro_or_protobuf: the record with schema ID {id} is not JSON, and Avro and Protobuf are \
+    let message = format!(
+        "the record with schema ID {id} is not JSON, and Avro and Protobuf are \
          not supported; use the JSON Schema serializer"
-    ))
+    );
+    Err(LineProblem::new("avro_or_protobuf", message))
 }
 
 /// Returns the record as JSON if it is an envelope. Most other records are not parsed here.
@@ -116,7 +119,7 @@ fn change_operation(json: &Value) -> Option<&str> {
 }
 
 /// `Null` means that there is no event.
-fn content_of(mut json: Value) -> Result<Value, String> {
+fn content_of(mut json: Value) -> Result<Value, LineProblem> {
     if is_connect_record(&json) {
         json = json.field("payload").cloned().unwrap_or_default();
     }
@@ -125,7 +128,9 @@ fn content_of(mut json: Value) -> Result<Value, String> {
         // An insert, or a row of the initial snapshot.
         Some("c" | "r") => {
             let row = json.field("after").filter(|it| **it != Value::Null);
-            let row = row.ok_or("no_event: the Debezium change event has no `after`")?;
+            let row = row.ok_or_else(|| {
+                LineProblem::new("no_event", "the Debezium change event has no `after`")
+            })?;
             let mut columns = EVENT_COLUMNS.iter().filter_map(|name| row.field(name));
             Ok(columns
                 .find(|it| **it != Value::Null)
@@ -134,11 +139,11 @@ fn content_of(mut json: Value) -> Result<Value, String> {
         }
         // Deletes and truncations are the cleanup of an outbox table.
         Some("d" | "t") => Ok(Value::Null),
-        Some(_) => Err(
-            "not_an_insert: only inserted rows are read from Debezium change events; insert a \
-             new row for each event"
-                .to_owned(),
-        ),
+        Some(_) => Err(LineProblem::new(
+            "not_an_insert",
+            "only inserted rows are read from Debezium change events; insert a \
+             new row for each event",
+        )),
     }
 }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use journey_model::LineProblem;
 use journey_types::{CustomerEvent, Timestamp};
 
 use crate::connect::connect;
@@ -17,7 +18,7 @@ pub struct Inspected {
     /// As it lies there; of a directory, the path of the file and the line.
     pub content: Bytes,
     /// Each event, or why it is none.
-    pub events: Vec<Result<CustomerEvent, String>>,
+    pub events: Vec<Result<CustomerEvent, LineProblem>>,
 }
 
 /// Reads the record at a place.

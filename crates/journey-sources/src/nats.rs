@@ -13,6 +13,7 @@ use async_nats::{ConnectOptions, HeaderMap, jetstream};
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::StreamExt as _;
+use journey_model::LineProblem;
 use journey_types::{Position, Timestamp};
 use percent_encoding::percent_decode_str;
 
@@ -312,7 +313,7 @@ impl From<StreamMessage> for Message {
 /// Reports messages that were deleted from the middle of the stream as one rejected record. The
 /// source does not wait, because per-subject limits cause such gaps routinely.
 fn gap_record(bookmark: &Bookmark, gap: Range<u64>) -> Record {
-    let problem = "messages_gone: they were deleted from the stream before they were read";
+    let message = "they were deleted from the stream before they were read";
     Record {
         source_partition: 0,
         position: bookmark.position_of(gap.start, 0),
@@ -320,7 +321,7 @@ fn gap_record(bookmark: &Bookmark, gap: Range<u64>) -> Record {
             last if last > gap.start => format!("{}-{last}", gap.start),
             only => only.to_string(),
         },
-        content: Content::Read(Box::new(Err(problem.to_owned()))),
+        content: Content::Read(Box::new(Err(LineProblem::new("messages_gone", message)))),
     }
 }
 

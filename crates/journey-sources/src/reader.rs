@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use journey_model::LineProblem;
 use journey_types::{CustomerEvent, Position, Timestamp};
 
 use crate::bookmark::Bookmark;
@@ -116,7 +117,7 @@ pub(crate) enum Content {
         at: Option<Timestamp>,
     },
     /// An event, or a stable word, a colon and why it is none.
-    Read(Box<Result<CustomerEvent, String>>),
+    Read(Box<Result<CustomerEvent, LineProblem>>),
 }
 
 /// A step of a reader, which does not take for ever.

@@ -35,11 +35,9 @@ pub struct CustomerEvent {
 
 /// Why an event is refused at the door; the reason goes back to its producer.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{}: {}", self.code(), self.message())]
 pub enum EventRefused {
     /// It claims to have occurred too far ahead.
-    #[error(
-        "occurred_in_future: occurred_at {occurred_at} is more than 24 h ahead of its arrival at {received_at}; check the producer's clock, and that milliseconds are not sent as seconds"
-    )]
     InFuture {
         /// The claim.
         occurred_at: Timestamp,
@@ -48,39 +46,82 @@ pub enum EventRefused {
     },
     /// Its time was never set: a forgotten field of most languages reads as the first instant of
     /// 1970.
-    #[error(
-        "occurred_unset: occurred_at is exactly 1970-01-01T00:00:00Z, the value of an unset \
-         timestamp; set the time of the event"
-    )]
     Unset,
     /// It claims to have occurred before 1970.
-    #[error(
-        "occurred_before_1970: occurred_at is before 1970-01-01T00:00:00Z; check its unit \
-         (milliseconds, not seconds or days)"
-    )]
     BeforeEpoch,
     /// Its properties are too large.
-    #[error(
-        "properties_too_large: properties take {size_bytes} bytes, at most \
-         {PROPERTIES_SIZE_BYTES_MAX} are allowed; send a reference instead of the data"
-    )]
     PropertiesTooLarge {
         /// Their size.
         size_bytes: usize,
     },
     /// Its properties nest too deeply.
-    #[error("properties_too_deep: properties nest deeper than {VALUE_DEPTH_MAX} levels")]
     PropertiesTooDeep,
-    /// A text field is too long.
-    #[error(
-        "{field}_too_long: {field} has {size_bytes} bytes, at most {ID_SIZE_BYTES_MAX} are allowed"
-    )]
-    FieldTooLong {
-        /// Which field.
-        field: &'static str,
+    /// The name of its channel is too long.
+    ChannelTooLong {
         /// Its size.
         size_bytes: usize,
     },
+    /// The name of its device is too long.
+    DeviceTooLong {
+        /// Its size.
+        size_bytes: usize,
+    },
+}
+
+impl EventRefused {
+    /// The stable reason code.
+    #[must_use]
+    pub const fn code(&self) -> &'static str {
+        match self {
+            Self::InFuture { .. } => "occurred_in_future",
+            Self::Unset => "occurred_unset",
+            Self::BeforeEpoch => "occurred_before_1970",
+            Self::PropertiesTooLarge { .. } => "properties_too_large",
+            Self::PropertiesTooDeep => "properties_too_deep",
+            Self::ChannelTooLong { .. } => "channel_too_long",
+            Self::DeviceTooLong { .. } => "device_too_long",
+        }
+    }
+
+    /// The field that is invalid.
+    #[must_use]
+    pub const fn field(&self) -> &'static str {
+        match self {
+            Self::InFuture { .. } | Self::Unset | Self::BeforeEpoch => "occurred_at",
+            Self::PropertiesTooLarge { .. } | Self::PropertiesTooDeep => "properties",
+            Self::ChannelTooLong { .. } => "channel",
+            Self::DeviceTooLong { .. } => "device",
+        }
+    }
+
+    /// The cause and the fix, without the code.
+    #[must_use]
+    pub fn message(&self) -> String {
+        let cause = match self {
+            Self::InFuture {
+                occurred_at,
+                received_at,
+            } => format!(
+                "{occurred_at} is more than 24 h ahead of its arrival at {received_at}; check the \
+                 producer's clock, and that milliseconds are not sent as seconds"
+            ),
+            Self::Unset => "is exactly 1970-01-01T00:00:00Z, the value of an unset timestamp; set \
+                            the time of the event"
+                .to_owned(),
+            Self::BeforeEpoch => "is before 1970-01-01T00:00:00Z; check its unit (milliseconds, \
+                                  not seconds or days)"
+                .to_owned(),
+            Self::PropertiesTooLarge { size_bytes } => format!(
+                "take {size_bytes} bytes, at most {PROPERTIES_SIZE_BYTES_MAX} are allowed; send a \
+                 reference instead of the data"
+            ),
+            Self::PropertiesTooDeep => format!("nest deeper than {VALUE_DEPTH_MAX} levels"),
+            Self::ChannelTooLong { size_bytes } | Self::DeviceTooLong { size_bytes } => {
+                format!("has {size_bytes} bytes, at most {ID_SIZE_BYTES_MAX} are allowed")
+            }
+        };
+        format!("{} {cause}", self.field())
+    }
 }
 
 impl CustomerEvent {
@@ -95,11 +136,15 @@ impl CustomerEvent {
                 received_at,
             });
         }
-        for (field, text) in [("channel", &self.channel), ("device", &self.device)] {
-            let size_bytes = text.as_ref().map_or(0, String::len);
-            if size_bytes > ID_SIZE_BYTES_MAX {
-                return Err(EventRefused::FieldTooLong { field, size_bytes });
-            }
+        let excess = |text: &Option<String>| {
+            let size_bytes = text.as_ref().map(String::len);
+            size_bytes.filter(|size_bytes| *size_bytes > ID_SIZE_BYTES_MAX)
+        };
+        if let Some(size_bytes) = excess(&self.channel) {
+            return Err(EventRefused::ChannelTooLong { size_bytes });
+        }
+        if let Some(size_bytes) = excess(&self.device) {
+            return Err(EventRefused::DeviceTooLong { size_bytes });
         }
         let size_bytes: usize = self
             .properties

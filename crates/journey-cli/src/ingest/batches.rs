@@ -60,7 +60,7 @@ pub(super) fn read_batches(
                 fits.map(|()| event).map_err(|fault| BadLine {
                     file: Arc::clone(file.name()),
                     line,
-                    reason: fault.to_string(),
+                    problem: fault.into(),
                     needs_map: false,
                 })
             });

@@ -53,7 +53,7 @@ pub(super) async fn run(
     let (id, mut batches, reader) = read(&arguments)?;
     while let Some(batch) = batches.recv().await {
         match batch {
-            Read::Bad(bad) => enrolling.sums.reject(bad.code(), &bad.to_string()),
+            Read::Bad(bad) => enrolling.sums.reject(bad.problem.reason, &bad.to_string()),
             Read::Batch(customers) => {
                 let sent = enrolling.send(customers).await;
                 sent.with_context(|| {

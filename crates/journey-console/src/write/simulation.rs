@@ -94,6 +94,7 @@ pub(super) fn play(
                     format!("{line}; to read a table, add a `map` document in the editor")
                 }
                 Notice::BadLine(line) => line.to_string(),
+                Notice::Rejected(text) => text,
             });
         }
     });

@@ -1,6 +1,7 @@
 //! What a simulation does with more than anybody waits for.
 
 use std::fmt::Write as _;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use journey_event_files::{InputFile, LineFormat};

@@ -25,7 +25,7 @@ fn orders(content: &[u8]) -> Vec<String> {
                 let city = event.properties.get("city").and_then(|city| city.as_text());
                 format!("{line} {} {}", event.customer.customer, city.unwrap_or("-"))
             }
-            Err(bad) => format!("{line}: {}", bad.reason),
+            Err(bad) => format!("{line}: {}", bad.problem),
         });
         Ok(())
     })

@@ -65,7 +65,7 @@ pub(super) fn read(
         }
         if properties.contains_key(&name) {
             let message = format!("`{name}` is both an extension attribute and a field of `data`");
-            return Err(LineProblem::new("ambiguous_field", message));
+            return Err(LineProblem::new("ambiguous_field", message).in_field(&name));
         }
         properties.insert(name, value);
     }
@@ -100,7 +100,7 @@ fn data(fields: &mut LineFields) -> Result<BTreeMap<String, Value>, LineProblem>
     };
     if fields.has("data") {
         let message = "the event has both `data` and `data_base64`; use only one of them";
-        return Err(LineProblem::new("ambiguous_field", message));
+        return Err(LineProblem::new("ambiguous_field", message).in_field("data"));
     }
     let not_json = |reason: String| {
         let message = format!("`{DATA_BASE64}` does not contain a JSON object: {reason}");

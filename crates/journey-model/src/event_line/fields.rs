@@ -118,7 +118,7 @@ impl LineFields {
             "the event lacks `{}`, which every line of a file needs",
             names[0]
         );
-        Err(LineProblem::new("missing_field", message))
+        Err(LineProblem::new("missing_field", message).in_field(names[0]))
     }
 
     /// A field that stays.
@@ -158,12 +158,12 @@ pub(super) fn id_text(name: &str, value: Value) -> Result<String, LineProblem> {
 }
 
 pub(super) fn missing(name: &str) -> LineProblem {
-    LineProblem::new("missing_field", format!("the event lacks `{name}`"))
+    LineProblem::new("missing_field", format!("the event lacks `{name}`")).in_field(name)
 }
 
 pub(super) fn wrong_type(name: &str, expected: &str, found: &Value) -> LineProblem {
     let message = format!("`{name}` is {expected}, found {}", found.kind());
-    LineProblem::new("wrong_type", message)
+    LineProblem::new("wrong_type", message).in_field(name)
 }
 
 pub(super) fn parse_id<T: FromStr<Err = InvalidId>>(
@@ -179,7 +179,7 @@ fn instant(name: &str, text: &str) -> Result<Timestamp, LineProblem> {
             "{name} `{}` is not RFC 3339 such as `2026-01-05T09:00:00Z`",
             shortened(text)
         );
-        return Err(LineProblem::new("bad_time", message));
+        return Err(LineProblem::new("bad_time", message).in_field(name));
     };
     occurred_at(unix_ms)
 }

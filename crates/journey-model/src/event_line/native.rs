@@ -71,7 +71,7 @@ fn customer(
             if !JOINING_EVENTS.contains(&name.as_str()) {
                 let message = "the event has both `customer_id` and `anonymous_id`; only `identify`, \
                      `alias` and `login` link two ids, and every other event takes one";
-                return Err(LineProblem::new("two_customers", message));
+                return Err(LineProblem::new("two_customers", message).in_field("customer_id"));
             }
             // Checked here, kept as the producer wrote it.
             parse_id::<CustomerId>(ANONYMOUS_ID, &anonymous_id)?;
@@ -80,7 +80,7 @@ fn customer(
         }
         (None, None) => {
             let message = "the event lacks `customer_id` (or `anonymous_id`)";
-            Err(LineProblem::new("missing_field", message))
+            Err(LineProblem::new("missing_field", message).in_field("customer_id"))
         }
     }
 }

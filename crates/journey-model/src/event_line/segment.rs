@@ -71,7 +71,7 @@ pub(super) fn read(
         }
         (None, None) => {
             let message = "the event lacks `userId` (or `anonymousId`)";
-            return Err(LineProblem::new("missing_field", message));
+            return Err(LineProblem::new("missing_field", message).in_field("userId"));
         }
     };
     let id = fields.required_id("messageId")?;
@@ -124,7 +124,7 @@ fn call(fields: &mut LineFields) -> Result<&'static str, LineProblem> {
             "the event lacks `type`: a Segment event is one of {}",
             one_of(names())
         );
-        return Err(LineProblem::new("missing_field", message));
+        return Err(LineProblem::new("missing_field", message).in_field("type"));
     };
     names()
         .into_iter()
@@ -135,7 +135,7 @@ fn call(fields: &mut LineFields) -> Result<&'static str, LineProblem> {
                 one_of(names()),
                 shortened(&found)
             );
-            LineProblem::new("unknown_type", message)
+            LineProblem::new("unknown_type", message).in_field("type")
         })
 }
 

@@ -131,7 +131,7 @@ impl Row<'_> {
                 "{field} `{}` was a number that the spreadsheet has rounded: its last digits are lost; export the column as text",
                 shortened(&text)
             );
-            return Err(LineProblem::new("rounded_id", message));
+            return Err(LineProblem::new("rounded_id", message).in_field(field));
         }
         text.parse().map_err(|error| bad_id(field, &error))
     }
@@ -144,7 +144,7 @@ impl Row<'_> {
         let text = self.column(column)?;
         let unix_ms = self.unix_ms(text, column, format).map_err(|reason| {
             let message = format!("occurred_at `{}`: {reason}", shortened(text));
-            LineProblem::new("bad_time", message)
+            LineProblem::new("bad_time", message).in_field("occurred_at")
         })?;
         occurred_at(unix_ms)
     }

@@ -4,7 +4,7 @@ use journey_event_files::LineFormat;
 use journey_model::Source;
 use journey_types::{Position, Timestamp, WorkspaceId};
 
-use super::{decode, reason_of};
+use super::decode;
 use crate::envelope::CloudEventHeaders;
 use crate::reader::{Content, Record};
 
@@ -36,7 +36,7 @@ fn items(format: &LineFormat, value: &[u8]) -> Vec<String> {
         assert_eq!(item.position.item, item_idx as u64);
         match item.event {
             Ok(it) => format!("{} {}", it.event.customer.customer, it.event.id),
-            Err(problem) => reason_of(&problem),
+            Err(problem) => problem.summary(),
         }
     });
     told.collect()

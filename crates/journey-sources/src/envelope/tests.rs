@@ -13,7 +13,7 @@ fn opened(value: impl Into<Vec<u8>>, headers: &[(&str, &str)]) -> String {
     match open(value.into(), CloudEventHeaders::collect("ce_", headers)) {
         Ok(Some(content)) => String::from_utf8_lossy(&content).into_owned(),
         Ok(None) => "skipped".to_owned(),
-        Err(problem) => problem.split(':').next().unwrap().to_owned(),
+        Err(problem) => problem.reason.to_owned(),
     }
 }
 

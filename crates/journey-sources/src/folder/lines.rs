@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use journey_event_files::{InputFile, LineFormat, ReadError, read_events};
+use journey_model::LineProblem;
 use journey_types::{CustomerEvent, Position, with_sources};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::mpsc;
@@ -23,7 +24,7 @@ pub(super) enum Line {
     Event {
         number: u64,
         item: u64,
-        read: Box<Result<CustomerEvent, String>>,
+        read: Box<Result<CustomerEvent, LineProblem>>,
     },
     /// Nothing more.
     End(Ending),
@@ -92,7 +93,7 @@ fn each(input: &InputFile, format: &LineFormat, mut take: impl FnMut(Line) -> bo
             (last.0, last.1 + 1)
         };
         let (number, item) = last;
-        let read = Box::new(event.map_err(|bad| bad.reason));
+        let read = Box::new(event.map_err(|bad| bad.problem));
         take(Line::Event { number, item, read })
             .then_some(())
             .ok_or(None)
@@ -101,7 +102,7 @@ fn each(input: &InputFile, format: &LineFormat, mut take: impl FnMut(Line) -> bo
         Ok(remarks) => remarks.iter().map(ToString::to_string).collect(),
         Err(None) => Vec::new(),
         Err(Some(error)) => {
-            let read = Box::new(Err(format!("unreadable: {}", with_sources(&error))));
+            let read = Box::new(Err(LineProblem::new("unreadable", with_sources(&error))));
             let (number, item) = (WHOLE_FILE, 0);
             take(Line::Event { number, item, read });
             Vec::new()

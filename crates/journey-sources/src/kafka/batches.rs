@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::{Buf as _, Bytes};
+use journey_model::LineProblem;
 use kafka_protocol::messages::fetch_response::PartitionData;
 use kafka_protocol::records::{BatchDecodeInfo, RecordBatchDecoder, TimestampType};
 
@@ -15,9 +16,14 @@ use crate::error::SourceError;
 /// the bytes after its own field.
 const LENGTH_AT: usize = 8;
 const LENGTH_END: usize = 12;
+const MAGIC_AT: usize = 16;
+const ATTRIBUTES_AT: usize = 21;
 const LAST_OFFSET_DELTA_AT: usize = 23;
 const MAX_TIMESTAMP_AT: usize = 35;
+const PRODUCER_ID_AT: usize = 43;
 const RECORDS_AT: usize = 61;
+/// The attribute of a control batch, which holds a transaction marker.
+const CONTROL: u16 = 1 << 5;
 /// Size of a record with no key, value or header.
 const RECORD_SIZE_BYTES_MIN: usize = 7;
 
@@ -27,8 +33,7 @@ pub(super) struct Message {
     pub(super) offset: u64,
     /// Not above 0 if the producer set no timestamp.
     pub(super) at_ms: i64,
-    /// An error is a reason code, a colon and the cause.
-    pub(super) value: Result<Option<Bytes>, String>,
+    pub(super) value: Result<Option<Bytes>, LineProblem>,
     pub(super) headers: CloudEventHeaders,
 }
 
@@ -38,6 +43,12 @@ struct Batch {
     info: BatchDecodeInfo,
     last_offset: i64,
     max_timestamp: i64,
+}
+
+/// The end of a transaction.
+struct Marker {
+    producer: i64,
+    offset: i64,
 }
 
 /// Returns the committed messages from an offset on, and the next offset to fetch. Transaction
@@ -59,6 +70,15 @@ pub(super) fn committed(
     while *budget_bytes > 0
         && let Some(bytes) = split_batch(&mut records)
     {
+        if let Some(Marker { producer, offset }) = Marker::parse(&bytes) {
+            // The transactions that began before the marker are known before it ends one of them.
+            while let Some(begun) = aborted.next_if(|it| it.first_offset <= offset) {
+                aborting.insert(begun.producer_id.0);
+            }
+            aborting.remove(&producer);
+            next = next.max(u64::try_from(offset).map_or(0, |it| it + 1));
+            continue;
+        }
         let batch = Batch::parse(bytes).map_err(|error| {
             let partition = fetched.partition_index;
             let attempt = format!("reading offset {next} of partition {partition}");
@@ -69,9 +89,7 @@ pub(super) fn committed(
         }
         let end = u64::try_from(batch.last_offset).map_or(0, |last| last + 1);
         let is_aborted = batch.info.transactional && aborting.contains(&batch.info.producer_id);
-        if batch.info.control {
-            aborting.remove(&batch.info.producer_id);
-        } else if !is_aborted && end > next && batch.info.record_count > 0 {
+        if !is_aborted && end > next && batch.info.record_count > 0 {
             match batch.messages(budget_bytes) {
                 Ok(all) => messages.extend(all.into_iter().filter(|it| it.offset >= next)),
                 Err(error) => messages.push(batch.unreadable(next, &error)),
@@ -87,6 +105,21 @@ fn split_batch(records: &mut Bytes) -> Option<Bytes> {
     let length = records.get(LENGTH_AT..LENGTH_END)?.get_u32();
     let size_bytes = usize::try_from(length).ok()?.checked_add(LENGTH_END)?;
     (size_bytes <= records.len()).then(|| records.split_to(size_bytes))
+}
+
+impl Marker {
+    /// Reads only the header. Like librdkafka, it ignores the checksum, which not every broker
+    /// computes for its own markers.
+    fn parse(batch: &[u8]) -> Option<Self> {
+        let header = batch.get(..RECORDS_AT)?;
+        let from = |at: usize| &header[at..];
+        let is_marker = header[MAGIC_AT] == 2 && from(ATTRIBUTES_AT).get_u16() & CONTROL != 0;
+        let delta = from(LAST_OFFSET_DELTA_AT).get_i32();
+        is_marker.then(|| Self {
+            producer: from(PRODUCER_ID_AT).get_i64(),
+            offset: from(0).get_i64().saturating_add(delta.into()),
+        })
+    }
 }
 
 impl Batch {
@@ -138,8 +171,9 @@ impl Batch {
         Message {
             offset: u64::try_from(self.info.min_offset).unwrap_or(0).max(from),
             at_ms: self.max_timestamp,
-            value: Err(format!(
-                "unreadable_batch: the record batch up to offset {last} cannot be decoded: {error}"
+            value: Err(LineProblem::new(
+                "unreadable_batch",
+                format!("the record batch up to offset {last} cannot be decoded: {error}"),
             )),
             headers: CloudEventHeaders::default(),
         }

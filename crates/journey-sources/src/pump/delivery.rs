@@ -4,7 +4,7 @@ use journey_types::{CustomerEvent, Position, RejectedRecord};
 use tokio::time::{Instant, sleep};
 
 use super::Pump;
-use crate::decode::{Item, reason_of};
+use crate::decode::Item;
 use crate::error::SourceError;
 use crate::limits::{
     EVENTS_AT_ONCE_MAX, EVENTS_AT_ONCE_SIZE_BYTES_MAX, ITEMS_PER_ADVANCE_MAX, RESEND_PAUSE,
@@ -40,7 +40,7 @@ impl Pump<'_> {
     pub(super) async fn send(&self, items: &[Item]) -> Result<Vec<Option<String>>, SourceError> {
         let known_reason = |item: &Item| match &item.event {
             Ok(_) => self.sent_early.get(&item.position).cloned().flatten(),
-            Err(problem) => Some(reason_of(problem)),
+            Err(problem) => Some(problem.summary()),
         };
         let mut reasons: Vec<_> = items.iter().map(known_reason).collect();
         let open = items.iter().enumerate();

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use journey_client::limits::EVENTS_PER_BATCH_MAX;
 use journey_client::{exact_map, read_map, struct_from_map, wire};
 use journey_event_files::{BadLine, InputFile, Listed, read_customers as read_list};
-use journey_model::Operation;
+use journey_model::{LineProblem, Operation};
 use journey_types::{Value, read_json};
 use tokio::sync::mpsc;
 
@@ -94,14 +94,14 @@ pub(super) fn read_customers(
             let parsed = match listed {
                 Ok(Listed::Id(id)) => Ok(plain(id.to_owned())),
                 Ok(Listed::Json(text)) => parse(text),
-                Err(problem) => Err(problem.to_string()),
+                Err(problem) => Err(problem),
             };
             match parsed {
                 Ok(line) => batch.push(given.complete(line)),
-                Err(reason) => batch.bad(BadLine {
+                Err(problem) => batch.bad(BadLine {
                     file: Arc::clone(file.name()),
                     line: number,
-                    reason,
+                    problem,
                     needs_map: false,
                 }),
             }
@@ -120,9 +120,12 @@ const fn plain(customer_id: String) -> Line {
 }
 
 /// One customer as JSON.
-fn parse(text: &str) -> Result<Line, String> {
+fn parse(text: &str) -> Result<Line, LineProblem> {
     parse_json(text.trim()).map_err(|wrong| {
-        format!("no_customer: {wrong}; a line is an id, or {{\"customer_id\": …, \"id\": …, \"input\": {{…}}}}")
+        let message = format!(
+            "{wrong}; a line is an id, or {{\"customer_id\": …, \"id\": …, \"input\": {{…}}}}"
+        );
+        LineProblem::new("no_customer", message)
     })
 }
 

@@ -20,7 +20,7 @@ fn read(text: &str, named: &[&str]) -> (Vec<String>, Vec<String>) {
                 let input = Value::Map(input);
                 format!("{} {} {input}", one.customer_id, one.id)
             })),
-            Read::Bad(line) => bad.push(format!("{}: {}", line.line, line.code())),
+            Read::Bad(line) => bad.push(format!("{}: {}", line.line, line.problem.reason)),
         }
     }
     (found, bad)
