@@ -1,25 +1,18 @@
 //! Faults in overlapping pairs, and ends of all nodes at once, under steady load; what clients,
 //! workers and the replicas' hashes say decides.
 
-mod impairment;
-
 use std::time::Duration;
 
 use rand::rngs::StdRng;
-use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use tests::{
     ClusterPlan, ClusterProcess, ClusterStop, Fault, FaultPair, LoadPlan, Trial, slow_tests_wanted,
     test_seed,
 };
 
-use self::impairment::{DISK_BUDGET, Impairment};
-use crate::cluster_world::wait_healthy;
 use crate::world::programs;
 
 const PARTITIONS: u32 = 4;
-/// How long a partition may be unavailable while one node is impaired.
-const OUTAGE_MAX: Duration = Duration::from_secs(5);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn overlapping_faults_lose_nothing_double_nothing_and_leave_replicas_equal()
@@ -93,51 +86,6 @@ async fn overlapping_faults_lose_nothing_double_nothing_and_leave_replicas_equal
             took.as_millis()
         );
     }
-    let judged = trial.judge(&cluster).await;
-    let summary =
-        judged.map_err(|error| anyhow::anyhow!("seed {seed}: {error:#}\n{}", cluster.logs()))?;
-    eprintln!("seed {seed}: {summary}");
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn with_one_node_impaired_every_partition_is_served_again_without_an_operator()
--> anyhow::Result<()> {
-    if !tests::long_tests_wanted() {
-        return Ok(());
-    }
-    let seed = test_seed();
-    let mut chance = StdRng::seed_from_u64(seed);
-    let programs = programs()
-        .with_environment("JOURNEY__CLUSTER__DOWN_AFTER", "5s")
-        .with_environment(
-            "JOURNEY__DISK__BUDGET",
-            &format!("{}MiB", DISK_BUDGET >> 20),
-        );
-    let mut cluster = ClusterProcess::start(&programs, 3, PARTITIONS).await?;
-    let load = LoadPlan {
-        n_producers: 2,
-        n_customers: 12,
-        pause: Duration::from_millis(150),
-    };
-    let trial = Trial::begin(&cluster, load).await?;
-    let mut impairments = Impairment::ALL.repeat(if slow_tests_wanted() { 5 } else { 1 });
-    impairments.shuffle(&mut chance);
-    for impairment in impairments {
-        wait_healthy(&cluster).await?;
-        trial.everybody_goes_on().await?;
-        let node = chance.random_range(0..3);
-        let outage = impairment.happen(&mut cluster, node, &trial).await;
-        let name = format!("{impairment:?} of node {}, seed {seed}", node + 1);
-        let outage =
-            outage.map_err(|error| anyhow::anyhow!("{name}: {error:#}\n{}", cluster.logs()))?;
-        eprintln!("{name}: served again after {} ms", outage.as_millis());
-        assert!(
-            outage <= OUTAGE_MAX || !slow_tests_wanted(),
-            "{name}: {outage:?}"
-        );
-    }
-    wait_healthy(&cluster).await?;
     let judged = trial.judge(&cluster).await;
     let summary =
         judged.map_err(|error| anyhow::anyhow!("seed {seed}: {error:#}\n{}", cluster.logs()))?;

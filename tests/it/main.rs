@@ -1,4 +1,4 @@
-//! The one end-to-end test binary: everything a user can do, against real processes.
+//! End-to-end tests: everything a user can do, against real processes.
 //!
 //! `commands.rs` maps every command and RPC to the test that shows it and fails when one is
 //! missing.

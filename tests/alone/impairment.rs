@@ -5,18 +5,70 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use journey_client::wire::cluster_node::State;
-use tests::{ClusterProcess, Trial};
+use rand::rngs::StdRng;
+use rand::seq::SliceRandom as _;
+use rand::{Rng as _, SeedableRng as _};
+use tests::{ClusterPlan, ClusterProcess, LoadPlan, Trial, slow_tests_wanted, test_seed};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
-use super::PARTITIONS;
-use crate::cluster_world::{ctl_of, id_of, wait_for_log, wait_for_status};
+use crate::cluster_world::{ctl_of, id_of, wait_for_log, wait_for_status, wait_healthy};
+use crate::world::programs;
 
+const PARTITIONS: u32 = 4;
+/// How long a partition may be unavailable while one node is impaired.
+const OUTAGE_MAX: Duration = Duration::from_secs(5);
 /// `disk.budget` of every node.
-pub(super) const DISK_BUDGET: usize = 256 << 20;
+const DISK_BUDGET: usize = 256 << 20;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn with_one_node_impaired_every_partition_is_served_again_without_an_operator()
+-> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let seed = test_seed();
+    let mut chance = StdRng::seed_from_u64(seed);
+    let programs = programs()
+        .with_environment("JOURNEY__CLUSTER__DOWN_AFTER", "5s")
+        .with_environment(
+            "JOURNEY__DISK__BUDGET",
+            &format!("{}MiB", DISK_BUDGET >> 20),
+        );
+    let plan = ClusterPlan {
+        with_own_timings: true,
+        ..ClusterPlan::of(3, PARTITIONS)
+    };
+    let mut cluster = ClusterProcess::start_as(&programs, plan).await?;
+    let load = LoadPlan {
+        n_producers: 2,
+        n_customers: 12,
+        pause: Duration::from_millis(150),
+    };
+    let trial = Trial::begin(&cluster, load).await?;
+    let mut impairments = Impairment::ALL.repeat(if slow_tests_wanted() { 5 } else { 1 });
+    impairments.shuffle(&mut chance);
+    for impairment in impairments {
+        wait_healthy(&cluster).await?;
+        trial.everybody_goes_on().await?;
+        let node = chance.random_range(0..3);
+        let outage = impairment.happen(&mut cluster, node, &trial).await;
+        let name = format!("{impairment:?} of node {}, seed {seed}", node + 1);
+        let outage =
+            outage.map_err(|error| anyhow::anyhow!("{name}: {error:#}\n{}", cluster.logs()))?;
+        eprintln!("{name}: served again after {} ms", outage.as_millis());
+        assert!(outage <= OUTAGE_MAX, "{name}: {outage:?}");
+    }
+    wait_healthy(&cluster).await?;
+    let judged = trial.judge(&cluster).await;
+    let summary =
+        judged.map_err(|error| anyhow::anyhow!("seed {seed}: {error:#}\n{}", cluster.logs()))?;
+    eprintln!("seed {seed}: {summary}");
+    Ok(())
+}
 
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Impairment {
+enum Impairment {
     /// The node is down for longer than `cluster.down-after`.
     LongOutage,
     /// A foreign file uses up the disk budget.
@@ -28,7 +80,7 @@ pub(super) enum Impairment {
 }
 
 impl Impairment {
-    pub(super) const ALL: [Self; 4] = [
+    const ALL: [Self; 4] = [
         Self::LongOutage,
         Self::FullDisk,
         Self::FlippedByte,
@@ -37,7 +89,7 @@ impl Impairment {
 
     /// Impairs the node, and ends the cause later. Returns the longest time that it took until
     /// every customer was served again.
-    pub(super) async fn happen(
+    async fn happen(
         self,
         cluster: &mut ClusterProcess,
         at: usize,
