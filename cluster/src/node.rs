@@ -121,6 +121,9 @@ impl RunningNode {
         let (failed, failure) = watch::channel(None);
         let health = Arc::new(Health::new(failure.clone()));
         let jobs = Supervisor::start(health.jobs().clone());
+        for name in &test_hooks.panicking_jobs {
+            jobs.inject_panic(name);
+        }
         let security = Security::load(config, &jobs)?;
         let ports = Ports::sharing(files::raise_limit(), security.tls.as_ref());
         let unready = UnreadyApi::start(listener, &ports.api, &health)?;

@@ -22,6 +22,8 @@ pub struct TestHooks {
     pub newest_format: Option<StoredFormat>,
     /// In the place of `journey_customer::decide`, to put a fault around it.
     pub decide: Option<Decide>,
+    /// The jobs that panic once, when they start.
+    pub panicking_jobs: Vec<&'static str>,
     /// Before the arguments of a node that this one starts, where the executable is several
     /// programs.
     pub leading: Vec<OsString>,

@@ -1,4 +1,4 @@
-//! A node recovers from a panic in any of its long-lived background jobs.
+//! A node recovers from a panic in any of its background jobs.
 
 use std::fs;
 use std::net::SocketAddr;
@@ -12,6 +12,7 @@ use journey_client::wire::job::State;
 use journey_client::{Client, Dialer, wire};
 use journey_node::clock::{SystemClock, system_now};
 use journey_partition::Clock as _;
+use journey_storage::{DataDirectory, DataDirectoryOptions};
 use journey_transport::Authority;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -20,9 +21,10 @@ use tokio::time::{sleep, timeout};
 
 use super::RunningNode;
 use crate::config::Config;
+use crate::test_hooks::TestHooks;
 
-/// Every job, sorted by name, except `address-announcement` and `encryption`, which finish.
-const JOBS: [&str; 29] = [
+/// The jobs that run for as long as the node, sorted by name.
+const JOBS: [&str; 32] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
@@ -41,6 +43,7 @@ const JOBS: [&str; 29] = [
     "identity-keys",
     "leadership-drain",
     "learned-models",
+    "member-file",
     "membership-controller",
     "partition-leadership",
     "peer-discovery",
@@ -48,7 +51,9 @@ const JOBS: [&str; 29] = [
     "reconciler",
     "relay",
     "replica-comparison",
+    "restore-log",
     "routes",
+    "scrub",
     "source:files",
     "usage",
     "version-retirement",
@@ -125,6 +130,58 @@ async fn a_panic_injected_into_each_job_restarts_it_and_shows_in_health() -> any
     for (name, status) in statuses.all() {
         assert_eq!(status.state, State::Finished, "{name}");
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_off_jobs_finish_their_work_after_a_panic() -> anyhow::Result<()> {
+    const ONE_OFF_JOBS: [&str; 3] = ["address-announcement", "encryption", "node-rebuild"];
+    let directory = tempfile::tempdir()?;
+    let config = |name: &str, join: &[String]| {
+        toml::from_str::<Config>(&format!(
+            "data-dir = '{}/{name}'
+            listen = '127.0.0.1:0'
+            http-listen = '127.0.0.1:0'
+            partitions = 1
+            cluster = {{ peer-listen = '127.0.0.1:0', join = {join:?} }}
+            disk = {{ low = '3MiB', high = '2MiB', critical = '1MiB' }}",
+            directory.path().display()
+        ))
+    };
+    let first = Box::pin(RunningNode::start(&config("first", &[])?)).await?;
+    let client = Client::connect(&format!("http://{}", first.address())).await?;
+    let status = client.get_status(wire::GetStatusRequest {}).await?;
+    let config = config("second", &[status.nodes[0].peer_address.clone()])?;
+    // An unfinished encryption pass, and the remains of a rebuild whose former node is removed.
+    let marker = config.data_dir.join("UNSEALED");
+    let damaged = config.data_dir.join("damaged");
+    drop(DataDirectory::open(DataDirectoryOptions {
+        path: config.data_dir.clone(),
+        log_cache_bytes: 1 << 20,
+        state_cache_bytes: 64 << 20,
+    })?);
+    fs::write(&marker, "")?;
+    fs::create_dir(&damaged)?;
+    let member = format!("cluster {}\nnode 999\npartitions 1\n", status.cluster_id);
+    fs::write(damaged.join("MEMBER"), member)?;
+
+    let hooks = TestHooks {
+        panicking_jobs: ONE_OFF_JOBS.to_vec(),
+        ..TestHooks::default()
+    };
+    let second = Box::pin(RunningNode::start_with(&config, &hooks)).await?;
+    for name in ONE_OFF_JOBS {
+        wait_until(&format!("{name} to finish"), async || {
+            let status = second.health.jobs().all().remove(name)?;
+            (status.state == State::Finished).then_some(())
+        })
+        .await?;
+        let health = http_get(&second, "/healthz?verbose").await?;
+        let line = format!("\njob {name} panicked recently; restarts: 1\n");
+        assert!(health.contains(&line), "{name}: {health}");
+    }
+    assert!(!marker.exists() && !damaged.exists());
+    tokio::try_join!(Box::pin(second.stop()), Box::pin(first.stop()))?;
     Ok(())
 }
 

@@ -26,6 +26,8 @@ pub struct Supervisor {
     statuses: JobStatuses,
     roles: Roles,
     jobs: Mutex<Vec<Arc<JobControl>>>,
+    /// The names of jobs that panic as soon as they are spawned.
+    pending_panics: Mutex<Vec<String>>,
 }
 
 impl fmt::Debug for Supervisor {
@@ -43,6 +45,7 @@ impl Supervisor {
             statuses,
             roles: Arc::new(OnceLock::new()),
             jobs: Mutex::default(),
+            pending_panics: Mutex::default(),
         }
     }
 
@@ -61,6 +64,9 @@ impl Supervisor {
     pub fn spawn_on(&self, runtime: Handle, job: impl Job) {
         let control = JobControl::new(job.spec(), self.statuses.clone(), Arc::clone(&self.roles));
         let control = Arc::new(control);
+        if self.pending_panics.lock().contains(&control.spec.name) {
+            control.injected_panic.notify_one();
+        }
         self.jobs.lock().push(Arc::clone(&control));
         self.root.add(Runner::new(job, control, runtime));
     }
@@ -75,11 +81,13 @@ impl Supervisor {
         join_all(jobs.iter().map(|job| job.stop())).await;
     }
 
-    /// Makes a job panic wherever it is waiting, to test its recovery.
+    /// Makes a job panic wherever it is waiting, or when it is spawned, to test its recovery.
     pub fn inject_panic(&self, name: &str) {
         let jobs = self.jobs.lock();
-        let named = jobs.iter().filter(|job| job.spec.name == name);
-        named.for_each(|job| job.injected_panic.notify_one());
+        match jobs.iter().find(|job| job.spec.name == name) {
+            Some(job) => job.injected_panic.notify_one(),
+            None => self.pending_panics.lock().push(name.to_owned()),
+        }
     }
 }
 
