@@ -43,22 +43,34 @@ impl BucketServer {
             .spawn()?;
         let server = Self { child, address };
         wait_until("the server to make a bucket", || async {
-            server.make_bucket("backups").ok().filter(|made| *made)
+            server.request("PUT /backups", "", "").ok()
         })
         .await?;
         Ok(Some(server))
     }
 
-    fn make_bucket(&self, name: &str) -> anyhow::Result<bool> {
+    /// Sends a request and returns the response. moto does not check signatures.
+    fn request(&self, line: &str, headers: &str, body: &str) -> anyhow::Result<String> {
         let mut stream = TcpStream::connect(&self.address)?;
-        let address = &self.address;
+        let (address, length) = (&self.address, body.len());
         write!(
             stream,
-            "PUT /{name} HTTP/1.1\r\nHost: {address}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
+            "{line} HTTP/1.1\r\nHost: {address}\r\nContent-Length: {length}\r\n{headers}\
+             Authorization: AWS4-HMAC-SHA256 Credential=tester/20260101/us-east-1/s3/aws4_request\r\n\
+             Connection: close\r\n\r\n{body}"
         )?;
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer)?;
-        Ok(answer.starts_with("HTTP/1.1 200"))
+        let mut response = String::new();
+        stream.read_to_string(&mut response)?;
+        anyhow::ensure!(response.starts_with("HTTP/1.1 20"), "{line}: {response}");
+        Ok(response)
+    }
+
+    /// Returns the IDs of the versions and delete markers with a prefix in the bucket `locked`.
+    fn versions(&self, prefix: &str) -> anyhow::Result<Vec<String>> {
+        let listed = self.request(&format!("GET /locked?versions&prefix={prefix}"), "", "")?;
+        let ids = listed.split("<VersionId>").skip(1);
+        let ids = ids.filter_map(|rest| Some(rest.split_once('<')?.0.to_owned()));
+        Ok(ids.collect())
     }
 
     fn programs(&self, key: &str) -> Programs {
@@ -110,6 +122,92 @@ async fn bucket_holds_backups_as_a_directory_does() -> anyhow::Result<()> {
         .output()?;
     assert!(restored.status.success(), "{restored:?}");
     long_files_go_in_parts(&server.address, &BackupKey::read(key.as_ref())?).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn erasure_in_a_versioned_bucket_is_pending_until_the_old_versions_are_gone()
+-> anyhow::Result<()> {
+    if !tests::long_tests_wanted() {
+        return Ok(());
+    }
+    let Some(server) = BucketServer::start().await? else {
+        return Ok(());
+    };
+    server.request(
+        "PUT /locked",
+        "x-amz-bucket-object-lock-enabled: true\r\n",
+        "",
+    )?;
+    let directory = tempfile::tempdir()?;
+    let key = directory.path().join("backup.key").display().to_string();
+    Ctl::new(&programs(), &server.address).run(&["backup", "new-key", &key])?;
+    let programs = server
+        .programs(&key)
+        .with_environment("JOURNEY__BACKUP__TO", "s3://locked/shop");
+    let node = NodeProcess::start(
+        &programs,
+        &directory.path().join("data"),
+        &["--partitions", "1"],
+    )?;
+    let (client, ctl) = (
+        Client::connect(node.address()).await?,
+        Ctl::new(&programs, node.address()),
+    );
+    let back_up = || -> anyhow::Result<String> {
+        let created = ctl.json(&["backup", "create"])?;
+        Ok(format!("shop/{}", created["name"].as_str().unwrap()))
+    };
+    let delete = |backup: &str| {
+        let files = ["manifest.json", "cluster", "keys", "partition-0"].into_iter();
+        let mut lines = files.map(|file| format!("DELETE /locked/{backup}/{file}"));
+        lines.try_for_each(|line| server.request(&line, "", "").map(drop))
+    };
+    for customer in ["ann", "bob"] {
+        accept(&client, event(customer, "1", "seen")).await?;
+    }
+
+    // The only backup is behind delete markers.
+    let deleted = back_up()?;
+    delete(&deleted)?;
+    assert_eq!(ctl.run(&["customer", "erasures"])?.code, 0);
+    assert_eq!(server.versions(&deleted)?.len(), 8, "nobody is erased yet");
+    ctl.run(&["customer", "erase", "bob", "--yes"])?;
+    wait_for_erasures(&ctl).await?;
+    assert_eq!(server.versions(&deleted)?, [""; 0]);
+
+    // A legal hold protects the keys of a live backup.
+    let keys = format!("{}/keys", back_up()?);
+    let original = server.versions(&keys)?.remove(0);
+    let hold = |status: &str| {
+        let line = format!("PUT /locked/{keys}?legal-hold&versionId={original}");
+        server.request(
+            &line,
+            "",
+            &format!("<LegalHold><Status>{status}</Status></LegalHold>"),
+        )
+    };
+    hold("ON")?;
+    ctl.run(&["customer", "erase", "ann", "--yes"])?;
+    let reason = format!("the bucket keeps an old version of {keys}");
+    wait_until(&reason, || async {
+        let status = ctl.run(&["customer", "erasures"]).ok()?;
+        assert_eq!(status.code, 1, "{status:?}");
+        status.stdout.contains(&reason).then_some(())
+    })
+    .await?;
+    hold("OFF")?;
+    wait_for_erasures(&ctl).await?;
+    assert!(!server.versions(&keys)?.contains(&original));
+    let verified = ctl.run(&["backup", "verify", "s3://locked/shop", "--key-file", &key])?;
+    assert_eq!(verified.code, 0, "{verified:?}");
+    Ok(())
+}
+
+async fn wait_for_erasures(ctl: &Ctl) -> anyhow::Result<()> {
+    wait_until("the erasures to complete", || async {
+        (ctl.run(&["customer", "erasures"]).ok()?.code == 0).then_some(())
+    })
+    .await
 }
 
 /// Writes documents of more bytes than go at once, and reads them back.

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use journey_backup::S3Options;
+use journey_backup::{S3Credentials, S3Options};
 use journey_jobs::backups::options::BackupOptions;
 use serde::Deserialize;
 
@@ -85,9 +85,13 @@ pub struct S3Config {
     pub endpoint: Option<String>,
     /// The region that it signs for. Default `us-east-1`, which servers without regions take.
     pub region: Option<String>,
+    /// `static` for an access key, or `role` for an IAM role. Default `static`.
+    pub credentials: S3Credentials,
     /// File with `aws_access_key_id = …` and `aws_secret_access_key = …`. Default none: the
     /// variables `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`.
     pub credentials_file: Option<PathBuf>,
+    /// The profile in the credentials file. Default: `AWS_PROFILE`, or else `default`.
+    pub profile: Option<String>,
     /// Certificates in PEM that are trusted beside the public ones. Default none.
     pub ca_file: Option<PathBuf>,
 }
@@ -96,12 +100,12 @@ impl S3Config {
     /// The options, over what the environment says.
     pub(crate) fn options(&self) -> S3Options {
         let mut options = S3Options::from_environment(std::env::vars_os());
-        options.endpoint = self.endpoint.clone().or(options.endpoint);
-        options.region = self.region.clone().unwrap_or(options.region);
-        options.ca_file = self.ca_file.clone().or(options.ca_file);
-        if self.credentials_file.is_some() {
-            options.read_credentials_of(self.credentials_file.clone());
-        }
+        options.endpoint = self.endpoint.clone();
+        options.region = self.region.clone();
+        options.credentials = self.credentials;
+        options.credentials_file = self.credentials_file.clone();
+        options.profile = self.profile.clone();
+        options.ca_file = self.ca_file.clone();
         options
     }
 }
@@ -114,7 +118,7 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
         every,
         full_every,
         keep,
-        ..
+        s3,
     } = &config.backup;
     let mut problems = Vec::new();
     if let Some(Err(error)) = to.as_ref().map(|to| to.parse::<journey_backup::Location>()) {
@@ -151,6 +155,14 @@ pub(super) fn problems(config: &Config) -> Vec<String> {
     }
     if !(1..=KEEP_MAX).contains(keep) {
         problems.push(format!("backup.keep = {keep} must be from 1 to {KEEP_MAX}"));
+    }
+    if s3.credentials == S3Credentials::Role
+        && (s3.credentials_file.is_some() || s3.profile.is_some())
+    {
+        problems.push(
+            "backup.s3.credentials = \"role\" uses no access key: remove backup.s3.credentials-file and backup.s3.profile"
+                .to_owned(),
+        );
     }
     problems
 }

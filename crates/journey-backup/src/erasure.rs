@@ -21,7 +21,8 @@ type Disowning = BTreeMap<CustomerKey, BTreeMap<CustomerId, Sequence>>;
 /// Destroys the keys of those who were erased after the backup was taken. A restore gives their tombstones.
 ///
 /// # Errors
-/// When the place does not answer, or the backup has another key or is damaged.
+/// When the place does not answer, or the backup has another key or is damaged, or a versioned
+/// bucket keeps the old keys.
 pub async fn erase_from(
     store: &Store,
     manifest: &Manifest,
@@ -29,13 +30,7 @@ pub async fn erase_from(
     cluster_key: ClusterKey,
     erased: &[ErasedCustomer],
 ) -> Result<(), BackupError> {
-    let is_later = |it: &&ErasedCustomer| {
-        let mut partitions = manifest.partitions.iter();
-        partitions.any(|marked| {
-            marked.partition == it.partition.get() && marked.later_turns_from_ms <= it.at.unix_ms()
-        })
-    };
-    let later: Vec<&ErasedCustomer> = erased.iter().filter(is_later).collect();
+    let later: Vec<&ErasedCustomer> = erased.iter().filter(|it| is_later(it, manifest)).collect();
     if later.is_empty() {
         return Ok(());
     }
@@ -70,7 +65,32 @@ pub async fn erase_from(
             .publish(&manifest.name, KEYS, keys.encrypt(key.secret()))
             .await?;
     }
-    Ok(())
+    // An earlier attempt may have replaced the file and left its old version.
+    store.delete_old_versions(&manifest.name, KEYS).await
+}
+
+/// Destroys a [deleted](Store::deleted) backup if a customer was erased after it was taken.
+///
+/// # Errors
+/// If the bucket keeps a version of the backup's keys.
+pub async fn erase_from_deleted(
+    store: &Store,
+    manifest: &Manifest,
+    erased: &[ErasedCustomer],
+) -> Result<(), BackupError> {
+    if !erased.iter().any(|it| is_later(it, manifest)) {
+        return Ok(());
+    }
+    // `keys` is deleted before `manifest.json`, so the next attempt finds a backup that keeps them.
+    store.remove(&manifest.name).await?;
+    store.delete_old_versions(&manifest.name, "").await
+}
+
+fn is_later(erased: &ErasedCustomer, backup: &Manifest) -> bool {
+    backup.partitions.iter().any(|marked| {
+        marked.partition == erased.partition.get()
+            && marked.later_turns_from_ms <= erased.at.unix_ms()
+    })
 }
 
 /// Replaces the records of those customers that the file has.

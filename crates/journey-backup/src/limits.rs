@@ -1,8 +1,38 @@
 //! Limits of backup files.
 
-/// Buffered bytes at which a backup file is flushed. Large writes need few system calls on a disk.
-/// In a bucket, each write is one part of a multipart upload, which allows 10,000 parts.
-pub const WRITE_SIZE_BYTES: usize = 8 * 1024 * 1024;
+use std::time::Duration;
+
+/// Buffered bytes at which a backup file is flushed. Large writes need few system calls, but every
+/// partition has such a buffer.
+pub const WRITE_SIZE_BYTES: usize = 1024 * 1024;
+
+/// Size of every part of a multipart upload except the last. Cloudflare R2 requires equal parts.
+/// S3 allows 10,000 parts, so a partition's file can have 78 GiB.
+pub const PART_SIZE_BYTES: usize = 8 * 1024 * 1024;
+
+/// Retries of an S3 request. The AWS SDKs default to two, but here one failure ends a long backup.
+pub const S3_RETRIES_MAX: usize = 5;
+
+/// Delay before the first retry. It roughly doubles, so an unreachable service fails in seconds.
+pub const S3_BACKOFF_FIRST: Duration = Duration::from_millis(200);
+
+/// Maximum delay between retries, as in the AWS SDKs.
+pub const S3_BACKOFF_MAX: Duration = Duration::from_secs(20);
+
+/// Time after which a request is not retried. Retries reuse a signature, which lasts 15 minutes.
+pub const S3_RETRY_TIME_MAX: Duration = Duration::from_secs(10 * 60);
+
+/// Timeout of a connection with its proxy tunnel and TLS handshake. It allows for lost packets.
+pub const S3_CONNECT_MAX: Duration = Duration::from_secs(20);
+
+/// Timeout of a request up to the response headers: twice the time for a part at 1 Mbit/s.
+pub const S3_RESPONSE_MAX: Duration = Duration::from_secs(150);
+
+/// Timeout between two pieces of a response body, as in the AWS SDK for Python.
+pub const S3_STALL_MAX: Duration = Duration::from_secs(60);
+
+/// Maximum size of an error response that is parsed. The largest ones quote the signed request.
+pub const S3_ERROR_SIZE_BYTES_MAX: usize = 64 * 1024;
 
 /// Bytes read from a local backup file at a time, so that a large file is streamed.
 pub const READ_SIZE_BYTES: usize = 1024 * 1024;

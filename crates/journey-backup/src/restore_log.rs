@@ -113,6 +113,14 @@ impl RestoreLog {
         self.read(TOKENS).await
     }
 
+    /// Deletes the log's old versions in a versioned bucket. They can name erased customers.
+    ///
+    /// # Errors
+    /// If the bucket keeps a version.
+    pub async fn delete_old_versions(&self) -> Result<(), BackupError> {
+        self.store.delete_old_versions(&self.directory, "").await
+    }
+
     fn encrypt(&self, file: &str, value: &impl Serialize) -> Vec<u8> {
         let key = EncryptionKey::new(*self.key.secret());
         let json = serde_json::to_vec(value).expect("texts and numbers can be serialized");

@@ -2,12 +2,18 @@
 
 use std::path::PathBuf;
 
+use bytes::Bytes;
+use futures::stream::BoxStream;
+use futures::{StreamExt as _, TryStreamExt as _};
 use journey_proto::v1 as wire;
+use object_store::GetResult;
+use object_store::buffered::BufWriter;
+use tokio::io::AsyncWriteExt as _;
 
 use crate::directory::{self, DirectoryDownload, DirectoryUpload};
 use crate::limits::SMALL_FILE_SIZE_BYTES_MAX;
 use crate::manifest::MANIFEST;
-use crate::s3::{S3Download, S3Store, S3Upload};
+use crate::s3::S3Store;
 use crate::{BackupError, BackupName, Location, Manifest, S3Options};
 
 /// An open place of backups. Cheap to clone.
@@ -28,14 +34,13 @@ enum Files {
 #[derive(Debug)]
 pub(crate) enum Upload {
     Directory(DirectoryUpload),
-    S3(S3Upload),
+    S3(S3Store, Box<BufWriter>),
 }
 
 /// A file that is being read.
-#[derive(Debug)]
 pub(crate) enum Download {
     Directory(DirectoryDownload),
-    S3(S3Download),
+    S3(S3Store, BoxStream<'static, object_store::Result<Bytes>>),
 }
 
 impl Store {
@@ -46,7 +51,11 @@ impl Store {
     pub fn open(location: Location, options: &S3Options) -> Result<Self, BackupError> {
         let files = match &location {
             Location::Directory(path) => Files::Directory(path.clone()),
-            Location::S3 { bucket, prefix } => Files::S3(S3Store::open(bucket, prefix, options)?),
+            Location::S3 { bucket, prefix } => {
+                let text = location.to_string();
+                let bucket = S3Store::open(bucket, prefix, options);
+                Files::S3(bucket.map_err(|reason| BackupError::Location { text, reason })?)
+            }
         };
         Ok(Self { location, files })
     }
@@ -140,7 +149,10 @@ impl Store {
                 let upload = DirectoryUpload::create(file_in(path, name, file)).await?;
                 Ok(Upload::Directory(upload))
             }
-            Files::S3(bucket) => Ok(Upload::S3(bucket.create(&key_of(name, file)))),
+            Files::S3(bucket) => {
+                let upload = bucket.create(&key_of(name, file))?;
+                Ok(Upload::S3(bucket.clone(), Box::new(upload)))
+            }
         }
     }
 
@@ -155,8 +167,8 @@ impl Store {
                 Ok(download.map(Download::Directory))
             }
             Files::S3(bucket) => {
-                let download = bucket.read(&key_of(name, file)).await?;
-                Ok(download.map(Download::S3))
+                let download = bucket.read(&key_of(name, file), None).await?;
+                Ok(download.map(|it| Download::of_bucket(bucket, it)))
             }
         }
     }
@@ -171,7 +183,7 @@ impl Store {
         match &self.files {
             Files::Directory(path) => directory::publish(file_in(path, name, file), bytes).await,
             // A server shows an object when all of it is there.
-            Files::S3(bucket) => bucket.put(&key_of(name, file), bytes.into()).await,
+            Files::S3(bucket) => bucket.put(&key_of(name, file), bytes).await,
         }
     }
 
@@ -180,23 +192,47 @@ impl Store {
         name: &BackupName,
         file: &str,
     ) -> Result<Option<Vec<u8>>, BackupError> {
-        let Some(mut download) = self.read(name, file).await? else {
+        let Some(download) = self.read(name, file).await? else {
             return Ok(None);
         };
-        let mut whole = Vec::new();
-        loop {
-            let bytes = download.next().await?;
-            if bytes.is_empty() {
-                return Ok(Some(whole));
+        download.small(name, file).await.map(Some)
+    }
+
+    /// Returns the deleted backups that a versioned bucket can still bring back. `live` is the
+    /// result of [`Self::list`], and only saves requests.
+    ///
+    /// # Errors
+    /// If the bucket has versions that cannot be listed or read.
+    pub async fn deleted(&self, live: &[Manifest]) -> Result<Vec<Manifest>, BackupError> {
+        let Files::S3(bucket) = &self.files else {
+            return Ok(Vec::new());
+        };
+        let mut deleted = Vec::new();
+        for name in bucket.versioned_directories().await? {
+            let name = name.parse::<BackupName>().ok();
+            let Some(name) = name.filter(|name| live.iter().all(|it| it.name != *name)) else {
+                continue;
+            };
+            let key = key_of(&name, MANIFEST);
+            if let Some(version) = bucket.deleted_version(&key).await?
+                && let Some(file) = bucket.read(&key, Some(version)).await?
+            {
+                let bytes = Download::of_bucket(bucket, file).small(&name, MANIFEST);
+                deleted.push(Manifest::read(&name, &bytes.await?)?);
             }
-            whole.extend(bytes);
-            if whole.len() > SMALL_FILE_SIZE_BYTES_MAX {
-                return Err(BackupError::Damaged {
-                    name: name.to_string(),
-                    file: file.to_owned(),
-                    reason: format!("is longer than {SMALL_FILE_SIZE_BYTES_MAX} bytes"),
-                });
-            }
+        }
+        Ok(deleted)
+    }
+
+    /// Deletes the old versions of a file in a versioned bucket. An empty `file` means all files.
+    pub(crate) async fn delete_old_versions(
+        &self,
+        name: &BackupName,
+        file: &str,
+    ) -> Result<(), BackupError> {
+        match &self.files {
+            Files::Directory(_) => Ok(()),
+            Files::S3(bucket) => bucket.delete_old_versions(&key_of(name, file)).await,
         }
     }
 }
@@ -213,24 +249,52 @@ impl Upload {
     pub(crate) async fn write(&mut self, bytes: Vec<u8>) -> Result<(), BackupError> {
         match self {
             Self::Directory(upload) => upload.write(&bytes).await,
-            Self::S3(upload) => upload.write(bytes.into()).await,
+            Self::S3(bucket, upload) => upload.put(bytes.into()).await.map_err(bucket.failed()),
         }
     }
 
     pub(crate) async fn finish(self) -> Result<(), BackupError> {
         match self {
             Self::Directory(upload) => upload.finish().await,
-            Self::S3(upload) => upload.finish().await,
+            Self::S3(bucket, mut upload) => upload.shutdown().await.map_err(bucket.failed()),
         }
     }
 }
 
 impl Download {
+    fn of_bucket(bucket: &S3Store, file: GetResult) -> Self {
+        let pieces = file.into_stream();
+        let pieces = pieces.try_filter(|bytes| std::future::ready(!bytes.is_empty()));
+        Self::S3(bucket.clone(), pieces.fuse().boxed())
+    }
+
     /// The next bytes; none behind the last.
     pub(crate) async fn next(&mut self) -> Result<Vec<u8>, BackupError> {
         match self {
             Self::Directory(download) => download.next().await,
-            Self::S3(download) => download.next().await,
+            Self::S3(bucket, pieces) => {
+                let bytes = pieces.try_next().await.map_err(bucket.failed())?;
+                Ok(bytes.unwrap_or_default().into())
+            }
+        }
+    }
+
+    /// Reads a whole file of limited size.
+    async fn small(mut self, name: &BackupName, file: &str) -> Result<Vec<u8>, BackupError> {
+        let mut whole = Vec::new();
+        loop {
+            let bytes = self.next().await?;
+            if bytes.is_empty() {
+                return Ok(whole);
+            }
+            whole.extend(bytes);
+            if whole.len() > SMALL_FILE_SIZE_BYTES_MAX {
+                return Err(BackupError::Damaged {
+                    name: name.to_string(),
+                    file: file.to_owned(),
+                    reason: format!("is longer than {SMALL_FILE_SIZE_BYTES_MAX} bytes"),
+                });
+            }
         }
     }
 }

@@ -220,7 +220,7 @@ impl BackupSource for SharedBackups {
         &self,
         place: Option<String>,
     ) -> BoxFuture<'static, Result<Option<Timestamp>, ServerError>> {
-        Arc::clone(&self.0).oldest(place).boxed()
+        Arc::clone(&self.0).oldest_to_erase(place).boxed()
     }
 
     fn erase(

@@ -86,6 +86,8 @@ const FILES: &[(&str, &[&str])] = &[
             "[backup]\nfull-every = \"7d\"",
             "[backup]\nto = \"FOLDER\"\nkey-file = \"FOLDER/secret\"\nevery = \"1d\"\nfull-every = \"1h\"",
             "[backup]\nkeep = 0",
+            "[backup.s3]\ncredentials = \"iam\"",
+            "[backup.s3]\ncredentials = \"role\"\nprofile = \"backups\"",
         ],
     ),
     (

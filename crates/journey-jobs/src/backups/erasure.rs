@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use journey_backup::{Manifest, erase_from};
+use journey_backup::{BackupError, Manifest, RestoreLog, Store, erase_from, erase_from_deleted};
 use journey_node::error::ServerError;
 use journey_partition::ErasedCustomer;
 use journey_types::{Timestamp, with_sources};
@@ -19,14 +19,26 @@ impl Backups {
         if place.is_none() && self.config.to.is_none() {
             return Ok(None);
         }
-        let marked = self
-            .of_cluster(place)
-            .await?
-            .into_iter()
-            .flat_map(|it| it.partitions);
-        Ok(marked
-            .map(|it| Timestamp::from_unix_ms(it.later_turns_from_ms))
-            .min())
+        let store = store_of(&self.config, place)?;
+        Ok(earliest(&self.of_cluster(&store).await?))
+    }
+
+    /// Like [`Self::oldest`], but includes the deleted backups of a versioned bucket.
+    pub(super) async fn oldest_to_erase(
+        self: Arc<Self>,
+        place: Option<String>,
+    ) -> Result<Option<Timestamp>, ServerError> {
+        if place.is_none() && self.config.to.is_none() {
+            return Ok(None);
+        }
+        let store = store_of(&self.config, place)?;
+        let mut backups = self.of_cluster(&store).await?;
+        // Unknown backups can have any age. `erase` reports the failure if it has work to do.
+        let Ok(deleted) = store.deleted(&backups).await else {
+            return Ok(Some(Timestamp::EPOCH));
+        };
+        backups.extend(self.own(deleted));
+        Ok(earliest(&backups))
     }
 
     pub(super) async fn erase(
@@ -38,29 +50,48 @@ impl Backups {
             return Ok(());
         }
         self.check_released("erase customers from backups")?;
-        let BackupPlace { store, key } = BackupPlace::of(&self.config, place.clone())?;
-        let Some(cluster_key) = self.metadata.current().identity().map(|it| it.key) else {
+        let BackupPlace { store, key } = BackupPlace::of(&self.config, place)?;
+        let metadata = self.metadata.current();
+        let cluster = metadata.identity().map(|it| (it.origin.cluster_id, it.key));
+        let Some((cluster_id, cluster_key)) = cluster else {
             return Ok(());
         };
-        // One that has another key does not keep the others from it.
+        // A backup that fails, for example because it has another key, does not block the others.
         let mut outcome = Ok(());
-        for manifest in self.of_cluster(place).await? {
-            outcome = outcome.and(erase_from(&store, &manifest, &key, cluster_key, &erased).await);
+        let live = self.of_cluster(&store).await?;
+        for manifest in &live {
+            outcome = outcome.and(erase_from(&store, manifest, &key, cluster_key, &erased).await);
         }
-        outcome.map_err(|error| refused(with_sources(&error)))
+        for manifest in self.own(store.deleted(&live).await.map_err(failed)?) {
+            outcome = outcome.and(erase_from_deleted(&store, &manifest, &erased).await);
+        }
+        let log = RestoreLog::new(store, key, cluster_id);
+        outcome.and(log.delete_old_versions().await).map_err(failed)
     }
 
-    async fn of_cluster(&self, place: Option<String>) -> Result<Vec<Manifest>, ServerError> {
+    async fn of_cluster(&self, store: &Store) -> Result<Vec<Manifest>, ServerError> {
+        Ok(self.own(store.list().await.map_err(failed)?))
+    }
+
+    /// Keeps the backups of this cluster.
+    fn own(&self, mut backups: Vec<Manifest>) -> Vec<Manifest> {
         let own = self
             .metadata
             .current()
             .identity()
             .map(|it| format!("{:016x}", it.origin.cluster_id));
-        let mut backups = store_of(&self.config, place)?
-            .list()
-            .await
-            .map_err(|error| refused(with_sources(&error)))?;
         backups.retain(|it| Some(&it.cluster) == own.as_ref());
-        Ok(backups)
+        backups
     }
+}
+
+fn earliest(backups: &[Manifest]) -> Option<Timestamp> {
+    let marked = backups.iter().flat_map(|it| &it.partitions);
+    marked
+        .map(|it| Timestamp::from_unix_ms(it.later_turns_from_ms))
+        .min()
+}
+
+fn failed(error: BackupError) -> ServerError {
+    refused(with_sources(&error))
 }
