@@ -215,6 +215,47 @@ async fn backup_under_load_is_restored_into_a_cluster_of_another_size() -> anyho
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn running_backup_shows_its_progress() -> anyhow::Result<()> {
+    let directory = tempfile::tempdir()?;
+    // This bucket never responds, so a backup to it keeps running.
+    let bucket = std::net::TcpListener::bind("127.0.0.1:0")?;
+    let programs = (with_key(directory.path())?.0)
+        .with_environment(
+            "AWS_ENDPOINT_URL",
+            &format!("http://{}", bucket.local_addr()?),
+        )
+        .with_environment("AWS_ACCESS_KEY_ID", "tester")
+        .with_environment("AWS_SECRET_ACCESS_KEY", "of no use elsewhere");
+    let data = directory.path().join("data");
+    let node = tests::NodeProcess::start(&programs, &data, &["--partitions", "2"])?;
+    let client = Client::connect(node.address()).await?;
+    accept(&client, event("ann", "1", "seen")).await?;
+    let ctl = Ctl::new(&programs, node.address());
+    let place = directory.path().join("backups").display().to_string();
+    let created = ctl.run(&["backup", "create", "--to", &place])?;
+    let last = created.stderr.lines().last().unwrap_or_default();
+    assert!(
+        last.starts_with("100%, ") && last.ends_with(", 2 of 2 partitions written"),
+        "{created:?}"
+    );
+
+    let request = wire::CreateBackupRequest {
+        to: "s3://backups".to_owned(),
+        incremental: false,
+    };
+    let mut running = client.create_backup(request).await?;
+    running.next().await?;
+    let status = || anyhow::Ok(ctl.run(&["cluster", "status"])?.stdout);
+    let line = "\nbackup      running on node 1: 0 of 2 partitions written\n";
+    assert!(status()?.contains(line), "{}", status()?);
+    drop(running);
+    wait_until("the cancelled backup to leave the status", || async {
+        (!status().ok()?.contains("\nbackup ")).then_some(())
+    })
+    .await
+}
+
 /// Changes one byte in the middle of a file.
 fn damage(path: &Path) -> anyhow::Result<()> {
     let mut bytes = std::fs::read(path)?;

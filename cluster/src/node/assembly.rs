@@ -128,6 +128,7 @@ impl Assembly<'_> {
             partitions,
             routes.clone(),
         ));
+        (context.local_member.backup).get_or_init(|| backups.watch_progress());
         let keys = context.data_directory.keys();
         let node = Node::new(NodeParts {
             clock: Arc::clone(&context.clock) as Arc<_>,

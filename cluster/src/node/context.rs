@@ -114,6 +114,7 @@ impl NodeContext {
             metadata: OnceLock::new(),
             node: OnceLock::new(),
             partitions: OnceLock::new(),
+            backup: OnceLock::new(),
             clock: Arc::clone(&clock),
             newest_format: test_hooks.newest_format.unwrap_or(StoredFormat::NEWEST),
             holds_unencrypted: Arc::default(),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 use journey_partition::{SnapshotEnd, SnapshotRecord, SnapshotRecords, SnapshotStart};
 use journey_storage::BackupKeys;
-use journey_types::{ClusterKey, PartitionId, Timestamp};
+use journey_types::{ClusterKey, PartitionId, Slot, Timestamp, slot_of};
 use ring::digest::{Context, SHA256};
 
 use crate::cluster_state::ClusterRecords;
@@ -97,6 +97,7 @@ impl BackupWriter {
             records: SnapshotRecords::default(),
             start: None,
             end: None,
+            slot: None,
         })
     }
 
@@ -142,6 +143,7 @@ pub struct PartitionWriter {
     records: SnapshotRecords,
     start: Option<SnapshotStart>,
     end: Option<SnapshotEnd>,
+    slot: Option<Slot>,
 }
 
 impl std::fmt::Debug for PartitionWriter {
@@ -164,6 +166,15 @@ impl PartitionWriter {
             self.write(&record).map_err(|reason| self.refused(reason))?;
         }
         self.file.flush(WRITE_SIZE_BYTES).await
+    }
+
+    /// Returns the slot of the last customer, and the size of the file so far.
+    #[must_use]
+    pub fn position(&self) -> Option<(Slot, u64)> {
+        Some((
+            self.slot?,
+            self.file.size_bytes + self.file.buffer.len() as u64,
+        ))
     }
 
     /// Returns when the file is written.
@@ -196,6 +207,7 @@ impl PartitionWriter {
             SnapshotRecord::Customer(bytes) => {
                 // Whoever erases her knows no more of her.
                 let key = SnapshotRecord::customer_of(bytes)?.pseudonym(&self.cluster_key);
+                self.slot = Some(slot_of(&self.cluster_key, &key));
                 let (workspace, customer) = (key.workspace.as_str(), key.customer.as_str());
                 let file = &mut self.file;
                 file.frames

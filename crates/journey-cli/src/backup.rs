@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use journey_backup::{BackupKey, BackupName, Location, S3Options, Store, verify};
 use journey_client::{ClientError, wire};
+use journey_types::size_text;
 
 use crate::arguments::BackupCommand;
 use crate::asking::{LOOK_MAX, ask};
@@ -46,13 +47,13 @@ async fn create(
     let mut progress = client
         .create_backup(wire::CreateBackupRequest { to, incremental })
         .await?;
+    let mut printed = None;
     while let Some(told) = progress.next().await.map_err(reason_of)? {
         let Some(backup) = told.backup else {
-            remark(format_args!(
-                "{} of {} written",
-                told.partitions_written,
-                counted(told.partitions, "partition")
-            ));
+            let step = Some((told.percent, told.partitions_written));
+            if std::mem::replace(&mut printed, step) != step {
+                remark(progress_text(&told));
+            }
             continue;
         };
         if output.is_json() {
@@ -69,6 +70,17 @@ async fn create(
         ));
     }
     anyhow::bail!(CUT_OFF)
+}
+
+/// Describes the progress of a running backup.
+pub(crate) fn progress_text(progress: &wire::BackupProgress) -> String {
+    let partitions = counted(progress.partitions, "partition");
+    let partitions = format!("{} of {partitions} written", progress.partitions_written);
+    match progress.size_bytes {
+        // Nodes of release 0.2.0 report only the partitions.
+        0 => partitions,
+        size => format!("{}%, {}, {partitions}", progress.percent, size_text(size)),
+    }
 }
 
 /// Why there is no backup; where the connection broke, in other words than those of its protocol.

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use crate::arguments::{ClusterCommand, WatchArguments};
 use crate::asking::{LOOK_MAX, ask};
+use crate::backup::progress_text;
 use crate::node::nodes_text;
 use crate::nodes::Nodes;
 use crate::output::{Output, counted, instant, remark};
@@ -152,9 +153,17 @@ fn status_text(status: &wire::GetStatusResponse) -> String {
             status.zones
         )
     };
+    let backups = status.nodes.iter().filter_map(|node| {
+        let progress = progress_text(node.backup.as_ref()?);
+        Some(format!(
+            "backup      running on node {}: {progress}\n",
+            node.node
+        ))
+    });
+    let backups: String = backups.collect();
     format!(
         "cluster     {}, created {}\nhealth      {}{}\npartitions  {}\nmetadata    {leader}; \
-         {voters}\nzones       {zones}\nqueried     node {}, map version {}\n\n{}",
+         {voters}\nzones       {zones}\n{backups}queried     node {}, map version {}\n\n{}",
         status.cluster_id,
         instant(status.founded_at.as_ref()),
         word(status.health()),

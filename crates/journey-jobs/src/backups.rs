@@ -15,6 +15,7 @@ mod metadata;
 mod metrics;
 pub mod options;
 mod place;
+mod progress;
 pub(crate) mod restore_log;
 pub(crate) mod schedule;
 mod writing;
@@ -43,6 +44,7 @@ use self::marking::Marked;
 use self::metrics::BackupMetrics;
 use self::options::BackupOptions;
 use self::place::BackupPlace;
+use self::progress::Progress;
 
 /// Coordinates the backups that this node takes.
 pub struct Backups {
@@ -52,6 +54,7 @@ pub struct Backups {
     partitions: Weak<LocalPartitions>,
     routes: watch::Receiver<Arc<RouteTable>>,
     metrics: BackupMetrics,
+    status: progress::Status,
     /// One backup at a time on this node.
     taking: Arc<tokio::sync::Mutex<()>>,
 }
@@ -78,6 +81,7 @@ impl Backups {
             partitions: Arc::downgrade(partitions),
             routes,
             metrics: BackupMetrics::default(),
+            status: watch::Sender::new(None),
             taking: Arc::default(),
         }
     }
@@ -85,6 +89,11 @@ impl Backups {
     /// Returns the backup metrics.
     pub const fn metrics(&self) -> &BackupMetrics {
         &self.metrics
+    }
+
+    /// Returns the progress of the backup that this node is taking.
+    pub fn watch_progress(&self) -> watch::Receiver<Option<wire::BackupProgress>> {
+        self.status.subscribe()
     }
 
     /// A held cluster may be a copy whose original still owns the backups.
@@ -146,6 +155,8 @@ impl Backups {
         progress: mpsc::Sender<wire::BackupProgress>,
     ) -> Result<Manifest, ServerError> {
         let known = self.metadata.current();
+        let n_partitions = known.identity().map_or(0, |cluster| cluster.n_partitions);
+        let progress = Progress::start(self.status.clone(), progress, n_partitions);
         let base = match known.identity().filter(|_| is_incremental) {
             Some(cluster) => Base::find(place, cluster).await.map_err(|error| {
                 let reason = with_sources(&error);
@@ -164,7 +175,7 @@ impl Backups {
             let records = metadata::of(&metadata);
             let cluster_key = ClusterKey::new(records.state.key);
             let (partitions, mut files) =
-                writing::write(&writer, cluster_key, partitions, progress).await?;
+                writing::write(&writer, cluster_key, partitions, &progress).await?;
             files.push(writer.write_cluster(&records).await?);
             let state = &records.state;
             let manifest = Manifest {

@@ -38,6 +38,9 @@ pub(crate) const RECEIVERS_AT_ONCE: usize = 16;
 /// than the resend timers of their messages.
 pub(crate) const RELAY_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
+/// Interval between the progress reports of a backup. People read them.
+pub(crate) const BACKUP_PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+
 /// Interval at which erasures are applied to backups. Each run lists the backup bucket.
 pub(crate) const BACKUP_ERASURE_INTERVAL: Duration = Duration::from_secs(10 * 60);
 

@@ -7,6 +7,7 @@ use std::time::Instant;
 use journey_consensus::{Consensus, JoinKey, MetadataHandle};
 use journey_node::health::Health;
 use journey_node::local_partitions::LocalPartitions;
+use journey_proto::v1::BackupProgress;
 use journey_types::{NodeId, StoredFormat};
 use tokio::sync::watch;
 
@@ -32,6 +33,8 @@ pub struct LocalMember {
     pub node: OnceLock<NodeId>,
     /// The partitions of this node, once they can be opened.
     pub partitions: OnceLock<Weak<LocalPartitions>>,
+    /// The progress of the backup that this node is taking.
+    pub backup: OnceLock<watch::Receiver<Option<BackupProgress>>>,
     /// The clock that timestamps journal entries.
     pub clock: Arc<ClusterClock>,
     /// The newest stored format that this release reads.

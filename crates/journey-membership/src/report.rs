@@ -65,6 +65,7 @@ pub(crate) fn report(own: &LocalMember, with_replicas: bool) -> wire::NodeReport
         drains_leaders: *own.drains_leaders.borrow(),
         disk_fault: own.health.disk_fault().unwrap_or_default().into(),
         damaged_replicas,
+        backup: own.backup.get().and_then(|it| it.borrow().clone()),
         jobs: if with_replicas {
             own.health.jobs().to_wire(node)
         } else {

@@ -80,6 +80,7 @@ impl TestNode {
             metadata: OnceLock::new(),
             node: OnceLock::new(),
             partitions: OnceLock::new(),
+            backup: OnceLock::new(),
             clock: Arc::default(),
             newest_format: StoredFormat::NEWEST,
             holds_unencrypted: Arc::default(),

@@ -55,17 +55,15 @@ impl BackupService for BackupApi {
                     () = stopping.cancelled() => {
                         break Err(Status::unavailable("the node is stopping; no backup was created"));
                     }
-                    Some(progress) = told.recv() => {
-                        if answers.send(Ok(progress)).await.is_err() {
-                            return;
-                        }
-                    }
+                    Some(progress) = told.recv() => drop(answers.try_send(Ok(progress))),
                     taken = &mut taken => break taken.map_err(Status::from),
                 }
             };
             let last = end.map(|backup| wire::BackupProgress {
                 partitions_written: backup.partitions,
                 partitions: backup.partitions,
+                percent: 100,
+                size_bytes: backup.size_bytes,
                 backup: Some(backup),
             });
             // Whoever asked may have gone; the backup is there all the same.

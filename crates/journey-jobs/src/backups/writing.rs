@@ -4,9 +4,11 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use journey_backup::{BackupError, BackupFile, BackupName, BackupWriter, MarkedPartition};
 use journey_node::marked_partition::Chunks;
-use journey_proto::v1 as wire;
 use journey_types::{ClusterKey, PartitionId, with_sources};
-use tokio::sync::mpsc;
+use tokio::time::timeout;
+
+use super::progress::Progress;
+use crate::limits::BACKUP_PROGRESS_INTERVAL;
 
 /// Why a backup is not written.
 #[derive(Debug, thiserror::Error)]
@@ -25,29 +27,25 @@ pub(super) enum WriteFault {
     },
 }
 
-/// Writes the partitions and tells of each.
+/// Writes the partitions and reports the progress.
 pub(super) async fn write(
     writer: &BackupWriter,
     cluster_key: ClusterKey,
     partitions: Vec<(PartitionId, Chunks)>,
-    progress: mpsc::Sender<wire::BackupProgress>,
+    progress: &Progress,
 ) -> Result<(Vec<MarkedPartition>, Vec<BackupFile>), WriteFault> {
-    let n_partitions = u32::try_from(partitions.len()).unwrap_or(u32::MAX);
     let writes = partitions.into_iter();
-    let writes =
-        writes.map(|(partition, chunks)| write_one(writer, cluster_key, partition, chunks));
+    let writes = writes
+        .map(|(partition, chunks)| write_one(writer, cluster_key, partition, chunks, progress));
     let mut writes: FuturesUnordered<_> = writes.collect();
     let (mut files, mut marked) = (Vec::new(), Vec::new());
-    while let Some(written) = writes.next().await {
-        let (file, partition) = written?;
-        files.push(file);
-        marked.push(partition);
-        // Whoever does not keep up misses a word.
-        drop(progress.try_send(wire::BackupProgress {
-            partitions_written: u32::try_from(marked.len()).unwrap_or(u32::MAX),
-            partitions: n_partitions,
-            backup: None,
-        }));
+    while !writes.is_empty() {
+        if let Ok(Some(written)) = timeout(BACKUP_PROGRESS_INTERVAL, writes.next()).await {
+            let (file, partition) = written?;
+            files.push(file);
+            marked.push(partition);
+        }
+        progress.report();
     }
     marked.sort_by_key(|it: &MarkedPartition| it.partition);
     files.sort_by(|one: &BackupFile, other| one.name.cmp(&other.name));
@@ -59,11 +57,18 @@ async fn write_one(
     cluster_key: ClusterKey,
     partition: PartitionId,
     mut chunks: Chunks,
+    progress: &Progress,
 ) -> Result<(BackupFile, MarkedPartition), WriteFault> {
+    let mut progress = progress.partition();
     let mut file = writer.partition(partition, cluster_key).await?;
     while let Some(chunk) = chunks.recv().await {
         let chunk = chunk.map_err(|reason| WriteFault::Partition { partition, reason })?;
         file.take(&chunk).await?;
+        if let Some((slot, size_bytes)) = file.position() {
+            progress.reach(slot, size_bytes);
+        }
     }
-    Ok(file.finish().await?)
+    let (file, marked) = file.finish().await?;
+    progress.finish(file.size_bytes);
+    Ok((file, marked))
 }

@@ -116,6 +116,7 @@ impl<'s> JudgedPoll<'s> {
             effects_waiting: report.map_or(0, |report| report.effects_waiting),
             timers_due: report.map_or(0, |report| report.timers_due),
             drains_leaders: report.is_some_and(|report| report.drains_leaders),
+            backup: report.and_then(|report| report.backup.clone()),
         }
     }
 
