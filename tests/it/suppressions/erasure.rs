@@ -68,7 +68,7 @@ async fn a_suppression_survives_an_erasure_and_a_restore_as_a_hash() -> anyhow::
         let mut command = programs().command("journeyd");
         command.args(["restore", "--from", &backups, "--key-file", &key]);
         let restored = command
-            .args(["--backup", backup, "--data-dir"])
+            .args(["--no-hold", "--backup", backup, "--data-dir"])
             .arg(&data)
             .output()?;
         anyhow::ensure!(restored.status.success(), "{restored:?}");
