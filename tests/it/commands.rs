@@ -931,6 +931,14 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "quotas::a_full_workspace_takes_no_new_customers_on_any_node",
     ),
     (
+        "journeyctl retention preview",
+        "retention::inactive_customers_expire_and_return_with_their_opt_outs",
+    ),
+    (
+        "WorkspaceService/PreviewRetention",
+        "retention::inactive_customers_expire_and_return_with_their_opt_outs",
+    ),
+    (
         "journeyctl upgrade status",
         "upgrade::a_format_is_finalized_once_every_node_reads_it",
     ),

@@ -78,6 +78,7 @@ mod refusals;
 mod repair;
 mod restart;
 mod restore;
+mod retention;
 mod rolling;
 mod routing;
 mod safe_defaults;

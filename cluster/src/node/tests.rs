@@ -24,7 +24,7 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 32] = [
+const JOBS: [&str; 33] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
@@ -52,6 +52,7 @@ const JOBS: [&str; 32] = [
     "relay",
     "replica-comparison",
     "restore-log",
+    "retention",
     "routes",
     "scrub",
     "source:files",

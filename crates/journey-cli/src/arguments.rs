@@ -19,6 +19,7 @@ mod mail;
 mod operation;
 mod queue;
 mod restore;
+mod retention;
 mod schema;
 mod segment;
 mod source;
@@ -68,6 +69,7 @@ pub(crate) use self::operation::{
 };
 pub(crate) use self::queue::QueueCommand;
 pub(crate) use self::restore::{ReleaseArguments, RestoreCommand};
+pub(crate) use self::retention::RetentionCommand;
 pub(crate) use self::schema::{SchemaCommand, SeenArguments};
 pub(crate) use self::segment::SegmentCommand;
 pub(crate) use self::source::{ResumeFrom, SourceCommand};
@@ -338,6 +340,11 @@ pub enum Command {
   journeyctl restore status
   journeyctl restore release --skip-duplicates")]
     Restore(RestoreCommand),
+    /// Preview the expiry of inactive customers.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl retention preview retention.yaml")]
+    Retention(RetentionCommand),
     /// Run a test worker that prints and acknowledges effects.
     ///
     /// An effect is a message, a call or a task. The worker prints each effect as a JSON line. An

@@ -45,6 +45,7 @@ mod output;
 mod partition;
 mod quarantine;
 mod restore;
+mod retention;
 mod run;
 mod segment;
 mod skip_reasons;

@@ -12,8 +12,8 @@ use crate::target::Target;
 use crate::{
     atlas, audit, backup, cluster, config, console, context, customer, deadletter, debug, decision,
     discover, document, event, ingest, job, journey, log_level, mail, node, operation, partition,
-    quarantine, queue, restore, schema, segment, simulate, source, suppression, token, top,
-    upgrade, worker, workspace,
+    quarantine, queue, restore, retention, schema, segment, simulate, source, suppression, token,
+    top, upgrade, worker, workspace,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
@@ -92,6 +92,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Workspace(command) => workspace::run(command, nodes, &output).await,
         Command::Backup(command) => backup::run(command, nodes, &output).await,
         Command::Restore(command) => restore::run(command, nodes, output).await,
+        Command::Retention(command) => retention::run(command, nodes, output).await,
         Command::Top(arguments) => top::run(arguments, nodes, &output).await,
         Command::Debug(command) => debug::run(command, nodes, &output).await,
         Command::LogLevel(command) => log_level::run(command, nodes, &output).await,

@@ -395,6 +395,10 @@ impl Client {
         set_quota, workspace_service, SetQuotaRequest => Quota
     );
     unary!(
+        /// Counts one page of the customers that the retention rules would expire.
+        preview_retention, workspace_service, PreviewRetentionRequest => PreviewRetentionResponse
+    );
+    unary!(
         /// Lists the backups of a place.
         list_backups, backup_service, ListBackupsRequest => ListBackupsResponse
     );

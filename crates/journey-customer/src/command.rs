@@ -9,7 +9,8 @@ use journey_types::{
 use crate::effect::{OutboxRow, Outcome};
 use crate::entry::Enrollment;
 use crate::history::{EarlierEvents, IngestMode};
-use crate::identity::RelayMessage;
+use crate::identity::expiry::Expiry;
+use crate::identity::{RelayBody, RelayMessage};
 use crate::incident::IncidentRef;
 use crate::instance::Instance;
 
@@ -76,6 +77,8 @@ pub enum Command {
         /// The time by which the old cluster had stopped.
         stopped_at: Timestamp,
     },
+    /// Expires the customer if a retention rule matches in this turn.
+    Expire,
     /// Lets the customer follow what operators said of journeys, and meet what these ask of
     /// everybody: every turn begins with that. Comes from the partition alone.
     FollowControls,
@@ -153,6 +156,7 @@ impl Command {
             Self::ReplayDeadLetter { .. } | Self::ReplayQuarantined { .. } => "replay",
             Self::RetryParked(_) => "retry",
             Self::SkipDuplicates { .. } => "skip",
+            Self::Expire => "expire",
             Self::FollowControls => "follow",
             Self::Discard { .. } => "discard",
             Self::Quarantine { .. } => "quarantine",
@@ -160,6 +164,28 @@ impl Command {
             Self::Release => "release",
             Self::Receive(_) => "receive",
         }
+    }
+
+    /// Whether the command would create a customer that does not exist.
+    pub(crate) fn creates_customer(&self) -> bool {
+        let Self::Receive(message) = self else {
+            return matches!(
+                self,
+                Self::Ingest { .. } | Self::Enroll(_) | Self::Decide(_)
+            );
+        };
+        matches!(
+            message.body,
+            RelayBody::Join(_)
+                | RelayBody::Merge { .. }
+                | RelayBody::Event { .. }
+                | RelayBody::Enroll { .. }
+                | RelayBody::Return(_)
+                | RelayBody::Import { .. }
+                | RelayBody::Erase
+                | RelayBody::Forget { .. }
+                | RelayBody::ToAddress(_)
+        )
     }
 
     /// The event that it takes in, and how.
@@ -177,6 +203,7 @@ impl Command {
             | Self::ReplayQuarantined { .. }
             | Self::RetryParked(_)
             | Self::SkipDuplicates { .. }
+            | Self::Expire
             | Self::Decide(_)
             | Self::FollowControls
             | Self::Discard { .. }
@@ -202,6 +229,7 @@ impl Command {
             | Self::ReplayQuarantined { .. }
             | Self::RetryParked(_)
             | Self::SkipDuplicates { .. }
+            | Self::Expire
             | Self::Decide(_)
             | Self::FollowControls
             | Self::Discard { .. }
@@ -278,6 +306,8 @@ pub enum Reply {
         /// the outbox. Calls and tasks stay, because their steps need a result.
         duplicates: Vec<Arc<OutboxRow>>,
     },
+    /// The result of [`Command::Expire`]; `None` if no rule matches.
+    Expiry(Option<Expiry>),
     /// What was set aside is given up.
     Discarded,
     /// The command panicked and was set aside.

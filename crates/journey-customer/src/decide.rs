@@ -92,6 +92,7 @@ pub fn decide(
         | Command::ReplayDeadLetter { .. }
         | Command::RetryParked(_)
         | Command::SkipDuplicates { .. }
+        | Command::Expire
         | Command::FollowControls
         | Command::Discard { .. }
         | Command::Quarantine { .. }
@@ -103,6 +104,9 @@ pub fn decide(
 /// The one order of a turn: what operators said of journeys, the command, what follows from both
 /// until nothing moves.
 fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejection> {
+    if turn.state().has_expired() && command.creates_customer() {
+        turn.revive();
+    }
     let follows_first = !matches!(
         command,
         Command::ContinueTurn
@@ -175,6 +179,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
         Command::Decide(question) => Ok(Reply::Decided(Box::new(turn.answer(question)?))),
         Command::RetryParked(parked) => Ok(retry::decide(turn, parked)),
         Command::SkipDuplicates { stopped_at } => Ok(duplicates::skip(turn, *stopped_at)),
+        Command::Expire => Ok(Reply::Expiry(turn.expire_if_inactive())),
         Command::FollowControls => {
             turn.sync_addresses();
             turn.backfill_statuses();

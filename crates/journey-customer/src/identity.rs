@@ -17,6 +17,7 @@
 mod assignments;
 pub(crate) mod attribution;
 mod disown;
+pub(crate) mod expiry;
 pub(crate) mod fact;
 mod holdings;
 mod lane;
@@ -174,6 +175,8 @@ pub struct Erasure {
     pub forgets_after: Option<Sequence>,
     /// Up to which fact and stamp no file may keep anything of it.
     pub forgotten: Option<(Sequence, Timestamp)>,
+    /// Whether a retention rule caused the last removal of its past.
+    pub is_expiry: bool,
 }
 
 impl Empty for Identity {
@@ -201,6 +204,7 @@ impl Empty for Identity {
             erased_at: None,
             forgets_after: None,
             forgotten: None,
+            is_expiry: false,
         },
         is_pseudonymized: false,
         hosted: BTreeMap::new(),

@@ -132,6 +132,7 @@ pub use fact::{Fact, FactBody};
 pub use history::IngestMode;
 pub use history::fact::HistoryFact;
 pub use history::{Aggregate, EarlierEvents, Feed, History};
+pub use identity::expiry::{Expiry, UnfinishedWork};
 pub use identity::fact::{IdentityChange, IdentityFact};
 pub use identity::remains::Remains;
 pub use identity::{

@@ -16,12 +16,14 @@ mod catalogs;
 mod change_detection;
 pub mod checkpointing;
 pub mod connectors;
+mod customer_pass;
 pub mod encryption;
 mod learned;
 mod limits;
 pub mod parts;
 mod relay;
 mod replica_comparison;
+mod retention;
 mod retirement;
 mod scrub;
 mod shredding;
@@ -74,6 +76,7 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
         parts,
         Arc::clone(&shared.comparisons),
     ));
+    jobs.spawn(retention::Retention::new(node()));
     jobs.spawn(retirement::VersionRetirement::new(node()));
     jobs.spawn(scrub::Scrubber::new(parts));
     jobs.spawn(shredding::Shredder(Arc::clone(&parts.partitions)));

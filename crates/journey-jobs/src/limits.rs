@@ -67,3 +67,7 @@ pub(crate) const WATCHED_WORKSPACES_MAX: usize = 100;
 /// How long an anomaly stays listed after it has ended, so that it is still visible the next
 /// morning.
 pub(crate) const CHANGES_KEPT_FOR: TimeSpan = TimeSpan::from_days(1);
+
+/// Interval between passes of the retention rules over a partition. A pass reads every customer,
+/// and its expiries make each replica reread its event archive.
+pub(crate) const RETENTION_PASS_INTERVAL: Duration = Duration::from_secs(24 * 3_600);

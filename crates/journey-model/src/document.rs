@@ -143,6 +143,7 @@ impl Document {
             Self::Policy(policy) if policy.rules.default_purpose.is_some() => {
                 Some("default_purpose")
             }
+            Self::Policy(policy) if !policy.rules.retention.is_empty() => Some("retention"),
             Self::Policy(policy) => {
                 let mut caps = policy.rules.caps.values();
                 caps.find_map(|cap| Some(cap.period?.word()))

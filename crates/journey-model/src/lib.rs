@@ -125,7 +125,7 @@ pub use plan::{
 };
 pub use policy::{
     Cap, CapScope, ChannelRule, Coverage, ExclusiveGroup, HoldAction, JourneyPattern, Policies,
-    PolicyDocument, PurposeRule, QuietHours, SERVICE_PURPOSE, SuppressionCause,
+    PolicyDocument, PurposeRule, QuietHours, RetentionRule, SERVICE_PURPOSE, SuppressionCause,
 };
 pub use schedule::Schedule;
 pub use schema::{EventSchema, PropertyType, Schema, SchemaRefusal, Schemas};

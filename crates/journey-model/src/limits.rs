@@ -99,3 +99,7 @@ pub const FEATURES_MAX: usize = 16;
 /// Maximum share of decisions that explore by choosing an arm at random. A larger share fails
 /// validation.
 pub const EXPLORE_MAX: f64 = 0.5;
+
+/// Minimum `inactive_for` of a retention rule. Expiry forgets the customer's event ids, so it must
+/// not end their deduplication early. The limit also catches `30m` written for 30 months.
+pub const INACTIVE_FOR_MIN: TimeSpan = journey_types::limits::DEDUPE_WINDOW;

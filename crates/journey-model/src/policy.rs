@@ -9,10 +9,11 @@ mod caps;
 pub(crate) mod hours;
 pub(crate) mod names;
 pub(crate) mod read;
+mod retention;
 
 use std::collections::BTreeMap;
 
-use journey_types::{CapId, Channel, ContentId, JourneyId, PolicyId, Rate, TimeSpan};
+use journey_types::{CapId, Channel, ContentId, CustomerId, JourneyId, PolicyId, Rate, TimeSpan};
 
 use crate::calendar::{CalendarPeriod, DailyTime, ZoneChoice};
 use crate::care::CareRules;
@@ -49,6 +50,8 @@ pub struct Policies {
     pub quiet_hours: Vec<QuietHours>,
     /// Journeys of which only one speaks at a time.
     pub exclusive: BTreeMap<String, ExclusiveGroup>,
+    /// The rules by which inactive customers expire, by name.
+    pub retention: BTreeMap<String, RetentionRule>,
     /// What is said of emotions and struggles.
     pub care: CareRules,
     /// Placements.
@@ -170,6 +173,27 @@ pub struct ExclusiveGroup {
     pub action: HoldAction,
 }
 
+/// Selects the customers who expire.
+#[derive(Debug, Clone)]
+pub struct RetentionRule {
+    /// Whether the rule covers only customers with an anonymous id or a device id.
+    pub is_anonymous_only: bool,
+    /// The minimum time since the customer's last activity.
+    pub inactive_for: TimeSpan,
+    /// A further condition on the customer.
+    pub condition: Option<Expression>,
+}
+
+impl RetentionRule {
+    /// Whether the rule covers a customer who has been inactive for this long, apart from its
+    /// condition.
+    #[must_use]
+    pub fn covers(&self, customer: &CustomerId, inactive_for: TimeSpan) -> bool {
+        inactive_for >= self.inactive_for
+            && (!self.is_anonymous_only || customer.kind().changes_hands())
+    }
+}
+
 /// One journey, or all whose ids begin alike: `promo/*`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JourneyPattern {
@@ -237,6 +261,7 @@ impl Policies {
         self.caps.extend(other.caps);
         self.quiet_hours.extend(other.quiet_hours);
         self.exclusive.extend(other.exclusive);
+        self.retention.extend(other.retention);
         self.care.add(other.care);
         self.learning.placements.extend(other.learning.placements);
     }

@@ -98,7 +98,7 @@ const PASSIVATIONS: MetricName = MetricName::counter(
 );
 
 /// The counters that are summed over all partitions.
-pub const PARTITION_METRICS: [PartitionMetric; 22] = [
+pub const PARTITION_METRICS: [PartitionMetric; 23] = [
     (
         MetricName::counter(
             "journey_events_accepted_total",
@@ -106,6 +106,14 @@ pub const PARTITION_METRICS: [PartitionMetric; 22] = [
         ),
         &[],
         |c| c.n_accepted,
+    ),
+    (
+        MetricName::counter(
+            "journey_customers_expired_total",
+            "Inactive customers that a retention rule has deleted.",
+        ),
+        &[],
+        |c| c.n_expired,
     ),
     (
         MetricName::counter(

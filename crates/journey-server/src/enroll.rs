@@ -197,6 +197,7 @@ fn result_of(origin: EffectOrigin, partition: PartitionId, answer: Answer) -> wi
                 | Reply::Replayed { .. }
                 | Reply::Retried { .. }
                 | Reply::Skipped { .. }
+                | Reply::Expiry(_)
                 | Reply::Decided(_)
                 | Reply::Discarded
                 | Reply::Answered(_)

@@ -12,6 +12,8 @@ mod preview;
 pub(crate) mod retention;
 mod start;
 
+pub(crate) use edit::catalog_with;
+
 use std::sync::Arc;
 
 use journey_node::node::Node;

@@ -1,4 +1,6 @@
-//! The service for workspaces: what the customers of each take, and may take.
+//! The service for workspaces: usage, quotas and data retention.
+
+mod retention;
 
 use std::sync::Arc;
 
@@ -62,5 +64,15 @@ impl WorkspaceService for WorkspaceApi {
         };
         let quota = self.node.quotas().change(&workspace, change).await?;
         Ok(Response::new(quota_to_wire(quota)))
+    }
+
+    async fn preview_retention(
+        &self,
+        request: Request<wire::PreviewRetentionRequest>,
+    ) -> Result<Response<wire::PreviewRetentionResponse>, Status> {
+        let scope = RequestScope::of(request.metadata())?;
+        let request = request.into_inner();
+        let page = || retention::page(&self.node, &scope, &request);
+        self.node.read(&scope, page).await.map(Response::new)
     }
 }

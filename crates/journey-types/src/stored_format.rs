@@ -41,6 +41,9 @@ impl StoredFormat {
     /// `public_title` and frequency caps per calendar period.
     pub const MESSAGING: Self = Self(4);
 
+    /// Adds the expiry of customers and the deletion of workspaces.
+    pub const RETENTION: Self = Self(4);
+
     /// The metadata records the time of the last successful backup.
     pub const BACKUP_TIMES: Self = Self(4);
 

@@ -24,11 +24,12 @@ content: hi
 variants: [ { channel: push, body: Hello } ]
 ";
 /// Calls that answer only about the caller, the cluster, and what is the caller's.
-const OF_NO_WORKSPACE: [&str; 4] = [
+const OF_NO_WORKSPACE: [&str; 5] = [
     "AccessService/GetCaller",
     "ClusterService/GetTable",
     "ClusterService/OpenConsole",
     "WorkspaceService/ListWorkspaces",
+    "WorkspaceService/PreviewRetention",
 ];
 
 /// Remembers which calls were refused.
@@ -229,6 +230,15 @@ async fn nothing_is_seen_or_changed_across_workspaces() -> anyhow::Result<()> {
         listed.workspaces.iter().all(|it| it.name == "shop"),
         "{listed:?}"
     );
+    let mut request = wire::PreviewRetentionRequest::default();
+    loop {
+        let page = shop.preview_retention(request.clone()).await?;
+        assert_eq!(page.customers, 0, "{page:?}");
+        request.page_token = page.next_page_token;
+        if request.page_token.is_empty() {
+            break;
+        }
+    }
 
     // What is answered one by one is refused one by one.
     let events = vec![of_other("bob"), {

@@ -17,7 +17,14 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Customer and event commands",
-        &["customer", "ingest", "event", "schema", "source"],
+        &[
+            "customer",
+            "ingest",
+            "event",
+            "schema",
+            "source",
+            "retention",
+        ],
     ),
     (
         "Delivery commands",

@@ -100,6 +100,7 @@ kinds! { AddressChange as "AddressChange" {
         1 => Register,
         2 => Release,
         3 => Erase,
+        7 => Expire,
     }
     newtypes {
         4 => Suppress,

@@ -124,6 +124,7 @@ message! { Erasure as "Erasure" {
     2 => erased_at,
     3 => forgets_after,
     4 => forgotten,
+    5 => is_expiry,
 }}
 
 message! { Identity as "Identity" {
@@ -157,6 +158,7 @@ message! { Remains as "Remains" {
     5 => erasure,
     6 => received,
     7 => moved_versions,
+    8 => opt_outs,
 }}
 
 message! { Merges as "Merges" {
@@ -305,6 +307,10 @@ kinds! { RelayBody as "RelayBody" {
             1 => member,
             2 => is_of_its_past,
             3 => counted,
+        },
+        20 => Expire as "Expire" {
+            1 => link,
+            2 => opt_outs,
         },
     }
 }}

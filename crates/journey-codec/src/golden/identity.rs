@@ -171,6 +171,7 @@ fn remains() -> Arc<Remains> {
         erasure: identity().erasure,
         received: identity().received,
         moved_versions: identity().moved_versions,
+        opt_outs: None,
     })
 }
 
@@ -200,6 +201,7 @@ fn identity() -> Identity {
             erased_at: Some(at(6)),
             forgets_after: Some(NUMBER),
             forgotten: Some((NUMBER, at(7))),
+            is_expiry: false,
         },
         is_pseudonymized: true,
         hosted: [(id("f"), stretch())].into(),
@@ -294,4 +296,25 @@ fn the_schema_says_the_same() {
         Identity::read_fields(stored::fields(&again, "Identity", None).unwrap()).unwrap(),
         identity()
     );
+}
+
+#[test]
+fn the_schema_has_the_fields_of_an_expiry() {
+    let mut opt_outs = Box::<journey_customer::Contact>::default();
+    let suppression = journey_customer::Suppression {
+        since: at(1),
+        address: None,
+        cause: "bounced".to_owned(),
+    };
+    opt_outs.suppressed.insert(id("push"), suppression);
+    let (link, opt_outs) = (NUMBER, Some(opt_outs));
+    let mut remains = Arc::unwrap_or_clone(remains());
+    (remains.erasure.is_expiry, remains.opt_outs) = (true, opt_outs.clone());
+    let entry = turn_of(vec![IdentityFact::Pseudonymized(remains.into()).into()]);
+    let again = through::<durable::JournalEntry>(&encode_entry(&entry));
+    assert_eq!(decode_entry(&again).unwrap(), entry);
+
+    let message = relay_message(RelayBody::Expire { link, opt_outs });
+    let again = through::<durable::RelayMessage>(&crate::encode_relay_message(&message));
+    assert_eq!(crate::decode_relay_message(&again).unwrap(), *message);
 }

@@ -28,6 +28,8 @@ pub enum AddressChange {
     Release,
     /// The sender is erased. The record forgets the sender and keeps its restrictions.
     Erase,
+    /// As [`Self::Erase`], for a sender that has expired. Backups of the record stay unchanged.
+    Expire,
     /// Suppresses the address.
     Suppress(AddressSuppression),
     /// Removes suppressions.

@@ -32,7 +32,7 @@ pub(super) fn decide(
     match &request.change {
         AddressChange::Register => register(turn, sender),
         AddressChange::Release => release(turn, sender),
-        AddressChange::Erase => remove_erased(turn, sender)?,
+        AddressChange::Erase | AddressChange::Expire => remove_erased(turn, sender)?,
         AddressChange::Suppress(suppression) => record.restrictions.suppress(suppression),
         AddressChange::Lift { channel, reason } => {
             record.restrictions.lift(channel.as_ref(), *reason);
@@ -44,8 +44,9 @@ pub(super) fn decide(
         }
     }
     let is_erasure = request.change == AddressChange::Erase;
+    let is_removal = is_erasure || request.change == AddressChange::Expire;
     let is_in_use = turn.state().addresses.current_holders().next().is_some();
-    if !is_in_use && (is_erasure || record.restrictions.suppressions.is_empty()) {
+    if !is_in_use && (is_removal || record.restrictions.suppressions.is_empty()) {
         record.address = None;
     }
     let must_notify = record.restrictions != before.restrictions;

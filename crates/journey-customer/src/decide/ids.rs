@@ -64,6 +64,7 @@ fn fingerprint_of(
         | Command::BackfillAggregates(_)
         | Command::RetryParked(_)
         | Command::SkipDuplicates { .. }
+        | Command::Expire
         | Command::Decide(_)
         | Command::FollowControls
         | Command::Discard { .. }

@@ -116,6 +116,7 @@ fn open(turn: &mut Turn<'_>, body: &RelayBody) -> Result<(), Rejection> {
         RelayBody::Erase if turn.state().identity.erasure.is_tombstone => {}
         RelayBody::Erase => turn.erase(),
         RelayBody::Forget { link } => turn.forget(*link),
+        RelayBody::Expire { link, opt_outs } => turn.expire_member(*link, opt_outs.as_deref()),
         RelayBody::Earlier {
             member,
             is_of_its_past,

@@ -244,6 +244,7 @@ impl RelayMessage {
             | RelayBody::Return(_)
             | RelayBody::Erase
             | RelayBody::Forget { .. }
+            | RelayBody::Expire { .. }
             | RelayBody::Disown { .. }
             | RelayBody::Readmit
             | RelayBody::Import { .. }

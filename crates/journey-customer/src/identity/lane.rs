@@ -26,7 +26,9 @@ impl RelayLane {
                 | AddressChange::Lift { .. }
                 | AddressChange::OptOut { .. } => Self::Restrictions,
                 AddressChange::Erase => Self::Identities,
-                AddressChange::Register | AddressChange::Release => Self::Lookups,
+                AddressChange::Register | AddressChange::Release | AddressChange::Expire => {
+                    Self::Lookups
+                }
             };
         }
         match matches!(body, RelayBody::FromAddress(_)) {

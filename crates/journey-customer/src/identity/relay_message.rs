@@ -10,6 +10,7 @@ use journey_types::{
 
 use super::{Holdings, Share};
 use crate::address::{AddressRequest, AddressStatus};
+use crate::contact::Contact;
 use crate::effect::Outcome;
 use crate::entry::Enrollment;
 use crate::history::{Feed, IngestMode};
@@ -101,6 +102,13 @@ pub enum RelayBody {
     Forget {
         /// By which link, unless that has ended.
         link: Option<Sequence>,
+    },
+    /// The person that the receiver is merged into has expired.
+    Expire {
+        /// The number of the receiver's link to that person.
+        link: Sequence,
+        /// The person's opt-outs.
+        opt_outs: Option<Box<Contact>>,
     },
     /// What events out of the archive add to new aggregates.
     Earlier {
@@ -251,6 +259,7 @@ impl RelayBody {
             Self::Return(_) => "return",
             Self::Erase => "erase",
             Self::Forget { .. } => "forget",
+            Self::Expire { .. } => "expire",
             Self::Earlier { .. } => "earlier",
             Self::Disown { .. } => "disown",
             Self::Readmit => "readmit",
@@ -278,6 +287,7 @@ impl Measure for RelayMessage {
             Body::Import { share, .. } => share.size_bytes(),
             Body::Earlier { counted, .. } => counted.iter().map(|(_, it)| it.size_bytes()).sum(),
             Body::Disown { identifiers } => identifiers.iter().map(|id| id.as_str().len()).sum(),
+            Body::Expire { opt_outs, .. } => opt_outs.as_ref().map_or(0, |it| it.size_bytes()),
             Body::Join(_)
             | Body::Declined { .. }
             | Body::Merge { .. }

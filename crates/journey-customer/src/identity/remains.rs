@@ -10,10 +10,11 @@ use journey_types::{
 };
 
 use super::Erasure;
+use crate::contact::Contact;
 use crate::state::CustomerState;
 
 /// All that a tombstone needs to refuse what comes late, and to go on when it is let in again.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct Remains {
     /// Its generation.
     pub generation: Generation,
@@ -29,6 +30,8 @@ pub struct Remains {
     pub received: BTreeMap<u64, (Sequence, Timestamp)>,
     /// As [`super::Identity::moved_versions`].
     pub moved_versions: Option<(Timestamp, BTreeSet<(JourneyId, DefinitionVersion)>)>,
+    /// The opt-outs of an expired customer.
+    pub opt_outs: Option<Box<Contact>>,
 }
 
 impl Remains {
@@ -43,6 +46,7 @@ impl Remains {
             erasure: state.identity.erasure,
             received: state.identity.received.clone(),
             moved_versions: state.identity.moved_versions.clone(),
+            opt_outs: state.contact.opt_outs().filter(|_| state.has_expired()),
         }
     }
 
@@ -65,6 +69,9 @@ impl Remains {
             .identity
             .moved_versions
             .clone_from(&self.moved_versions);
+        if let Some(opt_outs) = &self.opt_outs {
+            state.contact = Contact::clone(opt_outs).into();
+        }
         state
     }
 }

@@ -3,6 +3,7 @@
 mod assignments;
 mod catch_up;
 mod erasures;
+mod expiry;
 mod people;
 mod reentry;
 mod spellings;

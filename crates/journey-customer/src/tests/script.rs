@@ -626,6 +626,7 @@ impl World {
             Reply::Released { was_parked: false } => self.note("not parked"),
             Reply::Discarded
             | Reply::Skipped { .. }
+            | Reply::Expiry(_)
             | Reply::Quarantined { .. }
             | Reply::Parked
             | Reply::Released { was_parked: true } => {}

@@ -248,10 +248,10 @@ impl Turn<'_> {
     }
 
     /// Has every record that knows the customer forget the customer.
-    pub(super) fn erase_addresses(&mut self) {
+    pub(super) fn remove_addresses(&mut self, removal: &AddressChange) {
         let book = self.state.addresses.book.clone();
         for id in book.current.keys().chain(&book.former) {
-            self.ask_record(*id, None, AddressChange::Erase);
+            self.ask_record(*id, None, removal.clone());
         }
         self.set_book(AddressBook::default());
         self.addresses_may_differ = true;

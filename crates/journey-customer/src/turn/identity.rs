@@ -4,6 +4,7 @@ mod catch_up;
 mod duplicates;
 mod earlier;
 mod erasure;
+mod expiry;
 mod join;
 mod transfer;
 

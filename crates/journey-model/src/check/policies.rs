@@ -170,6 +170,12 @@ fn names(rules: &Policies) -> impl Iterator<Item = (&'static str, String)> {
         .chain(groups)
         .chain(
             rules
+                .retention
+                .keys()
+                .map(|it| ("retention rule", it.clone())),
+        )
+        .chain(
+            rules
                 .learning
                 .placements
                 .keys()

@@ -38,6 +38,8 @@ pub enum Position {
     HistoryFilter,
     /// The `address` of a channel: the customer alone.
     Address,
+    /// The `where` of a retention rule: the customer alone.
+    Retention,
     /// The `value` of a signal.
     Signal,
     /// A policy that is evaluated on the decision log.
@@ -204,6 +206,7 @@ impl<'a> Site<'a> {
                 | Position::Segment
                 | Position::LoggedPolicy
                 | Position::Signal
+                | Position::Retention
                 | Position::Address,
                 _,
             ) => refusal(self.position, root),
@@ -245,19 +248,22 @@ const fn refusal_in_key(entrances: Entrances, root: Root) -> Option<&'static str
     }
 }
 
+const REFUSAL_IN_RETENTION: &str = "a retention rule can only read `customer`: for past events, define a segment and use `customer.segments`";
+
 const fn refusal(position: Position, root: Root) -> Option<&'static str> {
     match (position, root) {
         (Position::EventWhere | Position::Key, _)
         | (Position::EntryWhere | Position::MatchKey | Position::HistoryFilter, Root::Event) => {
             None
         }
-        (Position::Address, Root::Customer)
+        (Position::Address | Position::Retention, Root::Customer)
         | (Position::Signal | Position::LoggedPolicy, Root::Event) => None,
         (Position::LoggedPolicy, _) => Some(
             "the log has only `event`, with `features`, `context` and `offered` among its properties",
         ),
         (Position::Signal, _) => Some("the `value` of a signal can only read `event`"),
         (Position::Address, _) => Some("an address can only read the customer's data"),
+        (Position::Retention, _) => Some(REFUSAL_IN_RETENTION),
         (Position::MatchKey, _) => {
             Some("`match_key` is compared with the instance's key and can only read `event`")
         }

@@ -584,6 +584,16 @@ quiet_hours:
   for: 1d
   # The purposes that are exempt.
   except: [service]
+# The rules by which inactive customers expire. Expiry deletes the customer's data and keeps opt-outs.
+retention:
+  # A retention rule, by name.
+  visitors:
+    # The customers that the rule covers: those with only an anonymous id or a device id, or all.
+    customers: anonymous
+    # The minimum time since the customer's last event or message. At least 7d.
+    inactive_for: 30d
+    # A further condition, which can read `customer`.
+    where: "!has(customer.traits.email)"
 # Decisions that a page or an app requests.
 placements:
   # A placement, by its name.

@@ -6,7 +6,7 @@ use journey_types::Value;
 
 use super::{
     Cap, ChannelRule, ExclusiveGroup, HoldAction, JourneyPattern, PolicyDocument, PurposeRule,
-    QuietHours,
+    QuietHours, RetentionRule,
 };
 use crate::canonical::{map, optional_text, zone_choice};
 
@@ -36,6 +36,8 @@ pub(crate) fn canonical(policy: &PolicyDocument) -> Value {
                 .iter()
                 .map(|(name, it)| (format!("placement {name}"), it.canonical())),
         );
+        let retention = rules.retention.iter();
+        fields.extend(retention.map(|(name, it)| (format!("retention {name}"), of_retention(it))));
     }
     value
 }
@@ -138,6 +140,16 @@ fn of_group(group: &ExclusiveGroup) -> Value {
     map([
         ("journeys", texts(&group.journeys)),
         ("then", of_action(group.action)),
+    ])
+}
+
+fn of_retention(rule: &RetentionRule) -> Value {
+    let condition = rule.condition.as_ref();
+    let condition = condition.map_or(Value::Null, |it| Value::text(it.source()));
+    map([
+        ("anonymous", Value::Bool(rule.is_anonymous_only)),
+        ("inactive_for", Value::text(rule.inactive_for.to_string())),
+        ("where", condition),
     ])
 }
 

@@ -6,6 +6,7 @@ use super::hours::{read_action, read_quiet_hours};
 use super::names::{check_purpose, named, read_key, read_patterns, read_purpose};
 use super::{
     ChannelRule, ExclusiveGroup, Policies, PolicyDocument, PurposeRule, SuppressionCause, caps,
+    retention,
 };
 use crate::care::read::read_care;
 use crate::expression::Position;
@@ -34,6 +35,7 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
     let caps = fields.take("caps");
     let quiet_hours = fields.take("quiet_hours");
     let exclusive = fields.take("exclusive");
+    let retention = fields.take("retention");
     let placements = fields.take("placements");
     let care = read_care(reader, &mut fields);
     owners::check(reader, &mut fields);
@@ -49,6 +51,7 @@ pub(crate) fn read_policy(reader: &mut Reader<'_, '_>, root: &Node) -> Option<Po
             .into_iter()
             .collect(),
         exclusive: named(reader, exclusive, "exclusive", read_group),
+        retention: named(reader, retention, "retention", retention::read),
         care,
         learning: LearningRules {
             placements: named(reader, placements, "placements", read_inbound),

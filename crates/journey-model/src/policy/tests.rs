@@ -219,3 +219,24 @@ fn a_journey_names_caps_and_purposes_that_are_there() {
     let plan = good.newest_plan(&"j".parse().unwrap()).unwrap();
     assert_eq!(plan.policy.priority, 70);
 }
+
+#[test]
+fn a_retention_rule_needs_an_audience_a_long_period_and_a_condition_on_the_customer() {
+    let policy = |rule: &str| format!("policy: house\nretention: {{ old: {{ {rule} }} }}");
+    for (rule, expected) in [
+        ("inactive_for: 30d", "`customers`"),
+        ("customers: all, inactive_for: 30m", "the minimum is 1w"),
+        (
+            "customers: all, inactive_for: 30d, where: \"history.count('order') == 0\"",
+            "history",
+        ),
+    ] {
+        let found = problem(&policy(rule));
+        assert!(found.contains(expected), "{rule}: {found}");
+    }
+    let hash = |rule: &str| checked(&policy(rule)).documents[0].hash.clone();
+    assert_ne!(
+        hash("customers: all, inactive_for: 30d"),
+        hash("customers: anonymous, inactive_for: 30d")
+    );
+}

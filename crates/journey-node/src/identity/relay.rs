@@ -107,7 +107,10 @@ impl Node {
             false => Err(ServerError::NotFound {
                 kind: "customer",
                 name: key.customer.to_string(),
-                hint: "it was erased",
+                hint: match found.state.has_expired() {
+                    true => "it has expired by a retention rule",
+                    false => "it was erased",
+                },
             }
             .into()),
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use journey_customer::{
     CanaryPlaces, Command, CustomerState, DecideContext, Decision, DwellNorms, ExpectedValues,
-    Learned, OperationCounts, RowsOfIds, preview_operation,
+    Expiry, Learned, OperationCounts, Reply, RowsOfIds, preview_operation,
 };
 use journey_model::Catalog;
 use journey_types::{JourneyId, StoredFormat, Timestamp};
@@ -105,6 +105,18 @@ impl OperationPreview {
                 .context(&self.options, &self.catalog, state, stamp)
         };
         journey_customer::decide(state, command, &context).ok()
+    }
+
+    /// Returns the result that [`Command::Expire`] would have for the customer.
+    #[must_use]
+    pub fn expiry(&self, state: &CustomerState) -> Option<Expiry> {
+        let catalog = self.catalog.within(&state.key.workspace);
+        // Most customers are active, and need no dry run.
+        state.due_retention_rules(catalog, self.stamp).next()?;
+        let Reply::Expiry(expiry) = self.dry_run(state, &Command::Expire)?.reply else {
+            return None;
+        };
+        expiry
     }
 }
 

@@ -28,6 +28,8 @@ pub struct PartitionCounters {
     pub n_turns: u64,
     /// Events accepted, once applied.
     pub n_accepted: u64,
+    /// Customers that a retention rule has expired, once applied.
+    pub n_expired: u64,
     /// Events answered `duplicate`.
     pub n_duplicates: u64,
     /// Commands rejected by the domain.

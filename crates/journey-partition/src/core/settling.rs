@@ -95,6 +95,9 @@ impl PartitionCore {
             Origin::Unsent | Origin::Sweep => {}
             Origin::Caller { ticket, position } => {
                 self.counters.n_accepted += u64::from(reply == Reply::Accepted);
+                let has_expired =
+                    matches!(&reply, Reply::Expiry(Some(it)) if it.postponed_by.is_none());
+                self.counters.n_expired += u64::from(has_expired);
                 let answer = match (reply, mail.command) {
                     (
                         Reply::Quarantined { generation, entry },
@@ -158,6 +161,7 @@ impl PartitionCore {
             | Reply::Replayed { .. }
             | Reply::Retried { .. }
             | Reply::Skipped { .. }
+            | Reply::Expiry(_)
             | Reply::Decided(_)
             | Reply::Discarded
             | Reply::Quarantined { .. }

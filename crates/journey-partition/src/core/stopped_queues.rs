@@ -171,6 +171,7 @@ impl PartitionCore {
             | Command::BackfillAggregates(_)
             | Command::RetryParked(_)
             | Command::SkipDuplicates { .. }
+            | Command::Expire
             | Command::Decide(_)
             | Command::Discard { .. }
             | Command::Quarantine { .. }

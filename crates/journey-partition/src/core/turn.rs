@@ -216,6 +216,8 @@ impl PartitionCore {
                     outcome,
                 }
             }
+            // After a clock jump or a restore, active customers can appear inactive.
+            (Command::Expire, _) if !self.fires_timers() => Command::FollowControls,
             (command, _) => command,
         }
     }
@@ -286,6 +288,7 @@ impl PartitionCore {
             | Reply::Replayed { .. }
             | Reply::Retried { .. }
             | Reply::Skipped { .. }
+            | Reply::Expiry(_)
             | Reply::Decided(_)
             | Reply::Discarded
             | Reply::Quarantined { .. }

@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 
 use journey_customer::{CustomerState, Erasure, RelayBody, Stretch};
-use journey_types::{ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp};
+use journey_model::limits::INACTIVE_FOR_MIN;
+use journey_types::{
+    ClusterKey, CustomerId, CustomerKey, Lsn, PartitionId, Sequence, Timestamp, customer_hash,
+};
 
 use super::rows::whole_of;
 use super::{CustomerScan, SharedReplica};
@@ -35,6 +38,7 @@ impl ErasedCustomer {
             erased_at: Some(self.at),
             forgets_after: None,
             forgotten: Some((self.through, self.at)),
+            is_expiry: false,
         };
         whole_of(&state, Lsn::default())
     }
@@ -61,6 +65,9 @@ pub struct Erasures {
     cluster_key: ClusterKey,
     /// By pseudonym: up to which fact, and when.
     forgotten: BTreeMap<CustomerKey, (Sequence, Timestamp)>,
+    /// The last forgotten fact of each expired customer that stays in backups. The key is the hash
+    /// of the pseudonym, because there can be millions.
+    expired: BTreeMap<u64, Sequence>,
     /// By pseudonym: whom each has disowned.
     disowning: BTreeMap<CustomerKey, BTreeMap<CustomerId, (Timestamp, Option<Stretch>)>>,
 }
@@ -95,6 +102,7 @@ impl Erasures {
             partition: locked.partition,
             cluster_key: locked.cluster_key,
             forgotten: BTreeMap::new(),
+            expired: BTreeMap::new(),
             disowning: BTreeMap::new(),
         };
         drop(locked);
@@ -124,8 +132,14 @@ impl Erasures {
                 true => (state.key.clone(), at.max(state.stamp)),
                 false => (state.key.pseudonym(&self.cluster_key), at),
             };
-            let known = self.forgotten.entry(pseudonym).or_default();
-            *known = (through, at).max(*known);
+            if let Some(at) = erased_from_backups_before(state, at) {
+                let known = self.forgotten.entry(pseudonym).or_default();
+                *known = (through, at).max(*known);
+            } else {
+                let hash = customer_hash(&self.cluster_key, &pseudonym);
+                let known = self.expired.entry(hash).or_default();
+                *known = through.max(*known);
+            }
         }
         if !identity.disowned.is_empty() {
             let pseudonym = state.key.pseudonym(&self.cluster_key);
@@ -179,8 +193,10 @@ impl Erasures {
             is_raised,
         } = event;
         let pseudonym = customer.pseudonym(&self.cluster_key);
-        let forgotten = self.forgotten.get(&pseudonym);
-        if forgotten.is_some_and(|(through, _)| sequence <= *through) {
+        let forgotten = self.forgotten.get(&pseudonym).map(|(through, _)| through);
+        let hash = customer_hash(&self.cluster_key, &pseudonym);
+        let through = forgotten.max(self.expired.get(&hash));
+        if through.is_some_and(|through| sequence <= *through) {
             return true;
         }
         let Some(disowned) = self.disowning.get(&pseudonym) else {
@@ -192,4 +208,19 @@ impl Erasures {
                 && stretch.is_some_and(|it| it.holds(sequence, stamp))
         })
     }
+}
+
+/// The time up to which backups must lose a customer who was forgotten at `at`.
+///
+/// Backups keep an expired customer, so that a restore can undo a wrong retention rule. The
+/// exception is a backup that may lack an opt-out, because the restore log cannot name a tombstone.
+fn erased_from_backups_before(state: &CustomerState, at: Timestamp) -> Option<Timestamp> {
+    let erasure = state.identity.erasure;
+    if !erasure.is_expiry {
+        return Some(at);
+    }
+    let has_opted_out =
+        erasure.is_tombstone && state.contact.consents.keys().any(|it| !it.is_implicit);
+    let opted_out_by = has_opted_out.then(|| at.minus(INACTIVE_FOR_MIN));
+    opted_out_by.max(erasure.erased_at)
 }

@@ -44,13 +44,15 @@ impl Replica {
         fact: &IdentityFact,
     ) -> Result<(), PartitionError> {
         if let IdentityFact::Pseudonymized(remains) = fact {
-            self.control.n_erased += 1;
+            self.control.n_erased += u64::from(!remains.erasure.is_expiry);
             let pseudonym = customer.pseudonym(&self.cluster_key);
             self.put_tombstone(
                 lsn,
                 remains.tombstone(pseudonym, event.sequence, event.stamp),
             )?;
-        } else if let IdentityFact::Exhumed(_) = fact {
+        } else if let IdentityFact::Exhumed(remains) = fact
+            && !remains.erasure.is_expiry
+        {
             // A restore does not count the tombstones that it finds in place of customers.
             self.control.n_erased = self.control.n_erased.saturating_sub(1);
         }

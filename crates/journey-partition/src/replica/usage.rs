@@ -93,6 +93,7 @@ fn measure(scan: CustomerScan, n_min: usize) -> Result<(Sizes, u16), PartitionEr
     for customer in customers {
         if !customer.key().is_address_record()
             && let Some(state) = customer.state()?.filter(|state| is_in_state(state))
+            && !state.identity.erasure.is_tombstone
         {
             sizes.insert(customer.place, state.size_bytes() as u64);
         }
@@ -129,6 +130,11 @@ impl Replica {
         drop(locked);
         let step = measure(scan, n_min);
         replica.lock().usage.end_step(step)
+    }
+
+    /// Discards the count, so that the next scan starts at once.
+    pub fn reset_usage(&mut self) {
+        self.usage = UsageLook::default();
     }
 
     /// What each workspace takes; `None` until everybody was looked at.

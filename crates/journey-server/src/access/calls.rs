@@ -162,6 +162,7 @@ const CALLS: &[Call] = &[
     call("WorkerService/Settle", WORKER, Workspaces),
     call("WorkerService/Work", WORKER, Workspaces),
     call("WorkspaceService/ListWorkspaces", OPERATOR, Workspaces),
+    call("WorkspaceService/PreviewRetention", RUNNERS, Workspaces),
     call("WorkspaceService/SetQuota", OPERATOR, Everything),
 ];
 

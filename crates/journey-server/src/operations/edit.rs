@@ -29,6 +29,15 @@ use crate::check_findings::refuse_errors;
 use crate::journeys::publish::{publish, refuse_canaries, sources_of};
 use crate::limits::CANARY_BAKE_DEFAULT;
 
+/// Checks files, and compiles the catalog that publishing them would make.
+pub(crate) async fn catalog_with(
+    node: &Node,
+    workspaces: &Workspaces,
+    files: &[wire::SourceFile],
+) -> Result<Catalog, ServerError> {
+    Ok(Edit::of(node, workspaces, files).await?.edited)
+}
+
 /// Sound files on top of what is live.
 struct Edit {
     metadata: Arc<MetadataState>,

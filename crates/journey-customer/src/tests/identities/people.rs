@@ -69,7 +69,8 @@ impl People {
         }
     }
 
-    /// `ID merge OTHER`, `ID split`, `ID erase`, `ID readmit`, `ID after SPAN`, or `ID EVENT name=value …`.
+    /// `ID merge OTHER`, `ID split`, `ID erase`, `ID readmit`, `ID expire`, `ID after SPAN`, or
+    /// `ID EVENT name=value …`.
     pub(super) fn line(&mut self, line: &str) -> Result<Reply, Rejection> {
         let words: Vec<&str> = line.split_whitespace().collect();
         let id = key(words[0]).customer;
@@ -79,6 +80,7 @@ impl People {
             "split" => request(RelayBody::Split),
             "erase" => request(RelayBody::Erase),
             "readmit" => request(RelayBody::Readmit),
+            "expire" => Command::Expire,
             "after" => {
                 self.now = self.now.plus(TimeSpan::parse(words[2]).unwrap());
                 Command::FireTimers

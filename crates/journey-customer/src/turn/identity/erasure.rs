@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use journey_types::{CustomerId, MessageStatus, Sequence, Timestamp};
 
+use crate::address::AddressChange;
 use crate::effect::fact::EffectFact;
 use crate::identity::fact::IdentityFact;
 use crate::identity::remains::Remains;
@@ -155,10 +156,11 @@ impl Turn<'_> {
     }
 
     fn forget_past(&mut self, erasure: Erasure) {
-        self.erase_addresses();
+        self.remove_addresses(&AddressChange::Erase);
         let forgets_after = Some(self.state.last_sequence);
         self.record(IdentityFact::ErasureSet(Erasure {
             forgets_after,
+            is_expiry: false,
             ..erasure
         }));
     }
@@ -176,7 +178,7 @@ impl Turn<'_> {
         }
     }
 
-    fn discard_incidents(&mut self) {
+    pub(super) fn discard_incidents(&mut self) {
         self.discard(&self.state.incidents.clone());
     }
 

@@ -74,6 +74,7 @@ impl OptOuts {
     }
 
     fn set(&mut self, key: &CustomerKey, state: Option<&CustomerState>) {
+        let state = state.filter(|it| !it.has_expired());
         let opt_outs = state.map(explicit_opt_outs).unwrap_or_default();
         if opt_outs.is_empty() {
             self.is_dirty |= self.by_customer.remove(key).is_some();

@@ -14,6 +14,11 @@ impl PartitionHandle {
         Replica::measure_on(&self.shared.options.replica, n_customers)
     }
 
+    /// Starts a new count, after many customers were removed.
+    pub fn reset_usage(&self) {
+        self.shared.options.replica.lock().reset_usage();
+    }
+
     /// Whether everybody was looked at once.
     #[must_use]
     pub fn is_counted(&self) -> bool {

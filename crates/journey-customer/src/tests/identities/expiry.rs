@@ -1,0 +1,121 @@
+//! Inactive customers expire, keep their opt-outs and can return.
+
+use journey_types::StoredFormat;
+
+use super::people::People;
+use super::{SHOP, all};
+use crate::{Rejection, Reply, UnfinishedWork};
+
+const RULES: &str = "
+---
+policy: retention
+retention:
+  dormant: { customers: all, inactive_for: 90d, where: customer.traits.plan == 'free' }
+  visitors: { customers: anonymous, inactive_for: 30d }
+---
+journey: long
+entry: [ { event: trial } ]
+steps: { rest: { delay: 365d } }
+";
+
+fn people(script: &str) -> People {
+    People::after(&format!("{SHOP}{RULES}"), script)
+}
+
+/// The matching rule, and the work that postpones the expiry.
+fn expire(people: &mut People, id: &str) -> Option<(String, Option<UnfinishedWork>)> {
+    let Ok(Reply::Expiry(expiry)) = people.line(&format!("{id} expire")) else {
+        panic!("an expiry is never rejected");
+    };
+    people.settle();
+    expiry.map(|it| (it.rule, it.postponed_by))
+}
+
+#[test]
+fn a_rule_is_evaluated_in_the_turn_that_expires() {
+    let mut people = people(
+        "anonymous:1 identify x=secret; anonymous:2 seen; ann identify plan=free; bob seen; \
+         ann after 31d; anonymous:2 seen @ago=31d",
+    );
+    let visitors = Some(("visitors".to_owned(), None));
+    assert_eq!(expire(&mut people, "anonymous:1"), visitors);
+    assert_eq!(expire(&mut people, "anonymous:2"), None);
+    assert_eq!(expire(&mut people, "ann"), None);
+    people.script("ann after 60d");
+    assert_eq!(
+        expire(&mut people, "ann"),
+        Some(("dormant".to_owned(), None))
+    );
+    // The condition fails without the trait.
+    assert_eq!(expire(&mut people, "bob"), None);
+    assert_eq!(expire(&mut people, "nobody"), None);
+    people.states.remove("nobody");
+    assert_eq!(
+        people.summary(),
+        "ann erased, anonymous:1 erased, anonymous:2 seen 2, bob seen 1"
+    );
+}
+
+#[test]
+fn nobody_expires_before_the_format_is_finalized() {
+    let mut people = people("anonymous:1 seen; anonymous:1 after 31d");
+    people.stored_format = StoredFormat::new(3);
+    assert_eq!(expire(&mut people, "anonymous:1"), None);
+}
+
+#[test]
+fn unfinished_work_postpones_an_expiry() {
+    let mut people = people("anonymous:1 trial; anonymous:1 after 31d");
+    let postponed = |work| Some(("visitors".to_owned(), Some(work)));
+    let found = expire(&mut people, "anonymous:1");
+    assert_eq!(found, postponed(UnfinishedWork::Journey));
+    assert_eq!(people.steps("anonymous:1"), ["rest"]);
+
+    people.line("ann identify plan=free").unwrap();
+    people.line("ann merge anonymous:3").unwrap();
+    people.line("ann after 91d").unwrap();
+    let Ok(Reply::Expiry(Some(expiry))) = people.line("ann expire") else {
+        panic!("the rule matches");
+    };
+    assert_eq!(expiry.postponed_by, Some(UnfinishedWork::Relay));
+}
+
+#[test]
+fn every_identifier_returns_with_the_opt_outs_and_nothing_else() {
+    let mut people = people(
+        "ann identify plan=free email=secret@example.org; a merge ann; \
+         ann consent purpose=tips granted=true; ann consent purpose=news granted=false; \
+         ann after 91d; ann expire",
+    );
+    assert_eq!(people.summary(), "a erased, ann erased");
+    assert!(!format!("{:?}", people.records).contains("secret"));
+    people.script("a seen; ann seen @ago=1d");
+    assert_eq!(people.summary(), "a seen 1, ann seen 1");
+    let push = "push".parse().unwrap();
+    for state in people.states.values() {
+        assert!(!state.contact.allows("news", &push, true));
+        assert!(!state.contact.allows("tips", &push, false));
+    }
+}
+
+#[test]
+fn an_event_for_a_merged_identifier_survives_a_concurrent_expiry() {
+    let people = people("ann identify plan=free; a merge ann; ann after 91d");
+    assert_eq!(
+        people.endings(&[&["ann expire"], &["a seen"]]),
+        all(&[
+            "a erased, ann seen 1",
+            "a seen 1, ann erased",
+            "ann +a plan=free seen 1"
+        ])
+    );
+}
+
+#[test]
+fn an_expired_customer_can_be_erased() {
+    let mut people = people("anonymous:1 unsubscribed; anonymous:1 after 31d; anonymous:1 expire");
+    people.script("anonymous:1 erase");
+    let rejected = people.line("anonymous:1 seen");
+    assert!(matches!(rejected, Err(Rejection::Erased { .. })));
+    assert!(people.states["anonymous:1"].contact.consents.is_empty());
+}

@@ -1,0 +1,67 @@
+//! One pass over a partition's customers that sends a command to some of them.
+
+use std::sync::Arc;
+
+use journey_customer::{Command, CustomerState};
+use journey_node::error::{ServerError, internal};
+use journey_node::limits::{CUSTOMERS_READ_AT_ONCE, RETRY_AFTER_BUSY};
+use journey_node::node::Node;
+use journey_partition::{Answer, CustomerScan, PartitionHandle, Refusal, SubmitError};
+use journey_types::CustomerKey;
+
+/// Reads the next customers of a scan. Returns `None` at its end.
+pub(crate) fn next_states(
+    scan: &mut CustomerScan,
+) -> Result<Option<Vec<Arc<CustomerState>>>, ServerError> {
+    let (mut states, mut is_finished) = (Vec::new(), true);
+    for customer in scan.take(CUSTOMERS_READ_AT_ONCE) {
+        states.extend(customer.and_then(|it| it.state()).map_err(internal)?);
+        is_finished = false;
+    }
+    Ok((!is_finished).then_some(states))
+}
+
+/// Sends a command to each customer, and returns the answers in any order. Waits while the
+/// partition is busy. Unlike [`Node::submit`], it does not count as ingest for the work budget.
+pub(crate) async fn send_to_each(
+    node: &Node,
+    handle: &PartitionHandle,
+    mut customers: Vec<CustomerKey>,
+    command: &Command,
+) -> Result<Vec<Answer>, ServerError> {
+    let mut answered = Vec::new();
+    while !customers.is_empty() {
+        let commands = customers.iter().map(|it| (it.clone(), command.clone()));
+        let answers = match handle.submit(commands.collect(), None) {
+            Ok(answers) => answers.await.map_err(postponed)?,
+            Err(SubmitError::Closed) => return Err(node.not_leader(handle.partition())),
+            Err(_) => Vec::new(),
+        };
+        let sent: Vec<CustomerKey> = customers.drain(..answers.len()).collect();
+        for (customer, answer) in sent.into_iter().zip(answers) {
+            match answer {
+                Answer::Refused(
+                    Refusal::HotCustomer { .. }
+                    | Refusal::PartitionBusy { .. }
+                    | Refusal::WorkspaceBusy { .. },
+                ) => customers.push(customer),
+                Answer::Done { .. }
+                | Answer::Rejected(_)
+                | Answer::Refused(Refusal::CustomerParked { .. } | Refusal::Quarantined { .. }) => {
+                    answered.push(answer);
+                }
+                Answer::Refused(refusal) => return Err(postponed(refusal)),
+            }
+        }
+        if !customers.is_empty() {
+            tokio::time::sleep(RETRY_AFTER_BUSY).await;
+        }
+    }
+    Ok(answered)
+}
+
+/// The error of a pass that a later step repeats.
+pub(crate) fn postponed(reason: impl ToString) -> ServerError {
+    let reason = reason.to_string();
+    ServerError::Unavailable { reason }
+}

@@ -1,0 +1,155 @@
+//! Expires inactive customers in the partitions that this node leads.
+//!
+//! The scan only finds candidates. Each customer evaluates the rules again in the turn that expires
+//! it, so a pass can be interrupted or repeated at any point.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_customer::{Command, CustomerState, Reply};
+use journey_model::{Catalog, DocumentKind};
+use journey_node::catalogs;
+use journey_node::error::ServerError;
+use journey_node::job::{Job, JobSpec, Next, Scope};
+use journey_node::limits::ADOPTION_TIMEOUT;
+use journey_node::node::Node;
+use journey_node::restore_hold::RestoreHold;
+use journey_node::work_budget::WorkKind;
+use journey_partition::{Answer, PartitionHandle};
+use journey_types::PartitionId;
+use tokio::time::{Instant, timeout};
+use tokio_util::sync::CancellationToken;
+
+use crate::customer_pass::{next_states, postponed, send_to_each};
+use crate::limits::RETENTION_PASS_INTERVAL;
+
+/// Interval between checks for changed policies, new leaderships and interrupted passes.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The number of expired customers, by rule.
+type Totals = BTreeMap<String, u64>;
+
+/// Applies the retention rules after each change of a policy, and at a fixed interval.
+#[derive(Clone)]
+pub(crate) struct Retention {
+    node: Arc<Node>,
+    /// The last complete pass of each partition: the revision of its policies, and its end.
+    passes: BTreeMap<PartitionId, (u64, Instant)>,
+}
+
+impl Job for Retention {
+    fn spec(&self) -> JobSpec {
+        JobSpec {
+            scope: Scope::Leader,
+            ..JobSpec::new("retention")
+        }
+    }
+
+    async fn step(&mut self, _: &CancellationToken) -> Next {
+        for handle in self.node.partitions().values().filter(|it| it.leads()) {
+            if let Err(error) = self.pass_if_due(handle).await {
+                let partition_id = handle.partition().get();
+                tracing::debug!(partition_id, %error, "expiry of customers postponed");
+            }
+        }
+        Next::After(POLL_INTERVAL)
+    }
+}
+
+impl Retention {
+    pub(crate) const fn new(node: Arc<Node>) -> Self {
+        let passes = BTreeMap::new();
+        Self { node, passes }
+    }
+
+    async fn pass_if_due(&mut self, handle: &PartitionHandle) -> Result<(), ServerError> {
+        let node = &*self.node;
+        let published = node.catalog();
+        let mut policies = published.policy_documents.values();
+        if policies.all(|it| it.rules.retention.is_empty()) {
+            return Ok(());
+        }
+        let (metadata, catalog) = catalogs::current(node).await?;
+        let documents = metadata.documents();
+        let policies = documents.filter(|it| it.kind == DocumentKind::Policy.word());
+        let revision = policies.map(|it| it.revision).max().unwrap_or_default();
+        let last = self.passes.get(&handle.partition());
+        let is_recent =
+            last.is_some_and(|(of, at)| *of == revision && at.elapsed() < RETENTION_PASS_INTERVAL);
+        if is_recent || RestoreHold::is_active(&metadata) {
+            return Ok(());
+        }
+        let mut totals = Totals::new();
+        let outcome = pass(node, handle, catalog, &mut totals).await;
+        let partition_id = handle.partition().get();
+        for (rule, n_customers) in totals {
+            tracing::info!(
+                partition_id,
+                rule,
+                n_customers,
+                "inactive customers expired"
+            );
+            handle.reset_usage();
+        }
+        outcome?;
+        let passed = (revision, Instant::now());
+        self.passes.insert(handle.partition(), passed);
+        Ok(())
+    }
+}
+
+async fn pass(
+    node: &Node,
+    handle: &PartitionHandle,
+    catalog: Arc<Catalog>,
+    totals: &mut Totals,
+) -> Result<(), ServerError> {
+    handle.prove_leadership().await.map_err(postponed)?;
+    let adopted = timeout(ADOPTION_TIMEOUT, handle.wait_catalog(catalog.revision)).await;
+    adopted.map_err(postponed)?.map_err(postponed)?;
+    let preview = handle.preview(catalog).await.map_err(postponed)?;
+    let mut scan = handle.scan(None);
+    loop {
+        let work = node.work_budget().begin(WorkKind::Maintenance);
+        let Some(states) = next_states(&mut scan)? else {
+            return Ok(());
+        };
+        let mut candidates = Vec::new();
+        for state in states {
+            let expiry = preview.expiry(&state);
+            if expiry.is_some_and(|it| it.postponed_by.is_none())
+                && are_members_idle(node, &state).await
+            {
+                candidates.push(state.key.clone());
+            }
+        }
+        for answer in send_to_each(node, handle, candidates, &Command::Expire).await? {
+            let Answer::Done { reply, .. } = answer else {
+                continue;
+            };
+            let Reply::Expiry(expiry) = reply else {
+                return Err(postponed("the partition's timers are held"));
+            };
+            if let Some(expiry) = expiry.filter(|it| it.postponed_by.is_none()) {
+                *totals.entry(expiry.rule).or_default() += 1;
+            }
+        }
+        work.rest().await;
+    }
+}
+
+/// Whether no merged identifier holds an acknowledged event that has not reached the customer.
+async fn are_members_idle(node: &Node, person: &CustomerState) -> bool {
+    let members: Vec<_> = person
+        .identifiers()
+        .map(|id| person.key.beside(id))
+        .collect();
+    for member in members {
+        let found = node.identifier(&member).await;
+        if !found.is_ok_and(|it| it.state.identity.outgoing.is_empty()) {
+            return false;
+        }
+    }
+    true
+}

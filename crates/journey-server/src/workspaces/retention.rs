@@ -1,0 +1,119 @@
+//! `PreviewRetention`: counts the customers that would expire, with dry runs of the real command.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use journey_customer::{Expiry, UnfinishedWork};
+use journey_node::error::{ServerError, internal};
+use journey_node::node::Node;
+use journey_node::paging::{
+    customer_of_token, not_of_this_list, token_of_customer, token_parts, token_text,
+};
+use journey_node::router::scope::{RequestScope, peer_request};
+use journey_node::routes::Target;
+use journey_partition::{CustomerScan, OperationPreview};
+use journey_proto::v1 as wire;
+use journey_proto::v1::workspace_service_client::WorkspaceServiceClient;
+use journey_types::{PartitionId, StoredFormat, WorkspaceId};
+use tokio::time::Instant;
+use tonic::Status;
+
+use crate::limits::RETRY_PAGE_MAX;
+use crate::operations::catalog_with;
+use crate::scan::next_batch;
+
+/// Previews the customers of one partition, for at most [`RETRY_PAGE_MAX`].
+pub(super) async fn page(
+    node: &Node,
+    scope: &RequestScope,
+    request: &wire::PreviewRetentionRequest,
+) -> Result<wire::PreviewRetentionResponse, Status> {
+    node.must_store(StoredFormat::RETENTION)?;
+    let (number, after) = token_parts(&request.page_token)?.unwrap_or_default();
+    if number >= node.n_partitions() {
+        return Err(not_of_this_list().into());
+    }
+    let partition = PartitionId::new(number);
+    let handle = match node.reader_of(scope, partition).await? {
+        Target::Here(handle) => handle,
+        Target::There(leader) => {
+            let call = |channel| {
+                let mut request = peer_request(request.clone(), &[partition]);
+                scope.workspaces.mark(&mut request);
+                let mut service = WorkspaceServiceClient::new(channel);
+                async move { service.preview_retention(request).await }
+            };
+            return node.forward(partition, leader, call).await;
+        }
+        Target::Nowhere => return Err(node.not_leader(partition).into()),
+    };
+    let catalog = match request.files.is_empty() {
+        true => node.catalog(),
+        false => Arc::new(catalog_with(node, &scope.workspaces, &request.files).await?),
+    };
+    let preview = handle.preview(catalog).await;
+    let preview = preview.map_err(|_| node.not_leader(partition))?;
+    let mut counts = Counts::default();
+    let scan = handle.scan(customer_of_token(&after)?.as_ref());
+    let next_page_token = match counts.scan(scan, &preview, scope).await? {
+        Some(after) => token_text(number, &after),
+        None if number + 1 < node.n_partitions() => token_text(number + 1, ""),
+        None => String::new(),
+    };
+    Ok(wire::PreviewRetentionResponse {
+        customers: counts.n_customers,
+        rules: counts.by_rule.into_values().collect(),
+        next_page_token,
+    })
+}
+
+#[derive(Default)]
+struct Counts {
+    n_customers: u64,
+    by_rule: BTreeMap<(WorkspaceId, String), wire::RetentionMatches>,
+}
+
+impl Counts {
+    /// Returns where to continue, or `None` at the end of the partition.
+    async fn scan(
+        &mut self,
+        mut scan: CustomerScan,
+        preview: &OperationPreview,
+        scope: &RequestScope,
+    ) -> Result<Option<String>, ServerError> {
+        let deadline = Instant::now() + RETRY_PAGE_MAX;
+        while let Some(batch) = next_batch(&mut scan).await? {
+            for customer in &batch {
+                let workspace = &customer.key().workspace;
+                if scope.workspaces.admit(workspace).is_ok()
+                    && let Some(state) = customer.state().map_err(internal)?
+                    && state.is_person()
+                {
+                    self.n_customers += 1;
+                    if let Some(expiry) = preview.expiry(&state) {
+                        self.add(workspace, expiry);
+                    }
+                }
+            }
+            if let Some(last) = batch.last().filter(|_| Instant::now() > deadline) {
+                return Ok(Some(token_of_customer(last.key())));
+            }
+        }
+        Ok(None)
+    }
+
+    fn add(&mut self, workspace: &WorkspaceId, expiry: Expiry) {
+        let matches = self.by_rule.entry((workspace.clone(), expiry.rule.clone()));
+        let matches = matches.or_insert_with(|| wire::RetentionMatches {
+            workspace: workspace.to_string(),
+            rule: expiry.rule,
+            ..Default::default()
+        });
+        match expiry.postponed_by {
+            None => matches.expiring += 1,
+            Some(UnfinishedWork::Journey) => matches.in_journey += 1,
+            Some(UnfinishedWork::Delivery) => matches.undelivered += 1,
+            Some(UnfinishedWork::Relay) => matches.merging += 1,
+        }
+    }
+}
