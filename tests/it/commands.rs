@@ -939,6 +939,18 @@ const SHOWN_BY: &[(&str, &str)] = &[
         "retention::inactive_customers_expire_and_return_with_their_opt_outs",
     ),
     (
+        "journeyctl workspace delete",
+        "workspace_deletion::a_deleted_workspace_leaves_nothing_behind_for_its_successor",
+    ),
+    (
+        "WorkspaceService/DeleteWorkspace",
+        "workspace_deletion::a_deleted_workspace_leaves_nothing_behind_for_its_successor",
+    ),
+    (
+        "WorkspaceService/GetWorkspaceDeletion",
+        "workspace_deletion::a_deleted_workspace_leaves_nothing_behind_for_its_successor",
+    ),
+    (
         "journeyctl upgrade status",
         "upgrade::a_format_is_finalized_once_every_node_reads_it",
     ),

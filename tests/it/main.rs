@@ -99,4 +99,5 @@ mod unreadable;
 mod upgrade;
 mod webhooks;
 mod workers;
+mod workspace_deletion;
 mod world;

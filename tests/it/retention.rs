@@ -205,6 +205,7 @@ async fn retention_needs_the_finalized_format() -> anyhow::Result<()> {
     for command in [
         ["journey", "publish", &rules].as_slice(),
         &["retention", "preview", &rules],
+        &["workspace", "delete", "shop", "--yes"],
     ] {
         let rejected = ctl.run(command)?;
         assert!(rejected.stderr.contains("upgrade finalize"), "{rejected:?}");

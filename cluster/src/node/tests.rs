@@ -24,7 +24,7 @@ use crate::config::Config;
 use crate::test_hooks::TestHooks;
 
 /// The jobs that run for as long as the node, sorted by name.
-const JOBS: [&str; 33] = [
+const JOBS: [&str; 34] = [
     "access-expiry",
     "aggregate-backfill",
     "archive-expiry",
@@ -58,6 +58,7 @@ const JOBS: [&str; 33] = [
     "source:files",
     "usage",
     "version-retirement",
+    "workspace-deletion",
 ];
 
 /// Only a hang reaches this limit.

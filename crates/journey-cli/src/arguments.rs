@@ -316,7 +316,7 @@ pub enum Command {
   journeyctl op list
   journeyctl op revert 12")]
     Op(OperationCommand),
-    /// Show workspace usage and set quotas.
+    /// Show workspace usage, set quotas and delete workspaces.
     #[command(subcommand)]
     #[command(after_help = "Examples:
   journeyctl workspace list

@@ -1,4 +1,6 @@
-//! `journeyctl workspace`: list, quota.
+//! `journeyctl workspace`: list, quota, delete.
+
+mod delete;
 
 use std::process::ExitCode;
 
@@ -8,7 +10,7 @@ use serde_json::json;
 
 use crate::arguments::WorkspaceCommand;
 use crate::nodes::Nodes;
-use crate::output::{Output, counted, remark};
+use crate::output::{Output, confirm, counted, remark};
 
 /// Workspaces of one page.
 const PAGE_SIZE: u32 = 1_000;
@@ -18,9 +20,16 @@ pub(crate) async fn run(
     nodes: &Nodes,
     output: &Output,
 ) -> anyhow::Result<ExitCode> {
-    let client = nodes.connect().await?;
     match command {
-        WorkspaceCommand::List => list(&client, output).await?,
+        WorkspaceCommand::List => list(&nodes.connect().await?, output).await?,
+        WorkspaceCommand::Delete { name, yes, no_wait } => {
+            if !yes {
+                confirm(&format!(
+                    "permanently delete workspace {name} with all its customers and documents"
+                ))?;
+            }
+            delete::run(&name, !no_wait, nodes, *output).await?;
+        }
         WorkspaceCommand::Quota(said) => {
             let request = wire::SetQuotaRequest {
                 workspace: said.name.clone(),
@@ -30,7 +39,7 @@ pub(crate) async fn run(
                     events_per_second: said.events_per_second,
                 }),
             };
-            let quota = client.set_quota(request).await?;
+            let quota = nodes.connect().await?.set_quota(request).await?;
             if output.is_json() {
                 output.json(&quota)?;
             } else {
@@ -71,6 +80,11 @@ async fn list(client: &Client, output: &Output) -> anyhow::Result<()> {
     };
     let rows = workspaces.iter().map(row).collect();
     output.table(&["workspace", "customers", "size", "quota"], rows)?;
+    for workspace in &workspaces {
+        if let Some(deletion) = &workspace.deletion {
+            output.text(&delete::progress_text(&workspace.name, deletion))?;
+        }
+    }
     if n_counting > 0 {
         remark(format!(
             "the usage excludes {} that did not finish counting",

@@ -399,6 +399,14 @@ impl Client {
         preview_retention, workspace_service, PreviewRetentionRequest => PreviewRetentionResponse
     );
     unary!(
+        /// Starts to delete a workspace with all its data.
+        delete_workspace, workspace_service, DeleteWorkspaceRequest => WorkspaceDeletion
+    );
+    unary!(
+        /// Returns the progress of the latest deletion of a workspace.
+        get_workspace_deletion, workspace_service, GetWorkspaceDeletionRequest => WorkspaceDeletion
+    );
+    unary!(
         /// Lists the backups of a place.
         list_backups, backup_service, ListBackupsRequest => ListBackupsResponse
     );

@@ -79,6 +79,8 @@ pub enum Command {
     },
     /// Expires the customer if a retention rule matches in this turn.
     Expire,
+    /// Erases the customer or address record if its workspace is being deleted.
+    DeleteWithWorkspace,
     /// Lets the customer follow what operators said of journeys, and meet what these ask of
     /// everybody: every turn begins with that. Comes from the partition alone.
     FollowControls,
@@ -157,6 +159,7 @@ impl Command {
             Self::RetryParked(_) => "retry",
             Self::SkipDuplicates { .. } => "skip",
             Self::Expire => "expire",
+            Self::DeleteWithWorkspace => "delete",
             Self::FollowControls => "follow",
             Self::Discard { .. } => "discard",
             Self::Quarantine { .. } => "quarantine",
@@ -204,6 +207,7 @@ impl Command {
             | Self::RetryParked(_)
             | Self::SkipDuplicates { .. }
             | Self::Expire
+            | Self::DeleteWithWorkspace
             | Self::Decide(_)
             | Self::FollowControls
             | Self::Discard { .. }
@@ -230,6 +234,7 @@ impl Command {
             | Self::RetryParked(_)
             | Self::SkipDuplicates { .. }
             | Self::Expire
+            | Self::DeleteWithWorkspace
             | Self::Decide(_)
             | Self::FollowControls
             | Self::Discard { .. }

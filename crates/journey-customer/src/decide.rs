@@ -5,6 +5,7 @@ mod address_record;
 mod backfill;
 mod claim;
 mod dead_letters;
+mod deletion;
 mod discard;
 mod duplicates;
 mod enroll;
@@ -93,6 +94,7 @@ pub fn decide(
         | Command::RetryParked(_)
         | Command::SkipDuplicates { .. }
         | Command::Expire
+        | Command::DeleteWithWorkspace
         | Command::FollowControls
         | Command::Discard { .. }
         | Command::Quarantine { .. }
@@ -104,12 +106,16 @@ pub fn decide(
 /// The one order of a turn: what operators said of journeys, the command, what follows from both
 /// until nothing moves.
 fn decide_in(mut turn: Turn<'_>, command: &Command) -> Result<Decision, Rejection> {
-    if turn.state().has_expired() && command.creates_customer() {
+    if let Some(answer) = deletion::intercept(&turn, command) {
+        return Ok(turn.close(answer?));
+    }
+    if turn.state().may_return(turn.context.catalog) && command.creates_customer() {
         turn.revive();
     }
     let follows_first = !matches!(
         command,
         Command::ContinueTurn
+            | Command::DeleteWithWorkspace
             | Command::Quarantine { .. }
             | Command::Park { .. }
             | Command::Release
@@ -180,6 +186,7 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
         Command::RetryParked(parked) => Ok(retry::decide(turn, parked)),
         Command::SkipDuplicates { stopped_at } => Ok(duplicates::skip(turn, *stopped_at)),
         Command::Expire => Ok(Reply::Expiry(turn.expire_if_inactive())),
+        Command::DeleteWithWorkspace => Ok(deletion::delete(turn)),
         Command::FollowControls => {
             turn.sync_addresses();
             turn.backfill_statuses();

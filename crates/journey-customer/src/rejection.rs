@@ -1,6 +1,6 @@
 //! The reasons for which `decide` rejects a command.
 
-use journey_types::Timestamp;
+use journey_types::{Timestamp, WorkspaceId};
 
 /// A command refused by the domain: deterministic, and nothing changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -70,6 +70,14 @@ pub enum Rejection {
     BeforeErasure {
         /// The time of the erasure.
         at: Timestamp,
+    },
+    /// The customer's workspace is being deleted.
+    #[error(
+        "WORKSPACE_DELETING: workspace {workspace} is being deleted and accepts no input; its name can be used again when `journeyctl workspace list` no longer shows the deletion"
+    )]
+    WorkspaceDeleting {
+        /// The workspace.
+        workspace: WorkspaceId,
     },
     /// It has to wait for something that happens between identifiers.
     #[error("IDENTITY_BUSY: {reason}; send it again")]

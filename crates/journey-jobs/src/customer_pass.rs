@@ -4,10 +4,20 @@ use std::sync::Arc;
 
 use journey_customer::{Command, CustomerState};
 use journey_node::error::{ServerError, internal};
-use journey_node::limits::{CUSTOMERS_READ_AT_ONCE, RETRY_AFTER_BUSY};
+use journey_node::limits::{ADOPTION_TIMEOUT, CUSTOMERS_READ_AT_ONCE, RETRY_AFTER_BUSY};
 use journey_node::node::Node;
 use journey_partition::{Answer, CustomerScan, PartitionHandle, Refusal, SubmitError};
-use journey_types::CustomerKey;
+use journey_types::{CatalogRevision, CustomerKey};
+
+/// Waits until the partition is led here, and has adopted a catalog revision.
+pub(crate) async fn wait_ready(
+    handle: &PartitionHandle,
+    revision: CatalogRevision,
+) -> Result<(), ServerError> {
+    handle.prove_leadership().await.map_err(postponed)?;
+    let adopted = tokio::time::timeout(ADOPTION_TIMEOUT, handle.wait_catalog(revision)).await;
+    adopted.map_err(postponed)?.map_err(postponed)
+}
 
 /// Reads the next customers of a scan. Returns `None` at its end.
 pub(crate) fn next_states(

@@ -29,6 +29,7 @@ mod scrub;
 mod shredding;
 mod sources;
 mod usage;
+mod workspace_deletion;
 
 use std::sync::Arc;
 
@@ -81,6 +82,7 @@ pub fn spawn_all(jobs: &Supervisor, parts: &JobParts, shared: &Shared) {
     jobs.spawn(scrub::Scrubber::new(parts));
     jobs.spawn(shredding::Shredder(Arc::clone(&parts.partitions)));
     jobs.spawn(usage::UsageCount::new(node()));
+    jobs.spawn(workspace_deletion::WorkspaceDeleter::new(node()));
     if let Some(schedule) = BackupSchedule::of(&shared.backups) {
         jobs.spawn(schedule);
     }

@@ -12,16 +12,15 @@ use journey_model::{Catalog, DocumentKind};
 use journey_node::catalogs;
 use journey_node::error::ServerError;
 use journey_node::job::{Job, JobSpec, Next, Scope};
-use journey_node::limits::ADOPTION_TIMEOUT;
 use journey_node::node::Node;
 use journey_node::restore_hold::RestoreHold;
 use journey_node::work_budget::WorkKind;
 use journey_partition::{Answer, PartitionHandle};
 use journey_types::PartitionId;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::customer_pass::{next_states, postponed, send_to_each};
+use crate::customer_pass::{next_states, postponed, send_to_each, wait_ready};
 use crate::limits::RETENTION_PASS_INTERVAL;
 
 /// Interval between checks for changed policies, new leaderships and interrupted passes.
@@ -105,9 +104,7 @@ async fn pass(
     catalog: Arc<Catalog>,
     totals: &mut Totals,
 ) -> Result<(), ServerError> {
-    handle.prove_leadership().await.map_err(postponed)?;
-    let adopted = timeout(ADOPTION_TIMEOUT, handle.wait_catalog(catalog.revision)).await;
-    adopted.map_err(postponed)?.map_err(postponed)?;
+    wait_ready(handle, catalog.revision).await?;
     let preview = handle.preview(catalog).await.map_err(postponed)?;
     let mut scan = handle.scan(None);
     loop {

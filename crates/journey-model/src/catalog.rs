@@ -19,6 +19,7 @@ use crate::canary::Canary;
 use crate::content::Content;
 use crate::context::Context;
 use crate::control::JourneyControl;
+use crate::deletion::WorkspaceDeletion;
 use crate::document_kind::DocumentKind;
 use crate::expression::Expression;
 use crate::identity::IdentityRules;
@@ -86,6 +87,10 @@ pub struct Catalog {
     pub controls: Arc<BTreeMap<JourneyId, JourneyControl>>,
     /// What operators ask of many customers at once.
     pub operations: Arc<Operations>,
+    /// The latest deletion of each workspace that was ever deleted.
+    pub deletions: Arc<BTreeMap<WorkspaceId, WorkspaceDeletion>>,
+    /// The journeys that were deleted with a workspace, and not published again.
+    pub deleted_journeys: Arc<BTreeSet<JourneyId>>,
     /// What facts may say, as the cluster has it in effect beside these documents.
     pub stored_format: StoredFormat,
     /// What customers go by whose workspace has documents of its own.
@@ -131,6 +136,19 @@ impl Catalog {
     #[must_use]
     pub fn around(&self, workspace: Option<&WorkspaceId>) -> &Self {
         workspace.map_or(self, |workspace| self.within(workspace))
+    }
+
+    /// The deletion of a workspace, until it has finished.
+    #[must_use]
+    pub fn running_deletion(&self, workspace: &WorkspaceId) -> Option<&WorkspaceDeletion> {
+        self.deletions.get(workspace).filter(|it| it.is_running())
+    }
+
+    /// Whether the workspace was deleted at or after an instant.
+    #[must_use]
+    pub fn is_deleted_since(&self, workspace: &WorkspaceId, at: Timestamp) -> bool {
+        let deletion = self.deletions.get(workspace);
+        deletion.is_some_and(|it| at <= it.started_at)
     }
 
     /// The operation that took this one back.
@@ -185,7 +203,8 @@ impl Catalog {
             DocumentKind::Context
             | DocumentKind::Control
             | DocumentKind::ContextValue
-            | DocumentKind::Operations => false,
+            | DocumentKind::Operations
+            | DocumentKind::WorkspaceDeletion => false,
         }
     }
 
@@ -239,7 +258,8 @@ impl Catalog {
         let of_segments: u64 = segments.map(|segment| u64::from(segment.version)).sum();
         let newest = self.operations.last_key_value();
         let of_operations = newest.map_or(0, |(_, newest)| u64::from(newest.n_sweeps));
-        of_controls + of_segments + of_operations + self.context.n_sayings()
+        let of_deleted: u64 = self.deletions.values().map(|it| it.n_sweeps).sum();
+        of_controls + of_segments + of_operations + of_deleted + self.context.n_sayings()
     }
 
     /// What a newer one is told by: the documents or the stored format have moved on.

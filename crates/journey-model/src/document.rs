@@ -75,6 +75,12 @@ pub(crate) fn header<'n>(
                 problems.error(entry.key.span.clone(), message, advice);
                 return None;
             }
+            Some(DocumentKind::WorkspaceDeletion) => {
+                let message = "a `workspace_deletion` cannot be published";
+                let advice = "use `journeyctl workspace delete`";
+                problems.error(entry.key.span.clone(), message, advice);
+                return None;
+            }
             Some(kind) => return Some((kind, &entry.value)),
             None => {}
         }
@@ -111,7 +117,10 @@ pub(crate) fn read_document(
         DocumentKind::Context => read_context(reader, root).map(Document::Context),
         DocumentKind::Identity => read_identity(reader, root).map(Document::Identity),
         // They have forms of their own, which are no YAML of an author.
-        DocumentKind::Control | DocumentKind::ContextValue | DocumentKind::Operations => None,
+        DocumentKind::Control
+        | DocumentKind::ContextValue
+        | DocumentKind::Operations
+        | DocumentKind::WorkspaceDeletion => None,
     };
     document.filter(|_| reader.problems.n_errors() == n_errors)
 }

@@ -27,6 +27,8 @@ pub enum DocumentKind {
     Operations,
     /// What identifies a person.
     Identity,
+    /// The deletion of a workspace. No author writes it.
+    WorkspaceDeletion,
 }
 
 impl DocumentKind {
@@ -42,7 +44,7 @@ impl DocumentKind {
         Self::Identity,
     ];
     /// Every kind that is stored.
-    pub const STORED: [Self; 11] = [
+    pub const STORED: [Self; 12] = [
         Self::Journey,
         Self::Content,
         Self::Schema,
@@ -54,6 +56,7 @@ impl DocumentKind {
         Self::Control,
         Self::ContextValue,
         Self::Operations,
+        Self::WorkspaceDeletion,
     ];
 
     /// Its word: the field that names a document of the kind.
@@ -71,6 +74,7 @@ impl DocumentKind {
             Self::Control => "control",
             Self::ContextValue => "context_value",
             Self::Operations => "operations",
+            Self::WorkspaceDeletion => "workspace_deletion",
         }
     }
 

@@ -34,6 +34,7 @@ mod yaml;
 
 mod content_document;
 mod context;
+mod deletion;
 mod event_match;
 mod journey;
 mod map_document;
@@ -92,6 +93,7 @@ pub use content::{
 };
 pub use context::{Context, ContextDocument, ContextFact, ContextValue, Sayings};
 pub use control::{Instruction, JourneyControl};
+pub use deletion::{TOMBSTONE_HASH, WorkspaceDeletion};
 pub use diagnostic::{Diagnostic, Severity};
 pub use difference::differences;
 pub use document_kind::DocumentKind;

@@ -25,6 +25,7 @@ pub const fn rejection_code(rejection: &Rejection) -> (&'static str, bool) {
         Rejection::NoSuchIncident => ("NOT_SET_ASIDE", false),
         Rejection::NotReplayable { .. } => ("NOT_REPLAYABLE", false),
         Rejection::Erased { .. } | Rejection::BeforeErasure { .. } => ("ERASED", false),
+        Rejection::WorkspaceDeleting { .. } => ("WORKSPACE_DELETING", false),
         Rejection::NotNow { .. } => ("IDENTITY_BUSY", true),
         Rejection::IdentityRefused { .. } => ("IDENTITY_REFUSED", false),
         Rejection::QuarantineFull => ("QUARANTINE_FULL", true),

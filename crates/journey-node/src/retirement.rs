@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_consensus::{MetadataState, NewDocument, RetiredVersions};
-use journey_model::{Catalog, DocumentKind};
+use journey_model::{Catalog, DocumentKind, TOMBSTONE_HASH};
 use journey_partition::PartitionHandle;
 use journey_proto::v1 as wire;
 use journey_proto::v1::journey_service_client::JourneyServiceClient;
@@ -56,7 +56,7 @@ pub async fn retired_by(
 }
 
 /// Of documents of which only the newest version counts, those that are older, or replaced by these
-/// here.
+/// here. Also all versions of the journeys that these delete.
 pub(crate) fn replaced(
     metadata: &MetadataState,
     documents: &[NewDocument],
@@ -66,7 +66,13 @@ pub(crate) fn replaced(
         .map(|it| (it.kind.as_str(), it.id.as_str()));
     let published: BTreeSet<_> = published.collect();
     let counting = metadata.documents();
-    let counting = counting.filter(|newest| newest.kind != DocumentKind::Journey.word());
+    let is_deleted = |kind: &str, id: &str| {
+        let mut tombstones = documents.iter().filter(|it| it.hash == TOMBSTONE_HASH);
+        tombstones.any(|it| it.kind == kind && it.id == id)
+    };
+    let counting = counting.filter(|newest| {
+        newest.kind != DocumentKind::Journey.word() || is_deleted(&newest.kind, &newest.id)
+    });
     let replaced = counting.map(|newest| {
         let (kind, id) = (newest.kind.as_str(), newest.id.as_str());
         let versions = metadata.versions(kind, id);

@@ -1,5 +1,7 @@
 //! The usage of workspaces, summed over the cluster.
 
+pub mod deletion;
+
 use std::collections::BTreeMap;
 
 use journey_partition::{Usage, Usages};
@@ -38,7 +40,12 @@ pub async fn list(
         usage.n_customers += taken.n_customers;
         usage.size_bytes += taken.size_bytes;
     };
-    for workspace in quotas.keys().filter(|it| is_meant(it)) {
+    let catalog = node.catalog();
+    let deleting = catalog.deletions.iter().filter(|(_, it)| it.is_running());
+    let named = quotas
+        .keys()
+        .chain(deleting.map(|(workspace, _)| workspace));
+    for workspace in named.filter(|it| is_meant(it)) {
         add(workspace.as_str(), Usage::default());
     }
     let counted: Vec<Option<Usages>> = scatter.here.iter().map(|it| it.usage()).collect();
@@ -72,14 +79,7 @@ pub async fn list(
     let mut page = Page::new(n_max);
     let is_whole = found.into_iter().all(|(name, taken)| {
         let is_known = known_to.as_ref().is_none_or(|end| name <= *end);
-        let quota = quotas.get(name.as_str()).copied().unwrap_or_default();
-        is_known
-            && page.push(wire::Workspace {
-                name,
-                customers: taken.n_customers,
-                size_bytes: taken.size_bytes,
-                quota: Some(quota_to_wire(quota)),
-            })
+        is_known && page.push(workspace_to_wire(node, name, taken))
     });
     let last = page.last().filter(|_| !is_whole || known_to.is_some());
     Ok(wire::ListWorkspacesResponse {
@@ -87,6 +87,20 @@ pub async fn list(
         workspaces: page.into_items(),
         partitions_counting: n_counting,
     })
+}
+
+fn workspace_to_wire(node: &Node, name: String, taken: Usage) -> wire::Workspace {
+    let quota = node.quotas().all().get(name.as_str()).copied();
+    let catalog = node.catalog();
+    let running = catalog.deletions.get(name.as_str());
+    let running = running.filter(|it| it.is_running());
+    wire::Workspace {
+        name,
+        customers: taken.n_customers,
+        size_bytes: taken.size_bytes,
+        quota: Some(quota_to_wire(quota.unwrap_or_default())),
+        deletion: running.map(|it| deletion::to_wire(node, it)),
+    }
 }
 
 /// Converts a quota for the API.

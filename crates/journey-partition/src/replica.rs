@@ -391,7 +391,8 @@ impl Replica {
             known.is_some_and(|known| !known.versions.contains_key(version))
         };
         let retired = self.counts.versions().filter(is_retired);
-        retired.take(RETIRED_PER_ADOPTION_MAX).cloned().collect()
+        let retired = retired.cloned().chain(self.counts.deleted(catalog));
+        retired.take(RETIRED_PER_ADOPTION_MAX).collect()
     }
 
     /// Customers ever heard of, as of the last entry applied.

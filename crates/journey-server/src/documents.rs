@@ -1,7 +1,7 @@
 //! The documents that authors published, of every kind, as they wrote them.
 
 use journey_consensus::StoredDocument;
-use journey_model::{DocumentKind, Owners};
+use journey_model::{DocumentKind, Owners, TOMBSTONE_HASH};
 use journey_node::access::grant::Workspaces;
 use journey_node::error::ServerError;
 use journey_node::node::Node;
@@ -39,7 +39,10 @@ pub(crate) fn list(
     };
     let mut documents = metadata.documents().filter(|document| {
         let name = (document.kind.as_str(), document.id.as_str());
-        is_meant(document) && after.is_none_or(|after| name > after) && may_be_seen(document)
+        document.hash != TOMBSTONE_HASH
+            && is_meant(document)
+            && after.is_none_or(|after| name > after)
+            && may_be_seen(document)
     });
     let is_whole = documents.all(|document| page.push(to_wire(document, &catalog.owners)));
     let last = page.last().filter(|_| !is_whole);
@@ -67,6 +70,8 @@ pub(crate) fn get(
         true => metadata.versions(kind.word(), &request.id),
         false => &[],
     };
+    let mut since_deletion = versions.rsplit(|it| it.hash == TOMBSTONE_HASH);
+    let versions = since_deletion.next().unwrap_or_default();
     let found = match request.version {
         0 => versions.last(),
         version => versions.iter().find(|it| it.version == version),

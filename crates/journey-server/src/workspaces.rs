@@ -1,5 +1,6 @@
-//! The service for workspaces: usage, quotas and data retention.
+//! The service for workspaces: usage, quotas, data retention and deletion.
 
+mod deletion;
 mod retention;
 
 use std::sync::Arc;
@@ -74,5 +75,22 @@ impl WorkspaceService for WorkspaceApi {
         let request = request.into_inner();
         let page = || retention::page(&self.node, &scope, &request);
         self.node.read(&scope, page).await.map(Response::new)
+    }
+
+    async fn delete_workspace(
+        &self,
+        request: Request<wire::DeleteWorkspaceRequest>,
+    ) -> Result<Response<wire::WorkspaceDeletion>, Status> {
+        audit(&self.node, "DeleteWorkspace", &request).await?;
+        let started = deletion::start(&self.node, &request.get_ref().workspace);
+        Ok(Response::new(started.await?))
+    }
+
+    async fn get_workspace_deletion(
+        &self,
+        request: Request<wire::GetWorkspaceDeletionRequest>,
+    ) -> Result<Response<wire::WorkspaceDeletion>, Status> {
+        let progress = deletion::progress(&self.node, &request.get_ref().workspace);
+        Ok(Response::new(progress.await?))
     }
 }

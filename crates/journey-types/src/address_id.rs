@@ -63,7 +63,15 @@ impl CustomerKey {
     /// Whether this is the key of an address record and not of a customer.
     #[must_use]
     pub fn is_address_record(&self) -> bool {
-        self.workspace.as_str() == ADDRESS_WORKSPACE
+        self.workspace.is_reserved()
+    }
+}
+
+impl WorkspaceId {
+    /// Whether this is the internal workspace that stores the address records.
+    #[must_use]
+    pub fn is_reserved(&self) -> bool {
+        self.as_str() == ADDRESS_WORKSPACE
     }
 }
 

@@ -6,7 +6,7 @@ use journey_types::parse_size;
 /// `journeyctl workspace …`
 #[derive(Debug, Subcommand)]
 pub enum WorkspaceCommand {
-    /// List the workspaces that have customers or a quota, with their usage and quotas.
+    /// List the workspaces with their usage, quotas and running deletions.
     #[command(after_help = "Examples:
   journeyctl workspace list")]
     List,
@@ -17,6 +17,23 @@ pub enum WorkspaceCommand {
   journeyctl workspace quota shop --customers 100000 --size 10GiB
   journeyctl workspace quota shop --events-per-second 500")]
     Quota(QuotaArguments),
+    /// Delete a workspace with its customers, documents, tokens, quota and archived events.
+    ///
+    /// This cannot be undone. The command shows the progress until the name can be used again. If
+    /// you interrupt it, the deletion continues.
+    #[command(after_help = "Examples:
+  journeyctl workspace delete shop
+  journeyctl workspace delete shop --yes --no-wait")]
+    Delete {
+        /// Workspace name.
+        name: String,
+        /// Skip the confirmation.
+        #[arg(long)]
+        yes: bool,
+        /// Return once the deletion has started.
+        #[arg(long)]
+        no_wait: bool,
+    },
 }
 
 /// `journeyctl workspace quota`

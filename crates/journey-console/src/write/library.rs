@@ -160,7 +160,8 @@ fn is_needed(document: &Document, words: &HashSet<&str>) -> bool {
             DocumentKind::Map
             | DocumentKind::Control
             | DocumentKind::ContextValue
-            | DocumentKind::Operations,
+            | DocumentKind::Operations
+            | DocumentKind::WorkspaceDeletion,
         )
         | None => false,
     }

@@ -65,6 +65,7 @@ fn fingerprint_of(
         | Command::RetryParked(_)
         | Command::SkipDuplicates { .. }
         | Command::Expire
+        | Command::DeleteWithWorkspace
         | Command::Decide(_)
         | Command::FollowControls
         | Command::Discard { .. }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use journey_types::{CustomerId, EffectKey, Sequence};
+use journey_model::Catalog;
+use journey_types::{CustomerId, EffectKey, Sequence, WorkspaceId};
 
 use super::Holdings;
 use crate::care::Care;
@@ -34,6 +35,33 @@ impl CustomerState {
         self.merged_into().is_none()
             && !self.identity.erasure.is_tombstone
             && !self.key.is_address_record()
+    }
+
+    /// Whether this is a tombstone that new input turns into a customer or an address record. Only
+    /// an erasure on request blocks an id, and only until its workspace is deleted.
+    #[must_use]
+    pub fn may_return(&self, catalog: &Catalog) -> bool {
+        let erasure = &self.identity.erasure;
+        let is_lifted = |at| catalog.is_deleted_since(&self.key.workspace, at);
+        erasure.is_tombstone
+            && (erasure.is_expiry
+                || self.key.is_address_record()
+                || erasure.erased_at.is_some_and(is_lifted))
+    }
+
+    /// The workspace whose deletion erases this customer or address record; `None` if there is
+    /// nothing left to erase.
+    #[must_use]
+    pub fn deletable_workspace(&self) -> Option<&WorkspaceId> {
+        let is_erased = self.identity.is_pseudonymized
+            || (self.identity.erasure.is_tombstone && self.key.customer.is_pseudonym());
+        if is_erased || self.last_sequence == Sequence::default() {
+            return None;
+        }
+        match self.key.is_address_record() {
+            true => self.addresses.record.as_ref().map(|it| &it.workspace),
+            false => Some(&self.key.workspace),
+        }
     }
 
     /// The other identifiers that lead to this person.

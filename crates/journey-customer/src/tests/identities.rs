@@ -2,6 +2,7 @@
 
 mod assignments;
 mod catch_up;
+mod deletion;
 mod erasures;
 mod expiry;
 mod people;

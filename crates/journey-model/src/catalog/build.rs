@@ -1,6 +1,6 @@
 //! Makes the catalog of what has been published: a pure function, equal on every node.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use journey_types::{
@@ -13,6 +13,7 @@ use super::{Catalog, JourneyVersions};
 use crate::content::Content;
 use crate::context::{Context, ContextValue};
 use crate::control::JourneyControl;
+use crate::deletion::{TOMBSTONE_HASH, WorkspaceDeletion};
 use crate::diagnostic::Severity;
 use crate::document::{Document, read_document};
 use crate::document_kind::DocumentKind;
@@ -116,7 +117,8 @@ impl Catalog {
         let digest = digest_of(by_key.values().copied());
         let mut found = Documents::default();
         // From the oldest version to the newest: the newest of each content, schema and map stays.
-        for document in by_key.into_values() {
+        let (documents, deleted_journeys) = without_deleted(by_key.into_values());
+        for document in documents {
             found.add(document)?;
         }
         found.index_event_reads();
@@ -135,6 +137,8 @@ impl Catalog {
             identity_documents: Arc::new(found.identities),
             controls: Arc::new(found.controls),
             operations: Arc::new(found.operations),
+            deletions: Arc::new(found.deletions),
+            deleted_journeys: Arc::new(deleted_journeys),
             ..Self::default()
         };
         catalog.index_schedules();
@@ -165,6 +169,7 @@ struct Documents {
     identities: BTreeMap<IdentityId, IdentityRules>,
     controls: BTreeMap<JourneyId, JourneyControl>,
     operations: Operations,
+    deletions: BTreeMap<WorkspaceId, WorkspaceDeletion>,
 }
 
 impl Documents {
@@ -173,6 +178,7 @@ impl Documents {
         match published.kind {
             DocumentKind::Control => return self.add_control(published),
             DocumentKind::ContextValue => return self.add_context_value(published),
+            DocumentKind::WorkspaceDeletion => return self.add_deletion(published),
             DocumentKind::Operations => {
                 let operation = Operation::read(&published.source);
                 let operation = operation.map_err(|problem| unreadable(published, problem))?;
@@ -240,6 +246,14 @@ impl Documents {
         Ok(())
     }
 
+    fn add_deletion(&mut self, document: &PublishedDocument) -> Result<(), CatalogError> {
+        let workspace = WorkspaceId::new(&document.id).map_err(|_| misfiled(document))?;
+        let deletion = serde_json::from_str(&document.source);
+        let deletion = deletion.map_err(|error| unreadable(document, error.to_string()))?;
+        self.deletions.insert(workspace, deletion);
+        Ok(())
+    }
+
     fn add_context_value(&mut self, document: &PublishedDocument) -> Result<(), CatalogError> {
         let value = ContextValue::read(&document.source);
         let value = value.map_err(|problem| unreadable(document, problem))?;
@@ -261,6 +275,31 @@ impl Documents {
             plan.index_event_reads(sent.into_iter().flat_map(|content| content.variables()));
         }
     }
+}
+
+/// Drops each tombstone with the versions before it, from documents in the order of kind, id and
+/// version. Also returns the journeys whose newest version is a tombstone.
+fn without_deleted<'d>(
+    ordered: impl Iterator<Item = &'d PublishedDocument>,
+) -> (Vec<&'d PublishedDocument>, BTreeSet<JourneyId>) {
+    let (mut kept, mut journeys) = (Vec::<&PublishedDocument>::new(), BTreeSet::new());
+    for document in ordered {
+        let is_journey = document.kind == DocumentKind::Journey;
+        if document.hash == TOMBSTONE_HASH {
+            let is_same =
+                |it: &&PublishedDocument| it.kind == document.kind && it.id == document.id;
+            while kept.last().is_some_and(is_same) {
+                kept.pop();
+            }
+            journeys.extend(JourneyId::new(&document.id).ok().filter(|_| is_journey));
+        } else {
+            kept.push(document);
+            if is_journey {
+                journeys.remove(document.id.as_str());
+            }
+        }
+    }
+    (kept, journeys)
 }
 
 fn misfiled(document: &PublishedDocument) -> CatalogError {

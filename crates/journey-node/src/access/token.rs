@@ -87,6 +87,18 @@ impl Token {
         Arc::clone(&self.grant)
     }
 
+    /// The same token for other workspaces.
+    pub(super) fn limited_to(&self, workspaces: BTreeSet<WorkspaceId>) -> Self {
+        let grant = Grant {
+            workspaces: workspaces.into(),
+            ..Grant::clone(&self.grant)
+        };
+        Self {
+            grant: Arc::new(grant),
+            ..self.clone()
+        }
+    }
+
     pub(super) fn to_record(&self) -> String {
         let record = TokenRecord {
             name: self.grant.name.clone(),

@@ -1,11 +1,13 @@
 //! The tokens that the cluster knows: in its metadata, and read from there once for each change.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use journey_consensus::{MetadataError, MetadataHandle, MetadataState, SettingKind};
+use journey_types::WorkspaceId;
 
+use super::grant::Workspaces;
 use super::token::Token;
 use crate::error::ServerError;
 use crate::settings::check_room;
@@ -92,6 +94,31 @@ impl Tokens {
             .set_setting(SettingKind::Token, id, version, None);
         set.await.map_err(not_written)?;
         Ok(Some(token))
+    }
+
+    /// Removes a workspace from the tokens that name it, and revokes those that name no other.
+    pub(crate) async fn remove_workspace(
+        &self,
+        workspace: &WorkspaceId,
+    ) -> Result<(), ServerError> {
+        let latest = self.metadata.latest().await?;
+        let settings = latest.settings();
+        let records: Vec<_> = settings.filter(|it| it.0 == SettingKind::Token).collect();
+        for (kind, id, setting) in records {
+            let Some(token) = Token::of_record(id, &setting.value) else {
+                continue;
+            };
+            let Workspaces::Only(only) = token.grant().workspaces.clone() else {
+                continue;
+            };
+            let mut others = BTreeSet::clone(&only);
+            if others.remove(workspace) {
+                let record = (!others.is_empty()).then(|| token.limited_to(others).to_record());
+                let set = self.metadata.set_setting(kind, id, setting.version, record);
+                set.await?;
+            }
+        }
+        Ok(())
     }
 }
 

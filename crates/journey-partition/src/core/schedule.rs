@@ -332,7 +332,7 @@ impl PartitionCore {
         let reason = self.full_workspaces.get(&active.key.workspace)?;
         let is_known = active
             .live_head()
-            .is_some_and(|head| head.last_sequence.get() > 0 && !head.has_expired());
+            .is_some_and(|head| head.last_sequence.get() > 0 && !head.may_return(&self.catalog));
         let reason = reason.clone();
         (!is_known).then_some(Refusal::WorkspaceFull { reason })
     }

@@ -172,6 +172,7 @@ impl PartitionCore {
             | Command::RetryParked(_)
             | Command::SkipDuplicates { .. }
             | Command::Expire
+            | Command::DeleteWithWorkspace
             | Command::Decide(_)
             | Command::Discard { .. }
             | Command::Quarantine { .. }

@@ -1,9 +1,10 @@
 //! Counts by journey version and step, kept from the facts alone; each version's row has a mark of
 //! its own. What was counted of retired versions stands together under [`RETIRED`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use journey_customer::{Fact, JourneyCounts, ModelKey, Sums};
+use journey_model::{Catalog, WorkspaceDeletion};
 use journey_types::{CustomerKey, DefinitionVersion, JourneyId, Lsn, StoredFormat};
 
 /// A version of a journey.
@@ -88,18 +89,54 @@ impl Counts {
         versions.filter(|(_, version)| *version != RETIRED)
     }
 
+    /// Names the deleted journeys that still have counts, for [`Self::retire`].
+    pub(super) fn deleted(&self, catalog: &Catalog) -> BTreeSet<CountsKey> {
+        if !catalog
+            .deletions
+            .values()
+            .any(WorkspaceDeletion::is_running)
+        {
+            return BTreeSet::new();
+        }
+        let journeys = self.by_version.keys().map(|(journey, _)| journey);
+        let deleted = journeys.filter(|it| catalog.deleted_journeys.contains(*it));
+        deleted.map(|it| (it.clone(), RETIRED)).collect()
+    }
+
+    /// Drops all counts of a journey, except rows that are ahead of this entry.
+    fn delete(&mut self, lsn: Lsn, journey: &JourneyId) {
+        let keys = self
+            .by_version
+            .keys()
+            .filter(|key| key.0 == *journey && self.marks.get(*key).is_none_or(|mark| lsn > *mark));
+        let keys: Vec<CountsKey> = keys.cloned().collect();
+        for key in &keys {
+            self.remove(lsn, key);
+        }
+    }
+
+    fn remove(&mut self, lsn: Lsn, key: &CountsKey) -> Option<JourneyCounts> {
+        self.marks.remove(key);
+        self.changed.remove(key);
+        self.retired.insert(key.clone(), lsn);
+        self.by_version.remove(key)
+    }
+
     /// Counts retired versions for the journey as a whole, so that its sums stay what they are,
-    /// unless the row of these sums has done so already.
+    /// unless the row of these sums has done so already. [`RETIRED`] itself deletes the journey's
+    /// counts, since stored format 4.
     pub(super) fn retire(&mut self, lsn: Lsn, retired: &[CountsKey]) {
         for key in retired {
-            let counts = self.by_version.remove(key);
-            self.marks.remove(key);
-            self.changed.remove(key);
-            self.retired.insert(key.clone(), lsn);
+            if key.1 == RETIRED {
+                self.delete(lsn, &key.0);
+                continue;
+            }
+            let counts = self.remove(lsn, key);
             let sums = (key.0.clone(), RETIRED);
             if let Some(counts) = counts
                 && self.marks.get(&sums).is_none_or(|mark| lsn > *mark)
             {
+                self.retired.remove(&sums);
                 self.by_version
                     .entry(sums.clone())
                     .or_default()

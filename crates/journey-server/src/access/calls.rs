@@ -161,6 +161,12 @@ const CALLS: &[Call] = &[
     call("WorkerService/Confirm", WORKER, Workspaces),
     call("WorkerService/Settle", WORKER, Workspaces),
     call("WorkerService/Work", WORKER, Workspaces),
+    call("WorkspaceService/DeleteWorkspace", ADMIN, Everything),
+    call(
+        "WorkspaceService/GetWorkspaceDeletion",
+        OPERATOR,
+        Everything,
+    ),
     call("WorkspaceService/ListWorkspaces", OPERATOR, Workspaces),
     call("WorkspaceService/PreviewRetention", RUNNERS, Workspaces),
     call("WorkspaceService/SetQuota", OPERATOR, Everything),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use http_body::Frame;
+use journey_node::error::ServerError;
 use journey_node::node::Node;
 use tonic::Status;
 use tonic::body::Body;
@@ -21,11 +22,19 @@ pub(super) struct RevocableBody {
 
 impl RevocableBody {
     pub(super) fn new(node: Arc<Node>, shown: String, answers: Body) -> Self {
+        let grant = node.access().grant(Some(&shown), node.now());
+        let admitted = grant.ok().map(|it| it.workspaces.clone());
         let refused = async move {
             loop {
                 tokio::time::sleep(TOKEN_LOOK_INTERVAL).await;
-                if let Err(refused) = node.access().grant(Some(&shown), node.now()) {
-                    return refused.into();
+                match node.access().grant(Some(&shown), node.now()) {
+                    Ok(grant) if Some(&grant.workspaces) == admitted.as_ref() => {}
+                    Ok(_) => {
+                        let reason = "a workspace of this token was deleted; connect again";
+                        let reason = reason.to_owned();
+                        return ServerError::Unavailable { reason }.into();
+                    }
+                    Err(refused) => return refused.into(),
                 }
             }
         };

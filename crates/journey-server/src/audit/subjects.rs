@@ -42,6 +42,7 @@ audited! {
     ResumeSourceRequest: it => Some(format!("{} {}", it.name, it.from().as_str_name()));
     ForgetSourceRequest: it => Some(it.name.clone());
     SetQuotaRequest: it => Some(it.workspace.clone());
+    DeleteWorkspaceRequest: it => Some(it.workspace.clone());
     ChangeNodeRequest: it => Some(format!("node {}", it.node));
     TransferLeaderRequest: it => Some(format!("partition {} to node {}", it.partition, it.to_node));
     RebuildReplicaRequest: it => Some(format!("partition {} on node {}", it.partition, it.node));

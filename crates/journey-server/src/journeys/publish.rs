@@ -41,6 +41,7 @@ pub(crate) async fn publish(
     operation: Option<Vec<NewDocument>>,
 ) -> Result<wire::PublishJourneysResponse, ServerError> {
     require_formats(node, &report)?;
+    refuse_deleted_workspaces(catalog, &report)?;
     let is_operation = operation.is_some();
     let documents = report
         .documents
@@ -110,6 +111,19 @@ fn require_formats(node: &Node, report: &CheckReport) -> Result<(), ServerError>
             let reason = format!(
                 "{} `{}` uses `{key}`, which requires stored format {format}, but the cluster is on format {active}: upgrade every node, then run `journeyctl upgrade finalize`",
                 document.kind, document.id
+            );
+            return Err(ServerError::Precondition { reason });
+        }
+    }
+    Ok(())
+}
+
+fn refuse_deleted_workspaces(catalog: &Catalog, report: &CheckReport) -> Result<(), ServerError> {
+    for (kind, id, workspace) in &report.named {
+        let workspace = workspace.as_ref();
+        if let Some(workspace) = workspace.filter(|it| catalog.running_deletion(it).is_some()) {
+            let reason = format!(
+                "{kind} `{id}` belongs to workspace {workspace}, which is being deleted; publish it when `journeyctl workspace list` no longer shows the deletion"
             );
             return Err(ServerError::Precondition { reason });
         }

@@ -264,7 +264,10 @@ fn document_of(node: &Node, id: &JourneyId, version: u32) -> Option<Arc<StoredDo
 fn versions_of(node: &Node, id: &JourneyId) -> Vec<u32> {
     let metadata = node.metadata().current();
     let versions = metadata.versions(DocumentKind::Journey.word(), id.as_str());
-    versions.iter().map(|document| document.version).collect()
+    let kept = versions
+        .iter()
+        .filter(|it| it.hash != journey_model::TOMBSTONE_HASH);
+    kept.map(|document| document.version).collect()
 }
 
 fn published_at(document: &StoredDocument) -> pbjson_types::Timestamp {

@@ -24,8 +24,10 @@ impl Turn<'_> {
     /// For a tombstone, and for what occurred before an erasure.
     pub(crate) fn refuse_erased(&self, occurred_at: Timestamp) -> Result<(), Rejection> {
         let erasure = &self.state.identity.erasure;
+        let (catalog, workspace) = (self.context.catalog, &self.state.key.workspace);
         match erasure
             .erased_at
+            .filter(|at| !catalog.is_deleted_since(workspace, *at))
             .filter(|at| erasure.is_tombstone || occurred_at < *at)
         {
             Some(at) if erasure.is_tombstone => Err(Rejection::Erased { at }),
@@ -73,6 +75,20 @@ impl Turn<'_> {
             erased_at,
             ..self.state.identity.erasure
         });
+    }
+
+    /// Erases without notifying anybody, because the deletion of the workspace reaches every
+    /// customer and address record. The erasure is dated to the start of that deletion, so it does
+    /// not block the id afterwards.
+    pub(crate) fn erase_with_workspace(&mut self, started_at: Timestamp) {
+        self.erase();
+        let outgoing = self.state.identity.outgoing.iter();
+        let numbers: Vec<Sequence> = outgoing.map(|it| it.number).collect();
+        self.note_delivered(&numbers);
+        self.record(IdentityFact::ErasureSet(Erasure {
+            erased_at: Some(started_at),
+            ..self.state.identity.erasure
+        }));
     }
 
     /// Tells those whom a wrong merge made one with her, unless they are erased with her.

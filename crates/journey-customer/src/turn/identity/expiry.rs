@@ -83,6 +83,12 @@ impl Turn<'_> {
 
     /// Turns a tombstone into a new customer. Operations that are under way do not apply to it.
     pub(crate) fn revive(&mut self) {
+        let forgotten = self.state.identity.erasure.forgotten;
+        let (catalog, workspace) = (self.context.catalog, &self.state.key.workspace);
+        if forgotten.is_some_and(|(_, at)| catalog.is_deleted_since(workspace, at)) {
+            // The opt-outs belong to the deleted workspace.
+            self.set_holdings(Holdings::default(), self.state.next_instance);
+        }
         self.record(IdentityFact::ErasureSet(Erasure {
             is_tombstone: false,
             ..self.state.identity.erasure

@@ -1,0 +1,160 @@
+//! Carries out the deletions of workspaces in the partitions that this node leads.
+//!
+//! Progress is stored in the metadata for each partition. After a failover, the new leader repeats
+//! the pass of an unfinished partition.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use journey_consensus::MetadataState;
+use journey_customer::{Command, Reply};
+use journey_model::WorkspaceDeletion;
+use journey_node::error::{ServerError, internal};
+use journey_node::job::{Job, JobSpec, Next, Scope, next_change};
+use journey_node::node::Node;
+use journey_node::work_budget::WorkKind;
+use journey_node::workspaces::deletion;
+use journey_partition::{Answer, PartitionHandle};
+use journey_types::{CatalogRevision, PartitionId, Timestamp, WorkspaceId};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use crate::customer_pass::{next_states, send_to_each, wait_ready};
+
+/// Interval between checks for new leaderships, and for the removal of erased data from files.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Erases the customers of deleted workspaces, and then finishes the deletions.
+#[derive(Clone)]
+pub(crate) struct WorkspaceDeleter {
+    node: Arc<Node>,
+    changes: watch::Receiver<Arc<MetadataState>>,
+    /// The finished passes of running deletions, each with the erasure count that the partition's
+    /// files must reach.
+    passes: BTreeMap<(WorkspaceId, Timestamp, PartitionId), u64>,
+}
+
+impl Job for WorkspaceDeleter {
+    fn spec(&self) -> JobSpec {
+        JobSpec {
+            scope: Scope::Leader,
+            ..JobSpec::new("workspace-deletion")
+        }
+    }
+
+    async fn step(&mut self, _: &CancellationToken) -> Next {
+        self.changes.mark_unchanged();
+        let catalog = self.node.catalog();
+        self.passes
+            .retain(|(workspace, ..), _| catalog.running_deletion(workspace).is_some());
+        let mut has_scanned = false;
+        for (workspace, running) in catalog.deletions.iter() {
+            if !running.is_running() {
+                continue;
+            }
+            match self.advance(workspace, running, catalog.revision).await {
+                Ok(scanned) => has_scanned |= scanned,
+                Err(error @ ServerError::Internal { .. }) => {
+                    tracing::warn!(%workspace, %error, "workspace deletion failed; retrying");
+                }
+                Err(error) => tracing::debug!(%workspace, %error, "workspace deletion postponed"),
+            }
+        }
+        Next::After(if has_scanned {
+            Duration::ZERO
+        } else {
+            POLL_INTERVAL
+        })
+    }
+
+    async fn changed(&mut self) {
+        next_change(&mut self.changes).await;
+    }
+}
+
+impl WorkspaceDeleter {
+    pub(crate) fn new(node: Arc<Node>) -> Self {
+        Self {
+            changes: node.metadata().watch(),
+            node,
+            passes: BTreeMap::new(),
+        }
+    }
+
+    /// Scans at most one partition, so that progress is recorded in between. Returns whether it did.
+    async fn advance(
+        &mut self,
+        workspace: &WorkspaceId,
+        running: &WorkspaceDeletion,
+        revision: CatalogRevision,
+    ) -> Result<bool, ServerError> {
+        let node = &*self.node;
+        let is_done = |partition: PartitionId| running.partitions_done.contains(&partition.get());
+        if node.partition_ids().all(is_done) {
+            // One node is enough.
+            if node
+                .partition(PartitionId::new(0))
+                .is_some_and(|it| it.leads())
+            {
+                deletion::finish(node, workspace, running).await?;
+            }
+            return Ok(false);
+        }
+        for (partition, handle) in node.partitions().iter() {
+            if !handle.leads() || is_done(*partition) {
+                continue;
+            }
+            let key = (workspace.clone(), running.started_at, *partition);
+            let Some(&n_erasures) = self.passes.get(&key) else {
+                wait_ready(handle, revision).await?;
+                erase_customers(node, handle, workspace).await?;
+                handle.reset_usage();
+                self.passes
+                    .insert(key, handle.n_erasures().map_err(internal)?.0);
+                return Ok(true);
+            };
+            let (_, n_shredded) = handle.n_erasures().map_err(internal)?;
+            let archive = node.archives().get(*partition);
+            if n_shredded >= n_erasures && archive.is_none_or(|it| it.n_erasures() >= n_erasures) {
+                deletion::note_done(node, workspace, running, *partition).await?;
+            }
+        }
+        Ok(false)
+    }
+}
+
+async fn erase_customers(
+    node: &Node,
+    handle: &PartitionHandle,
+    workspace: &WorkspaceId,
+) -> Result<(), ServerError> {
+    let mut scan = handle.scan(None);
+    loop {
+        let work = node.work_budget().begin(WorkKind::Maintenance);
+        let Some(mut states) = next_states(&mut scan)? else {
+            return Ok(());
+        };
+        states.retain(|it| it.deletable_workspace() == Some(workspace));
+        let parked = states.iter().filter(|it| it.incidents.parked.is_some());
+        let parked = parked.map(|it| it.key.clone()).collect();
+        send_to_each(node, handle, parked, &Command::Release).await?;
+        let customers = states.iter().map(|it| it.key.clone()).collect();
+        let answers = send_to_each(node, handle, customers, &Command::DeleteWithWorkspace).await?;
+        let is_erased = |it: &Answer| {
+            matches!(
+                it,
+                Answer::Done {
+                    reply: Reply::Recorded,
+                    ..
+                }
+            )
+        };
+        if !answers.iter().all(is_erased) {
+            return Err(internal(
+                "a customer was parked again; see `journeyctl quarantine list`",
+            ));
+        }
+        work.rest().await;
+    }
+}
