@@ -159,6 +159,7 @@ message! { Remains as "Remains" {
     6 => received,
     7 => moved_versions,
     8 => opt_outs,
+    9 => addresses,
 }}
 
 message! { Merges as "Merges" {

@@ -172,6 +172,7 @@ fn remains() -> Arc<Remains> {
         received: identity().received,
         moved_versions: identity().moved_versions,
         opt_outs: None,
+        addresses: None,
     })
 }
 
@@ -310,6 +311,7 @@ fn the_schema_has_the_fields_of_an_expiry() {
     let (link, opt_outs) = (NUMBER, Some(opt_outs));
     let mut remains = Arc::unwrap_or_clone(remains());
     (remains.erasure.is_expiry, remains.opt_outs) = (true, opt_outs.clone());
+    remains.addresses = Some(journey_customer::AddressBook::default());
     let entry = turn_of(vec![IdentityFact::Pseudonymized(remains.into()).into()]);
     let again = through::<durable::JournalEntry>(&encode_entry(&entry));
     assert_eq!(decode_entry(&again).unwrap(), entry);

@@ -250,6 +250,10 @@ fn track(state: &mut CustomerState, effect: EffectKey, message: &Arc<TrackedMess
         let finished = messages
             .iter()
             .filter(|(key, _)| is_finished(key) && **key != effect);
+        // Retention rules need the time of the last message that was sent.
+        let sent = messages.iter().filter(|(_, it)| it.is_activity());
+        let last_sent = sent.max_by_key(|(_, it)| it.since).map(|(key, _)| key);
+        let finished = finished.filter(|(key, _)| Some(*key) != last_sent);
         let oldest = finished.min_by_key(|(_, it)| (it.awaits_report(now), it.since));
         let Some((&oldest, _)) = oldest else { break };
         messages.remove(&oldest);

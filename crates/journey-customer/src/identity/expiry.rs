@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use journey_model::{Catalog, RetentionRule};
 use journey_types::{MessageStatus, Timestamp};
 
+use crate::TrackedMessage;
 use crate::contact::{Contact, Suppression};
 use crate::incident::Incidents;
 use crate::state::CustomerState;
@@ -53,11 +54,14 @@ impl CustomerState {
     fn last_active_at(&self) -> Timestamp {
         let accepted = self.dedupe.open.last().map(|(_, at)| *at);
         let received = self.identity.received.values().map(|(_, at)| *at);
-        let unsent = [MessageStatus::Suppressed, MessageStatus::Withdrawn];
-        let messages = self.contact.messages.values();
-        let sent = messages.filter(|it| !unsent.contains(&it.status));
-        let others = received.chain(sent.map(|it| it.since));
-        others.fold(accepted.unwrap_or(self.stamp), Timestamp::max)
+        let messages = &self.contact.messages;
+        let sent = messages.values().filter(|it| it.is_activity());
+        // Before stored format 4, a sent message left no trace except for its turn.
+        let may_be_untracked = messages.is_empty() && !self.journeys.memories.is_empty();
+        let base = accepted.filter(|_| !may_be_untracked).unwrap_or(self.stamp);
+        received
+            .chain(sent.map(|it| it.since))
+            .fold(base, Timestamp::max)
     }
 
     pub(crate) fn unfinished_work(&self, now: Timestamp) -> Option<UnfinishedWork> {
@@ -82,6 +86,13 @@ impl CustomerState {
         } else {
             None
         }
+    }
+}
+
+impl TrackedMessage {
+    /// Whether the message keeps its customer from expiring.
+    pub(crate) fn is_activity(&self) -> bool {
+        ![MessageStatus::Suppressed, MessageStatus::Withdrawn].contains(&self.status)
     }
 }
 

@@ -10,6 +10,7 @@ use journey_types::{
 };
 
 use super::Erasure;
+use crate::address::AddressBook;
 use crate::contact::Contact;
 use crate::state::CustomerState;
 
@@ -32,6 +33,8 @@ pub struct Remains {
     pub moved_versions: Option<(Timestamp, BTreeSet<(JourneyId, DefinitionVersion)>)>,
     /// The opt-outs of an expired customer.
     pub opt_outs: Option<Box<Contact>>,
+    /// The hashed addresses of an expired customer, which a later erasure must reach.
+    pub addresses: Option<AddressBook>,
 }
 
 impl Remains {
@@ -47,6 +50,9 @@ impl Remains {
             received: state.identity.received.clone(),
             moved_versions: state.identity.moved_versions.clone(),
             opt_outs: state.contact.opt_outs().filter(|_| state.has_expired()),
+            addresses: Some(&state.addresses.book)
+                .filter(|book| state.has_expired() && !book.former.is_empty())
+                .cloned(),
         }
     }
 
@@ -71,6 +77,9 @@ impl Remains {
             .clone_from(&self.moved_versions);
         if let Some(opt_outs) = &self.opt_outs {
             state.contact = Contact::clone(opt_outs).into();
+        }
+        if let Some(book) = &self.addresses {
+            state.addresses.book = book.clone();
         }
         state
     }

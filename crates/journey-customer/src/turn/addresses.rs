@@ -253,7 +253,17 @@ impl Turn<'_> {
         for id in book.current.keys().chain(&book.former) {
             self.ask_record(*id, None, removal.clone());
         }
-        self.set_book(AddressBook::default());
+        let mut remaining = AddressBook::default();
+        if *removal == AddressChange::Expire {
+            // Backups of these records still name the customer, until an erasure reaches them.
+            remaining.former = book
+                .former
+                .iter()
+                .chain(book.current.keys())
+                .copied()
+                .collect();
+        }
+        self.set_book(remaining);
         self.addresses_may_differ = true;
     }
 

@@ -51,6 +51,9 @@ fn a_deletion_stops_input_dispatch_and_merges_and_lifts_earlier_tombstones() {
 
     deletion.finished_at = Some(people.now);
     set_deletion(&mut people, deletion);
+    let mut readmitted = people.clone();
+    readmitted.script("expired readmit");
+    assert!(readmitted.states["expired"].contact.consents.is_empty());
     people.script("a seen @ago=1d; erased seen @ago=1d; expired seen; c seen; c erase");
     let summary = "a seen 1, c erased, erased seen 1, expired seen 1";
     assert_eq!(people.summary(), summary);

@@ -1,10 +1,11 @@
 //! Inactive customers expire, keep their opt-outs and can return.
 
-use journey_types::StoredFormat;
+use journey_types::{StoredFormat, TimeSpan};
 
 use super::people::People;
 use super::{SHOP, all};
-use crate::{Rejection, Reply, UnfinishedWork};
+use crate::tests::script::World;
+use crate::{Rejection, Remains, Reply, UnfinishedWork};
 
 const RULES: &str = "
 ---
@@ -118,4 +119,69 @@ fn an_expired_customer_can_be_erased() {
     let rejected = people.line("anonymous:1 seen");
     assert!(matches!(rejected, Err(Rejection::Erased { .. })));
     assert!(people.states["anonymous:1"].contact.consents.is_empty());
+}
+
+#[test]
+fn the_erasure_of_an_expired_customer_reaches_the_address_records() {
+    let mut people =
+        people("ann identify plan=free email=ann@example.org; ann after 91d; ann expire");
+    let tombstone = Remains::of(&people.states["ann"]);
+    let ann = people.states.get_mut("ann").unwrap();
+    *ann = tombstone.tombstone(ann.key.clone(), ann.last_sequence, ann.stamp);
+    let is_shredded = |people: &People| {
+        let record = people.records.states.values().next().unwrap();
+        !record.identity.disowned.is_empty()
+    };
+    assert!(!is_shredded(&people));
+    people.script("ann erase");
+    assert!(is_shredded(&people));
+}
+
+const NEWSLETTER: &str = "
+journey: news
+entry: [ { event: subscribed } ]
+steps:
+  rest: { delay: 1d, next: send }
+  send: { message: { content: text, channels: [push] }, next: rest }
+---
+content: text
+variants: [ { channel: push, body: Text } ]
+---
+policy: house
+caps: { rare: { max: 1, per: 12d, then: skip } }
+retention: { idle: { customers: all, inactive_for: 14d } }
+";
+
+/// A customer whose last event was 25 days ago, and whose last message was 11 days ago.
+fn reader(stored_format: StoredFormat) -> World {
+    let mut world = World::new(NEWSLETTER);
+    world.stored_format = stored_format;
+    world.script("event subscribed");
+    for _ in 0..25 {
+        world.script("advance 86401s");
+        if !world.state.outbox.is_empty() {
+            world.script("claim \n deliver");
+        }
+    }
+    world
+}
+
+fn is_inactive(world: &World, after_days: i64) -> bool {
+    let now = world.now.plus(TimeSpan::from_days(after_days));
+    let mut rules = world.state.due_retention_rules(&world.catalog, now);
+    rules.next().is_some()
+}
+
+#[test]
+fn suppressed_messages_do_not_hide_the_last_sent_message() {
+    let world = reader(StoredFormat::NEWEST);
+    assert!(!is_inactive(&world, 0), "{}", world.journal());
+    assert!(is_inactive(&world, 4));
+}
+
+#[test]
+fn a_customer_who_received_messages_before_the_upgrade_is_active() {
+    let world = reader(StoredFormat::new(3));
+    assert!(!is_inactive(&world, 0));
+    assert!(is_inactive(&world, 15));
 }
