@@ -74,6 +74,8 @@ pub enum Command {
     RetryParked(Arc<ParkedInstances>),
     /// After a restore, skips the messages that the old cluster may have sent already.
     SkipDuplicates {
+        /// The time of the backup.
+        backup_at: Timestamp,
         /// The time by which the old cluster had stopped.
         stopped_at: Timestamp,
     },
@@ -187,6 +189,7 @@ impl Command {
                 | RelayBody::Import { .. }
                 | RelayBody::Erase
                 | RelayBody::Forget { .. }
+                | RelayBody::Readmit
                 | RelayBody::ToAddress(_)
         )
     }

@@ -184,7 +184,10 @@ fn carry_out(turn: &mut Turn<'_>, command: &Command) -> Result<Reply, Rejection>
         }
         Command::Decide(question) => Ok(Reply::Decided(Box::new(turn.answer(question)?))),
         Command::RetryParked(parked) => Ok(retry::decide(turn, parked)),
-        Command::SkipDuplicates { stopped_at } => Ok(duplicates::skip(turn, *stopped_at)),
+        Command::SkipDuplicates {
+            backup_at,
+            stopped_at,
+        } => Ok(duplicates::skip(turn, *backup_at, *stopped_at)),
         Command::Expire => Ok(Reply::Expiry(turn.expire_if_inactive())),
         Command::DeleteWithWorkspace => Ok(deletion::delete(turn)),
         Command::FollowControls => {

@@ -19,14 +19,14 @@ const REASON: &str = "possibly sent before the restore";
 /// Fires the timers that the old cluster may have fired, and skips their messages together with
 /// the possible duplicates in the outbox. A skipped message counts for frequency caps, and its
 /// instance continues as if the message had been delivered.
-pub(super) fn skip(turn: &mut Turn<'_>, stopped_at: Timestamp) -> Reply {
+pub(super) fn skip(turn: &mut Turn<'_>, backup_at: Timestamp, stopped_at: Timestamp) -> Reply {
     let rows = turn.state().outbox.values();
     let new = rows.filter(|row| !may_be_duplicate(row, stopped_at));
     let mut seen: BTreeSet<EffectKey> = new.map(|row| row.effect).collect();
     fire_before(turn, stopped_at.min(turn.stamp));
     let mut duplicates = Vec::new();
     while let Some(row) = next_unseen(turn, &mut seen) {
-        if row.withdrawn.is_some() || turn.holds_back(&row) {
+        if row.withdrawn.is_some() || is_paused_since(turn, &row, backup_at) {
             continue;
         }
         if row.message().is_some() {
@@ -41,6 +41,24 @@ pub(super) fn skip(turn: &mut Turn<'_>, stopped_at: Timestamp) -> Reply {
         duplicates.push(row);
     }
     Reply::Skipped { duplicates }
+}
+
+/// Whether a pause that is already in the backup holds the effect. Before a later pause, the old
+/// cluster may have dispatched it.
+fn is_paused_since(turn: &Turn<'_>, row: &OutboxRow, backup_at: Timestamp) -> bool {
+    let (catalog, state) = (turn.context.catalog, turn.state());
+    let control = catalog.controls.get(&row.journey);
+    let of_journey = control.and_then(|it| it.paused.as_ref()).map(|it| it.at);
+    let pause = state.steering.pauses.get(&row.request().instance);
+    let operations = pause.into_iter().flat_map(|it| &it.operations);
+    let of_instance = operations.filter_map(|it| Some(catalog.operations.get(it)?.said.at));
+    let answers = state.contact.consents.iter();
+    let of_customer = answers
+        .filter(|(scope, answer)| scope.is_pause() && !answer.is_granted)
+        .filter(|_| row.message().is_some() && state.contact.has_paused_purpose(&row.purpose))
+        .map(|(_, answer)| answer.answered_at);
+    let mut pauses = of_journey.into_iter().chain(of_instance).chain(of_customer);
+    turn.holds_back(row) && pauses.any(|at| at <= backup_at)
 }
 
 fn next_unseen(turn: &Turn<'_>, seen: &mut BTreeSet<EffectKey>) -> Option<Arc<OutboxRow>> {

@@ -35,7 +35,11 @@ fn restore(world: &mut World) -> Timestamp {
 
 /// Returns the steps of the skipped messages.
 fn skip(world: &mut World, stopped_at: Timestamp) -> Vec<String> {
-    let reply = world.decide(&Command::SkipDuplicates { stopped_at });
+    let backup_at = world.now.minus(HOUR).minus(HOUR);
+    let reply = world.decide(&Command::SkipDuplicates {
+        backup_at,
+        stopped_at,
+    });
     let Ok(Reply::Skipped { duplicates }) = reply else {
         panic!("{reply:?}");
     };
@@ -84,4 +88,45 @@ fn a_skipped_message_counts_for_frequency_caps() {
     assert_eq!(skip(&mut world, now), ["thanks"]);
     world.script("event paid");
     assert!(world.state.outbox.is_empty(), "{}", world.journal());
+}
+
+#[test]
+fn only_a_pause_that_is_in_the_backup_keeps_a_message() {
+    for (in_backup, after_restore, expected) in [
+        ("event paid \n pause receipt", "visit", &[][..]),
+        ("event paid", "pause receipt", &["thanks"]),
+    ] {
+        let mut world = World::new(JOURNEYS);
+        world.script(in_backup);
+        restore(&mut world);
+        world.script(after_restore);
+        let now = world.now;
+        assert_eq!(skip(&mut world, now), expected);
+        assert_eq!(world.state.outbox.len(), 1 - expected.len());
+    }
+}
+
+#[test]
+fn an_overdue_digest_is_skipped_with_its_items() {
+    let cap = "---\npolicy: house\ncaps: { one: { max: 1, per: 1h, then: digest, content: text } }";
+    let mut world = World::new(&format!("{JOURNEYS}{cap}"));
+    world.script("event paid \n claim \n deliver \n event paid \n event paid");
+    assert!(!world.state.contact.digests.is_empty());
+    restore(&mut world);
+    let now = world.now;
+    assert_eq!(skip(&mut world, now).len(), 1);
+    world.script("advance 2h");
+    assert!(world.state.outbox.is_empty(), "{}", world.journal());
+    assert!(world.state.contact.digests.is_empty());
+}
+
+#[test]
+fn a_publish_during_the_hold_does_not_hide_duplicates() {
+    let mut world = World::new(JOURNEYS);
+    world.script("event paid \n event booked");
+    restore(&mut world);
+    world.publish(&JOURNEYS.replace("1h", "9h").replace("Text", "New"));
+    world.script("visit");
+    let now = world.now;
+    assert_eq!(skip(&mut world, now), ["thanks", "first", "second"]);
 }

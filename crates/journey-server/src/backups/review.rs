@@ -61,7 +61,10 @@ pub(super) async fn page(
         handle: &handle,
         catalog: &catalog,
         preview: preview.map_err(|_| node.not_leader(partition))?,
-        stopped_at,
+        command: Command::SkipDuplicates {
+            backup_at: Timestamp::from_unix_ms(hold.backup_at_ms),
+            stopped_at,
+        },
         skips: request.skip_duplicates,
         due: BTreeMap::new(),
         n_skipped: 0,
@@ -114,7 +117,7 @@ struct Review<'a> {
     handle: &'a PartitionHandle,
     catalog: &'a Catalog,
     preview: OperationPreview,
-    stopped_at: Timestamp,
+    command: Command,
     skips: bool,
     due: BTreeMap<(JourneyId, StepId), wire::DueEffects>,
     n_skipped: u64,
@@ -154,9 +157,7 @@ impl Review<'_> {
         if state.outbox.is_empty() && state.next_due_at().is_none_or(|due_at| due_at >= now) {
             return false;
         }
-        let stopped_at = self.stopped_at;
-        let skip = Command::SkipDuplicates { stopped_at };
-        let Some(skipped) = self.preview.dry_run(state, &skip) else {
+        let Some(skipped) = self.preview.dry_run(state, &self.command) else {
             return false;
         };
         let Reply::Skipped { duplicates } = &skipped.reply else {
@@ -190,11 +191,11 @@ impl Review<'_> {
     }
 
     async fn skip(&mut self, customers: Vec<CustomerKey>) -> Result<(), ServerError> {
-        let (n_commands, stopped_at) = (customers.len(), self.stopped_at);
+        let n_commands = customers.len();
         if n_commands == 0 {
             return Ok(());
         }
-        let command = |customer| (customer, Command::SkipDuplicates { stopped_at });
+        let command = |customer| (customer, self.command.clone());
         let commands = customers.into_iter().map(command).collect();
         let submitted = self.node.submit(self.handle.partition(), commands, None);
         for answer in submitted.answers(n_commands, self.node.answer_max()).await {
