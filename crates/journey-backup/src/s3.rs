@@ -7,27 +7,39 @@
 mod credentials_file;
 mod crypto;
 mod http;
+mod listing;
 mod options;
 mod versions;
 
 use std::error::Error;
 use std::sync::Arc;
 
-use futures::TryStreamExt as _;
 use object_store::aws::AmazonS3;
 use object_store::buffered::BufWriter;
 use object_store::path::Path;
 use object_store::{GetOptions, GetResult, ObjectStore as _, ObjectStoreExt as _};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use self::http::Http;
 pub use self::options::{S3Credentials, S3Options};
 use crate::BackupError;
 use crate::limits::PART_SIZE_BYTES;
 
+/// The characters that S3 expects to be percent-encoded in a path.
+const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'-')
+    .remove(b'.')
+    .remove(b'_')
+    .remove(b'~')
+    .remove(b'/');
+
 /// An open bucket. Cheap to clone. Its methods take names relative to the prefix.
 #[derive(Debug, Clone)]
 pub(crate) struct S3Store {
-    client: Arc<AmazonS3>,
+    /// Signs listings.
+    bucket: Arc<AmazonS3>,
+    /// Its base URL includes the prefix, because a [`Path`] cannot contain `//`.
+    files: Arc<AmazonS3>,
     http: Http,
     /// The location, for errors.
     place: String,
@@ -38,13 +50,14 @@ pub(crate) struct S3Store {
 impl S3Store {
     /// Sends no request. Returns the reason if the options are incomplete or invalid.
     pub(crate) fn open(bucket: &str, prefix: &str, options: &S3Options) -> Result<Self, String> {
-        Path::parse(prefix).map_err(|_| "its prefix contains `//` or a control character")?;
         let bundle = options.variable("AWS_CA_BUNDLE").map(std::path::Path::new);
         let http = Http::new(options.ca_file.as_deref().or(bundle))?;
         let place = format!("s3://{bucket}/{prefix}");
         let slash = if prefix.is_empty() { "" } else { "/" };
+        let base = format!("{bucket}{slash}{}", utf8_percent_encode(prefix, ENCODED));
         Ok(Self {
-            client: Arc::new(options.client(bucket, http.clone())?),
+            bucket: Arc::new(options.client(bucket, http.clone())?),
+            files: Arc::new(options.client(&base, http.clone())?),
             http,
             place,
             prefix: format!("{prefix}{slash}"),
@@ -54,7 +67,7 @@ impl S3Store {
     /// Starts an upload. A long file goes in equal parts, one at a time. If the upload is dropped,
     /// its parts remain until a lifecycle rule removes them.
     pub(crate) fn create(&self, name: &str) -> Result<BufWriter, BackupError> {
-        let client = Arc::clone(&self.client);
+        let client = Arc::clone(&self.files);
         let upload = BufWriter::with_capacity(client, self.path(name)?, PART_SIZE_BYTES);
         Ok(upload.with_max_concurrency(1))
     }
@@ -66,37 +79,27 @@ impl S3Store {
         version: Option<String>,
     ) -> Result<Option<GetResult>, BackupError> {
         let options = GetOptions::new().with_version(version);
-        match self.client.get_opts(&self.path(name)?, options).await {
+        match self.files.get_opts(&self.path(name)?, options).await {
             Err(object_store::Error::NotFound { .. }) => Ok(None),
             found => found.map(Some).map_err(self.failed()),
         }
     }
 
     pub(crate) async fn put(&self, name: &str, bytes: Vec<u8>) -> Result<(), BackupError> {
-        let put = self.client.put(&self.path(name)?, bytes.into()).await;
+        let put = self.files.put(&self.path(name)?, bytes.into()).await;
         if put.map_err(self.failed())?.version.is_some() {
             self.try_delete_old_versions(name).await;
         }
         Ok(())
     }
 
-    /// Lists the directories directly below the prefix.
-    pub(crate) async fn directories(&self) -> Result<Vec<String>, BackupError> {
-        let listed = self.client.list_with_delimiter(Some(&self.path("")?)).await;
-        let paths = listed.map_err(self.failed())?.common_prefixes;
-        let names = paths.iter().filter_map(Path::filename);
-        Ok(names.map(str::to_owned).collect())
-    }
-
     /// Deletes a directory, starting with the file `first`.
     pub(crate) async fn remove(&self, directory: &str, first: &str) -> Result<(), BackupError> {
-        let first = self.path(&format!("{directory}/{first}"))?;
-        let files = self.client.list(Some(&self.path(directory)?));
-        let files = files.map_ok(|file| file.location).try_collect::<Vec<_>>();
-        let mut files = files.await.map_err(self.failed())?;
+        let first = format!("{directory}/{first}");
+        let mut files = self.files(&format!("{directory}/")).await?;
         files.sort_by_key(|file| *file != first);
         for file in files {
-            match self.client.delete(&file).await {
+            match self.files.delete(&self.path(&file)?).await {
                 Err(object_store::Error::NotFound { .. }) => {}
                 deleted => deleted.map_err(self.failed())?,
             }
@@ -106,7 +109,7 @@ impl S3Store {
     }
 
     fn path(&self, name: &str) -> Result<Path, BackupError> {
-        Path::parse(format!("{}{name}", self.prefix)).map_err(self.failed())
+        Path::parse(name).map_err(self.failed())
     }
 
     /// Converts an error to its root cause. The outer errors only add timings and URLs.

@@ -284,12 +284,9 @@ async fn role_credentials_are_opt_in_and_cached() {
         let received = server.received().split_off(n_before);
         assert!(received[0].line.starts_with(first_request), "{received:?}");
         assert_eq!(received.len(), n_requests + 2, "{received:?}");
-        for Received { headers, .. } in &received[n_requests..] {
-            assert!(headers.contains("Credential=of-role/"), "{headers}");
-            assert!(
-                headers.contains("x-amz-security-token: session"),
-                "{headers}"
-            );
+        for Received { line, .. } in &received[n_requests..] {
+            assert!(line.contains("X-Amz-Credential=of-role%2F"), "{line}");
+            assert!(line.contains("X-Amz-Security-Token=session"), "{line}");
         }
     }
 }

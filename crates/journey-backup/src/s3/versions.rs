@@ -2,19 +2,13 @@
 //!
 //! Such a bucket keeps every replaced or deleted file, and with it the keys of erased customers.
 
-use bytes::Bytes;
-use http::{Method, Request, StatusCode};
-use journey_types::Backoff;
+use http::{Method, StatusCode};
 use object_store::ObjectStoreExt as _;
-use object_store::client::{HttpErrorKind, HttpRequestBody, HttpService as _};
-use object_store::list::{PaginatedListOptions, PaginatedListStore as _};
-use object_store::path::Path;
-use object_store::signer::{SignedUrlOptions, Signer as _};
 use serde::Deserialize;
 
 use super::S3Store;
+use super::listing::Entry;
 use crate::BackupError;
-use crate::limits::{S3_BACKOFF_FIRST, S3_BACKOFF_MAX, S3_RETRIES_MAX, S3_RETRY_TIME_MAX};
 
 /// A response of `ListObjectVersions`. The versions of a file are sorted newest first.
 #[derive(Default, Deserialize)]
@@ -22,7 +16,7 @@ use crate::limits::{S3_BACKOFF_FIRST, S3_BACKOFF_MAX, S3_RETRIES_MAX, S3_RETRY_T
 struct Page {
     version: Vec<Version>,
     delete_marker: Vec<Version>,
-    common_prefixes: Vec<CommonPrefix>,
+    common_prefixes: Vec<Entry>,
     is_truncated: bool,
     next_key_marker: String,
     next_version_id_marker: String,
@@ -35,12 +29,6 @@ struct Version {
     #[serde(rename = "VersionId")]
     id: String,
     is_latest: bool,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct CommonPrefix {
-    prefix: String,
 }
 
 impl S3Store {
@@ -86,8 +74,7 @@ impl S3Store {
         loop {
             page = self.list_versions("", "/", &page).await?;
             let paths = page.common_prefixes.iter();
-            let paths = paths.filter_map(|it| it.prefix.strip_prefix(&self.prefix));
-            names.extend(paths.map(|path| path.trim_end_matches('/').to_owned()));
+            names.extend(paths.map(|it| self.name_of(&it.key).to_owned()));
             if !page.is_truncated {
                 return Ok(names);
             }
@@ -119,13 +106,13 @@ impl S3Store {
         ];
         query.retain(|(_, value)| !value.is_empty());
         query.push(("versions", ""));
-        let (status, body) = self.send(Method::GET, "", &query).await?;
+        let (status, body) = self.send(Method::GET, None, &query).await?;
         if status.is_success() {
             return quick_xml::de::from_reader(&body[..]).map_err(self.failed());
         }
         // The service has no versioning, or the permission is missing but not needed.
         if status == StatusCode::NOT_IMPLEMENTED
-            || (status.is_client_error() && !self.is_versioned(&prefix).await?)
+            || (status.is_client_error() && !self.is_versioned(start).await?)
         {
             return Ok(Page::default());
         }
@@ -135,23 +122,20 @@ impl S3Store {
         )))
     }
 
-    /// Whether the first file with that prefix has a version ID.
-    async fn is_versioned(&self, prefix: &str) -> Result<bool, BackupError> {
-        let options = PaginatedListOptions {
-            max_keys: Some(1),
-            ..PaginatedListOptions::default()
-        };
-        let listed = self.client.list_paginated(Some(prefix), options).await;
-        let Some(file) = listed.map_err(self.failed())?.result.objects.pop() else {
+    /// Whether the first file whose name starts with `start` has a version ID.
+    async fn is_versioned(&self, start: &str) -> Result<bool, BackupError> {
+        let Some(file) = self.files(start).await?.into_iter().next() else {
             return Ok(false);
         };
-        let found = self.client.head(&file.location).await;
+        let found = self.files.head(&self.path(&file)?).await;
         Ok(found.map_err(self.failed())?.version.is_some())
     }
 
     async fn delete_version(&self, version: &Version) -> Result<(), BackupError> {
         let (key, query) = (&version.key, [("versionId", version.id.as_str())]);
-        let (status, body) = self.send(Method::DELETE, key, &query).await?;
+        let (status, body) = self
+            .send(Method::DELETE, Some(self.name_of(key)), &query)
+            .await?;
         if status.is_success() || status == StatusCode::NOT_FOUND {
             return Ok(());
         }
@@ -160,40 +144,5 @@ impl S3Store {
             "the bucket keeps an old version of {key}: {status}: {body}; allow \
              s3:DeleteObjectVersion, or wait until the version's Object Lock expires"
         )))
-    }
-
-    /// Signs and sends a request. Retries the same failures as `object_store`.
-    async fn send(
-        &self,
-        method: Method,
-        key: &str,
-        query: &[(&str, &str)],
-    ) -> Result<(StatusCode, Bytes), BackupError> {
-        let path = Path::parse(key).map_err(self.failed())?;
-        let options = SignedUrlOptions::new().with_query(query.iter().copied());
-        let url = (self.client).signed_url_opts(method.clone(), &path, S3_RETRY_TIME_MAX, &options);
-        let url = url.await.map_err(self.failed())?;
-        let request = Request::builder().method(method).uri(url.as_str());
-        let request = request.body(HttpRequestBody::empty());
-        let request = request.map_err(self.failed())?;
-        let (mut backoff, mut n_retries) = (Backoff::new(S3_BACKOFF_FIRST, S3_BACKOFF_MAX), 0);
-        loop {
-            let response = match self.http.call(request.clone()).await {
-                Ok(response) => {
-                    let status = response.status();
-                    response.into_body().bytes().await.map(|it| (status, it))
-                }
-                Err(error) => Err(error),
-            };
-            let is_transient = match &response {
-                Ok((status, _)) => matches!(status.as_u16(), 408 | 429 | 500 | 502..),
-                Err(error) => error.kind() == HttpErrorKind::Request,
-            };
-            if !is_transient || n_retries == S3_RETRIES_MAX {
-                return response.map_err(self.failed());
-            }
-            n_retries += 1;
-            tokio::time::sleep(backoff.next_delay()).await;
-        }
     }
 }
