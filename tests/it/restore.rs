@@ -9,7 +9,7 @@ use tests::{ClusterProcess, Ctl, NodeProcess, Programs, free_address, metric, wa
 
 use crate::backup::{restore_with, with_key};
 use crate::cluster_world::{HELLO, accept_in_time, client_of};
-use crate::world::{accept, counts, event, event_with, publish, write_file};
+use crate::world::{accept, counts, event, event_with, publish, send, write_file};
 
 const PARTITIONS: u32 = 2;
 const REMIND: &str = "\
@@ -421,5 +421,42 @@ async fn erasures_opt_outs_and_revocations_after_the_backup_survive_a_restore() 
     let said = format!("{}{}", restored.stdout, restored.stderr);
     assert!(said.contains("tokens cannot be decrypted"), "{said}");
     assert!(said.contains("opt-outs 2, revoked tokens 0"), "{said}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn changes_of_customers_who_are_newer_than_the_backup_survive_a_restore() -> anyhow::Result<()>
+{
+    let mut original = Original::start().await?;
+    let (client, ctl) = (&original.client, &original.ctl);
+    let marketing = HELLO.replace("entry:", "policy: { purpose: marketing }\nentry:");
+    publish(client, &marketing).await?;
+    accept(client, event("anonymous:lead", "1", "seen")).await?;
+    original.back_up()?;
+
+    for customer in ["ann", "bob"] {
+        accept(client, event(customer, "1", "unsubscribed")).await?;
+    }
+    ctl.json(&["customer", "merge", "anonymous:lead", "bob"])?;
+    let logged = original.logged_opt_outs().await?;
+    assert_eq!(logged, ["ann", "anonymous:lead", "bob"]);
+    ctl.json(&["customer", "erase", "ann", "--yes"])?;
+    ctl.json(&["customer", "erasures", "--wait"])?;
+    original.node.kill()?;
+
+    let (_node, client, _) = original.restored("restored", &["--no-hold"]).await?;
+    let resent = send(&client, event("ann", "1", "signed_up")).await?;
+    assert_eq!(resent.reason, "ERASED", "{resent:?}");
+    accept(&client, event("anonymous:lead", "2", "signed_up")).await?;
+    let active = counts(&client, "hello").await?.active;
+    assert_eq!(active, 1, "only `pending` has a message");
+
+    let data = original.directory.path().join("again");
+    let restored = restore_with(&original.place, &original.key, &data, &[])?;
+    let output = format!("{}{}", restored.stdout, restored.stderr);
+    assert!(
+        output.contains("opt-outs 2,"),
+        "the log names ann: {output}"
+    );
     Ok(())
 }

@@ -26,6 +26,8 @@ pub struct PartitionReader {
     cluster_key: ClusterKey,
     /// The newest first.
     layers: Vec<Layer>,
+    /// The tombstones of later erasures. The files have no record of a customer who is newer.
+    tombstones: BTreeMap<SnapshotPlace, Bytes>,
     has_begun: bool,
     /// What is left of the slot that was read last.
     slot: BTreeMap<SnapshotPlace, Bytes>,
@@ -51,7 +53,11 @@ impl std::fmt::Debug for PartitionReader {
 }
 
 impl PartitionReader {
-    pub(crate) fn new(cluster_key: ClusterKey, newest_first: Vec<FileReader>) -> Self {
+    pub(crate) fn new(
+        cluster_key: ClusterKey,
+        newest_first: Vec<FileReader>,
+        tombstones: BTreeMap<SnapshotPlace, Bytes>,
+    ) -> Self {
         assert!(!newest_first.is_empty(), "a backup has itself");
         let layers = newest_first.into_iter().enumerate();
         let layers = layers.map(|(number, file)| Layer {
@@ -64,6 +70,7 @@ impl PartitionReader {
         Self {
             cluster_key,
             layers: layers.collect(),
+            tombstones,
             has_begun: false,
             slot: BTreeMap::new(),
             n_customers: 0,
@@ -124,6 +131,7 @@ impl PartitionReader {
     /// Reads the customers of the next slot that has any.
     async fn read_slot(&mut self) -> Result<(), BackupError> {
         let places = self.layers.iter().filter_map(Layer::place);
+        let places = places.chain(self.tombstones.keys().next());
         let next = places.map(SnapshotPlace::slot).min();
         for layer in &mut self.layers {
             let mut found = BTreeMap::new();
@@ -143,6 +151,12 @@ impl PartitionReader {
                         .contains_key(&place.of_pseudonym(&self.cluster_key))
             });
             self.slot.append(&mut found);
+        }
+        while let Some(entry) = self.tombstones.first_entry()
+            && Some(entry.key().slot()) == next
+        {
+            let (place, tombstone) = entry.remove_entry();
+            self.slot.entry(place).or_insert(tombstone);
         }
         Ok(())
     }

@@ -1,7 +1,10 @@
 //! Reads a backup, with those that it goes on from.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use bytes::Bytes;
+use journey_partition::SnapshotPlace;
 use journey_storage::BackupKeys;
 use journey_types::{ClusterKey, PartitionId};
 
@@ -127,7 +130,17 @@ impl BackupReader {
             let name = partition_file(partition);
             files.push(backup.open_file(&self.store, &name).await?);
         }
-        Ok(PartitionReader::new(cluster_key, files))
+        let OpenBackup { manifest, keys } = self.newest();
+        let n_partitions = u32::try_from(manifest.partitions.len()).unwrap_or(u32::MAX);
+        let mut tombstones = BTreeMap::new();
+        for record in keys.tombstones().map(Bytes::copy_from_slice) {
+            let place = SnapshotPlace::of(&cluster_key, &record);
+            let place = place.map_err(|reason| files[0].damaged(reason))?;
+            if place.slot().partition(n_partitions) == partition {
+                tombstones.insert(place, record);
+            }
+        }
+        Ok(PartitionReader::new(cluster_key, files, tombstones))
     }
 
     fn newest(&self) -> &OpenBackup {

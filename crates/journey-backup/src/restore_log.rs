@@ -15,7 +15,7 @@ use crate::{BackupError, BackupKey, BackupName, Store};
 const TOKENS: &str = "tokens";
 
 /// The log of one partition.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionLog {
     /// The file has all opt-outs that were acknowledged before this time, in Unix milliseconds.
     pub opt_outs_up_to_ms: i64,
@@ -83,6 +83,24 @@ impl RestoreLog {
         let file = partition_file(partition);
         let bytes = self.encrypt(&file, log);
         self.store.publish(&self.directory, &file, bytes).await
+    }
+
+    /// Empties the file of a partition, if there is one. A restore then counts it as missing.
+    ///
+    /// # Errors
+    /// When the location cannot be read or written.
+    pub async fn clear_partition(&self, partition: PartitionId) -> Result<(), BackupError> {
+        let file = partition_file(partition);
+        if self
+            .store
+            .read_small(&self.directory, &file)
+            .await?
+            .is_none()
+        {
+            return Ok(());
+        }
+        self.write_partition(partition, &PartitionLog::default())
+            .await
     }
 
     /// Replaces the file of the tokens.

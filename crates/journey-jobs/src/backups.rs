@@ -20,6 +20,7 @@ pub(crate) mod restore_log;
 pub(crate) mod schedule;
 mod writing;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Weak};
 
@@ -57,6 +58,8 @@ pub struct Backups {
     status: progress::Status,
     /// One backup at a time on this node.
     taking: Arc<tokio::sync::Mutex<()>>,
+    /// The erasure count of each partition when this node last wrote its restore log.
+    logged_erasures: parking_lot::Mutex<BTreeMap<PartitionId, u64>>,
 }
 
 impl fmt::Debug for Backups {
@@ -83,7 +86,12 @@ impl Backups {
             metrics: BackupMetrics::default(),
             status: watch::Sender::new(None),
             taking: Arc::default(),
+            logged_erasures: parking_lot::Mutex::default(),
         }
+    }
+
+    const fn has_restore_log(&self) -> bool {
+        self.config.to.is_some() && self.config.key_file.is_some()
     }
 
     /// Returns the backup metrics.
@@ -225,6 +233,12 @@ pub struct SharedBackups(pub Arc<Backups>);
 impl BackupSource for SharedBackups {
     fn is_taking(&self) -> bool {
         self.0.taking.try_lock().is_err()
+    }
+
+    fn n_logged_erasures(&self, partition: PartitionId) -> Option<u64> {
+        let is_held = RestoreHold::is_active(&self.0.metadata.current());
+        let logged = self.0.logged_erasures.lock().get(&partition).copied();
+        (self.0.has_restore_log() && !is_held).then(|| logged.unwrap_or_default())
     }
 
     fn oldest(

@@ -5,7 +5,7 @@ use std::fmt;
 use futures::future::BoxFuture;
 use journey_partition::ErasedCustomer;
 use journey_proto::v1 as wire;
-use journey_types::Timestamp;
+use journey_types::{PartitionId, Timestamp};
 use tokio::sync::mpsc;
 
 use crate::error::ServerError;
@@ -27,6 +27,10 @@ pub trait BackupSource: fmt::Debug + Send + Sync {
 
     /// Whether this node is writing one.
     fn is_taking(&self) -> bool;
+
+    /// The number of a partition's erasure steps that this node has applied to the restore log.
+    /// `None` if the node writes no log.
+    fn n_logged_erasures(&self, partition: PartitionId) -> Option<u64>;
 
     /// As of when the oldest backup of this cluster is, at a place or at that of the configuration.
     fn oldest(

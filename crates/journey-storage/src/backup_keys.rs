@@ -106,6 +106,12 @@ impl BackupKeys {
         self.tombstones.get(address).map(Vec::as_slice)
     }
 
+    /// All replacement records, including those of customers who are not in the backup.
+    pub fn tombstones(&self) -> impl Iterator<Item = &[u8]> {
+        let all = self.tombstones.values();
+        all.filter(|it| !it.is_empty()).map(Vec::as_slice)
+    }
+
     /// The key of what is nobody's.
     #[must_use]
     pub fn rest(&self) -> EncryptionKey {

@@ -8,6 +8,7 @@ use std::hash::Hasher as _;
 use siphasher::sip128::{Hasher128 as _, SipHasher24};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
+use crate::PartitionId;
 use crate::ids::{CustomerId, CustomerKey, EnrollmentId, EventId, JourneyId, SourceName};
 
 /// How many slots there are: the finest grain of placement, fixed for ever.
@@ -39,6 +40,12 @@ impl Slot {
     #[must_use]
     pub const fn get(self) -> u16 {
         self.0
+    }
+
+    /// The partition that owns the slot.
+    #[must_use]
+    pub fn partition(self, n_partitions: u32) -> PartitionId {
+        PartitionId::new(u32::from(self.0) * n_partitions / u32::from(N_SLOTS))
     }
 }
 

@@ -82,8 +82,7 @@ impl Job for RestoreLogWriter {
 impl RestoreLogWriter {
     /// Returns the job if the node has a destination and a key for backups.
     pub(crate) fn of(node: Arc<Node>, backups: &Arc<Backups>) -> Option<Self> {
-        let is_configured = backups.config.to.is_some() && backups.config.key_file.is_some();
-        is_configured.then(|| Self {
+        backups.has_restore_log().then(|| Self {
             node,
             backups: Arc::clone(backups),
             refreshed: None,
@@ -102,7 +101,7 @@ impl RestoreLogWriter {
         self.led.retain(|id, _| handles.contains_key(id));
         let Some(oldest) = self.oldest else {
             self.led.clear();
-            return Ok(());
+            return self.clear_after_erasures(&handles).await;
         };
         let (now, scan_until) = (self.node.now(), Instant::now() + POLL_INTERVAL);
         let mut has_erasures = false;
@@ -135,6 +134,25 @@ impl RestoreLogWriter {
                     .await
                     .map_err(not_written)?;
                 opt_outs.is_dirty = false;
+                let logged = &self.backups.logged_erasures;
+                logged.lock().insert(*partition, led.n_erasures);
+            }
+        }
+        Ok(())
+    }
+
+    /// Without a backup, nothing is logged, but an earlier file may still name an erased customer.
+    async fn clear_after_erasures(
+        &self,
+        handles: &BTreeMap<PartitionId, PartitionHandle>,
+    ) -> Result<(), ServerError> {
+        let logged = &self.backups.logged_erasures;
+        for (partition, handle) in handles {
+            let (n_erasures, _) = handle.n_erasures().map_err(internal)?;
+            if n_erasures > logged.lock().get(partition).copied().unwrap_or_default() {
+                let log = open(&self.node, &self.backups)?;
+                log.clear_partition(*partition).await.map_err(not_written)?;
+                logged.lock().insert(*partition, n_erasures);
             }
         }
         Ok(())

@@ -174,6 +174,12 @@ async fn of_this_node(node: &Node) -> Result<wire::GetErasuresResponse, ServerEr
             .followed
             .insert(partition.get(), followed.min(archived));
         answer.erased_in.insert(partition.get(), handle.n_erased());
+        let logged = node.backup_source().n_logged_erasures(*partition);
+        if handle.leads() && logged.is_some_and(|logged| logged < journaled) {
+            answer.pending.push(format!(
+                "has not yet erased the data from the restore log of partition {partition}"
+            ));
+        }
         if followed >= journaled && found_in(handle.clone()).await?.is_under_way {
             answer.pending.push(format!(
                 "has not yet notified all customers of an erasure in partition {partition}"

@@ -89,13 +89,17 @@ impl OptOuts {
 fn explicit_opt_outs(state: &CustomerState) -> Vec<OptOut> {
     let answers = state.contact.consents.iter();
     let opt_outs = answers.filter(|(scope, answer)| !scope.is_implicit && !answer.is_granted);
-    let logged = opt_outs.map(|(scope, answer)| OptOut {
-        workspace: state.key.workspace.to_string(),
-        customer: state.key.customer.to_string(),
-        purpose: scope.purpose.clone(),
-        channel: scope.channel.as_ref().map(ToString::to_string),
-        answered_at_ms: answer.answered_at.unix_ms(),
-        recorded_by_ms: state.stamp.unix_ms(),
+    // A backup from before a merge has each identifier as a customer of its own.
+    let identifiers = || [&state.key.customer].into_iter().chain(state.identifiers());
+    let logged = opt_outs.flat_map(|(scope, answer)| {
+        identifiers().map(|customer| OptOut {
+            workspace: state.key.workspace.to_string(),
+            customer: customer.to_string(),
+            purpose: scope.purpose.clone(),
+            channel: scope.channel.as_ref().map(ToString::to_string),
+            answered_at_ms: answer.answered_at.unix_ms(),
+            recorded_by_ms: state.stamp.unix_ms(),
+        })
     });
     logged.collect()
 }
