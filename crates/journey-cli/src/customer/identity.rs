@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context;
-use journey_client::{Client, wire};
+use journey_client::{Client, ClientError, wire};
 
 use super::candidates;
 use crate::arguments::IdentityCommand;
@@ -174,7 +174,16 @@ async fn erasures(
             .get_erasures(wire::GetErasuresRequest {
                 backups: backups.clone(),
             })
-            .await?;
+            .await;
+        let status = match status {
+            Err(error @ ClientError::Unreachable { .. }) => return Err(error.into()),
+            // The call also purges the backups. After a timeout, the next call continues that work.
+            Err(error) if waits && error.is_retryable() => wire::GetErasuresResponse {
+                pending: vec![format!("retrying: {error}")],
+                ..Default::default()
+            },
+            status => status?,
+        };
         if !waits || status.pending.is_empty() {
             break status;
         }
