@@ -6,6 +6,7 @@ mod compression;
 mod wire;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -124,9 +125,10 @@ impl Topic {
     }
 
     /// Records whether an open transaction at `next` keeps the broker from returning more.
-    fn track_blocked(&mut self, partition: u64, next: u64, is_blocked: bool) {
+    /// `unstable` runs from the last stable offset to the high watermark.
+    fn track_blocked(&mut self, partition: u64, next: u64, unstable: Range<u64>) {
         let known = self.blocked.remove(&partition).filter(|it| it.0 == next);
-        if is_blocked {
+        if unstable.contains(&next) {
             let since = known.unwrap_or_else(|| (next, Instant::now()));
             self.blocked.insert(partition, since);
         }
@@ -223,7 +225,7 @@ impl Reader for Topic {
                 (decoded, budget_bytes) = blocking(decode).await?;
                 (messages, next) = decoded?;
             }
-            self.track_blocked(partition, next, (stable_end..end).contains(&next));
+            self.track_blocked(partition, next, stable_end..end);
             for message in messages {
                 let position = bookmark.position_of(message.offset, 0);
                 bookmark.witness = Some((message.offset, message.at_ms.cast_unsigned()));
@@ -269,4 +271,38 @@ fn record_of(partition: u64, position: Position, message: Message) -> Option<Rec
         place: format!("{partition}/{}", message.offset),
         content,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_transaction_that_keeps_blocking_a_partition_is_reported() {
+        let mut topic = Topic {
+            name: "orders".to_owned(),
+            layout: Layout::new(),
+            looked_at: Instant::now(),
+            leaders: Vec::new(),
+            is_busy: false,
+            blocked: BTreeMap::new(),
+        };
+        // Partition 0 is read to its end, and partition 1 has not reached its open transaction.
+        let polls = [(0, 9, 9..9), (1, 3, 7..9), (2, 7, 7..9)];
+        for (partition, next, unstable) in polls.clone() {
+            topic.track_blocked(partition, next, unstable);
+        }
+        assert_eq!(topic.held_back(), None);
+        tokio::time::advance(HELD_BACK_TOLD_AFTER).await;
+        for (partition, next, unstable) in polls {
+            topic.track_blocked(partition, next, unstable);
+        }
+        let (age, problem) = topic.held_back().unwrap();
+        assert_eq!(age, HELD_BACK_TOLD_AFTER);
+        let expected = "partition 2 waits for the transaction at offset 7";
+        assert!(problem.starts_with(expected), "{problem}");
+        // That transaction has committed, and another one has begun.
+        topic.track_blocked(2, 9, 9..12);
+        assert_eq!(topic.held_back(), None);
+    }
 }
