@@ -150,6 +150,8 @@ pub struct PartitionCore {
     applied: Lsn,
     n_proposals: u64,
     n_openings: u64,
+    /// Until when commands wait for this node to receive the partition's catalog.
+    catalog_deadline: Option<Timestamp>,
     /// Whether the next turn is a timer's, where both timers and commands wait.
     is_timers_turn: bool,
     /// Claims that lie in mailboxes.
@@ -209,6 +211,7 @@ impl PartitionCore {
             applied: Lsn::default(),
             n_proposals: 0,
             n_openings: 0,
+            catalog_deadline: None,
             is_timers_turn: false,
             n_claims_waiting: 0,
             has_more: false,

@@ -143,6 +143,9 @@ pub const PANIC_TEXT_SIZE_BYTES_MAX: usize = 512;
 pub const SESSION_PAUSE_FIRST: Duration = Duration::from_millis(20);
 /// Maximum backoff between attempts to open a session: well below a caller's timeout.
 pub const SESSION_PAUSE_MAX: Duration = Duration::from_secs(1);
+/// How long commands wait for a new leader to receive the latest publish: a few elections of the
+/// metadata group. After that, they are rejected until the documents arrive.
+pub const CATALOG_WAIT_MAX: TimeSpan = TimeSpan::from_secs(3);
 /// Interval at which an idle leader reads its clock, so that hours of idleness are not mistaken for
 /// a clock jump.
 pub const CLOCK_LOOK: TimeSpan = TimeSpan::from_hours(1);

@@ -18,7 +18,7 @@ use crate::core::active_customer::{Lifecycle, Origin};
 use crate::core::api::{Output, ProposalId, Refusal};
 use crate::core::batch::InFlight;
 use crate::core::counters::{FactMetrics, Role};
-use crate::core::limits::{SESSION_PAUSE_FIRST, SESSION_PAUSE_MAX};
+use crate::core::limits::{CATALOG_WAIT_MAX, SESSION_PAUSE_FIRST, SESSION_PAUSE_MAX};
 use crate::decided::DecidedEntry;
 use crate::journal::ProposeResult;
 
@@ -87,6 +87,7 @@ impl PartitionCore {
         }
         self.drop_speculation();
         self.is_stepping_down = false;
+        self.catalog_deadline = None;
         self.leadership = Leadership::Follower;
         self.refuse_mail(&Refusal::NotLeader);
     }
@@ -143,7 +144,7 @@ impl PartitionCore {
             } => {
                 let backoff = *backoff;
                 if retry_at.is_some_and(|at| at <= now) {
-                    self.open_session(backoff);
+                    self.open_session(backoff, now);
                 }
             }
             Leadership::Leading(session) => {
@@ -166,16 +167,20 @@ impl PartitionCore {
         }
     }
 
-    fn open_session(&mut self, backoff: Backoff) {
+    fn open_session(&mut self, backoff: Backoff, now: Timestamp) {
         match self.usable_catalog() {
             Ok(catalog) => self.catalog = catalog,
             Err(reason) => {
-                // Only a newer copy of the documents helps, so there is nothing to try again by
-                // time.
-                self.refuse_mail(&Refusal::NoSession {
-                    reason: reason.clone(),
-                });
-                let retry_at = None;
+                // The documents usually arrive within milliseconds, so commands wait for them first.
+                let latest = now.plus(CATALOG_WAIT_MAX);
+                let deadline = self.catalog_deadline.map_or(latest, |it| it.min(latest));
+                self.catalog_deadline = Some(deadline);
+                let retry_at = Some(deadline).filter(|deadline| now < *deadline);
+                if retry_at.is_none() {
+                    self.refuse_mail(&Refusal::NoSession {
+                        reason: reason.clone(),
+                    });
+                }
                 self.leadership = Leadership::Waiting {
                     reason,
                     retry_at,
@@ -184,6 +189,7 @@ impl PartitionCore {
                 return;
             }
         }
+        self.catalog_deadline = None;
         self.n_openings += 1;
         let opener = xxh3_64_with_seed(&self.n_openings.to_be_bytes(), self.options.opener_seed);
         let entry = JournalEntry::SessionOpened(SessionOpened { opener });

@@ -82,6 +82,7 @@ fn no_session_opens_behind_the_adopted_catalog() {
     harness.input(Input::LeadershipGained);
     assert!(harness.proposed.is_empty());
     let ticket = harness.send("ann", "seen", "1");
+    harness.pass(crate::core::limits::CATALOG_WAIT_MAX);
     let Some(Answer::Refused(Refusal::NoSession { reason })) = harness.answer(ticket) else {
         panic!("{:?}", harness.answers);
     };
@@ -92,6 +93,19 @@ fn no_session_opens_behind_the_adopted_catalog() {
         harness.core.status(harness.now).role,
         Role::Leading { .. }
     ));
+}
+
+#[test]
+fn commands_wait_for_the_documents_of_a_new_leader() {
+    let mut harness = CoreHarness::following();
+    harness.committed.lock().control.catalog_revision = CatalogRevision::new(3);
+    harness.input(Input::CatalogOffered(catalog(2)));
+    harness.input(Input::LeadershipGained);
+    let ticket = harness.send("ann", "seen", "1");
+    assert!(harness.answer(ticket).is_none());
+    harness.input(Input::CatalogOffered(catalog(4)));
+    harness.commit_all();
+    assert!(matches!(harness.answer(ticket), Some(Answer::Done { .. })));
 }
 
 #[test]
