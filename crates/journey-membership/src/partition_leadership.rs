@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use journey_consensus::ReplicaId;
 use journey_node::job::{Job, JobSpec, Next, RESTART_QUICKLY, StopStage, next_change};
 use journey_node::local_partitions::{LocalPartition, LocalPartitions, Locals};
 use journey_node::node_error::{Failed, NodeError};
@@ -52,6 +53,14 @@ async fn follow_leadership(
         }
         leader = seen.leader;
         if is_new {
+            let (partition_id, leader) = (local.id().get(), leader.map(ReplicaId::get));
+            tracing::debug!(
+                partition_id,
+                seen.term,
+                leader,
+                seen.is_leader,
+                "leader changed"
+            );
             partitions.notify_leader_change();
         }
         if leadership.changed().await.is_err() {

@@ -2,6 +2,7 @@
 
 pub mod batch;
 pub mod forward;
+mod lane;
 pub mod lanes;
 pub mod numbered;
 pub mod results;

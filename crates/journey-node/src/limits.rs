@@ -104,13 +104,9 @@ pub const FORWARD_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
 /// Timeout of a keepalive ping. After it, the connection is closed.
 pub const FORWARD_KEEPALIVE_ANSWER_MAX: Duration = Duration::from_secs(2);
 
-/// How long a forwarded request still waits for a leader that has been replaced. A leader that
-/// transferred its leadership responds immediately. After the grace period, the request fails.
+/// Interval and timeout of the probes of a replaced leader that still owes a response. After a
+/// transfer, the node responds, and requests keep waiting. After a failed probe, they fail.
 pub const FORWARD_REPLACED_GRACE: Duration = Duration::from_millis(500);
-
-/// The same grace period for a forwarded ingest stream. The former leader passes its pending
-/// batches to the new leader, which may need this long to start.
-pub const LANE_REPLACED_GRACE: Duration = LEADERLESS_PATIENCE;
 
 /// Capacity of a forwarded ingest stream (a lane): every batch in flight on the client's stream,
 /// and as many abandoned ones. When the lane is full, forwarding a further batch fails.
@@ -151,8 +147,8 @@ pub const LEADERLESS_PATIENCE: Duration = Duration::from_secs(3);
 pub const LEADERLESS_PAUSE: Duration = Duration::from_millis(2);
 
 /// Maximum number of nodes that a request is forwarded to in search of the leader: the former
-/// leader, another node that knows the new leader, and the new leader. After that, the last error
-/// is returned.
+/// leader, another node that knows the new leader, and the new leader. After that, only redirects
+/// are followed, for up to [`LEADERLESS_PATIENCE`].
 pub const FORWARD_ATTEMPTS_MAX: usize = 3;
 
 /// Maximum number of verified JWTs that are cached, each as a digest and a grant: more than a

@@ -16,8 +16,8 @@ use journey_partition::{
 };
 use journey_transport::Dialer;
 use journey_types::{
-    Channel, ClusterIncarnations, ClusterKey, ConnectorId, CustomerKey, EffectOrigin, N_SLOTS,
-    PartitionId, StoredFormat, Timestamp, WorkspaceId, slot_of,
+    Channel, ClusterIncarnations, ClusterKey, ConnectorId, CustomerKey, EffectOrigin, PartitionId,
+    StoredFormat, Timestamp, WorkspaceId, slot_of,
 };
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -37,6 +37,7 @@ use crate::limits::{ANSWER_MAX, RETRY_AFTER_DISK};
 use crate::quotas::Quotas;
 use crate::rate_limit::{RateLimit, WorkspaceRates};
 use crate::router::channels::ForwardChannels;
+use crate::router::liveness::Liveness;
 use crate::routes::Routes;
 use crate::sources::hosted::HostedSources;
 use crate::status_source::StatusSource;
@@ -102,6 +103,7 @@ pub struct Node {
     budget: Budget,
     metrics: ApiMetrics,
     channels: ForwardChannels,
+    pub(crate) liveness: Liveness,
     access: Access,
     stopping: CancellationToken,
     /// Reads event archives within the work budget.
@@ -133,6 +135,7 @@ impl Node {
             quotas: Quotas::new(parts.metadata.clone()),
             metrics: ApiMetrics::default(),
             channels: ForwardChannels::new(parts.dialer.clone()),
+            liveness: Liveness::new(parts.dialer.clone()),
             access,
             parts,
             stopping: CancellationToken::new(),
@@ -314,8 +317,7 @@ impl Node {
 
     /// The partition that owns a slot.
     pub fn partition_of_slot(&self, slot: journey_types::Slot) -> PartitionId {
-        let slot = u32::from(slot.get());
-        PartitionId::new(slot * self.parts.n_partitions / u32::from(N_SLOTS))
+        slot.partition(self.parts.n_partitions)
     }
 
     /// By which customers are placed and drawn.

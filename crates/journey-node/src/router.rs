@@ -1,8 +1,8 @@
-//! Where each partition is led, and the one hop there.
+//! Routes requests to the leaders of their partitions.
 //!
-//! Any node takes any request. What is led elsewhere goes to that node's public API with
-//! `journey-hop: 1`, which means: do it yourself or answer `NOT_LEADER` with a hint, never send it
-//! on. So no request travels more than one hop, save for one more try where the route was stale.
+//! Any node accepts any request, and forwards it to the leader's public API with the header
+//! `journey-hop`. The receiver handles the request or responds `NOT_LEADER` with a hint. The first
+//! node then resends the request to the hinted leader.
 //!
 //! ```text
 //!   Routes (watched: partition ─► leader) ─► Target::{Here, There, Nowhere}
@@ -11,6 +11,8 @@
 
 pub(crate) mod channels;
 pub(crate) mod forward;
+pub(crate) mod leader_search;
+pub(crate) mod liveness;
 mod pass;
 mod read;
 pub mod scatter;

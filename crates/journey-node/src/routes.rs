@@ -142,7 +142,8 @@ impl Routes {
     pub(crate) fn unreached(&self, partition: PartitionId, node: NodeId) {
         let table = Arc::clone(&self.table.borrow());
         let Some(witnesses) = table.witnesses.get(&partition) else {
-            return;
+            // The local replica knows the leader. An outdated hint must not override it.
+            return self.unlearn(partition);
         };
         let after = witnesses.iter().position(|witness| *witness == node);
         let next = witnesses.get(after.map_or(0, |at| (at + 1) % witnesses.len()));

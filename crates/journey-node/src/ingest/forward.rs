@@ -6,17 +6,19 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use journey_customer::IngestMode;
+use journey_partition::Refusal;
 use journey_proto::v1 as wire;
 use journey_proto::v1::ingest_service_client::IngestServiceClient;
 use journey_transport::CallChannel;
 use journey_types::PartitionId;
+use tokio::time::Instant;
 use tonic::Status;
 use tonic::metadata::MetadataValue;
 
 use super::results::failed_as;
-use crate::limits::{FORWARD_ATTEMPTS_MAX, FORWARD_REPLACED_GRACE, REQUEST_SIZE_BYTES_MAX};
+use crate::limits::{FORWARD_ANSWER_MAX, REQUEST_SIZE_BYTES_MAX};
 use crate::node::Node;
-use crate::router::forward::ForwardWait;
+use crate::router::leader_search::LeaderSearch;
 use crate::router::scope::peer_request;
 use crate::routes::Leader;
 
@@ -25,15 +27,26 @@ pub const IN_ORDER: &str = "journey-in-order";
 
 /// Events on their way to one node, in the order of their batch.
 #[derive(Debug, Clone, Default)]
-pub(super) struct ForwardedEvents {
+pub(super) struct ForwardedEvents<E = wire::CustomerEvent> {
     pub(super) partitions: Vec<PartitionId>,
-    pub(super) events: Vec<wire::CustomerEvent>,
+    pub(super) events: Vec<E>,
 }
 
-impl ForwardedEvents {
-    pub(super) fn push(&mut self, partition: PartitionId, event: wire::CustomerEvent) {
+impl<E: Clone> ForwardedEvents<E> {
+    pub(super) fn push(&mut self, partition: PartitionId, event: E) {
         self.partitions.push(partition);
         self.events.push(event);
+    }
+
+    /// Copies the events at these positions.
+    pub(super) fn select(&self, positions: &[usize]) -> Self {
+        Self {
+            partitions: positions.iter().map(|at| self.partitions[*at]).collect(),
+            events: positions
+                .iter()
+                .map(|at| self.events[*at].clone())
+                .collect(),
+        }
     }
 
     /// The partitions, each once.
@@ -63,8 +76,7 @@ pub(super) const fn mode_to_wire(mode: IngestMode) -> wire::IngestMode {
     }
 }
 
-/// Sends events to the node that leads their partitions, and those that take no effect there to
-/// whoever leads instead.
+/// Sends events to the leader of their partitions in an `Ingest` call.
 pub(super) async fn forward(
     node: Arc<Node>,
     leader: Leader,
@@ -72,27 +84,39 @@ pub(super) async fn forward(
     mode: IngestMode,
     in_order: bool,
 ) -> Result<Vec<wire::EventResult>, Status> {
+    let node = &*node;
+    let send = |to, share| async move { forward_once(node, &to, share, mode, in_order).await };
+    follow_redirects(node, leader, forwarded, send).await
+}
+
+/// Sends events to `leader`. Those that take no effect there are sent to their new leader.
+pub(super) async fn follow_redirects<E: Clone, F>(
+    node: &Node,
+    leader: Leader,
+    forwarded: ForwardedEvents<E>,
+    send: impl Fn(Leader, ForwardedEvents<E>) -> F,
+) -> Result<Vec<wire::EventResult>, Status>
+where
+    F: Future<Output = Result<Vec<wire::EventResult>, Status>>,
+{
     let n_events = forwarded.events.len();
-    let answered = forward_once(&node, &leader, forwarded.clone(), mode, in_order).await;
-    let (mut results, mut refused) = match answered {
+    let (mut results, mut refused) = match send(leader.clone(), forwarded.clone()).await {
         Ok(results) => (results, None),
         Err(status) => (vec![failed_as(&status); n_events], Some(status)),
     };
     let mut asked = vec![leader; n_events];
-    for _ in 1..FORWARD_ATTEMPTS_MAX {
-        let again = led_elsewhere(&node, &forwarded, &results, &asked);
-        if again.is_empty() {
-            break;
+    let mut search = LeaderSearch::start();
+    loop {
+        let again = led_elsewhere(node, &forwarded.partitions, &results, &asked);
+        let mut failures = again.values().flatten().map(|at| &results[*at].reason);
+        let is_redirect = failures.any(|reason| reason == Refusal::NotLeader.code());
+        if again.is_empty() || !search.may_continue(is_redirect).await {
+            return refused.map_or(Ok(results), Err);
         }
         refused = None;
-        let sent = again.into_iter().map(|(next, (positions, share))| {
-            let node = &node;
-            async move {
-                let answered = forward_once(node, &next, share, mode, in_order).await;
-                (next, positions, answered)
-            }
-        });
-        for (next, positions, answered) in join_all(sent).await {
+        let sent = (again.iter()).map(|(next, at)| send(next.clone(), forwarded.select(at)));
+        let responses = join_all(sent.collect::<Vec<F>>()).await;
+        for ((next, positions), answered) in again.into_iter().zip(responses) {
             let n_events = positions.len();
             let answered = answered.unwrap_or_else(|status| vec![failed_as(&status); n_events]);
             for (position, result) in positions.into_iter().zip(answered) {
@@ -101,22 +125,21 @@ pub(super) async fn forward(
             }
         }
     }
-    refused.map_or(Ok(results), Err)
 }
 
-/// The events that took no effect where they were sent, by who is to be asked instead.
+/// The positions of the events that took no effect, by the node to ask next.
 fn led_elsewhere(
     node: &Node,
-    forwarded: &ForwardedEvents,
+    partitions: &[PartitionId],
     results: &[wire::EventResult],
     asked: &[Leader],
-) -> BTreeMap<Leader, (Vec<usize>, ForwardedEvents)> {
-    let mut again: BTreeMap<Leader, (Vec<usize>, ForwardedEvents)> = BTreeMap::new();
+) -> BTreeMap<Leader, Vec<usize>> {
+    let mut again: BTreeMap<Leader, Vec<usize>> = BTreeMap::new();
     let mut instead: BTreeMap<PartitionId, Option<Leader>> = BTreeMap::new();
-    let events = forwarded.partitions.iter().zip(&forwarded.events);
-    for (position, ((partition, event), result)) in events.zip(results).enumerate() {
+    let events = partitions.iter().zip(results).enumerate();
+    for (position, (partition, result)) in events.filter(|(_, (_, result))| result.retry) {
         let next = match result.reason.as_str() {
-            // What stood behind one that goes elsewhere goes with it.
+            // An event that waits for a redirected event follows it.
             "RETRY_IN_ORDER" => instead.get(partition).cloned().flatten(),
             reason => {
                 let hint = || node.routes().at(&result.leader_address);
@@ -125,9 +148,7 @@ fn led_elsewhere(
             }
         };
         if let Some(next) = next {
-            let (positions, share) = again.entry(next).or_default();
-            positions.push(position);
-            share.push(*partition, event.clone());
+            again.entry(next).or_default().push(position);
         }
     }
     again
@@ -156,9 +177,9 @@ async fn forward_once(
         let answered = service.ingest(request).await?;
         Ok(answered.into_inner().results)
     };
-    let wait = ForwardWait::start(FORWARD_REPLACED_GRACE);
+    let deadline = Instant::now() + FORWARD_ANSWER_MAX;
     let answered: Result<_, Status> = node
-        .until_replaced(leader, &partitions, wait, called)
+        .until_replaced(leader, &partitions, deadline, called)
         .await?;
     answered.map_err(|status| node.forward_failed(leader, &partitions, status))
 }

@@ -1,12 +1,12 @@
-//! Keeps one ingest stream in order per partition (G3), over the hop to other nodes too.
+//! Keeps one ingest stream in order per partition (G3), also when its events are forwarded.
 //!
-//! After a failure that is not final, later events of that stream for that partition must not
-//! overtake the one that failed: they are refused `RETRY_IN_ORDER` until the client sends the
-//! failed one again. While anything of a partition is under way, what follows takes the same route:
-//! through this node's partition, or down the same lane, a stream of its own to the node that led
-//! then. A new leader is gone to when everything has come back from the old one.
+//! After a temporary failure, later events of the partition must not overtake the failed one. They
+//! are rejected with `RETRY_IN_ORDER` until the client resends it. While events of a partition are
+//! in flight, later events take the same route: the local partition, or the same [`Lane`]. If the
+//! lane's node no longer leads, this node resends the rejected events to the new leader, one batch
+//! at a time.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -15,43 +15,38 @@ use futures::future::{BoxFuture, FutureExt as _};
 use journey_customer::{Command, IngestMode};
 use journey_partition::{Refusal, SubmissionOrder};
 use journey_proto::v1 as wire;
-use journey_transport::CallChannel;
-use journey_types::{CustomerKey, NodeId, PartitionId, Timestamp};
+use journey_types::{CustomerKey, PartitionId, Timestamp};
 use parking_lot::Mutex;
-use tokio::sync::{mpsc, oneshot};
-use tokio::time::{sleep, timeout};
-use tokio_stream::wrappers::ReceiverStream;
-use tokio_util::sync::CancellationToken;
+use tokio::time::{Instant, sleep};
 use tonic::Status;
 
-use super::forward::{ForwardedEvents, fingerprint, ingest_service, mode_to_wire};
+use super::forward::{ForwardedEvents, fingerprint, forward};
+use super::lane::{Lane, LaneResponse};
+use super::results::{failed_as, rejected};
 use super::route::{Route, current_route};
 use crate::access::grant::Workspaces;
 use crate::convert::event_from_wire;
 use crate::error::ServerError;
-use crate::limits::{FORWARD_ANSWER_MAX, LANE_BATCHES_MAX, LANE_REPLACED_GRACE, LEADERLESS_PAUSE};
+use crate::limits::{FORWARD_ANSWER_MAX, LEADERLESS_PAUSE};
 use crate::node::Node;
-use crate::router::forward::{ForwardWait, no_answer};
+use crate::router::forward::no_answer;
 use crate::router::scope::RequestScope;
-use crate::routes::{Leader, RouteTable};
+use crate::routes::Leader;
 use crate::shares::ShareGuard;
 
 /// The routing of one stream.
 pub struct StreamLanes {
     node: Arc<Node>,
     scope: RequestScope,
-    /// What its events are taken for: see [`taken_for`].
-    taken_for: RequestScope,
+    /// The scope that selects routes: see [`routing_scope`].
+    routing_scope: RequestScope,
     orders: BTreeMap<PartitionId, PartitionOrder>,
-    lanes: BTreeMap<NodeId, Lane>,
-    /// The routes by which every partition goes where it is led.
-    followed: Arc<RouteTable>,
+    lanes: BTreeMap<Leader, Lane>,
 }
 
-/// What the events of a stream are taken for. One that another node has sent here, since this one
-/// led a partition until just now, goes on to whoever leads instead, as if it came from a client: a
-/// stream cannot be turned away without breaking its order.
-fn taken_for(scope: &RequestScope) -> RequestScope {
+/// A node of release 0.2.0 does not resend rejected events. Its lane is therefore routed like a
+/// client's stream, so that the events reach the new leader.
+fn routing_scope(scope: &RequestScope) -> RequestScope {
     RequestScope {
         is_forwarded: scope.is_forwarded && !scope.may_go_on,
         ..scope.clone()
@@ -150,11 +145,10 @@ impl StreamLanes {
     pub fn new(node: Arc<Node>, scope: RequestScope) -> Self {
         Self {
             node,
-            taken_for: taken_for(&scope),
+            routing_scope: routing_scope(&scope),
             scope,
             orders: BTreeMap::new(),
             lanes: BTreeMap::new(),
-            followed: Arc::default(),
         }
     }
 
@@ -168,26 +162,26 @@ impl StreamLanes {
         self.scope.is_forwarded
     }
 
-    /// Waits, where leaders have moved, until what is under way to the ones before has come back:
-    /// then what follows may go to the new ones without overtaking it.
+    /// Waits for the events in flight on outdated routes, so that later events can take the new
+    /// routes without overtaking them.
     pub async fn follow_leaders(&mut self) {
-        let table = self.node.routes().table();
-        if Arc::ptr_eq(&table, &self.followed) {
-            return;
+        while !self.has_followed_leaders() {
+            sleep(LEADERLESS_PAUSE).await;
         }
-        for (partition, order) in &self.orders {
-            while order.is_under_way()
-                && order.route != Some(current_route(&self.node, &self.taken_for, *partition))
-            {
-                sleep(LEADERLESS_PAUSE).await;
-            }
-        }
-        self.followed = table;
     }
 
-    /// Whether no leader has moved since.
+    /// Whether all events in flight are on the current route of their partition.
     pub fn has_followed_leaders(&self) -> bool {
-        Arc::ptr_eq(&self.node.routes().table(), &self.followed)
+        let is_retired = |leader| {
+            self.lanes
+                .get(leader)
+                .is_some_and(|it| it.retired.is_cancelled())
+        };
+        let mut in_flight = self.orders.iter().filter(|(_, order)| order.is_under_way());
+        in_flight.all(|(partition, order)| {
+            order.route == Some(current_route(&self.node, &self.routing_scope, *partition))
+                && !matches!(&order.route, Some(Route::There(leader)) if is_retired(leader))
+        })
     }
 
     /// Where the events of a partition go, of which this is the first of a batch.
@@ -196,7 +190,7 @@ impl StreamLanes {
         partition: PartitionId,
         first: &wire::CustomerEvent,
     ) -> Route {
-        let (node, scope) = (&self.node, &self.taken_for);
+        let (node, scope) = (&self.node, &self.routing_scope);
         let order = self.orders.entry(partition).or_default();
         order.route(first, node.now(), || current_route(node, scope, partition))
     }
@@ -215,91 +209,102 @@ impl StreamLanes {
         (order.here.clone(), ShareGuard::new(&order.n_out))
     }
 
-    /// Sends a share down the lane to its leader.
+    /// Sends a share down the lane to its leader. The caller must await the shares of a stream in
+    /// order, because a resent share must not overtake an earlier one.
     pub(super) fn submitted_there(
         &mut self,
         leader: Leader,
         forwarded: ForwardedEvents,
         mode: IngestMode,
     ) -> BoxFuture<'static, Result<Vec<wire::EventResult>, Status>> {
+        let sent = self.lane(&leader).map(|lane| {
+            let response = lane.send(forwarded.events.clone(), mode);
+            (response, lane.retired.clone(), lane.aborted.clone())
+        });
         let partitions = forwarded.distinct();
-        let follows = partitions.iter().any(|partition| {
-            let order = self.orders.get(partition);
-            order.is_some_and(PartitionOrder::is_under_way)
-        });
-        let outs: Vec<ShareGuard> = partitions
-            .iter()
-            .map(|partition| ShareGuard::new(&self.orders.entry(*partition).or_default().n_out))
-            .collect();
-        let orders: BTreeMap<PartitionId, Arc<OrderThere>> = partitions
-            .iter()
-            .filter_map(|partition| {
-                let order = self.orders.get(partition)?;
-                Some((*partition, Arc::clone(&order.there)))
-            })
-            .collect();
-        let events: Vec<(PartitionId, u64)> = forwarded
-            .partitions
-            .iter()
-            .copied()
-            .zip(forwarded.events.iter().map(fingerprint))
-            .collect();
-        let sent = self.lane(&leader, follows).and_then(|lane| {
-            let answers = lane.send(&leader, forwarded.events, mode)?;
-            Ok((answers, lane.closed.clone()))
-        });
-        let node = Arc::clone(&self.node);
-        let wait = ForwardWait::start(LANE_REPLACED_GRACE);
+        let (mut guards, mut orders) = (Vec::new(), BTreeMap::new());
+        for partition in &partitions {
+            let order = self.orders.entry(*partition).or_default();
+            guards.push(ShareGuard::new(&order.n_out));
+            orders.insert(*partition, Arc::clone(&order.there));
+        }
+        let (node, deadline) = (Arc::clone(&self.node), Instant::now() + FORWARD_ANSWER_MAX);
         async move {
-            let answered = match sent {
-                Err(error) => Err(Status::from(error)),
-                Ok((answers, closed)) => {
-                    let answered = node
-                        .until_replaced(&leader, &partitions, wait, answers)
-                        .await;
-                    match answered {
-                        Ok(Ok(results)) => Ok(results),
-                        Ok(Err(_)) => Err(no_answer(&leader).into()),
-                        Err(given_up) => {
-                            // What is still in it may take effect later, as a repeat under the same
-                            // ids.
-                            closed.cancel();
-                            Err(given_up)
-                        }
+            let answered = async {
+                let (response, retired, aborted) = sent?;
+                let response = node.until_replaced(&leader, &partitions, deadline, response);
+                // Abandoned events may still take effect. A resend is then a duplicate.
+                let mut results = match response.await.inspect_err(|_| aborted.cancel())? {
+                    Ok(LaneResponse::Results(results)) => results,
+                    Ok(LaneResponse::Unread) => vec![held_back(); forwarded.events.len()],
+                    Err(_) => return Err(no_answer(&leader).into()),
+                };
+                let positions = positions_to_resend(&results, &forwarded.partitions, &orders);
+                if !positions.is_empty() {
+                    // The other node rejects these partitions on this lane from now on.
+                    retired.cancel();
+                    let share = forwarded.select(&positions);
+                    let resent = forward(node, leader, share, mode, true).await;
+                    let resent = resent.unwrap_or_else(|it| vec![failed_as(&it); positions.len()]);
+                    for (position, result) in positions.into_iter().zip(resent) {
+                        results[position] = result;
                     }
                 }
-            };
+                Ok(results)
+            }
+            .await;
+            let fingerprints = forwarded.events.iter().map(fingerprint);
+            let events: Vec<_> = forwarded
+                .partitions
+                .iter()
+                .copied()
+                .zip(fingerprints)
+                .collect();
             note_failures(&answered, &events, &orders);
-            drop(outs);
+            drop(guards);
             answered
         }
         .boxed()
     }
 
-    /// The lane to a node. Whatever follows something that is under way goes down the same lane or
-    /// nowhere: down a new one it would overtake what was lost with the old one.
-    fn lane(&mut self, leader: &Leader, follows: bool) -> Result<&Lane, ServerError> {
-        let is_open = self
-            .lanes
-            .get(&leader.node)
-            .is_some_and(|lane| !lane.closed.is_cancelled() && lane.address == leader.address);
-        if !is_open && follows {
-            return Err(ended(leader));
-        }
-        if !is_open {
+    /// The lane to a node. A retired lane is replaced only when none of its events is in flight,
+    /// because events on the new lane would overtake them.
+    fn lane(&mut self, leader: &Leader) -> Result<&Lane, ServerError> {
+        let is_in_use = || {
+            let route = Some(Route::There(leader.clone()));
+            (self.orders.values()).any(|order| order.is_under_way() && order.route == route)
+        };
+        let lane = self.lanes.get(leader);
+        if lane.is_none_or(|lane| lane.retired.is_cancelled() && !is_in_use()) {
             let channel = self.node.channels().of(leader)?;
-            let lane = Lane::open(&self.scope, channel, leader.address.clone());
-            self.lanes.insert(leader.node, lane);
+            self.lanes.insert(leader.clone(), Lane::open(channel));
         }
-        Ok(&self.lanes[&leader.node])
+        Ok(&self.lanes[leader])
     }
 }
 
-impl Drop for StreamLanes {
-    fn drop(&mut self) {
-        // Lanes end by themselves when their last answer is in.
-        self.lanes.clear();
-    }
+/// The result of an event that waits for an earlier event of its partition.
+fn held_back() -> wire::EventResult {
+    let refusal = Refusal::RetryInOrder;
+    rejected(refusal.code(), refusal.to_string(), true)
+}
+
+/// The positions of the events that took no effect because their leader moved or their lane ended.
+/// Events behind any other failure wait for the client's retry.
+fn positions_to_resend(
+    results: &[wire::EventResult],
+    partitions: &[PartitionId],
+    orders: &BTreeMap<PartitionId, Arc<OrderThere>>,
+) -> Vec<usize> {
+    let moved = [Refusal::NotLeader.code(), Refusal::RetryInOrder.code()];
+    let mut is_resent = BTreeMap::new();
+    let failures = results.iter().zip(partitions).enumerate();
+    let resent = failures.filter(|(_, (result, partition))| {
+        let has_moved = moved.contains(&result.reason.as_str());
+        let is_first_resent = || has_moved && !orders[*partition].is_broken();
+        result.retry && *is_resent.entry(**partition).or_insert_with(is_first_resent) && has_moved
+    });
+    resent.map(|(position, _)| position).collect()
 }
 
 /// Breaks the order of each partition at its first event that failed for now.
@@ -315,115 +320,6 @@ fn note_failures(
         };
         if has_failed && let Some(order) = orders.get(partition) {
             order.break_at(*event);
-        }
-    }
-}
-
-/// One share on its way down a lane.
-struct LaneShare {
-    events: Vec<wire::CustomerEvent>,
-    mode: IngestMode,
-    answers: oneshot::Sender<Vec<wire::EventResult>>,
-}
-
-/// A stream to another node that carries the shares of one client's stream, in their order.
-struct Lane {
-    address: String,
-    shares: mpsc::Sender<LaneShare>,
-    closed: CancellationToken,
-}
-
-impl Lane {
-    fn open(scope: &RequestScope, channel: CallChannel, address: String) -> Self {
-        let (shares, queue) = mpsc::channel(LANE_BATCHES_MAX);
-        let closed = CancellationToken::new();
-        let guard = closed.clone().drop_guard();
-        let given_up = closed.clone();
-        let scope = scope.clone();
-        tokio::spawn(async move {
-            let _closes = guard;
-            tokio::select! {
-                biased;
-                () = given_up.cancelled() => {}
-                () = run_lane(channel, scope, queue) => {}
-            }
-        });
-        Self {
-            address,
-            shares,
-            closed,
-        }
-    }
-
-    fn send(
-        &self,
-        leader: &Leader,
-        events: Vec<wire::CustomerEvent>,
-        mode: IngestMode,
-    ) -> Result<oneshot::Receiver<Vec<wire::EventResult>>, ServerError> {
-        let (answers, receiver) = oneshot::channel();
-        let sent = LaneShare {
-            events,
-            mode,
-            answers,
-        };
-        self.shares.try_send(sent).map_err(|_| ended(leader))?;
-        Ok(receiver)
-    }
-}
-
-fn ended(leader: &Leader) -> ServerError {
-    ServerError::Unavailable {
-        reason: format!("the stream to node {} has ended", leader.node),
-    }
-}
-
-/// Carries shares there and results back until the client's stream is gone and all is answered, or
-/// the connection is gone: then what is unanswered is dropped, and its outcome is unknown.
-async fn run_lane(
-    channel: CallChannel,
-    scope: RequestScope,
-    mut shares: mpsc::Receiver<LaneShare>,
-) {
-    let (requests, queue) = mpsc::channel(LANE_BATCHES_MAX);
-    let mut service = ingest_service(channel);
-    let opened = service.ingest_stream(scope.streamed_on(ReceiverStream::new(queue)));
-    let Ok(Ok(opened)) = timeout(FORWARD_ANSWER_MAX, opened).await else {
-        return;
-    };
-    let mut responses = opened.into_inner();
-    let mut unanswered: VecDeque<oneshot::Sender<Vec<wire::EventResult>>> = VecDeque::new();
-    let (mut n_sent, mut n_answered) = (0_u64, 0_u64);
-    let mut goes_on = true;
-    while goes_on || !unanswered.is_empty() {
-        tokio::select! {
-            biased;
-            response = responses.message() => {
-                let (Ok(Some(response)), Some(answers)) = (response, unanswered.pop_front()) else {
-                    return;
-                };
-                n_answered += 1;
-                if response.batch != n_answered {
-                    return;
-                }
-                // Nobody waits for a share that was given up.
-                drop(answers.send(response.results));
-            }
-            share = shares.recv(), if goes_on => match share {
-                None => goes_on = false,
-                Some(share) => {
-                    n_sent += 1;
-                    let request = wire::IngestStreamRequest {
-                        batch: n_sent,
-                        events: share.events,
-                        mode: mode_to_wire(share.mode).into(),
-                    };
-                    unanswered.push_back(share.answers);
-                    if requests.send(request).await.is_err() {
-                        return;
-                    }
-                }
-            },
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Validates the events that a producer has numbered, and submits them with their positions.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use futures::future::FutureExt as _;
 use journey_customer::{Command, Rejection};
@@ -12,6 +12,7 @@ use journey_wire::customer_of;
 use tonic::Status;
 
 use super::batch::{answer_event, checked};
+use super::forward::{ForwardedEvents, follow_redirects};
 use super::mode_of;
 use super::results::{failed_as, rejected, warnings_of};
 use super::route::{Route, current_route};
@@ -23,14 +24,13 @@ use crate::router::scope::{RequestScope, peer_request};
 use crate::routes::Leader;
 use crate::shares::SharesUnderWay;
 
-/// Places in the request, their partitions, their events.
-type ShareThere = (Vec<usize>, BTreeSet<PartitionId>, Vec<wire::NumberedEvent>);
+type NumberedEvents = ForwardedEvents<wire::NumberedEvent>;
 
 /// Events by where they go, each share with its places in the request.
 #[derive(Default)]
 struct Sorted {
     here: BTreeMap<PartitionId, (Vec<usize>, Commands, Vec<Taken>)>,
-    there: BTreeMap<Leader, ShareThere>,
+    there: BTreeMap<Leader, (Vec<usize>, NumberedEvents)>,
 }
 
 /// Returns one result for each event. A result without `retry` is final, or `PRODUCER_REFUSED`.
@@ -65,21 +65,12 @@ pub async fn produce(
         under_way.submitted(partition, positions, submitted, None);
     }
     drop(pass);
-    for (leader, (positions, partitions, events)) in sorted.there {
-        let share = wire::ProduceRequest {
-            producer: producer.clone(),
-            events,
-            mode,
-        };
-        let sent = async move {
-            let call = |channel| {
-                let request = peer_request(share.clone(), &[]);
-                async move { ProducerServiceClient::new(channel).produce(request).await }
-            };
-            let answered = node.try_forward(&leader, &partitions, &call).await?;
-            Ok(answered.results)
-        };
-        under_way.sent_on(positions, sent.boxed());
+    let send = |leader, share| forward_once(node, leader, share, producer.clone(), mode);
+    for (leader, (positions, share)) in sorted.there {
+        under_way.sent_on(
+            positions,
+            follow_redirects(node, leader, share, send).boxed(),
+        );
     }
     let answered = |result: &mut wire::EventResult, partition, answer: Answer| {
         let may_pass = may_pass(&answer);
@@ -95,6 +86,26 @@ pub async fn produce(
         .finish(node.answer_max(), &mut results, answered, failed)
         .await;
     Ok(results)
+}
+
+async fn forward_once(
+    node: &Node,
+    leader: Leader,
+    share: NumberedEvents,
+    producer: String,
+    mode: i32,
+) -> Result<Vec<wire::EventResult>, Status> {
+    let partitions = share.distinct();
+    let share = wire::ProduceRequest {
+        producer,
+        events: share.events,
+        mode,
+    };
+    let call = |channel| {
+        let request = peer_request(share.clone(), &[]);
+        async move { ProducerServiceClient::new(channel).produce(request).await }
+    };
+    Ok(node.try_forward(&leader, &partitions, &call).await?.results)
 }
 
 /// Where a producer, which can go on only behind a final answer, must hear otherwise than a caller.
@@ -134,8 +145,7 @@ fn sort(
                 Route::There(leader) => {
                     let share = sorted.there.entry(leader.clone()).or_default();
                     share.0.push(position);
-                    share.1.insert(partition);
-                    share.2.push(numbered);
+                    share.1.push(partition, numbered);
                     continue;
                 }
                 Route::Refused(refusal, message, leader) => {

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::future::Future;
 use std::sync::Arc;
-use std::time::Duration;
 
 use journey_transport::CallChannel;
 use journey_types::{NodeId, PartitionId};
@@ -11,9 +10,10 @@ use tokio::time::Instant;
 use tonic::{Response, Status};
 use tonic_types::StatusExt as _;
 
+use super::leader_search::LeaderSearch;
 use super::scope::RequestScope;
 use crate::error::ServerError;
-use crate::limits::{FORWARD_ANSWER_MAX, FORWARD_ATTEMPTS_MAX, FORWARD_REPLACED_GRACE};
+use crate::limits::{FORWARD_ANSWER_MAX, FORWARD_REPLACED_GRACE};
 use crate::node::Node;
 use crate::routes::{Leader, RouteTable, Target};
 
@@ -37,22 +37,6 @@ pub(crate) fn hint_of(status: &Status) -> Option<Leader> {
     let address = info.metadata.get("leader_address")?.clone();
     let node = NodeId::new(node);
     Some(Leader { node, address })
-}
-
-/// How long to wait for the response to a forwarded request.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct ForwardWait {
-    deadline: Instant,
-    /// The time that is left once another node leads one of the partitions.
-    grace: Duration,
-}
-
-impl ForwardWait {
-    /// The wait for a request that is sent now.
-    pub(crate) fn start(grace: Duration) -> Self {
-        let deadline = Instant::now() + FORWARD_ANSWER_MAX;
-        Self { deadline, grace }
-    }
 }
 
 impl Node {
@@ -131,19 +115,18 @@ impl Node {
         F: Future<Output = Result<Response<R>, Status>>,
     {
         let partitions = BTreeSet::from([partition]);
-        let mut asked = leader;
-        for _ in 1..FORWARD_ATTEMPTS_MAX {
+        let (mut asked, mut search) = (leader, LeaderSearch::start());
+        loop {
             let status = match self.try_forward(&asked, &partitions, &call).await {
                 Err(status) => status,
                 answered => return answered,
             };
             let reason = reason_of(&status).unwrap_or_default();
             match self.leader_instead(partition, &asked, &reason, hint_of(&status)) {
-                Some(next) => asked = next,
-                None => return Err(status),
+                Some(next) if search.may_continue(reason == NOT_LEADER).await => asked = next,
+                Some(_) | None => return Err(status),
             }
         }
-        self.try_forward(&asked, &partitions, &call).await
     }
 
     /// Who is to be asked instead of a node that has refused, if the refusal took no effect and
@@ -164,21 +147,29 @@ impl Node {
             (UNAVAILABLE, _) => {}
             _ => return None,
         }
-        match self.target(partition) {
-            Target::There(next) if next != *asked => Some(next),
-            Target::There(_) | Target::Here(_) | Target::Nowhere => None,
-        }
+        let next = match self.target(partition) {
+            Target::There(next) => Some(next),
+            Target::Here(handle) if handle.leads() => self.as_leader(),
+            Target::Here(_) | Target::Nowhere => None,
+        };
+        next.filter(|next| next != asked)
     }
 
-    /// What a failed call means to its caller. One that could not even be sent is a reason to ask
-    /// somebody else.
+    fn as_leader(&self) -> Option<Leader> {
+        let (node, metadata) = (self.routes().own()?, self.metadata().current());
+        let address = metadata.node(node)?.place.api_address.clone();
+        Some(Leader { node, address })
+    }
+
+    /// Converts a failed call for its caller. After a connection failure, the next request goes to
+    /// another replica.
     pub(crate) fn forward_failed(
         &self,
         leader: &Leader,
         partitions: &BTreeSet<PartitionId>,
         status: Status,
     ) -> Status {
-        if was_never_sent(&status) {
+        if reason_of(&status).is_none() {
             for partition in partitions {
                 self.routes().unreached(*partition, leader.node);
             }
@@ -200,33 +191,34 @@ impl Node {
         F: Future<Output = Result<Response<R>, Status>>,
     {
         let channel = self.channels().of(leader)?;
-        let wait = ForwardWait::start(FORWARD_REPLACED_GRACE);
+        let deadline = Instant::now() + FORWARD_ANSWER_MAX;
         let called = self
-            .until_replaced(leader, partitions, wait, call(channel))
+            .until_replaced(leader, partitions, deadline, call(channel))
             .await?;
         called
             .map(Response::into_inner)
             .map_err(|status| self.forward_failed(leader, partitions, status))
     }
 
-    /// Waits for another node's response, until a deadline or until its leadership is replaced.
+    /// Waits for another node's response, until the deadline or until the node is replaced and
+    /// silent.
     pub(crate) async fn until_replaced<A>(
         &self,
         leader: &Leader,
         partitions: &BTreeSet<PartitionId>,
-        wait: ForwardWait,
+        deadline: Instant,
         answer: impl Future<Output = A>,
     ) -> Result<A, Status> {
         tokio::select! {
             biased;
             answered = answer => Ok(answered),
-            () = self.replaced(leader, partitions, wait.grace) => Err(no_answer(leader).into()),
-            () = tokio::time::sleep_until(wait.deadline) => Err(no_answer(leader).into()),
+            () = self.replaced(leader, partitions) => Err(no_answer(leader).into()),
+            () = tokio::time::sleep_until(deadline) => Err(no_answer(leader).into()),
         }
     }
 
-    /// Completes so long after another node leads one of these partitions.
-    async fn replaced(&self, leader: &Leader, partitions: &BTreeSet<PartitionId>, grace: Duration) {
+    /// Completes when another node leads one of these partitions, and the former leader is silent.
+    async fn replaced(&self, leader: &Leader, partitions: &BTreeSet<PartitionId>) {
         let mut table = self.routes().watch();
         // A leader that another node named may not stand in the table at all: only what changes
         // counts.
@@ -241,7 +233,15 @@ impl Node {
         if table.wait_for(is_replaced).await.is_err() {
             return std::future::pending().await;
         }
-        tokio::time::sleep(grace).await;
+        let metadata = self.metadata().current();
+        let address = metadata.node(leader.node).map(|it| &it.place.peer_address);
+        loop {
+            tokio::time::sleep(FORWARD_REPLACED_GRACE).await;
+            let Some(address) = address else { return };
+            if !self.liveness.responds(leader.node, address).await {
+                return;
+            }
+        }
     }
 }
 
@@ -261,11 +261,16 @@ pub(super) fn named(leader: &Leader, status: Status) -> Status {
     no_answer(leader).into()
 }
 
-/// Whether there was no connection to send a request on.
+/// Whether the other node never saw the request: there was no connection, or it was closing.
 fn was_never_sent(status: &Status) -> bool {
     let mut cause = std::error::Error::source(status);
     while let Some(error) = cause {
-        if error.is::<tonic::ConnectError>() {
+        let is_after_goaway = error.downcast_ref::<h2::Error>().is_some_and(|it| {
+            (it.is_go_away() && it.is_remote() && it.reason() == Some(h2::Reason::NO_ERROR))
+                || it.reason() == Some(h2::Reason::REFUSED_STREAM)
+        });
+        let is_unsent = error.downcast_ref().is_some_and(hyper::Error::is_canceled);
+        if error.is::<tonic::ConnectError>() || is_after_goaway || is_unsent {
             return true;
         }
         cause = error.source();

@@ -17,7 +17,7 @@ const FORWARDED: &str = "journey-hop";
 /// Its value on the way from the node that the client asked.
 const FIRST: &str = "1";
 
-/// Its value on the way from a node that has just handed its partition over.
+/// Its value on a lane. The receiver rejects the events of partitions that it does not lead.
 const LAST: &str = "2";
 
 /// Request metadata beside it: the partitions that are meant, where the request itself names none.
@@ -73,17 +73,6 @@ impl RequestScope {
         })
     }
 
-    /// A request whose stream goes on as long as it is needed, one hop further than the one that it
-    /// carries on.
-    pub(crate) fn streamed_on<M>(&self, message: M) -> Request<M> {
-        let mut request = streamed_peer_request(message);
-        if self.is_forwarded {
-            let last = MetadataValue::from_static(LAST);
-            request.metadata_mut().insert(FORWARDED, last);
-        }
-        request
-    }
-
     /// Whether that partition is meant.
     pub fn means(&self, partition: PartitionId) -> bool {
         self.only
@@ -114,6 +103,14 @@ pub fn streamed_peer_request<M>(message: M) -> Request<M> {
     if let Some(trace) = trace {
         request.metadata_mut().insert(TRACE_PARENT, trace);
     }
+    request
+}
+
+/// A stream whose receiver must not forward its events.
+pub(crate) fn last_hop_request<M>(message: M) -> Request<M> {
+    let mut request = streamed_peer_request(message);
+    let last = MetadataValue::from_static(LAST);
+    request.metadata_mut().insert(FORWARDED, last);
     request
 }
 

@@ -1,16 +1,9 @@
-//! The order of a stream over leaders that move and lanes that break.
+//! The order of a stream while leaders move and shares fail.
 
 use journey_proto::v1::event_result::Status as EventStatus;
-use journey_proto::v1::ingest_service_server::{IngestService, IngestServiceServer};
-use tokio::net::TcpListener;
-use tokio::time::Instant;
-use tokio_stream::StreamExt as _;
-use tokio_stream::wrappers::TcpListenerStream;
-use tonic::transport::Endpoint;
-use tonic::{Request, Response, Streaming};
+use journey_types::NodeId;
 
 use super::*;
-use crate::router::channels::ForwardChannels;
 
 fn event(id: &str) -> wire::CustomerEvent {
     wire::CustomerEvent {
@@ -115,125 +108,30 @@ fn each_partition_breaks_at_its_own_first_failure() {
     assert_eq!([0, 1, 2].map(broken_at), [Some(12), Some(11), Some(14)]);
 }
 
-/// Answers so many batches and then breaks off.
-struct FakeNode {
-    n_answered: usize,
-}
-
-#[tonic::async_trait]
-impl IngestService for FakeNode {
-    async fn ingest(
-        &self,
-        _request: Request<wire::IngestRequest>,
-    ) -> Result<Response<wire::IngestResponse>, Status> {
-        Err(Status::unimplemented("lanes are streams"))
-    }
-
-    type IngestStreamStream =
-        futures::stream::BoxStream<'static, Result<wire::IngestStreamResponse, Status>>;
-
-    async fn ingest_stream(
-        &self,
-        request: Request<Streaming<wire::IngestStreamRequest>>,
-    ) -> Result<Response<Self::IngestStreamStream>, Status> {
-        assert!(request.metadata().contains_key("journey-hop"));
-        let batches = request.into_inner().take(self.n_answered + 1);
-        let n_answered = self.n_answered as u64;
-        let answers = batches.map(move |batch| {
-            let batch = batch?;
-            if batch.batch > n_answered {
-                return Err(Status::unavailable("it broke"));
-            }
-            let results = batch.events.iter().map(|event| wire::EventResult {
-                message: event.id.clone(),
-                ..result(false)
-            });
-            Ok(wire::IngestStreamResponse {
-                batch: batch.batch,
-                results: results.collect(),
-            })
-        });
-        Ok(Response::new(Box::pin(answers)))
-    }
-}
-
-/// A lane to a node that answers so many batches.
-async fn lane_to(n_answered: usize) -> (mpsc::Sender<LaneShare>, tokio::task::JoinHandle<()>) {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = format!("http://{}", listener.local_addr().unwrap());
-    let server = tonic::transport::Server::builder()
-        .add_service(IngestServiceServer::new(FakeNode { n_answered }))
-        .serve_with_incoming(TcpListenerStream::new(listener));
-    tokio::spawn(server);
-    let channel = Endpoint::from_shared(address).unwrap().connect_lazy();
-    let (shares, queue) = mpsc::channel(LANE_BATCHES_MAX);
-    (
-        shares,
-        tokio::spawn(run_lane(channel.into(), RequestScope::default(), queue)),
-    )
-}
-
-async fn send(
-    shares: &mpsc::Sender<LaneShare>,
-    id: &str,
-) -> oneshot::Receiver<Vec<wire::EventResult>> {
-    let (answers, receiver) = oneshot::channel();
-    let sent = LaneShare {
-        events: vec![event(id)],
-        mode: IngestMode::Live,
-        answers,
-    };
-    assert!(shares.send(sent).await.is_ok());
-    receiver
-}
-
-#[tokio::test]
-async fn each_share_on_a_lane_has_its_own_answer_even_when_another_was_given_up() {
-    let (shares, lane) = lane_to(3).await;
-    let first = send(&shares, "1").await;
-    drop(send(&shares, "2").await);
-    let third = send(&shares, "3").await;
-    assert_eq!(first.await.unwrap()[0].message, "1");
-    assert_eq!(third.await.unwrap()[0].message, "3");
-    drop(shares);
-    lane.await.unwrap();
-}
-
-#[tokio::test]
-async fn a_lane_that_breaks_leaves_the_rest_without_an_answer_and_takes_nothing_more() {
-    let (shares, lane) = lane_to(1).await;
-    let first = send(&shares, "1").await;
-    assert_eq!(first.await.unwrap()[0].message, "1");
-    let (second, third) = (send(&shares, "2").await, send(&shares, "3").await);
-    assert!(second.await.is_err(), "its outcome is unknown");
-    assert!(third.await.is_err());
-    lane.await.unwrap();
-    assert!(
-        shares.is_closed(),
-        "what follows is refused, not sent past them"
-    );
-}
-
-#[tokio::test]
-async fn a_lane_to_a_node_that_says_nothing_is_given_up_before_its_deadline() {
-    // It takes connections, as the kernel of a frozen process does, and never answers.
-    let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let leader = Leader {
-        node: NodeId::new(2),
-        address: silent.local_addr().unwrap().to_string(),
-    };
-    let channel = ForwardChannels::new(journey_transport::Dialer::default())
-        .of(&leader)
-        .unwrap();
-    let (shares, queue) = mpsc::channel(LANE_BATCHES_MAX);
-    let lane = tokio::spawn(run_lane(channel, RequestScope::default(), queue));
-    let begun = Instant::now();
-    let answer = send(&shares, "1").await;
-    assert!(answer.await.is_err());
-    lane.await.unwrap();
-    assert!(
-        begun.elapsed() < FORWARD_ANSWER_MAX,
-        "{:?}",
-        begun.elapsed()
+#[test]
+fn only_events_that_a_leader_change_rejected_are_resent() {
+    let partition = PartitionId::new;
+    let orders: BTreeMap<PartitionId, Arc<OrderThere>> = (0..4)
+        .map(|number| (partition(number), Arc::default()))
+        .collect();
+    orders[&partition(3)].break_at(7);
+    let share = [
+        (0, ""),
+        (0, "NOT_LEADER"),
+        (1, "OVERLOADED"),
+        // An earlier share of partition 2 was resent successfully, and one of partition 3 was not.
+        (2, "RETRY_IN_ORDER"),
+        (3, "RETRY_IN_ORDER"),
+        (0, "RETRY_IN_ORDER"),
+        (1, "RETRY_IN_ORDER"),
+    ];
+    let results = share.map(|(_, reason)| wire::EventResult {
+        reason: reason.to_owned(),
+        ..result(!reason.is_empty())
+    });
+    let partitions = share.map(|(number, _)| partition(number));
+    assert_eq!(
+        positions_to_resend(&results, &partitions, &orders),
+        [1, 3, 5]
     );
 }
