@@ -27,6 +27,7 @@ async fn with_one_node_impaired_every_partition_is_served_again_without_an_opera
     if !tests::long_tests_wanted() {
         return Ok(());
     }
+    let _alone = crate::MACHINE.lock().await;
     let seed = test_seed();
     let mut chance = StdRng::seed_from_u64(seed);
     let programs = programs()

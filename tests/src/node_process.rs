@@ -389,6 +389,14 @@ impl NodeProcess {
             .clone()
     }
 
+    /// Log lines of level ERROR so far.
+    #[must_use]
+    pub fn errors(&self) -> Vec<String> {
+        let mut warnings = self.warnings();
+        warnings.retain(|line| line.contains("ERROR "));
+        warnings
+    }
+
     /// Log lines of level WARN and ERROR so far.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
