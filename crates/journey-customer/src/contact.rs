@@ -18,6 +18,7 @@ use crate::part::{Empty, MeasureInMemory};
 
 pub use self::consent::{ALL_JOURNEYS, ConsentAnswer, ConsentScope};
 pub use self::digest::Digest;
+pub(crate) use self::statement::CONSENT_EVENTS;
 pub use self::statement::{ConsentStatement, ConsentWarning};
 pub use self::tracking::TrackedMessage;
 

@@ -77,6 +77,7 @@ mod arbiter;
 
 mod apply;
 
+pub mod browser;
 pub mod frozen;
 pub mod limits;
 pub mod printer;
@@ -159,8 +160,8 @@ pub use part::{Empty, Part};
 pub use paused_turn::fact::TurnFact;
 pub use paused_turn::{PausedTurn, RaisedEvent};
 pub use preview::preview_operation;
-pub use profile::ALSO_KNOWN_AS;
 pub use profile::fact::ProfileFact;
+pub use profile::{ALSO_KNOWN_AS, DEFAULT_TRAIT_SET_AT};
 pub use profile::{Deletion, Interest, Profile};
 pub use rejection::Rejection;
 pub use skip_reason::{

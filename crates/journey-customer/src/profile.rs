@@ -140,3 +140,7 @@ pub(crate) fn write(values: &mut BTreeMap<String, Value>, name: &str, value: Opt
 
 /// The trait that lists identifiers which may be this person's, and are not merged.
 pub const ALSO_KNOWN_AS: &str = "also_known_as";
+
+/// The time of a default trait. It is earlier than any event, so that every explicit value wins,
+/// also in a merge.
+pub const DEFAULT_TRAIT_SET_AT: Timestamp = Timestamp::from_unix_ms(1);

@@ -105,6 +105,20 @@ impl JsonEventReader {
         Ok(read.collect())
     }
 
+    /// Reads one call in the Segment format, whatever other fields it has. The workspace and the
+    /// source are always the defaults.
+    ///
+    /// # Errors
+    /// When a field is missing or invalid.
+    pub fn read_segment_call(
+        &mut self,
+        call: BTreeMap<String, Value>,
+    ) -> Result<CustomerEvent, LineProblem> {
+        let mut event = segment::read(LineFields::new(call), &self.defaults, &mut self.ignored)?;
+        names_in_nfc(&mut event.properties);
+        Ok(event)
+    }
+
     /// Fields that were left out because they say nothing of the customer.
     #[must_use]
     pub const fn ignored(&self) -> &IgnoredFields {

@@ -161,7 +161,16 @@ pub(crate) fn read_identity(reader: &mut Reader<'_, '_>, root: &Node) -> Option<
         rules.identifiers.push(identifier);
     }
     for node in verified.map_or(&[][..], |node| reader.items(node, "sources")) {
-        rules.verified.extend(reader.id::<SourceName>(node));
+        match reader.id::<SourceName>(node) {
+            Some(source) if source.is_browser() => {
+                let message = format!(
+                    "`{source}` is a browser key, which is public and cannot be verified; list the \
+                     name of a server key"
+                );
+                reader.problems.error_only(node.span.clone(), message);
+            }
+            source => rules.verified.extend(source),
+        }
     }
     Some(IdentityDocument { id: id?, rules })
 }

@@ -47,6 +47,9 @@ impl StoredFormat {
     /// The metadata records the time of the last successful backup.
     pub const BACKUP_TIMES: Self = Self(4);
 
+    /// Adds write keys, and default traits from the context of a tracking call.
+    pub const TRACKING: Self = Self(4);
+
     /// The newest that this release reads.
     pub const NEWEST: Self = Self(4);
 

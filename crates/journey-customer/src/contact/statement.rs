@@ -21,6 +21,8 @@ const CONSENT: &str = "consent";
 const UNSUBSCRIBED: &str = "unsubscribed";
 /// The name of `unsubscribed` on the channel `email` in Segment's e-mail specification.
 const EMAIL_UNSUBSCRIBED: &str = "Email Unsubscribed";
+/// The events that [`ConsentStatement::of`] reads.
+pub(crate) const CONSENT_EVENTS: [&str; 3] = [CONSENT, UNSUBSCRIBED, EMAIL_UNSUBSCRIBED];
 /// Words for every purpose or every channel.
 const ALL_WORDS: [&str; 3] = ["all", "any", "*"];
 

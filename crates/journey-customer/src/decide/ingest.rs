@@ -5,6 +5,7 @@ use std::sync::Arc;
 use journey_types::limits::DEDUPE_IDS_MAX;
 use journey_types::{CustomerEvent, CustomerId, Fingerprint};
 
+use crate::browser;
 use crate::command::Reply;
 use crate::history::IngestMode;
 use crate::identity::RelayBody;
@@ -48,6 +49,7 @@ pub(super) fn take(
     }
     refuse_hot(turn)?;
     if let Some(person) = turn.state().merged_into().cloned() {
+        browser::reject_trait_change(event)?;
         turn.forward(
             &person,
             RelayBody::Event {
@@ -77,8 +79,10 @@ pub(super) fn take(
     turn.date_traits();
     turn.expire_merges();
     turn.join_named(sent)?;
+    let may_set_traits = sent.customer == event.customer || !browser::is_unproven(sent);
+    let event = turn.take_default_traits(event, may_set_traits);
     turn.take_in(&Incoming {
-        event: Arc::clone(event),
+        event,
         fingerprint: Some(fingerprint),
         mode,
         raised_by: None,

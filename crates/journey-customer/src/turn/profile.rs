@@ -1,8 +1,11 @@
 //! What an event and an `update` do to profile and history.
 
-use journey_model::{AggregateSpec, Expression};
+use std::sync::Arc;
+
+use journey_model::{AggregateSpec, Expression, ZONE_TRAITS};
 use journey_types::{
-    ANONYMOUS_ID, CustomerEvent, IDENTIFY, PLACEHOLDER_ID, StoredFormat, Timestamp, Value,
+    ANONYMOUS_ID, CustomerEvent, DEFAULT_TRAITS, IDENTIFY, PLACEHOLDER_ID, StoredFormat, Timestamp,
+    Value,
 };
 
 use super::{EvaluationSubject, Turn};
@@ -10,8 +13,8 @@ use crate::history::fact::HistoryFact;
 use crate::history::{self, Feed};
 use crate::identity::OWN_SOURCE;
 use crate::limits::IDENTIFIERS_MAX;
-use crate::profile::ALSO_KNOWN_AS;
 use crate::profile::fact::ProfileFact;
+use crate::profile::{ALSO_KNOWN_AS, DEFAULT_TRAIT_SET_AT};
 
 impl Turn<'_> {
     /// Lets go of aggregates that no published journey reads any more: what comes from now on would
@@ -67,6 +70,31 @@ impl Turn<'_> {
             let set_at = self.state.stamp;
             self.record(ProfileFact::TraitsSetAgain { names, set_at });
         }
+    }
+
+    /// Returns the event without its default traits. With `may_set`, sets those that neither the
+    /// customer nor the event has.
+    pub(crate) fn take_default_traits(
+        &mut self,
+        event: &Arc<CustomerEvent>,
+        may_set: bool,
+    ) -> Arc<CustomerEvent> {
+        let Some(defaults) = event.properties.get(DEFAULT_TRAITS) else {
+            return Arc::clone(event);
+        };
+        let is_identify = event.name.as_str() == IDENTIFY;
+        for (name, synonyms) in [("timezone", &ZONE_TRAITS[..]), ("locale", &["locale"][..])] {
+            let is_known = synonyms.iter().any(|it| {
+                self.state.profile.traits.contains_key(*it)
+                    || (is_identify && event.properties.contains_key(*it))
+            });
+            if let Some(value) = defaults.field(name).filter(|_| may_set && !is_known) {
+                self.write_traits([(&name.to_owned(), value)], DEFAULT_TRAIT_SET_AT);
+            }
+        }
+        let mut event = CustomerEvent::clone(event);
+        event.properties.remove(DEFAULT_TRAITS);
+        Arc::new(event)
     }
 
     /// `identify` merges its properties into the traits; null deletes. A trait that was set later

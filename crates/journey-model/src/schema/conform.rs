@@ -1,7 +1,8 @@
 //! Holds an event to what is declared of it.
 
 use journey_types::{
-    CustomerEvent, Decimal, EventName, ID_PROPERTIES, JOINING_EVENTS, Timestamp, Value,
+    CustomerEvent, DEFAULT_TRAITS, Decimal, EventName, ID_PROPERTIES, JOINING_EVENTS, Timestamp,
+    Value,
 };
 
 use super::{EventSchema, PropertyType, Schemas};
@@ -62,7 +63,8 @@ impl Schemas {
         };
         let names_customer = JOINING_EVENTS.contains(&event.name.as_str());
         for (property, value) in &mut event.properties {
-            if names_customer && ID_PROPERTIES.contains(&property.as_str()) {
+            let is_id = names_customer && ID_PROPERTIES.contains(&property.as_str());
+            if is_id || property == DEFAULT_TRAITS {
                 continue;
             }
             let Some(expected) = schema.properties().get(property) else {

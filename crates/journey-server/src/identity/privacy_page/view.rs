@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use journey_customer::{
-    ALL_JOURNEYS, ALSO_KNOWN_AS, CustomerState, Instance, TimelineItem, TimerKind,
+    ALL_JOURNEYS, ALSO_KNOWN_AS, CustomerState, DEFAULT_TRAIT_SET_AT, Instance, TimelineItem,
+    TimerKind,
 };
 use journey_model::{
     Catalog, Plan, SERVICE_PURPOSE, Step, StepKind, Target, WaitTrigger, zone_of_traits,
@@ -37,7 +38,12 @@ pub(super) fn of(
             .get(name)
             .map(ToString::to_string)
             .unwrap_or_default(),
-        set_at: profile.set_at.get(name).copied().map(timestamp_to_wire),
+        set_at: profile
+            .set_at
+            .get(name)
+            .copied()
+            .filter(|at| *at != DEFAULT_TRAIT_SET_AT)
+            .map(timestamp_to_wire),
         correctable: correctable.contains(name),
     });
     let segments = state.segments(&catalog.conditions);

@@ -1,0 +1,76 @@
+//! The limits on events from a browser key, which is public.
+//!
+//! The tracking API enforces the limits that depend only on the event and the catalog. `decide`
+//! enforces the one that depends on the customer's state.
+
+use journey_model::Catalog;
+use journey_types::{CustomerEvent, IDENTIFY, JOINING_EVENTS, Value};
+
+use crate::contact::CONSENT_EVENTS;
+use crate::effect::ADDRESS_TRAITS;
+use crate::profile::ALSO_KNOWN_AS;
+use crate::rejection::Rejection;
+
+/// The events that report on a message or change the suppression list.
+const DELIVERY_EVENTS: [&str; 7] = [
+    "message_delivered",
+    "message_bounced",
+    "message_complained",
+    "message_failed",
+    "message_opened",
+    "message_clicked",
+    "suppression_lifted",
+];
+
+/// Whether the event is about consent, suppression or delivery, in any letter case.
+#[must_use]
+pub fn is_server_only(event: &CustomerEvent) -> bool {
+    let mut names = CONSENT_EVENTS.iter().chain(&DELIVERY_EVENTS);
+    names.any(|name| name.eq_ignore_ascii_case(event.name.as_str()))
+}
+
+/// Removes `context.consent`, which would otherwise count as the customer's choice.
+pub fn remove_consent(event: &mut CustomerEvent) {
+    if let Some(Value::Map(context)) = event.properties.get_mut("context") {
+        context.remove("consent");
+    }
+}
+
+/// The first trait that the event sets or removes and that is an address or names other customers.
+/// `catalog` is that of the event's workspace.
+#[must_use]
+pub fn protected_trait<'e>(event: &'e CustomerEvent, catalog: &Catalog) -> Option<&'e str> {
+    if event.name.as_str() != IDENTIFY {
+        return None;
+    }
+    let is_read_by_policy = |name: &str| {
+        let rules = catalog.policies.channels.values();
+        rules.filter_map(|it| it.address.as_ref()).any(|address| {
+            let traits = &address.dependencies().traits;
+            traits.contains(name) || traits.contains("*")
+        })
+    };
+    let mut names = event.properties.keys().map(String::as_str);
+    names.find(|&name| {
+        ADDRESS_TRAITS.contains(&name) || name == ALSO_KNOWN_AS || is_read_by_policy(name)
+    })
+}
+
+/// Whether anyone could have sent the event. With a customer token, an event is addressed to the
+/// token's customer instead of the anonymous id.
+pub(crate) fn is_unproven(event: &CustomerEvent) -> bool {
+    event.source.is_browser() && event.customer.customer.is_anonymous()
+}
+
+/// Rejects an unproven event that would change the traits of the customer whom its anonymous id is
+/// merged into.
+pub(crate) fn reject_trait_change(event: &CustomerEvent) -> Result<(), Rejection> {
+    if !is_unproven(event) || !JOINING_EVENTS.contains(&event.name.as_str()) {
+        return Ok(());
+    }
+    let reason = "token_required: this anonymous id belongs to a known customer, so the call needs \
+                  a customer token in context.journeyd.token";
+    Err(Rejection::EventRefused {
+        reason: reason.to_owned(),
+    })
+}
