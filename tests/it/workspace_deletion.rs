@@ -96,6 +96,10 @@ async fn fill_shop(client: &Client, ctl: &Ctl) -> anyhow::Result<()> {
         };
         client.create_token(request).await?;
     }
+    for workspace in ["shop", "other"] {
+        let create = ["write-key", "create", "backend", "--scope", "server"];
+        said(ctl, &[&create[..], &["--workspace", workspace]].concat()).await?;
+    }
     Ok(())
 }
 
@@ -114,6 +118,8 @@ async fn expect_only_other_workspaces(client: &Client, ctl: &Ctl) -> anyhow::Res
     let tokens = client.list_tokens(wire::ListTokensRequest {}).await?.tokens;
     let scopes: Vec<_> = tokens.into_iter().map(|it| it.workspaces).collect();
     assert_eq!(scopes, [["other"]]);
+    let keys = said(ctl, &["write-key", "list"]).await?;
+    assert!(keys.contains("other") && !keys.contains("shop"), "{keys}");
     wait_until("the usage to list only the other workspace", || async {
         let listed = ctl.json(&["workspace", "list"]).ok()?;
         let names: Vec<_> = listed["workspaces"]

@@ -41,9 +41,9 @@ impl LaterChanges {
         let n_settings = cluster.settings.len();
         if let Some(tokens) = &tokens {
             let settings = &mut cluster.settings;
-            settings.retain(|it| {
-                it.kind != SettingKind::Token.word() || tokens.valid.contains(&it.name)
-            });
+            let kinds = SettingKind::CREDENTIALS.map(SettingKind::word);
+            settings
+                .retain(|it| !kinds.contains(&it.kind.as_str()) || tokens.valid.contains(&it.name));
         }
         let mut up_to_ms = tokens.map_or(0, |it| it.up_to_ms);
         let mut opt_outs = Vec::new();

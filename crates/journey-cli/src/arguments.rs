@@ -26,6 +26,7 @@ mod source;
 mod suppression;
 mod token;
 mod workspace;
+mod write_key;
 
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
@@ -78,6 +79,7 @@ pub(crate) use self::suppression::{
 };
 pub(crate) use self::token::{RoleName, TokenCommand};
 pub(crate) use self::workspace::WorkspaceCommand;
+pub(crate) use self::write_key::{ScopeName, WriteKeyCommand};
 
 /// Manage journeys, customers and clusters of journeyd, the customer journey engine.
 ///
@@ -310,6 +312,12 @@ pub enum Command {
   journeyctl token create shop-backend --role ingest
   journeyctl token list")]
     Token(TokenCommand),
+    /// Create, list and revoke write keys for the HTTP tracking API.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:
+  journeyctl write-key create backend --scope server
+  journeyctl write-key list")]
+    WriteKey(WriteKeyCommand),
     /// Track, cancel and revert bulk operations.
     #[command(subcommand)]
     #[command(after_help = "Examples:

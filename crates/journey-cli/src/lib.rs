@@ -65,6 +65,7 @@ mod upgrade;
 mod watching;
 mod worker;
 mod workspace;
+mod write_key;
 
 pub use arguments::{Arguments, Command, OutputFormat};
 pub use run::run;

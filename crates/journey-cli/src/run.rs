@@ -13,7 +13,7 @@ use crate::{
     atlas, audit, backup, cluster, config, console, context, customer, deadletter, debug, decision,
     discover, document, event, ingest, job, journey, log_level, mail, node, operation, partition,
     quarantine, queue, restore, retention, schema, segment, simulate, source, suppression, token,
-    top, upgrade, worker, workspace,
+    top, upgrade, worker, workspace, write_key,
 };
 
 /// Parses the arguments (the first is the program's name), carries the command out, and says how it
@@ -99,6 +99,7 @@ async fn carry_out(arguments: Arguments, given: Given) -> anyhow::Result<ExitCod
         Command::Simulate(command) => simulate::run(&command, nodes, workspace, &output).await,
         Command::Audit(command) => audit::run(command, nodes, &output).await,
         Command::Token(command) => token::run(command, nodes, &output).await,
+        Command::WriteKey(command) => write_key::run(command, nodes, workspace, &output).await,
         Command::Config(command) => config::run(&command, &arguments.target, given, output),
         Command::Completion { shell } => complete(shell, output),
     }

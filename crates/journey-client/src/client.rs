@@ -245,6 +245,18 @@ impl Client {
         revoke_token, access_service, RevokeTokenRequest => RevokeTokenResponse
     );
     unary!(
+        /// Creates a write key. Its secrets are returned only once.
+        create_write_key, access_service, CreateWriteKeyRequest => CreateWriteKeyResponse
+    );
+    unary!(
+        /// Lists all write keys.
+        list_write_keys, access_service, ListWriteKeysRequest => ListWriteKeysResponse
+    );
+    unary!(
+        /// Revokes a write key.
+        revoke_write_key, access_service, RevokeWriteKeyRequest => RevokeWriteKeyResponse
+    );
+    unary!(
         /// Reads who the caller is.
         get_caller, access_service, GetCallerRequest => Caller
     );

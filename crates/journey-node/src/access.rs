@@ -5,10 +5,13 @@ mod documents;
 pub mod expiry;
 pub mod grant;
 pub mod identity_provider;
+pub mod origin;
 pub mod secret;
 mod signatures;
 pub mod token;
 mod tokens;
+pub mod write_key;
+mod write_keys;
 
 pub use jsonwebtoken::Algorithm as SignatureAlgorithm;
 
@@ -22,6 +25,7 @@ use self::identity_provider::IdentityProvider;
 use self::secret::AdminTokens;
 use self::token::split;
 use self::tokens::Tokens;
+use self::write_keys::WriteKeys;
 use crate::error::ServerError;
 
 /// Whether callers have to say who they are.
@@ -64,13 +68,15 @@ impl Default for AccessRules {
 pub struct Access {
     rules: AccessRules,
     tokens: Tokens,
+    write_keys: WriteKeys,
 }
 
 impl Access {
     pub(crate) fn new(rules: AccessRules, metadata: MetadataHandle) -> Self {
         Self {
             rules,
-            tokens: Tokens::new(metadata),
+            tokens: Tokens::new(metadata.clone()),
+            write_keys: WriteKeys::new(metadata),
         }
     }
 
@@ -87,6 +93,11 @@ impl Access {
     /// The API tokens stored in the cluster.
     pub const fn tokens(&self) -> &Tokens {
         &self.tokens
+    }
+
+    /// The write keys stored in the cluster.
+    pub const fn write_keys(&self) -> &WriteKeys {
+        &self.write_keys
     }
 
     /// What somebody may do who shows this, or nothing.

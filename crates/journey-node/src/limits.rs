@@ -164,10 +164,17 @@ pub const JWT_CLOCK_DIFFERENCE_MS: i64 = 60_000;
 pub(crate) const fn reserved_settings(kind: SettingKind) -> usize {
     match kind {
         SettingKind::Token | SettingKind::Quota => 128,
-        SettingKind::Approval | SettingKind::Backfill => 32,
+        SettingKind::Approval | SettingKind::Backfill | SettingKind::WriteKey => 32,
         SettingKind::FeatureGate | SettingKind::Secret => 8,
     }
 }
+
+/// Maximum size of a write key's name, which every event of the key stores as its source.
+pub const WRITE_KEY_NAME_SIZE_BYTES_MAX: usize = 64;
+
+/// The rate limit of a browser key on each node, unless the key has its own. Anyone can use such a
+/// key, so it must not be able to take the node's whole capacity.
+pub const BROWSER_EVENTS_PER_SECOND_DEFAULT: u32 = 1_000;
 
 /// Lifetime of a publish approval. After it, the change must be approved again.
 pub const APPROVAL_HOLDS_MS: i64 = 7 * 24 * 3_600 * 1_000;

@@ -39,7 +39,7 @@ pub(crate) struct RateLimit {
 /// A second's worth of events at most. A batch larger than what is left takes the bucket below
 /// zero, so that any batch gets through in the end.
 #[derive(Debug, Clone, Copy)]
-struct Bucket {
+pub(crate) struct Bucket {
     tokens: f64,
     at: Instant,
 }
@@ -75,7 +75,6 @@ impl RateLimit {
         let Some(per_second) = quota.or_else(|| self.rates.of(workspace)) else {
             return Ok(());
         };
-        let rate = float(per_second);
         let mut buckets = self.buckets.lock();
         if !buckets.contains_key(workspace) && buckets.len() >= WORKSPACE_BUCKETS_MAX {
             // A full bucket says no more than none; workspaces are named by callers, so there may
@@ -92,11 +91,29 @@ impl RateLimit {
                 });
             }
         }
-        let bucket = buckets.entry(workspace.clone()).or_insert(Bucket {
-            tokens: rate,
+        let bucket = buckets.entry(workspace.clone());
+        let bucket = bucket.or_insert(Bucket::full(per_second, now));
+        bucket.take(per_second, n_events, now)
+    }
+}
+
+impl Bucket {
+    pub(crate) const fn full(per_second: u64, now: Instant) -> Self {
+        Self {
+            tokens: float(per_second),
             at: now,
-        });
-        let tokens = bucket.refilled(rate, now);
+        }
+    }
+
+    /// Takes tokens for all of the events, or for none.
+    pub(crate) fn take(
+        &mut self,
+        per_second: u64,
+        n_events: usize,
+        now: Instant,
+    ) -> Result<(), OverRate> {
+        let rate = float(per_second);
+        let tokens = self.refilled(rate, now);
         if tokens < 1.0 {
             let retry_after = Duration::from_secs_f64((1.0 - tokens) / rate);
             return Err(OverRate {
@@ -104,15 +121,13 @@ impl RateLimit {
                 retry_after,
             });
         }
-        *bucket = Bucket {
+        *self = Self {
             tokens: tokens - float(n_events as u64),
             at: now,
         };
         Ok(())
     }
-}
 
-impl Bucket {
     fn refilled(&self, rate: f64, now: Instant) -> f64 {
         let elapsed = now.saturating_duration_since(self.at).as_secs_f64();
         elapsed.mul_add(rate, self.tokens).min(rate)

@@ -24,11 +24,13 @@ pub fn check_room(
         return Ok(());
     }
     let reason = format!(
-        "the cluster has no room for another {}: it stores {} tokens, {} quotas, {} approvals and \
-         {} backfills; revoke unused tokens with `journeyctl token revoke`, remove quotas, or wait \
-         for approvals to expire and backfills to finish",
+        "the cluster has no room for another {}: it stores {} tokens, {} write keys, {} quotas, \
+         {} approvals and {} backfills; revoke unused tokens with `journeyctl token revoke` and \
+         unused keys with `journeyctl write-key revoke`, remove quotas, or wait for approvals to \
+         expire and backfills to finish",
         kind.word(),
         count(SettingKind::Token),
+        count(SettingKind::WriteKey),
         count(SettingKind::Quota),
         count(SettingKind::Approval),
         count(SettingKind::Backfill),

@@ -175,7 +175,7 @@ async fn tokens_leave_room_for_quotas() -> anyhow::Result<()> {
         roles: vec![Role::Ingest.into()],
         ..Default::default()
     };
-    for _ in 0..816 {
+    for _ in 0..784 {
         closed.admin.create_token(request.clone()).await?;
     }
     let rejected = closed.admin.create_token(request).await.unwrap_err();

@@ -47,7 +47,10 @@ const GROUPS: &[(&str, &[&str])] = &[
         "Troubleshooting commands",
         &["top", "debug", "log-level", "quarantine"],
     ),
-    ("Access commands", &["token", "workspace", "audit"]),
+    (
+        "Access commands",
+        &["token", "write-key", "workspace", "audit"],
+    ),
     ("Settings commands", &["config", "completion"]),
 ];
 

@@ -17,7 +17,7 @@ pub enum WorkspaceCommand {
   journeyctl workspace quota shop --customers 100000 --size 10GiB
   journeyctl workspace quota shop --events-per-second 500")]
     Quota(QuotaArguments),
-    /// Delete a workspace with its customers, documents, tokens, quota and archived events.
+    /// Delete a workspace with its customers, documents, credentials, quota and archived events.
     ///
     /// This cannot be undone. The command shows the progress until the name can be used again. If
     /// you interrupt it, the deletion continues.

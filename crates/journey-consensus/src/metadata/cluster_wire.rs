@@ -473,6 +473,7 @@ const fn kind_number(kind: SettingKind) -> u32 {
         SettingKind::Approval => 4,
         SettingKind::Backfill => 5,
         SettingKind::Secret => 6,
+        SettingKind::WriteKey => 7,
     }
 }
 
@@ -484,6 +485,7 @@ fn kind_of(number: u32) -> Result<SettingKind, String> {
         4 => SettingKind::Approval,
         5 => SettingKind::Backfill,
         6 => SettingKind::Secret,
+        7 => SettingKind::WriteKey,
         _ => {
             return Err(format!(
                 "setting kind {number} is not known to this release"

@@ -21,18 +21,24 @@ pub enum SettingKind {
     Backfill,
     /// What the cluster signs with.
     Secret,
+    /// A key for the tracking API, by its id. Needs stored format 4.
+    WriteKey,
 }
 
 impl SettingKind {
     /// Every kind.
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 7] = [
         Self::Quota,
         Self::FeatureGate,
         Self::Token,
         Self::Approval,
         Self::Backfill,
         Self::Secret,
+        Self::WriteKey,
     ];
+
+    /// The kinds that a restore must not bring back after they were revoked.
+    pub const CREDENTIALS: [Self; 2] = [Self::Token, Self::WriteKey];
 
     /// The word for it.
     #[must_use]
@@ -44,6 +50,7 @@ impl SettingKind {
             Self::Token => "token",
             Self::Approval => "approval",
             Self::Backfill => "fill",
+            Self::WriteKey => "write key",
         }
     }
 }

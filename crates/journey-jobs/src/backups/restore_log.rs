@@ -244,8 +244,10 @@ fn open(node: &Node, backups: &Backups) -> Result<RestoreLog, ServerError> {
     Ok(RestoreLog::new(store, key, node.origin().cluster_id))
 }
 
+/// The IDs of the API tokens and write keys.
 fn token_ids(metadata: &MetadataState) -> Vec<String> {
-    let tokens = metadata.settings().filter(|it| it.0 == SettingKind::Token);
+    let is_credential = |kind| SettingKind::CREDENTIALS.contains(&kind);
+    let tokens = metadata.settings().filter(|it| is_credential(it.0));
     tokens.map(|(_, id, _)| id.to_owned()).collect()
 }
 

@@ -43,7 +43,8 @@ fn has_expired(kind: SettingKind, name: &str, value: &str, now: Timestamp) -> bo
         SettingKind::Quota
         | SettingKind::FeatureGate
         | SettingKind::Backfill
-        | SettingKind::Secret => false,
+        | SettingKind::Secret
+        | SettingKind::WriteKey => false,
     }
 }
 

@@ -47,7 +47,7 @@ struct TokenRecord {
 }
 
 /// Random text of so many bytes.
-fn random_hex<const N: usize>() -> String {
+pub(super) fn random_hex<const N: usize>() -> String {
     let mut bytes = [0_u8; N];
     rand::fill(&mut bytes);
     HEXLOWER.encode(&bytes)

@@ -1,7 +1,7 @@
 //! The metadata of a workspace deletion. Every step can be repeated by any node.
 //!
 //! ```text
-//!   start ──► each partition erases its customers ──► tokens, quota, documents ──► finished
+//!   start ──► each partition erases its customers ──► credentials, quota, documents ──► finished
 //! ```
 
 use journey_consensus::limits::PUBLISH_DOCUMENTS_MAX;
@@ -74,6 +74,8 @@ pub async fn finish(
         return Ok(());
     }
     node.access().tokens().remove_workspace(workspace).await?;
+    let write_keys = node.access().write_keys();
+    write_keys.remove_workspace(workspace).await?;
     node.quotas()
         .change(workspace, |_| Quota::default())
         .await?;

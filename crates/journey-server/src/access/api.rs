@@ -1,10 +1,11 @@
-//! Makes, lists and revokes tokens.
+//! Creates, lists and revokes API tokens and write keys.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use journey_node::access::grant::Grant;
 use journey_node::access::token::{Token, split};
+use journey_node::access::write_key::{WriteKey, id_in};
 use journey_node::error::ServerError;
 use journey_node::node::Node;
 use journey_proto::v1 as wire;
@@ -88,6 +89,53 @@ impl AccessService for AccessApi {
             name: grant.name.clone(),
             roles: grant.roles.iter().map(|role| *role as i32).collect(),
             workspaces: grant.workspaces.list(),
+        }))
+    }
+
+    async fn create_write_key(
+        &self,
+        request: Request<wire::CreateWriteKeyRequest>,
+    ) -> Result<Response<wire::CreateWriteKeyResponse>, Status> {
+        self.node.must_store(StoredFormat::TRACKING)?;
+        let (key, text) = WriteKey::new(request.get_ref(), self.node.now())?;
+        audit(&self.node, "CreateWriteKey", &request).await?;
+        self.node.access().write_keys().add(&key).await?;
+        tracing::info!(key_id = key.id, "write key created");
+        Ok(Response::new(wire::CreateWriteKeyResponse {
+            text,
+            signing_secret: key.signing_secret().unwrap_or_default().to_owned(),
+            key: Some(key.to_wire()),
+        }))
+    }
+
+    async fn list_write_keys(
+        &self,
+        _request: Request<wire::ListWriteKeysRequest>,
+    ) -> Result<Response<wire::ListWriteKeysResponse>, Status> {
+        let keys = self.node.access().write_keys().all();
+        let keys = keys.iter().map(|key| key.to_wire()).collect();
+        Ok(Response::new(wire::ListWriteKeysResponse { keys }))
+    }
+
+    async fn revoke_write_key(
+        &self,
+        mut request: Request<wire::RevokeWriteKeyRequest>,
+    ) -> Result<Response<wire::RevokeWriteKeyResponse>, Status> {
+        // The audit log and the error must not contain the key's secret.
+        let named = &request.get_ref().id;
+        let id = id_in(named).unwrap_or(named).split('_').next();
+        let id = id.unwrap_or_default().to_owned();
+        request.get_mut().id.clone_from(&id);
+        audit(&self.node, "RevokeWriteKey", &request).await?;
+        let revoked = self.node.access().write_keys().remove(&id).await?;
+        let revoked = revoked.ok_or(ServerError::NotFound {
+            kind: "write key",
+            name: id,
+            hint: "`journeyctl write-key list` lists the IDs",
+        })?;
+        tracing::info!(key_id = revoked.id, "write key revoked");
+        Ok(Response::new(wire::RevokeWriteKeyResponse {
+            key: Some(revoked.to_wire()),
         }))
     }
 }

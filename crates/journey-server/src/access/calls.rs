@@ -54,9 +54,12 @@ const INTERNAL: Call = call("the internal service", ADMIN, Everything);
 /// Every call, by service.
 const CALLS: &[Call] = &[
     call("AccessService/CreateToken", ADMIN, Everything),
+    call("AccessService/CreateWriteKey", ADMIN, Everything),
     call("AccessService/GetCaller", ANY, Workspaces),
     call("AccessService/ListTokens", ADMIN, Everything),
+    call("AccessService/ListWriteKeys", ADMIN, Everything),
     call("AccessService/RevokeToken", ADMIN, Everything),
+    call("AccessService/RevokeWriteKey", ADMIN, Everything),
     call("ArchiveService/DescribeArchive", PEOPLE, Workspaces),
     call("ArchiveService/ReadArchive", CARE, Workspaces),
     call("AtlasService/GetAtlas", PEOPLE, Workspaces),

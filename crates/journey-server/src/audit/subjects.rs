@@ -62,6 +62,8 @@ audited! {
         // The whole text may have been typed: its secret is not kept.
         Some(it.id.trim_start_matches("jd_").split('_').next().unwrap_or_default().to_owned())
     };
+    CreateWriteKeyRequest: it => Some(format!("{} of workspace {}", it.name, named(&it.workspace)));
+    RevokeWriteKeyRequest: it => Some(it.id.clone());
     ReleaseCustomerRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     IdentifierRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
     ImportRequest: it => Some(format!("a customer of workspace {}", named(&it.workspace)));
